@@ -1,5 +1,6 @@
 """Nodes with a real systemd (bed.sh), for the tests of this directory. As root."""
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -32,7 +33,8 @@ def run(*command, **options):
 
 class Nodes(unittest.TestCase):
     """Begins without any node, and leaves none behind."""
-    directory = ROOT / "build/bed"  # keeps the small system for the next time
+    # Keeps the small system for the next time. Tests in two such directories can run at once.
+    directory = pathlib.Path(os.environ.get("MUSTER_BED", ROOT / "build/bed"))
 
     @classmethod
     def setUpClass(cls):

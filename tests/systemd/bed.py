@@ -46,6 +46,14 @@ class Nodes(unittest.TestCase):
     def bed(cls, *command, **options):
         return run(HERE / "bed.sh", cls.directory, *command, **options)
 
+    @classmethod
+    def copy_libraries(cls, binary, disk):
+        for library in map(pathlib.Path, re.findall(r"=> (/\S+)", run("ldd", binary))):
+            place = str(library.parent.resolve() / library.name)[1:]  # /lib is a link
+            if not (cls.directory / "rootfs" / place).exists():
+                (disk / place).parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy(library, disk / place)
+
     def runs(self, node, pid):
         return subprocess.run([HERE / "bed.sh", self.directory, "sh", node, "test", "-d", f"/proc/{pid}"],
                               check=False).returncode == 0
@@ -83,11 +91,7 @@ class Bed(Nodes):
     def install(cls, disk, i):
         """What `./run install` puts there, its configuration, and the libraries that the small system lacks."""
         run(ROOT / "run", "install", disk)
-        for library in map(pathlib.Path, re.findall(r"=> (/\S+)", run("ldd", BINARY))):
-            place = str(library.parent.resolve() / library.name)[1:]  # /lib is a link
-            if not (cls.directory / "rootfs" / place).exists():
-                (disk / place).parent.mkdir(parents=True, exist_ok=True)
-                shutil.copy(library, disk / place)
+        cls.copy_libraries(BINARY, disk)
         (disk / "etc/muster").mkdir(parents=True)
         (disk / "etc/muster/muster.yaml").write_text(CONFIG.format(i=i, role="master" if i == 1 else "worker"))
 

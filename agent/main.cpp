@@ -4,12 +4,16 @@
 #include <string_view>
 
 #include "agent/cli/cli_commands.h"
+#include "workloads/posix_keeper.h"
 #include "workloads/posix_output_relay.h"
 
 int main(int argc, char** argv) {
-  // What an agent begins, and nobody else: no command of the command line.
+  // What is begun for an agent, and for nobody else: no commands of the command line.
   if (argc > 1 && std::string_view(argv[1]) == muster::workloads::kRelayCommand) {
     return muster::workloads::relay_main(argc - 2, argv + 2);
+  }
+  if (argc == 2 && std::string_view(argv[1]) == muster::workloads::kLauncherCommand) {
+    return muster::workloads::launcher_main();
   }
   try {
     return muster::agent::run_cli(argc, argv);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -180,6 +181,11 @@ std::optional<std::chrono::steady_clock::time_point> SdbusSystemd::deadline() co
   std::uint64_t micros = UINT64_MAX;
   if (sd_bus_get_timeout(bus_, &micros) < 0 || micros >= INT64_MAX / 1000) return std::nullopt;
   return std::chrono::steady_clock::time_point(std::chrono::microseconds(micros));
+}
+
+void SdbusSystemd::wait(std::chrono::microseconds most) {
+  const int done = sd_bus_wait(bus_, static_cast<std::uint64_t>(most.count()));
+  if (done < 0 && done != -EINTR) fail_with("the connection ended: " + system_text(done));
 }
 
 std::optional<Error> error_of(sd_bus_message* answer) {

@@ -1,7 +1,7 @@
 // How does one talk to systemd?
 //
 // Driver (libsystemd's sd-bus): a connection to the system bus, or to DBUS_SYSTEM_BUS_ADDRESS. One
-// thread; nothing here waits. What comes is handed to whoever asked for it, from within process().
+// thread; only wait() waits. What comes is handed to whoever asked for it, from within process().
 // A connection that has failed stays so: the next one begins anew. Only what the owner of systemd's
 // name says is believed, and another owner is a lost connection.
 #pragma once
@@ -55,6 +55,7 @@ class SdbusSystemd {
   [[nodiscard]] int descriptor() const;
   [[nodiscard]] int events() const;  // of poll(2)
   [[nodiscard]] std::optional<std::chrono::steady_clock::time_point> deadline() const;
+  void wait(std::chrono::microseconds most);  // for that, by who has nothing else to wait for
 
  private:
   struct Waiting {

@@ -38,11 +38,14 @@ install(FILES systemd/monitoring-only.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/
 
 install(FILES systemd/muster.sysusers DESTINATION lib/sysusers.d RENAME muster.conf)
 install(FILES systemd/muster.tmpfiles DESTINATION lib/tmpfiles.d RENAME muster.conf)
-install(FILES systemd/muster.service systemd/muster-workloads.service DESTINATION lib/systemd/system)
+install(FILES systemd/muster.service systemd/muster-launcher.socket systemd/muster-launcher@.service
+        systemd/system-muster.slice DESTINATION lib/systemd/system)
 install(CODE [[  # the prefix is known only now
   get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}" ABSOLUTE)
-  set(unit "$ENV{DESTDIR}${prefix}/lib/systemd/system/muster.service")
-  file(READ "${unit}" text)
-  string(REPLACE "/usr/" "${prefix}/" text "${text}")
-  file(WRITE "${unit}" "${text}")
+  foreach(name muster muster-launcher@)
+    set(unit "$ENV{DESTDIR}${prefix}/lib/systemd/system/${name}.service")
+    file(READ "${unit}" text)
+    string(REPLACE "/usr/" "${prefix}/" text "${text}")
+    file(WRITE "${unit}" "${text}")
+  endforeach()
 ]])

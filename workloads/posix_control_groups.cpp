@@ -75,27 +75,11 @@ std::string placed(const std::string& path, const std::string& root, const std::
 
 bool writable(const std::string& path) { return ::access(path.c_str(), W_OK) == 0; }
 
-// A group of the same name in every hierarchy, for which systemd keeps its hands off what is below:
-// the unit beside the agent's own that is there for this.
-ControlGroupPaths of_workloads(const ControlGroupPaths& own) {
-  constexpr std::string_view kUnit = ".service";
-  ControlGroupPaths beside;
-  for (const char* const tracked : {kUnified, kNamed}) {
-    const auto unit = own.find(tracked);
-    if (unit == own.end() || !unit->second.ends_with(kUnit)) continue;
-    const std::string path =
-        unit->second.substr(0, unit->second.size() - kUnit.size()) + "-workloads.service";
-    for (const auto& [hierarchy, unused] : own) beside[hierarchy] = path;
-    break;
-  }
-  return beside;
-}
-
 // cgroups(7): whoever puts a process elsewhere must be able to write where it comes from, too.
-bool takes_groups(const std::string& directory, const std::string& from, const std::string& name) {
+bool takes_groups(const std::string& directory, const std::string& name) {
   const std::string tried = directory + "/" + name;
   if (::mkdir(tried.c_str(), 0755) != 0 && errno != EEXIST) return false;
-  const bool can = writable(tried + "/cgroup.procs") && writable(from + "/cgroup.procs");
+  const bool can = writable(tried + "/cgroup.procs") && writable(directory + "/cgroup.procs");
   ::rmdir(tried.c_str());
   return can;
 }
@@ -154,15 +138,10 @@ ControlGroupPaths own_control_groups(const std::string& name) {
   const std::string mountinfo = text_of("/proc/self/mountinfo");
   const ControlGroupPaths paths = control_group_paths(text_of("/proc/self/cgroup"));
   const ControlGroupPaths own = control_group_directories(paths, mountinfo);
-  const ControlGroupPaths beside = control_group_directories(of_workloads(paths), mountinfo);
   ControlGroupPaths found;
-  for (const auto& [hierarchy, directory] : own) {
-    const auto apart = beside.find(hierarchy);
-    if (apart != beside.end() && takes_groups(apart->second, directory, name)) {
-      found[hierarchy] = apart->second;
-    } else if (takes_groups(directory, directory, name)) {
-      found[hierarchy] = directory;
-    }
+  for (const char* const hierarchy : {kUnified, kNamed, "cpu", "memory", "pids"}) {
+    const auto directory = own.find(hierarchy);
+    if (directory != own.end() && takes_groups(directory->second, name)) found.insert(*directory);
   }
   return found;
 }

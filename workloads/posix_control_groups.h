@@ -3,8 +3,7 @@
 // A driver (Linux: cgroups(7)). Free functions without state; any thread. A process cannot leave
 // its group by forking or by beginning a session, so a group knows all that a copy started. What
 // groups limit is in workloads/posix_limits.h. They are made where the service manager leaves them
-// alone: below those of muster-workloads.service, or else of the unit that the agent is in
-// (Delegate=).
+// alone: below those of the unit that this process is in (Delegate=).
 #pragma once
 
 #include <cstdint>

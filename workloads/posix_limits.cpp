@@ -73,23 +73,16 @@ std::string outermost(const std::string& group) {
 
 // cgroups(7): a group of version 2 limits others only while no process is in it itself, but for the
 // machine's outermost. Some controllers could be switched on all the same, and then no process
-// would get into the groups below. Whoever keeps the unit of workloads up goes one further, and so
-// does an agent that is alone in a container. Where a service manager put the agent it stays:
-// nobody could be started there again.
-bool make_room(const std::string& directory) {
+// would get into the groups below. So this process goes one further, if it is alone there. An agent
+// that a service manager started stays: nobody could be started there again.
+bool make_room(const std::string& directory, Delegated delegated) {
   const std::string inside = read_proc(directory + "/cgroup.procs").value_or("");
   if (inside.empty() || !there(directory + "/cgroup.type")) return true;
-  const std::string self = std::to_string(::getpid());
-  const bool own = has_word(inside, self);
-  if (own && (inside != self + "\n" || there("/run/systemd/system"))) return false;
+  if (inside != std::to_string(::getpid()) + "\n") return false;
+  if (delegated == Delegated::No && there("/run/systemd/system")) return false;
   const std::string leaf = directory + "/apart";
   if (::mkdir(leaf.c_str(), 0755) != 0 && errno != EEXIST) return false;
-  for (std::string_view rest = inside; !rest.empty();) {
-    const auto end = std::min(rest.find('\n'), rest.size());
-    if (write_to(leaf + "/cgroup.procs", rest.substr(0, end)) != 0) return false;
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-  }
-  return true;
+  return write_to(leaf + "/cgroup.procs", "0") == 0;
 }
 
 std::string why_unkept(const std::string& controller, const std::string& unified, bool version_1) {
@@ -104,7 +97,7 @@ std::string why_unkept(const std::string& controller, const std::string& unified
            std::string(memory ? " (some want cgroup_enable=memory when they boot)" : "");
   }
   if (!version_1 && there("/run/systemd/system")) {
-    return "its agent was not started by muster.service, or muster-workloads.service does not run";
+    return "its agent was not started by muster.service";
   }
   return "its agent may not change control groups";
 }
@@ -150,10 +143,11 @@ std::vector<std::string> ControlGroups::directories() const {
   return all;
 }
 
-std::vector<std::string> enable_controllers(const std::string& directory) {
+std::vector<std::string> enable_controllers(const std::string& directory, Delegated delegated) {
   const std::string known = read_proc(directory + "/cgroup.controllers").value_or("");
   std::vector<std::string> enabled;
-  if (known.find_first_not_of(" \n") == std::string::npos || !make_room(directory)) return enabled;
+  if (known.find_first_not_of(" \n") == std::string::npos || !make_room(directory, delegated))
+    return enabled;
   for (const std::string controller : kLimitNames) {
     if (!has_word(known, controller)) continue;
     const std::string file = directory + "/cgroup.subtree_control";
@@ -162,7 +156,7 @@ std::vector<std::string> enable_controllers(const std::string& directory) {
   return enabled;
 }
 
-ControlGroups find_control_groups(const std::string& name) {
+ControlGroups find_control_groups(const std::string& name, Delegated delegated) {
   const ControlGroupPaths own = own_control_groups(name);
   const auto at = [&](const std::string& hierarchy) {
     const auto found = own.find(hierarchy);
@@ -171,7 +165,7 @@ ControlGroups find_control_groups(const std::string& name) {
   ControlGroups here;
   here.members = at(kUnified).empty() ? at(kNamed) : at(kUnified);
   if (!at(kUnified).empty()) {
-    for (const std::string& controller : enable_controllers(at(kUnified))) {
+    for (const std::string& controller : enable_controllers(at(kUnified), delegated)) {
       here.limiting[controller] = at(kUnified);
     }
   }

@@ -25,12 +25,17 @@ struct ControlGroups {
   [[nodiscard]] std::vector<std::string> directories() const;  // each once
 };
 
+// Whether this process has a unit to itself in which systemd will never start another.
+enum class Delegated { No, Yes };
+
 // Of this process. `name`: of a group that is made for a moment, to see whether it can be.
-[[nodiscard]] ControlGroups find_control_groups(const std::string& name);
+[[nodiscard]] ControlGroups find_control_groups(const std::string& name,
+                                                Delegated delegated = Delegated::No);
 
 // Has the groups below this directory of version 2 limit what it can; those of the three
 // controllers that do.
-std::vector<std::string> enable_controllers(const std::string& directory);
+std::vector<std::string> enable_controllers(const std::string& directory,
+                                            Delegated delegated = Delegated::No);
 
 // Makes the groups that hold a copy to `limits`, and writes these down there; directories, each
 // once. Also where nothing is limited there is one that counts memory. Errors name what cannot be

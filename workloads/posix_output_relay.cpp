@@ -1,7 +1,6 @@
 #include "workloads/posix_output_relay.h"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
@@ -15,11 +14,11 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "workloads/conmon_lines.h"
 #include "workloads/posix_output_file.h"
+#include "workloads/posix_passing.h"
 
 namespace muster::workloads {
 namespace {
@@ -35,23 +34,6 @@ struct Stream {
 struct Origin {
   InstanceId instance = 0;
   OutputForm form = OutputForm::Plain;
-};
-
-// What it is about with room for one descriptor beside it, aligned as cmsg(3) asks.
-struct Packet {
-  Packet() {
-    header.msg_iov = &data;
-    header.msg_iovlen = 1;
-    header.msg_control = room.data();
-    header.msg_controllen = room.size();
-  }
-  Packet(const Packet&) = delete;
-  Packet& operator=(const Packet&) = delete;
-
-  Origin origin;
-  iovec data{&origin, sizeof origin};
-  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> room{};
-  msghdr header{};
 };
 
 class Relay {
@@ -96,22 +78,18 @@ class Relay {
   }
 
   void take() {
-    Packet packet;
-    const ssize_t got = ::recvmsg(control_.get(), &packet.header, MSG_CMSG_CLOEXEC);
-    if (got < 0 && errno == EINTR) return;
-    const cmsghdr* const header = got > 0 ? CMSG_FIRSTHDR(&packet.header) : nullptr;
-    if (header == nullptr || header->cmsg_type != SCM_RIGHTS) {
+    Origin origin;
+    auto pipe = receive_with(control_.get(), std::as_writable_bytes(std::span(&origin, 1)));
+    if (!pipe || !pipe->good()) {
       control_.reset();
       // The agent is gone, and whoever waits for the end of its messages shall not wait for ours.
       const Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
       ::dup2(nowhere.get(), STDERR_FILENO);
       return;
     }
-    int pipe = -1;
-    std::memcpy(&pipe, CMSG_DATA(header), sizeof pipe);
     // The kernel does not wake us for one that nobody writes into any more when it comes.
-    Stream stream{packet.origin.instance, Descriptor(pipe)};
-    if (packet.origin.form == OutputForm::Conmon) stream.conmon.emplace();
+    Stream stream{origin.instance, std::move(*pipe)};
+    if (origin.form == OutputForm::Conmon) stream.conmon.emplace();
     if (pass_on(stream)) streams_.push_back(std::move(stream));
   }
 
@@ -139,18 +117,8 @@ bool parse(const char* text, T& number) {
 }  // namespace
 
 bool send_pipe(int control, InstanceId instance, OutputForm form, int pipe) {
-  Packet packet;
-  packet.origin = {instance, form};
-  cmsghdr* const header = CMSG_FIRSTHDR(&packet.header);
-  header->cmsg_level = SOL_SOCKET;
-  header->cmsg_type = SCM_RIGHTS;
-  header->cmsg_len = CMSG_LEN(sizeof pipe);
-  std::memcpy(CMSG_DATA(header), &pipe, sizeof pipe);
-  ssize_t sent = 0;
-  do {
-    sent = ::sendmsg(control, &packet.header, MSG_NOSIGNAL);
-  } while (sent < 0 && errno == EINTR);
-  return sent == static_cast<ssize_t>(sizeof packet.origin);
+  const Origin origin{instance, form};
+  return send_with(control, std::as_bytes(std::span(&origin, 1)), pipe);
 }
 
 int relay_outputs(int control, const RelayOptions& options) {

@@ -55,6 +55,21 @@ std::optional<std::string> environment_of(std::int64_t pid) {
   return environment;
 }
 
+// At most `count` of proc(5)'s, from its third on. The second is the command's name in parentheses
+// and may hold anything, so what follows its last ')' counts.
+std::vector<std::string_view> stat_fields(std::string_view text, std::size_t count) {
+  std::vector<std::string_view> fields;
+  const auto close = text.rfind(") ");
+  if (close == std::string_view::npos) return fields;
+  text.remove_prefix(close + 2);
+  while (!text.empty() && fields.size() < count) {
+    const auto end = std::min(text.find_first_of(" \n"), text.size());
+    fields.push_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return fields;
+}
+
 }  // namespace
 
 // Files of /proc are whole only when read in one go, and say nothing of their size.
@@ -72,21 +87,10 @@ std::optional<std::string> read_proc(const std::string& path) {
   return text;
 }
 
-// proc(5). The second field is the command's name in parentheses and may hold anything, so what
-// follows its last ')' counts.
 std::optional<ProcStat> read_stat(std::int64_t pid) {
   if (pid <= 0 || pid > std::numeric_limits<pid_t>::max()) return std::nullopt;
-  const auto text = read_proc(directory_of_process(pid) + "/stat");
-  if (!text) return std::nullopt;
-  const auto close = text->rfind(')');
-  if (close == std::string::npos || close + 2 >= text->size()) return std::nullopt;
-  std::vector<std::string_view> fields;  // fields[0] is proc(5)'s field 3
-  std::string_view rest = std::string_view(*text).substr(close + 2);
-  while (!rest.empty() && fields.size() < 20) {
-    const auto space = std::min(rest.find(' '), rest.size());
-    fields.push_back(rest.substr(0, space));
-    rest.remove_prefix(std::min(space + 1, rest.size()));
-  }
+  const std::string text = read_proc(directory_of_process(pid) + "/stat").value_or("");
+  const std::vector<std::string_view> fields = stat_fields(text, 20);
   ProcStat stat;
   stat.pid = pid;
   if (fields.size() < 20 || fields[0].size() != 1 || !parse_number(fields[1], stat.parent) ||
@@ -98,6 +102,19 @@ std::optional<ProcStat> read_stat(std::int64_t pid) {
   // The kernel forgets it now. It reads the state first, so a group can be gone (-1) beside any.
   if (stat.state == 'X' || stat.group < 0) return std::nullopt;
   return stat;
+}
+
+std::optional<int> wait_status_of(std::int64_t pid) {
+  constexpr std::size_t kUpToExitCode = 50;  // field 52
+  // Who may not trace it is shown 0, as for a success. The same right guards this link.
+  std::error_code error;
+  const std::string process = directory_of_process(pid);
+  if (std::filesystem::read_symlink(process + "/ns/pid", error).empty()) return std::nullopt;
+  const std::string text = read_proc(process + "/stat").value_or("");
+  const std::vector<std::string_view> fields = stat_fields(text, kUpToExitCode);
+  int status = 0;
+  if (fields.size() < kUpToExitCode || !parse_number(fields.back(), status)) return std::nullopt;
+  return status;
 }
 
 std::vector<std::int64_t> process_ids() { return ids_in("/proc"); }

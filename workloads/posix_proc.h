@@ -35,6 +35,9 @@ struct ProcStat {
 // Of a process or zombie; empty: there is none.
 [[nodiscard]] std::optional<ProcStat> read_stat(std::int64_t pid);
 
+// Of a zombie, as waitpid(2) gives it. Empty: it is gone, or this process may not know.
+[[nodiscard]] std::optional<int> wait_status_of(std::int64_t pid);
+
 // Of a process that has this start_time.
 [[nodiscard]] Duration age(std::uint64_t start_time);
 

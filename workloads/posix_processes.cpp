@@ -120,6 +120,11 @@ Result<int> open_pidfd(std::int64_t pid, std::uint64_t start_time) {
   return fail(Code::Exhausted, "cannot read /proc/" + std::to_string(pid) + "/stat");
 }
 
+Exit exit_from(int wait_status) {
+  if (WIFSIGNALED(wait_status)) return {0, WTERMSIG(wait_status)};
+  return {WEXITSTATUS(wait_status), 0};
+}
+
 std::optional<Exit> reap(std::int64_t pid) {
   if (pid <= 0 || pid > std::numeric_limits<pid_t>::max()) return std::nullopt;
   siginfo_t info{};
@@ -138,8 +143,7 @@ std::optional<Exit> exit_of_stranger(int pidfd) {
   info.mask = kExitKnown;
   if (::ioctl(pidfd, _IOWR(0xFF, 11, PidfdInfo), &info) != 0) return std::nullopt;
   if ((info.mask & kExitKnown) == 0) return std::nullopt;
-  if (WIFSIGNALED(info.exit_code)) return Exit{0, WTERMSIG(info.exit_code)};
-  return Exit{WEXITSTATUS(info.exit_code), 0};
+  return exit_from(info.exit_code);
 }
 
 std::vector<Process> find_by_environment(const std::map<std::string, std::string>& variables) {

@@ -53,6 +53,7 @@ struct Exit {
   int signal = 0;  // that killed it; 0: none
   bool operator==(const Exit&) const = default;
 };
+[[nodiscard]] Exit exit_from(int wait_status);  // as waitpid(2) gives it
 
 // Returns when the new program runs: with stdin from /dev/null, stdout and stderr appended to
 // output_path, no other descriptor, no signal blocked or handled, umask 022, in its own session.

@@ -15,6 +15,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "workloads/posix_control_groups.h"
+#include "workloads/posix_keeper.h"
 #include "workloads/posix_lineage.h"
 #include "workloads/posix_outputs.h"
 #include "workloads/posix_proc.h"
@@ -61,7 +62,7 @@ std::string group_name(const Surroundings& around, InstanceId instance) {
 // Of copies that ended while no agent was there, or whose last process hung in the kernel then. Not
 // while one is started, which enters its group after that was made.
 void remove_empty_groups(const Surroundings& around) {
-  for (const std::string& directory : around.groups.directories()) {
+  for (const std::string& directory : around.launcher->groups().directories()) {
     for (const std::string& group :
          workloads::control_groups_below(directory, group_prefix(around))) {
       if (workloads::control_group_members(group).empty()) workloads::remove_control_group(group);
@@ -115,17 +116,16 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     what.output_path = log_of(order.instance);
     what.seclusion = around_.seclusion;
     what.as_root = around_.as_root;
-    const std::string group = group_name(around_, order.instance);
-    if (!around_.groups.members.empty()) what.control_group = around_.groups.members + "/" + group;
-    asio::post(starting_, [self = shared_from_this(), what = std::move(what), group,
-                           limits = order.spec.limits, workload = order.spec.name,
-                           attempt = order.attempt]() mutable {
-      const Descriptor output = self->open_output(what, workload);
-      const Result<Process> process = self->start_within(what, group, limits);
-      // Asked and not assumed: it may not have been let in.
-      const Groups inside = process ? workloads::control_groups_of(process->pid, group) : Groups{};
-      asio::post(self->io_, [self, process, inside, attempt, instance = what.instance] {
-        if (!self->stopped_) self->started(instance, attempt, process, inside);
+    workloads::Launch launch{std::move(what),       group_name(around_, order.instance),
+                             order.spec.limits,     order.spec.name,
+                             order.spec.stop_grace, {}};
+    asio::post(starting_, [self = shared_from_this(), launch = std::move(launch),
+                           instance = order.instance, attempt = order.attempt]() mutable {
+      const Descriptor output = self->open_output(launch.start, launch.workload);
+      const Result<workloads::Launched> launched =
+          self->around_.launcher->launch(std::move(launch));
+      asio::post(self->io_, [self, launched, attempt, instance] {
+        if (!self->stopped_) self->started(instance, attempt, launched);
       });
     });
   }
@@ -237,25 +237,16 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     return Descriptor();
   }
 
-  // On the thread of starts.
-  [[nodiscard]] Result<Process> start_within(ProcessStart& what, const std::string& group,
-                                             const Limits& limits) const {
-    auto limiting = workloads::make_limiting_groups(around_.groups, group, limits);
-    if (!limiting) return tl::unexpected(limiting.error());
-    what.limiting_groups = std::move(*limiting);
-    return workloads::start_process(what);
-  }
-
   // On the thread of starts; once.
   void say_no_pipe(const std::string& text) {
     if (!std::exchange(said_no_pipes_, true)) say(Level::Warning, text);
   }
 
-  void started(InstanceId instance, std::uint64_t attempt, const Result<Process>& process,
-               const Groups& groups) {
-    if (!process) return post_(ProcessNotStarted{instance, attempt, process.error()});
-    watch(instance, *process, groups);  // first: the answer may be that it is to end
-    post_(ProcessStarted{instance, attempt, process->pid, process->start_time});
+  void started(InstanceId instance, std::uint64_t attempt,
+               const Result<workloads::Launched>& copy) {
+    if (!copy) return post_(ProcessNotStarted{instance, attempt, copy.error()});
+    watch(instance, copy->process, copy->groups);  // first: the answer may be that it is to end
+    post_(ProcessStarted{instance, attempt, copy->process.pid, copy->process.start_time});
   }
 
   void watch(InstanceId instance, const Process& process, const Groups& groups) {
@@ -293,9 +284,10 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     end_rest(process, true);
   }
 
-  // The leader is a zombie of ours until finish(), or init's: until then no other process gets its
-  // id. What it left is ended before anybody hears that it has ended, so that a successor finds its
-  // ports free. `first`: what is in other groups than the leader's has had no SIGTERM yet.
+  // The leader is a zombie of ours or its keeper's until finish(), or init's: until then no other
+  // process gets its id. What it left is ended before anybody hears that it has ended, so that a
+  // successor finds its ports free. `first`: what is in other groups than the leader's has had no
+  // SIGTERM yet.
   void end_rest(const Process& process, bool first) {
     const auto copy = copies_.find(process);
     if (copy == copies_.end()) return;
@@ -340,6 +332,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   void finish(const Process& process) {
     Copy& found = copies_.at(process);
     std::optional<Exit> exit = workloads::reap(process.pid);
+    if (!exit) exit = workloads::reap_kept(process);
     if (!exit && found.leader) exit = workloads::exit_of_stranger(found.leader->native_handle());
     const bool unreaped = workloads::start_time_of(process.pid) == process.start_time;
     if (!exit && unreaped && found.looks_for_exit-- > 0) {  // init may be about to
@@ -411,7 +404,9 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
       all.push_back({std::move(instance), started, age});
       continue;
     }
-    bool running = instance.pid != 0 && workloads::is_running(instance.pid, instance.start_time);
+    // One that is kept is adopted, too: watching it tells at once how it ended.
+    bool running = workloads::is_running(instance.pid, instance.start_time) ||
+                   workloads::is_kept({instance.pid, instance.start_time});
     if (!running) {
       // What a dead leader left behind must not be in the way of its successor.
       (void)workloads::signal_group(instance.pid, instance.start_time, SIGKILL);
@@ -426,8 +421,8 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
         running = true;
       } else {
         if (!left.empty()) workloads::kill_all(lineage);
-        if (!around.groups.members.empty()) {
-          lineage.control_group = around.groups.members + "/" + group_name(around, id);
+        if (const std::string& groups = around.launcher->groups().members; !groups.empty()) {
+          lineage.control_group = groups + "/" + group_name(around, id);
           workloads::kill_all(lineage);
         }
       }

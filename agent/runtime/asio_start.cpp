@@ -101,13 +101,23 @@ Surroundings surround(const Config& config, const std::string& cluster_id) {
   }
   Surroundings around = surroundings(config);
   around.cluster_id = cluster_id;
-  if (const Status hidden = workloads::can_seclude(); !hidden && config.allow_workloads) {
+  return around;
+}
+
+// What the node tells of its limits; the journal gets what else its workloads lack.
+std::vector<std::string> ask_launcher(workloads::Launcher& launcher, const Config& config) {
+  const Result<workloads::Shortcomings> lacks = launcher.shortcomings();
+  if (!lacks) {  // each start asks again, and tells what it cannot keep
+    say(Level::Warning, lacks.error().text);
+    return workloads::limits_text({});
+  }
+  if (lacks->unsecluded && config.allow_workloads) {
     say(Level::Warning,
-        "this agent may not hide its files from workloads (" + hidden.error().text + "): " +
+        "this agent may not hide its files from workloads (" + lacks->unsecluded->text + "): " +
             (config.allow_root_workloads ? "those of its own user can read them"
                                          : "with allow_root_workloads: false none is started"));
   }
-  return around;
+  return workloads::limits_text(lacks->unkept);
 }
 
 // What a master goes on with. A history that cannot be read says so when it is to be written.
@@ -175,7 +185,7 @@ Status find_workloads(const Config& config, Prepared& prepared) {
   if (!cluster) return tl::unexpected(cluster.error());
   prepared.recovered.cluster_id = std::move(*cluster);
   prepared.around = surround(config, prepared.recovered.cluster_id);
-  prepared.options.info.limits = workloads::limits_text(prepared.around.groups.unkept);
+  prepared.options.info.limits = ask_launcher(*prepared.around.launcher, config);
   prepared.recovered.instances = recover(std::move(*stored), prepared.around);
   end_left_probes(prepared.around);
   return {};

@@ -33,7 +33,8 @@ std::string group_of(std::uint64_t id, const Surroundings& around) {
 
 std::atomic<std::uint64_t> last_id = 0;  // of all probers: control groups are named by it
 
-ProcessStart start_of(std::uint64_t id, const RunCheck& order, const Surroundings& around) {
+// A probe gets what a copy gets, beside it: one that is out of memory does not end the copy.
+workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surroundings& around) {
   ProcessStart start;
   start.command = order.probe.command;
   start.env = order.env;
@@ -44,21 +45,8 @@ ProcessStart start_of(std::uint64_t id, const RunCheck& order, const Surrounding
   start.env.insert(around.env.begin(), around.env.end());
   start.seclusion = around.seclusion;
   start.as_root = around.as_root;
-  if (!around.groups.members.empty()) {
-    start.control_group = around.groups.members + "/" + group_of(id, around);
-  }
-  return start;
-}
-
-// A probe gets what a copy gets, beside it: one that is out of memory does not end the copy.
-Result<CommandEnd> run_within_limits(ProcessStart start, const std::string& group,
-                                     const RunCheck& order, const Surroundings& around, int stop) {
-  if (order.spec.limits != Limits{}) {
-    auto limiting = workloads::make_limiting_groups(around.groups, group, order.spec.limits);
-    if (!limiting) return tl::unexpected(limiting.error());
-    start.limiting_groups = std::move(*limiting);
-  }
-  return workloads::run_command(std::move(start), order.timeout, stop, marks_of(around));
+  return {std::move(start), group_of(id, around), order.spec.limits, "",
+          order.timeout,    marks_of(around)};
 }
 
 }  // namespace
@@ -132,20 +120,19 @@ void PosixExecProber::cancel(std::uint64_t check) {
 }
 
 void PosixExecProber::run(std::uint64_t id, const RunCheck& order, const Done& done, int stop) {
-  const Result<CommandEnd> end =
-      run_within_limits(start_of(id, order, around_), group_of(id, around_), order, around_, stop);
+  const auto ran = around_.launcher->launch(launch_of(id, order, around_), stop);
   {
     const std::lock_guard lock(mutex_);
     if (!checks_.at(id).wanted.good()) return;
   }
-  if (!end) return done(CheckResult::NotMade, end.error().text);
-  const bool passed = end->in_time && end->exit == workloads::Exit{};
-  done(passed ? CheckResult::Passed : CheckResult::Failed, text_of(*end, order.probe));
+  if (!ran) return done(CheckResult::NotMade, ran.error().text);
+  const bool passed = ran->end.in_time && ran->end.exit == workloads::Exit{};
+  done(passed ? CheckResult::Passed : CheckResult::Failed, text_of(ran->end, order.probe));
 }
 
 void end_left_probes(const Surroundings& around) {
   std::vector<std::string> groups;
-  for (const std::string& directory : around.groups.directories()) {
+  for (const std::string& directory : around.launcher->groups().directories()) {
     for (std::string& group : workloads::control_groups_below(directory, group_prefix(around))) {
       groups.push_back(std::move(group));
     }

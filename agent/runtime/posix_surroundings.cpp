@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 
@@ -68,6 +69,16 @@ std::string http_address(const Config& config) {
   return (config.secured() ? "https://" : "") + here.text();
 }
 
+// muster.service names the socket, which is root's alone.
+std::shared_ptr<workloads::Launcher> launcher_for(const std::string& agent_id) {
+  const char* const socket = ::secure_getenv("MUSTER_LAUNCHER");
+  if (socket != nullptr && *socket != '\0' && ::geteuid() == 0) {
+    return std::make_shared<workloads::Launcher>(std::string(socket));
+  }
+  return std::make_shared<workloads::Launcher>(
+      workloads::find_control_groups("muster-" + agent_id));
+}
+
 }  // namespace
 
 Surroundings surroundings(const Config& config) {
@@ -77,7 +88,7 @@ Surroundings surroundings(const Config& config) {
   made.agent_id = id_of(config.data_dir);
   made.env["MUSTER_HTTP_ADDRESS"] = http_address(config);
   if (config.secured()) made.env["MUSTER_CA"] = public_authorities(config);
-  made.groups = workloads::find_control_groups("muster-" + made.agent_id);
+  made.launcher = launcher_for(made.agent_id);
   made.seclusion = seclusion(config);
   made.as_root = config.allow_root_workloads;
   made.outputs = {config.data_dir + "/logs", config.logs.max_bytes,

@@ -5,12 +5,13 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 
 #include "agent/config/config.h"
 #include "base/error.h"
 #include "workloads/posix_kept_outputs.h"
-#include "workloads/posix_limits.h"
+#include "workloads/posix_launcher.h"
 #include "workloads/posix_output_relay.h"
 #include "workloads/posix_seclusion.h"
 
@@ -27,7 +28,7 @@ struct Surroundings {
   std::string agent_id;
   std::string cluster_id;                  // empty: not known yet
   std::map<std::string, std::string> env;  // how workloads reach this agent
-  workloads::ControlGroups groups;         // where those of copies are made
+  std::shared_ptr<workloads::Launcher> launcher = std::make_shared<workloads::Launcher>();
   workloads::Seclusion seclusion;
   bool as_root = true;  // workloads may be root
   workloads::RelayOptions outputs;

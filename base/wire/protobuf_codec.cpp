@@ -11,20 +11,6 @@ namespace {
 constexpr std::size_t kPacketBytesMax = 65535;
 constexpr std::size_t kStateBytesMax = std::size_t{1} << 30;  // libprotobuf ends at 2 GiB
 
-// `object` outlives the call and names what `bytes` should be.
-template <class M, class T = M, class Key = NoKey>
-Result<T> value_of(std::string_view bytes,
-                   std::size_t bytes_max,
-                   Code code,
-                   std::string_view object) {
-  Reader reader(code, object);
-  Result<T> value(tl::in_place);
-  Key key{};
-  decode<M>(bytes, bytes_max, *value, key, reader);
-  if (reader.failed()) value = reader.failure();
-  return value;
-}
-
 StoredRequests stored(const RememberedRequests& requests) {
   StoredRequests out{.ids = {}, .results = {}, .clock = requests.clock()};
   out.ids.reserve(requests.size());

@@ -1,6 +1,6 @@
 // How do structs become protobuf's bytes, and come back, by their lists of fields?
 //
-// A driver (libprotobuf); internal to base/wire/protobuf_codec.cpp. What is below goes over a list
+// A driver (libprotobuf); for the sources of codecs, and no header. What is below goes over a list
 // at compile time: fields are written in its order, with nothing to sort or allocate for each.
 // Decoding first looks at all bytes (admitted()), then finds what came last of each field of a
 // message, and checks it in the order of the list.
@@ -448,6 +448,20 @@ void decode(std::string_view bytes, std::size_t bytes_max, T& value, Key& key, R
   if (admitted(bytes, bytes_max, ShapeOf<M, T, Key>::kShape, reader)) {
     read<M>(bytes, value, key, reader);
   }
+}
+
+// `object` outlives the call and names what `bytes` should be.
+template <class M, class T = M, class Key = NoKey>
+Result<T> value_of(std::string_view bytes,
+                   std::size_t bytes_max,
+                   Code code,
+                   std::string_view object) {
+  Reader reader(code, object);
+  Result<T> value(tl::in_place);
+  Key key{};
+  decode<M>(bytes, bytes_max, *value, key, reader);
+  if (reader.failed()) value = reader.failure();
+  return value;
 }
 
 }  // namespace muster::protobuf

@@ -223,14 +223,14 @@ class Files(unittest.TestCase):
 
     def test_the_clock_is_read_with_the_rights_of_the_shipped_unit(self):
         unit = (harness.ROOT / "systemd/muster.service").read_text()
-        taken = [name.lower().removeprefix("cap_") for line in
-                 re.findall(r"^CapabilityBoundingSet=~(.+)$", unit, re.M) for name in line.split()]
-        self.assertIn("sys_time", taken)
+        left = [name.lower().removeprefix("cap_") for line in
+                re.findall(r"^CapabilityBoundingSet=(.+)$", unit, re.M) for name in line.split()]
+        self.assertNotIn("sys_time", left)
         # Each of these forbids adjtimex(2) altogether, not only to set the clock.
         self.assertNotRegex(unit, r"(?m)^(ProtectClock=yes|SystemCallFilter=~?.*@clock)")
         address = f"{harness.free_network()}9"
         text = self.metrics_of(address, within=(
-            "setpriv", "--bounding-set", ",".join(f"-{name}" for name in taken)))
+            "setpriv", "--bounding-set", ",+".join(["-all", *left])))
         self.assertIn("\nnode_timex_offset_seconds ", text)
 
     def beyond_loopback(self, *agent):

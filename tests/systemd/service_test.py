@@ -1,19 +1,9 @@
 """Does the shipped unit keep its promises under a real systemd? `./run test-systemd`, as root."""
 import contextlib
 import json
-import re
 import threading
 
 import bed
-
-
-# A user's setuid program, and a container of their own.
-FREE = """name: free
-command: [/bin/sh, -ec, "passwd --status; unshare --map-root-user --mount-proc --pid --fork id; echo that is all"]
-user: nobody
-restart: {policy: never}
-constraints: [node == n2]
-"""
 
 
 class Service(bed.Bed):
@@ -47,26 +37,6 @@ class Service(bed.Bed):
         self.wait_for("the agent", lambda: "active" in self.bed(
             "sh", node, "sh", "-c", "systemctl is-active muster || true").split())
         self.assertTrue(self.runs(*before))
-
-    def test_limits_hold_through_a_restart(self):
-        nodes = json.loads(self.muster("nodes", "-o", "json"))["nodes"]
-        self.assertEqual({node["name"]: node["unkept_limits"] for node in nodes}, {"n1": {}, "n2": {}, "n3": {}})
-        held = bed.WORK.replace("work", "held", 1) + "limits: {memory: 16MiB, pids: 9}\n"
-        self.muster("apply", "-f", "-", input=held)
-        self.addCleanup(self.muster, "stop", "held")
-
-        def copy():
-            workload = json.loads(self.muster("workloads", "held", "-o", "json"))
-            return next((one for one in workload["instances"] if one["phase"] == "ready"), None)
-        node, pid = (held := self.wait_for("its copy", copy))["node"], held["pid"]
-        look = ("sh", node, "sh", "-c", f"cat /proc/{pid}/cgroup /proc/{pid}/oom_score_adj; cd /sys/fs/cgroup; "
-                "cat $(find . -path '*/muster-workloads.service/muster-*/pids.max' | xargs grep -lx 9)")
-        before = self.bed(*look)
-        self.assertIn("/muster-workloads.service/muster-", before)
-        self.assertTrue(before.endswith("\n0\n9\n"), before)
-        self.bed("sh", node, "sh", "-c", "systemctl daemon-reload; systemctl restart muster")
-        self.assertEqual(self.bed(*look), before)
-        self.assertEqual(self.wait_for("its copy", copy)["pid"], pid)
 
     def test_who_stops_the_service_has_its_work_done_elsewhere(self):
         node, pid = self.lone_copy()
@@ -145,17 +115,6 @@ class Service(bed.Bed):
         self.wait_for("the node", lambda: self.states()[node] == "alive")
         journal = self.bed("sh", node, "journalctl", "--boot=-1", "--output=cat")
         self.assertNotIn("Sending SIGKILL to remaining", journal)
-
-    def test_its_walls_leave_workloads_what_they_need(self):
-        answer = self.bed("sh", "n2", "systemd-analyze", "security", "--no-pager", "muster")
-        exposure = re.search(r"exposure level .*: ([\d.]+)", answer)[1]
-        print(f"systemd-analyze security of a node that takes workloads: {exposure}")
-        self.assertLessEqual(float(exposure), 7.6)
-        self.addCleanup(self.muster, "stop", "free")
-        self.muster("apply", "-f", "-", "--wait", input=FREE)
-        said = self.wait_for("its words", lambda: "that is all" in (
-            text := self.muster("logs", "free")) and text)
-        self.assertRegex(said, r"(?s)^nobody L .*uid=0\(root\)")
 
     def test_a_reload_takes_what_changed_or_fails_with_the_reason(self):
         file = "/etc/muster/muster.yaml"

@@ -1,0 +1,135 @@
+"""Do processes run outside the agent's sandbox, each in a scope? `./run test-systemd`, as root."""
+import json
+import re
+
+import bed
+
+
+class Processes(bed.Bed):
+    def shell(self, script):
+        return self.bed("sh", "n2", "sh", "-ec", script)
+
+    def place(self, name, script, **keys):
+        spec = {"name": name, "command": ["/bin/sh", "-ec", script], "constraints": ["node == n2"], **keys}
+        self.muster("apply", "-f", "-", input=json.dumps(spec))
+
+    def copy(self, name, phase="ready"):
+        def look():
+            copies = json.loads(self.muster("workloads", name, "-o", "json"))["instances"]
+            return next((one for one in copies if one["phase"] == phase), None)
+        return self.wait_for(f"{name} to be {phase}", look)
+
+    def scopes(self, name):
+        return self.shell(f"systemctl list-units --all --no-legend 'muster-{name}-*.scope'").splitlines()
+
+    def said(self, name, last):
+        return self.wait_for(last, lambda: last in (text := self.muster("logs", name)) and text)
+
+    def test_the_agent_is_walled_in_and_its_workloads_are_not(self):
+        exposure = re.search(r"exposure level .*: ([\d.]+)", self.shell("systemd-analyze security muster"))[1]
+        print(f"systemd-analyze security of a node that takes workloads: {exposure}")
+        self.assertLessEqual(float(exposure), 4.0)
+        # A user's setuid program, and a container of their own.
+        free = "passwd --status; unshare --map-root-user --mount-proc --pid --fork id"
+        self.place("free", f"{free}; ulimit -n; ls /var/lib/muster; echo the end >/dev/stderr; exec sleep 1d",
+                   user="nobody", postStart=["sh", "-ec", free],
+                   readiness={"exec": {"command": ["sh", "-ec", free]}, "periodSeconds": 0.5, "timeoutSeconds": 10})
+        self.copy("free")
+        files = self.shell("prlimit -p $(systemctl show -P MainPID muster) -n -o SOFT --noheadings").strip()
+        self.assertRegex(self.said("free", "the end"), rf"^nobody L .*\nuid=0\(root\).*\n{files}\nthe end")
+        self.muster("stop", "free")
+        self.wait_for("its scope to go", lambda: not self.scopes("free"))
+
+    def test_only_root_reaches_the_launcher(self):
+        self.assertEqual(self.shell("stat -c '%a %U' /run/muster-launcher.socket"), "600 root\n")
+
+    def test_limits_hold_through_a_restart(self):
+        nodes = json.loads(self.muster("nodes", "-o", "json"))["nodes"]
+        self.assertEqual({node["name"]: node["unkept_limits"] for node in nodes}, {"n1": {}, "n2": {}, "n3": {}})
+        self.place("held", "until [ -e /run/grow ]; do sleep 0.1; done; exec tail /dev/zero",
+                   limits={"memory": "16MiB", "pids": 9}, restart={"policy": "never"})
+        pid = self.copy("held")["pid"]
+        look = (f"grep -E 'pids|memory|^0' /proc/{pid}/cgroup; cat /proc/{pid}/oom_score_adj "
+                "$(find /sys/fs/cgroup -path '*/muster-held-*.scope/muster-*/pids.max')")
+        before = self.shell(look)
+        self.assertRegex(before, r"(?s)/system-muster.slice/muster-held-[\d-]+.scope/.*\n0\n9\n$")
+        self.shell("systemctl daemon-reload; systemctl restart muster")
+        self.assertEqual(self.shell(look), before)
+        self.assertEqual(self.copy("held")["pid"], pid)
+        self.shell("touch /run/grow")
+        self.assertIn("out of memory (limit 16MiB)", str(self.copy("held", "failed")))
+
+    def test_how_a_job_ended_waits_for_an_agent_that_is_away(self):
+        pids = []
+        for name, status in (("good", 0), ("bad", 3)):
+            self.place(name, f"setsid sleep 1d & trap 'exit {status}' USR1; echo waiting; wait",
+                       user="nobody", restart={"policy": "never"})
+            pids.append(self.copy(name)["pid"])
+            self.said(name, "waiting")
+        self.shell("systemctl restart muster")  # what it started is written down by then
+        self.shell("systemctl kill --kill-whom=main --signal=USR1 muster")
+        self.wait_for("no agent", lambda: self.shell("systemctl show -P ActiveState muster") == "inactive\n")
+        self.shell(f"kill -USR1 {pids[0]} {pids[1]}")
+        for pid in pids:
+            self.wait_for("its end", lambda pid=pid: ") Z " in self.shell(f"cat /proc/{pid}/stat"))
+        self.shell("systemctl start muster")
+        self.copy("good", "done")
+        self.assertIn("exit 3", str(self.copy("bad", "failed")))
+        self.wait_for("their scopes to go", lambda: not self.scopes("good") and not self.scopes("bad"))
+
+    def test_work_outlives_its_keeper_and_the_launcher(self):
+        self.place("orphan", "exec sleep 1d")
+        pid = self.copy("orphan")["pid"]
+        self.shell(f"kill -KILL $(cut -d' ' -f4 /proc/{pid}/stat); systemctl stop 'muster-launcher@*'")
+        self.place("next", "exec sleep 1d")
+        self.assertEqual(self.copy("next")["restarts"], 0)
+        self.assertTrue(self.runs("n2", pid))
+        self.muster("stop", "orphan")
+        self.wait_for("its scope to go", lambda: not self.scopes("orphan"))
+
+    def test_what_cannot_start_says_why_and_leaves_no_scope(self):
+        self.place("lost", "true", workingDir="/nowhere")
+        self.assertIn("working directory /nowhere", str(self.copy("lost", "refused")))
+        self.wait_for("its scope to go", lambda: not self.scopes("lost"))
+
+    def test_without_a_launcher_a_copy_says_so_and_is_tried_again(self):
+        self.addCleanup(self.shell, "systemctl start muster-launcher.socket")
+        self.shell("systemctl stop muster-launcher.socket 'muster-launcher@*'")
+        self.place("later", "exec sleep 1d", restart={"initialDelay": "1s", "maxDelay": "1s"})
+        self.assertIn("cannot reach the launcher", str(self.copy("later", "backoff")))
+        self.doCleanups()
+        self.copy("later")
+
+    def test_without_a_bus_a_copy_runs_without_a_scope(self):
+        bus = "/run/dbus/system_bus_socket"
+        self.shell(f"mv {bus} {bus}.away")
+        self.addCleanup(self.shell, f"mv {bus}.away {bus}")
+        self.place("plain", "exec sleep 1d", limits={"pids": 9})
+        pid = self.copy("plain")["pid"]
+        self.assertIn("/muster-launcher@", self.shell(f"cat /proc/{pid}/cgroup"))
+        self.doCleanups()
+        self.shell("systemctl restart muster")
+        self.assertTrue(self.runs("n2", pid))
+        self.muster("stop", "plain")
+        self.wait_for("its end", lambda: not self.runs("n2", pid))
+
+    def test_a_hook_ends_with_an_agent_that_is_killed(self):
+        self.place("hooked", "exec sleep 1d", postStart=["sh", "-c", "echo $$ >>/run/hooks; exec sleep 1d"])
+        self.addCleanup(self.muster, "stop", "hooked")
+        hook, = self.wait_for("the hook", lambda: self.shell("cat /run/hooks || true").split())
+        self.shell("systemctl kill --kill-whom=main --signal=KILL muster")
+        self.wait_for("its end", lambda: not self.runs("n2", hook))
+
+    def test_a_shutdown_runs_hooks_before_systemd_ends_a_scope(self):
+        self.place("last", "trap 'echo term >>/root/order; exit' TERM; echo waiting; sleep 1d & wait",
+                   preStop=["sh", "-c", "echo hook >>/root/order"])
+        self.addCleanup(self.muster, "stop", "last")
+        self.copy("last")
+        self.said("last", "waiting")
+        self.bed("stop", "n2")
+        self.bed("start", "n2")
+        self.assertEqual(self.shell("cat /root/order"), "hook\nterm\n")
+
+
+if __name__ == "__main__":
+    bed.main()

@@ -1,0 +1,43 @@
+// Who launches an agent's programs: the agent itself, or a process outside its sandbox?
+//
+// A driver (unix(7)). Blocks; any threads at once, but not the control thread. A child inherits
+// every restriction of its parent's unit. So the hardened muster.service connects to
+// muster-launcher.socket, systemd starts a launcher for that connection, and the launcher forks a
+// keeper for each program (posix_keeper.h). A launcher that is gone is replaced at the next launch.
+#pragma once
+
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "base/error.h"
+#include "base/posix_file.h"
+#include "workloads/posix_launch.h"
+
+namespace muster::workloads {
+
+class Launcher {
+ public:
+  // Programs become children of this process.
+  explicit Launcher(ControlGroups here = {}) : here_(std::move(here)) {}
+  // They become children of keepers; `socket` is the path that leads to a launcher.
+  explicit Launcher(std::string socket) : socket_(std::move(socket)) {}
+
+  // As launch_child(). Internal also: no launcher answers.
+  [[nodiscard]] Result<Launched> launch(Launch launch, int stop = -1);
+  [[nodiscard]] Result<Shortcomings> shortcomings();
+
+  // Where this process makes groups; nowhere when keepers make them.
+  [[nodiscard]] const ControlGroups& groups() const { return here_; }
+
+ private:
+  [[nodiscard]] Result<Shortcomings> connect();  // with mutex_ held
+  [[nodiscard]] Result<Descriptor> call_keeper();
+
+  const ControlGroups here_;
+  const std::string socket_;
+  std::mutex mutex_;
+  Descriptor launcher_;
+};
+
+}  // namespace muster::workloads

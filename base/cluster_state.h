@@ -26,8 +26,8 @@ namespace muster {
 
 // The newest format of the state, and of the commands that lead to it, that is read. 1: before
 // keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
-// restarted, and requests remembered by time.
-inline constexpr std::uint32_t kStateVersion = 4;
+// restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up.
+inline constexpr std::uint32_t kStateVersion = 5;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.

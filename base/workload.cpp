@@ -4,7 +4,7 @@ namespace muster {
 namespace {
 
 constexpr std::uint32_t kAlways = 1;
-constexpr std::uint32_t kSecondRelease = 4;
+constexpr std::uint32_t kWithDrivers = 5;
 
 bool is_new(const std::optional<ProbeSpec>& probe) {
   return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0});
@@ -25,8 +25,6 @@ bool is_new(const WorkloadSpec& spec) {
 
 }  // namespace
 
-std::uint32_t read_since(const WorkloadSpec& spec) {
-  return is_new(spec) ? kSecondRelease : kAlways;
-}
+std::uint32_t read_since(const WorkloadSpec& spec) { return is_new(spec) ? kWithDrivers : kAlways; }
 
 }  // namespace muster

@@ -6,9 +6,9 @@
 namespace muster::failover {
 namespace {
 
-constexpr std::uint32_t kFormerSince = 4;  // version that knows what earlier revisions run
-constexpr std::uint32_t kProbesSince = 4;  // version whose events tell what probes say, and when
-                                           // a copy is started again
+constexpr std::uint32_t kFormerSince = 4;     // version that knows what earlier revisions run
+constexpr std::uint32_t kProbesSince = 4;     // version whose events tell what probes say
+constexpr std::uint32_t kNextStartSince = 5;  // and when a copy is started again
 
 tl::unexpected<Error> gone(InstanceId instance) {
   return fail(Code::NotFound, "instance " + std::to_string(instance) + " is not on record");
@@ -204,7 +204,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     if (asked && status.why.find(status.probe) == std::string::npos) {
       text += ", not ready: " + status.probe;
     }
-    if (version_ >= kProbesSince) text += next_start_text(status);
+    if (version_ >= kNextStartSince) text += next_start_text(status);
     if (given_up(state_, placement) == GivenUp::Everywhere) {
       text += "; nobody tries it again until the workload is applied or restarted";
     }

@@ -259,6 +259,7 @@ class Examples {
     spec.liveness.emplace().kind = ProbeKind::Grpc;
     spec.liveness->service = "shop";
     add4(PutWorkload{spec});
+    all_.back().version = 5;
   }
 
   static constexpr std::uint64_t kRenewedAt = 1174;

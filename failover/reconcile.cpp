@@ -22,14 +22,15 @@ const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision
   return record.spec;
 }
 
-std::vector<rpc::Assignment> assignments_for(const ClusterState& state, const NodeName& node) {
+std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Placements& copies) {
   std::vector<rpc::Assignment> items;
-  for (const auto& [id, placement] : state.placements) {
-    if (placement.node != node || placement.lost) continue;
+  for (const Placement* copy : copies) {
+    const Placement& placement = *copy;
+    if (placement.lost) continue;
     // A copy that has done its work is not run again by an agent that has forgotten it.
     if (placement.wanted == Wanted::Run && placement.status.phase == Phase::Done) continue;
     rpc::Assignment item;
-    item.instance = id;
+    item.instance = placement.instance;
     item.token = placement.token;
     item.revision = placement.revision;
     item.wanted = placement.wanted;

@@ -10,6 +10,7 @@
 #include "base/cluster_state.h"
 #include "base/command.h"
 #include "base/rpc.h"
+#include "failover/copies_by.h"
 
 namespace muster::failover {
 
@@ -19,11 +20,11 @@ inline constexpr std::string_view kAdopted = "adopted";
 // What copies of this revision run, as far as that is known.
 [[nodiscard]] const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision);
 
-// Everything that `node` must run or stop: its whole list, ordered by instance. An agent stops what
-// it runs and does not find here. The spec counts only when the agent sees the instance for the
-// first time: an instance never changes.
-[[nodiscard]] std::vector<rpc::Assignment> assignments_for(const ClusterState& state,
-                                                           const NodeName& node);
+// Everything that the node of these copies must run or stop: its whole list, ordered by instance.
+// An agent stops what it runs and does not find here. The spec counts only when the agent sees the
+// instance for the first time: an instance never changes.
+[[nodiscard]] std::vector<rpc::Assignment> assignments_of(const ClusterState& state,
+                                                          const Placements& copies);
 
 // The commands that take an agent's registration into the state, in order: the node is up; lost
 // copies that it still runs are kept, those that it does not run are forgotten unless they had

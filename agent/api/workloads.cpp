@@ -12,12 +12,15 @@
 #include "agent/api/json.h"
 #include "base/ladder.h"
 #include "base/problem.h"
+#include "failover/copies_by.h"
 #include "failover/placement.h"
 #include "workloads/workload_json.h"
 
 namespace muster::agent {
 namespace {
 
+using failover::CopiesBy;
+using failover::Placements;
 using nlohmann::json;
 
 struct Copies {
@@ -25,13 +28,13 @@ struct Copies {
   std::size_t ready = 0;
 };
 
-Copies count_copies(const ClusterState& state, std::string_view workload) {
+CopiesBy by_workload(const ClusterState& state) { return {&Placement::workload, state}; }
+
+Copies count_copies(const Placements& placed) {
   Copies copies;
-  for (const auto& [id, placement] : state.placements) {
-    if (placement.workload != workload || placement.lost || placement.wanted != Wanted::Run) {
-      continue;
-    }
-    const Phase phase = placement.status.phase;
+  for (const Placement* copy : placed) {
+    if (copy->lost || copy->wanted != Wanted::Run) continue;
+    const Phase phase = copy->status.phase;
     if (phase == Phase::Ready) ++copies.ready;
     if (phase == Phase::Ready || phase == Phase::Running) ++copies.running;
   }
@@ -64,11 +67,9 @@ json instance_json(const Placement& placement, const ClusterState& state) {
           {"replaces", placement.replaces}};
 }
 
-json instances_json(const ClusterState& state, std::string_view workload) {
+json instances_json(const ClusterState& state, const Placements& placed) {
   json list = json::array();
-  for (const auto& [id, placement] : state.placements) {
-    if (placement.workload == workload) list.push_back(instance_json(placement, state));
-  }
+  for (const Placement* copy : placed) list.push_back(instance_json(*copy, state));
   return list;
 }
 
@@ -78,10 +79,11 @@ json waiting_json(const MasterView& master, const std::string& name) {
   return why == master.waits->end() ? json() : json(why->second);
 }
 
-json workload_json(const MasterView& master, const WorkloadRecord& record) {
+json workload_json(const MasterView& master, const WorkloadRecord& record,
+                   const Placements& placed) {
   const ClusterState& state = *master.state;
   const WorkloadSpec& spec = record.spec;
-  const Copies copies = count_copies(state, spec.name);
+  const Copies copies = count_copies(placed);
   const auto unplaceable = state.unplaceable.find(spec.name);
   return {{"name", spec.name},
           {"replicas", spec.on_every_node ? json() : json(spec.replicas)},
@@ -95,16 +97,14 @@ json workload_json(const MasterView& master, const WorkloadRecord& record) {
           {"unplaceable",
            unplaceable == state.unplaceable.end() ? json::array() : json(unplaceable->second)},
           {"waiting", waiting_json(master, spec.name)},
-          {"instances", instances_json(state, spec.name)}};
+          {"instances", instances_json(state, placed)}};
 }
 
 // A workload that was stopped: its copies are all that is left.
-json stopped_json(const ClusterState& state, const std::string& name) {
-  const Copies copies = count_copies(state, name);
+json stopped_json(const ClusterState& state, const std::string& name, const Placements& placed) {
+  const Copies copies = count_copies(placed);
   std::uint64_t revision = 0;
-  for (const auto& [id, placement] : state.placements) {
-    if (placement.workload == name) revision = std::max(revision, placement.revision);
-  }
+  for (const Placement* copy : placed) revision = std::max(revision, copy->revision);
   return {{"name", name},
           {"replicas", 0},
           {"on_every_node", false},
@@ -116,7 +116,7 @@ json stopped_json(const ClusterState& state, const std::string& name) {
           {"port", 0},
           {"unplaceable", json::array()},
           {"waiting", nullptr},
-          {"instances", instances_json(state, name)}};
+          {"instances", instances_json(state, placed)}};
 }
 
 std::set<std::string> names_of(const ClusterState& state) {
@@ -126,11 +126,11 @@ std::set<std::string> names_of(const ClusterState& state) {
   return names;
 }
 
-json any_json(const MasterView& master, const std::string& name) {
+json any_json(const MasterView& master, const std::string& name, const CopiesBy& copies) {
   const ClusterState& state = *master.state;
   const auto record = state.workloads.find(name);
-  return record == state.workloads.end() ? stopped_json(state, name)
-                                         : workload_json(master, record->second);
+  return record == state.workloads.end() ? stopped_json(state, name, copies.of(name))
+                                         : workload_json(master, record->second, copies.of(name));
 }
 
 // --- what led there ---
@@ -185,7 +185,7 @@ ApiResponse why(const ViewRead& read, const std::string& workload, const std::st
   if (steps.empty() && !names_of(*master.state).contains(workload)) {
     return problem(Error{Code::NotFound, "no workload is called " + in_quotes(workload)});
   }
-  const json body{{"workload", any_json(master, workload)},
+  const json body{{"workload", any_json(master, workload, by_workload(*master.state))},
                   {"instance", instance.empty() ? json() : json(std::stoull(instance))},
                   {"events", std::move(steps)},
                   {"stale", !master.has_leader},
@@ -198,8 +198,9 @@ ApiResponse why(const ViewRead& read, const std::string& workload, const std::st
 ApiResponse workload_list(const ViewRead& read) {
   const MasterView& master = read.master();
   json list = json::array();
+  const CopiesBy copies = by_workload(*master.state);
   for (const std::string& name : names_of(*master.state)) {
-    list.push_back(any_json(master, name));
+    list.push_back(any_json(master, name, copies));
   }
   return listing("workloads", std::move(list), master);
 }
@@ -210,7 +211,7 @@ ApiResponse one_workload(const ViewRead& read) {
   if (!names_of(*master.state).contains(name)) {
     return problem(Error{Code::NotFound, "no workload is called " + in_quotes(name)});
   }
-  json out = any_json(master, name);
+  json out = any_json(master, name, by_workload(*master.state));
   const auto record = master.state->workloads.find(name);
   out["spec"] =
       record == master.state->workloads.end() ? json() : workloads::to_json(record->second.spec);
@@ -237,9 +238,10 @@ ApiResponse why_instance(const ViewRead& read) {
 std::string spec_text(const WorkloadSpec& spec) { return json_text(workloads::to_json(spec)); }
 
 std::size_t workloads_ready(const ClusterState& state) {
+  const CopiesBy copies = by_workload(state);
   return static_cast<std::size_t>(
       std::count_if(state.workloads.begin(), state.workloads.end(), [&](const auto& workload) {
-        return count_copies(state, workload.first).ready >=
+        return count_copies(copies.of(workload.first)).ready >=
                failover::wanted_copies(state, workload.second.spec);
       }));
 }

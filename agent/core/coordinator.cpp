@@ -126,17 +126,20 @@ std::vector<std::string> Coordinator::images_for(const NodeName& node) const {
 void Coordinator::push_assignments(const ClusterState& state) {
   const bool same = state.placements == pushed_.placements && state.workloads == pushed_.workloads;
   if (!same || state.nodes != pushed_.nodes) ahead_ = failover::images_ahead(state);
+  std::optional<failover::CopiesBy> copies;
   for (auto& [stream, agent] : agents_) {
     const bool told = same && agent.sent && agent.images == images_for(agent.node);
-    if (agent.admitted && !told) push_assignments(state, stream, agent);
+    if (!agent.admitted || told) continue;
+    if (!copies) copies.emplace(&Placement::node, state);
+    push_assignments(state, stream, agent, failover::assignments_of(state, copies->of(agent.node)));
   }
   pushed_ = state;
 }
 
-void Coordinator::push_assignments(const ClusterState& state, StreamId stream, Agent& agent) {
+void Coordinator::push_assignments(const ClusterState& state, StreamId stream, Agent& agent,
+                                   std::vector<rpc::Assignment> items) {
   const auto record = state.nodes.find(agent.node);
   if (record == state.nodes.end() || record->second.state != NodeState::Alive) return;
-  std::vector<rpc::Assignment> items = failover::assignments_for(state, agent.node);
   const std::vector<std::string> images = images_for(agent.node);
   if (agent.sent == items && agent.images == images) return;
   // What it said of copies that are forgotten by now is of no use any more.

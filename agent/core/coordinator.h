@@ -166,7 +166,8 @@ class Coordinator {
   void reply_all();
   [[nodiscard]] std::vector<std::string> images_for(const NodeName& node) const;
   void push_assignments(const ClusterState& state);
-  void push_assignments(const ClusterState& state, StreamId stream, Agent& agent);
+  void push_assignments(const ClusterState& state, StreamId stream, Agent& agent,
+                        std::vector<rpc::Assignment> items);
   [[nodiscard]] rpc::HelloReply reply() const;
   void cut_silent(Instant now);
   // What an agent says of its instances, the last word on each; false: of more than there can be.

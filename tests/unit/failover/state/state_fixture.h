@@ -20,6 +20,11 @@ namespace muster::failover {
 
 using namespace std::chrono_literals;
 
+inline std::vector<rpc::Assignment> assignments_for(const ClusterState& state,
+                                                    const NodeName& node) {
+  return assignments_of(state, CopiesBy(&Placement::node, state).of(node));
+}
+
 struct StateTest : testing::Test {
   Result<Outcome> put(CommandBody body, std::string request = {}) {
     wall += 1s;

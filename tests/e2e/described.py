@@ -44,7 +44,8 @@ class Described:
         return {(one["in"], one["name"]) for one in map(self.follow, listed)}
 
     def fits(self, value, schema, what):
-        validator = jsonschema.Draft202012Validator(schema, resolver=self.resolver)
+        # Not by the resolver: Debian 13's jsonschema does not ask it about unevaluatedProperties.
+        validator = jsonschema.Draft202012Validator({**schema, "components": self.document["components"]})
         self.assertEqual([problem.message for problem in validator.iter_errors(value)], [], what)
 
     def response_of(self, template, method, status, what):

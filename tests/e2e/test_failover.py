@@ -79,4 +79,6 @@ class NodeDeath(ClusterCase):
         self.cluster.wait_event("node-failed", since, f"node/{victim}")
         self.cluster.wait_for(lambda: len(self.cluster.processes("web")) == self.wanted + 1,
                               "the copy besides the unseen one", 15, 0.02)
+        serving = {one.group for one in self.cluster.processes("web") if one.node != victim}
         self.come_back(victim)
+        self.assertEqual({one.group for one in self.cluster.processes("web")}, serving)  # the stale one has ended

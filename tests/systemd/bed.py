@@ -61,7 +61,8 @@ class Nodes(unittest.TestCase):
     def wait_for(self, what, condition, seconds=20):
         end = time.monotonic() + seconds
         while not (found := condition()):
-            self.assertLess(time.monotonic(), end, f"waited for {what}\n{self.muster('workloads')}")
+            if time.monotonic() > end:  # no agent need answer before
+                self.fail(f"waited for {what}\n{self.muster('workloads')}")
             time.sleep(0.02)
         return found
 

@@ -6,7 +6,6 @@ import json
 import pathlib
 import re
 import shutil
-import subprocess
 import tempfile
 import time
 import unittest
@@ -15,6 +14,15 @@ import bed
 from bed import ROOT, run
 
 WORK = "{name: work, command: [/usr/bin/sleep, infinity]}"
+BEGIN = """apt-get install -y /muster.deb; muster init --name n1 --cluster bed --advertise 10.77.0.1
+    systemctl enable --now muster; until muster masters; do sleep 0.1; done"""
+ONE_OF_THREE = """cluster: plain
+node: {name: a}
+data_dir: /var/lib/muster/plain
+allow_workloads: false
+gossip: {keyring: /etc/muster/keyring}
+masters: [{name: a, rpc: "127.0.0.1:7947"}, {name: b, rpc: "127.0.0.2:7947"}, {name: c, rpc: "127.0.0.3:7947"}]
+"""
 
 
 class Manual(unittest.TestCase):
@@ -29,7 +37,41 @@ class Manual(unittest.TestCase):
             self.assertEqual([link for link in links if not (manual / link[1]).exists()], [])
 
 
-class Package(bed.Nodes):
+class Files(unittest.TestCase):
+    def assert_whole(self, prefix, packed=""):
+        self.assertEqual([name for name in (
+            "bin/muster", "lib/systemd/system/muster.service", "lib/sysusers.d/muster.conf",
+            "lib/tmpfiles.d/muster.conf", "share/bash-completion/completions/muster",
+            "share/zsh/vendor-completions/_muster", "share/fish/vendor_completions.d/muster.fish",
+            f"share/man/man1/muster.1{packed}", f"share/man/man5/muster.yaml.5{packed}", "share/doc/muster/muster.yaml",
+            "share/muster/monitoring-only.conf") if not (prefix / name).stat().st_size], [])
+
+    def test_the_package_has_all_but_a_configuration(self):
+        package, = (ROOT / "build").glob("muster_*.deb")
+        with tempfile.TemporaryDirectory() as root:
+            run("dpkg-deb", "--extract", package, root)
+            self.assertEqual([one.name for one in pathlib.Path(root).iterdir()], ["usr"])
+            self.assert_whole(pathlib.Path(root, "usr"), ".gz")
+        self.assertNotIn("raft", run("dpkg-deb", "--field", package, "Depends"))
+        self.assertIn("raft (= ", run("dpkg-deb", "--field", package, "Built-Using"))
+
+    def test_another_prefix_has_the_same(self):
+        self.addCleanup((bed.BINARY.parent / "install_manifest.txt").unlink, missing_ok=True)  # it is root's
+        with tempfile.TemporaryDirectory() as root:
+            prefix = pathlib.Path(root)
+            run("cmake", "--install", bed.BINARY.parent, "--prefix", prefix)
+            self.assert_whole(prefix)
+            unit = (prefix / "lib/systemd/system/muster.service").read_text()
+            self.assertIn(f"ExecStart={prefix}/bin/muster agent", unit)
+            self.assertNotIn("/usr/bin/muster", unit)
+            page = (prefix / "share/man/man1/muster.1").read_text().replace("\\-", "-")
+            options = re.findall(r"--[a-z-]+", run(prefix / "bin/muster", "join", "--help"))
+            self.assertIn("--advertise", options)
+            self.assertEqual([option for option in options if option not in page], [])
+
+
+class Supplied(bed.Nodes):
+    """Three disks with /muster.deb on them, and with what it depends on in apt's cache."""
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -45,16 +87,6 @@ class Package(bed.Nodes):
             disk = cls.directory / node / "upper"
             shutil.copytree(cache, disk / "var/cache/apt/archives")
             shutil.copy(package, disk / "muster.deb")
-            shutil.copy(ROOT / "build/newer/muster.deb", disk / "newer.deb")
-        cls.bed("up", 2)
-        begun = time.monotonic()
-        cls.begin()
-        print(f"a healthy node of one {time.monotonic() - begun:.1f} s after `apt install` began")
-
-    @classmethod
-    def begin(cls):
-        cls.shell("n1", "apt-get install -y /muster.deb; muster init --name n1 --cluster bed --advertise 10.77.0.1;"
-                        "systemctl enable --now muster; until muster masters; do sleep 0.1; done")
 
     @classmethod
     def shell(cls, node, command, **options):
@@ -63,6 +95,21 @@ class Package(bed.Nodes):
     @classmethod
     def muster(cls, *words):
         return cls.bed("sh", "n1", "muster", *words)
+
+
+class Package(Supplied):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for node in ("n1", "n3"):
+            shutil.copy(ROOT / "build/newer/muster.deb", cls.directory / node / "upper/newer.deb")
+        cls.bed("up", 2)
+        begun = time.monotonic()
+        cls.shell("n1", BEGIN)
+        print(f"a healthy node of one {time.monotonic() - begun:.1f} s after `apt install` began")
+
+    def wait_said(self, node, pattern):
+        self.wait_for(pattern, lambda: re.search(pattern, self.shell(node, "journalctl --output=cat")))
 
     def agent(self, node="n1"):
         """Its process id, once it answers."""
@@ -79,13 +126,42 @@ class Package(bed.Nodes):
     def test_lintian_finds_no_errors(self):
         run("lintian", "--fail-on", "error", *(ROOT / "build").glob("muster_*.deb"))
 
+    def others(self):
+        """Process ids of what is no business of an upgrade."""
+        return self.shell("n1", "systemctl show --property MainPID dbus systemd-journald")
+
+    def test_an_upgrade_over_a_bad_configuration_says_so_and_costs_no_work(self):
+        self.shell("n1", "muster apply --wait -f -", input=WORK)
+        work, file = self.copy(), "/etc/muster/muster.yaml"
+        self.shell("n1", f"cp -p {file} /root/good; echo 'lisen: {{}}' >>{file}")
+        self.assertIn("Job for muster.service failed", self.shell("n1", "dpkg --install /muster.deb 2>&1"))
+        self.wait_said("n1", "lisen: unknown key")
+        with self.assertRaisesRegex(RuntimeError, "Job for muster.service failed"):
+            self.shell("n1", f"rm {file}; mkdir {file}; systemctl restart muster")
+        self.wait_said("n1", f"{file}.* directory")
+        self.shell("n1", f"rmdir {file}; mv /root/good {file}; systemctl start muster")
+        self.assertEqual(self.copy(), work)
+        self.assertTrue(self.runs("n1", work))
+        with self.assertRaisesRegex(RuntimeError, f": 78\n.*{file}.*Permission denied"):
+            self.shell("n1", f"setpriv --reuid nobody --regid nogroup --clear-groups muster agent --config {file}")
+
+    def test_a_removal_ends_work_that_has_no_agent(self):
+        self.shell("n1", "muster apply --wait -f -", input=WORK)
+        work = self.copy()
+        self.shell("n1", "mv /etc/muster/muster.yaml /root/good; ! systemctl restart muster")
+        self.addCleanup(self.shell, "n1", "rm /root/good; dpkg --purge muster; " + BEGIN)
+        self.assertTrue(self.runs("n1", work))
+        self.shell("n1", "dpkg --remove muster")
+        self.wait_for("its end", lambda: not self.runs("n1", work))
+        self.assertEqual(self.shell("n1", "systemctl list-units --no-legend --state running,failed 'muster*'"), "")
+
     def test_a_node_is_upgraded_and_removed(self):
         self.shell("n1", "muster apply --wait -f -", input=WORK)
-        first, work, before = self.agent(), self.copy(), self.installed()
+        first, work, before, others = self.agent(), self.copy(), self.installed(), self.others()
 
         with self.assertRaisesRegex(RuntimeError, "No space left on device"):
             self.shell("n1", "mount -t tmpfs -o size=64k full /usr/share/doc/muster; apt-get install -y /newer.deb")
-        self.assertEqual(self.installed(), before)
+        self.assertEqual((self.installed(), self.copy()), (before, work))
         self.shell("n1", "umount /usr/share/doc/muster")
 
         self.shell("n1", "dpkg --unpack /newer.deb")  # and there it was interrupted
@@ -101,6 +177,7 @@ class Package(bed.Nodes):
         self.assertNotEqual(self.agent(), second)
         self.assertEqual(self.copy(), work)
         self.assertTrue(self.runs("n1", work))
+        self.assertEqual(self.others(), others)
 
         self.shell("n1", "systemctl stop muster; apt-get install -y /newer.deb")
         self.assertIn("inactive", self.shell("n1", "systemctl is-active muster || true"))  # as its admin wants it
@@ -112,11 +189,13 @@ class Package(bed.Nodes):
         self.assertIn("node.key", self.shell("n1", "ls /var/lib/muster/identity"))
         self.shell("n1", "apt-get purge -y muster")
         self.assertEqual(self.shell("n1", "find / -xdev -name '*muster*' -not -name muster.deb"), "")
-        self.begin()  # as if it had never been there
+        self.shell("n1", BEGIN)  # as if it had never been there
 
     def test_a_node_that_only_monitors_needs_no_root(self):
         token = re.search(r"MUSTER-1-\S+", self.shell("n1", "muster token create --role agent"))[0]
-        self.shell("n2", "apt-get install -y /muster.deb")
+        self.shell("n2", "apt-get install -y /muster.deb; mount -t tmpfs -o size=512k home /home")
+        self.assertEqual(self.shell("n2", "systemctl show --value --property ActiveState,UnitFileState muster").split(),
+                         ["inactive", "disabled"])
         self.shell("n2", f"""muster join --token {token} --name n2 --advertise 10.77.0.2 10.77.0.1:7948
             echo 'allow_workloads: false' >>/etc/muster/muster.yaml
             echo 'metrics: {{listen: "127.0.0.1:9100"}}' >>/etc/muster/muster.yaml
@@ -128,26 +207,58 @@ class Package(bed.Nodes):
             one for one in json.loads(self.shell("n1", "muster nodes -o json"))["nodes"] if one["name"] == "n2"])[0]
         self.assertEqual((node["state"], node["takes_workloads"]), ("alive", False))
         self.shell("n2", "echo 'log: {level: warn}' >>/etc/muster/muster.yaml; systemctl reload muster")
-        self.assertIn("in force now: log.level", self.shell("n2", "journalctl --unit muster --output=cat"))
+        self.wait_said("n2", "in force now: log.level")
         metrics = self.shell("n2", """exec bash -c 'exec 3<>/dev/tcp/127.0.0.1/9100
             printf "GET /metrics HTTP/1.0\\r\\n\\r\\n" >&3; cat <&3'""")
-        missing = [name for name in ("timex_sync_status", "cpu_seconds_total", 'filesystem_size_bytes{.*"/run"')
+        missing = [name for name in ("timex_sync_status", "cpu_seconds_total", 'filesystem_size_bytes{.*"/run"',
+                                     'filesystem_size_bytes{.*"/home".* 524288$', 'filesystem_readonly{.*"/home".* 0$')
                    if not re.search(f"^node_{name}", metrics, re.M)]
         self.assertEqual(missing, [])
         exposure = re.search(r"exposure level .*: ([\d.]+)", self.shell("n2", "systemd-analyze security muster"))[1]
         print(f"systemd-analyze security of a node that only monitors: {exposure}")
         self.assertLessEqual(float(exposure), 2.0)
 
+        # As a master of a plain cluster, too, with a keyring of its own and without the other masters.
+        self.shell("n2", """systemctl stop muster; cat >/etc/muster/muster.yaml
+            muster keyring generate -f /etc/muster/keyring; chown muster /etc/muster/keyring
+            systemctl start muster""", input=ONE_OF_THREE)
+        self.wait_for("its status", lambda: "master, no quorum of masters" in self.shell(
+            "n2", "systemctl show --property StatusText muster"))
+
+    def contained(self, script):
+        """What it prints as process 1 on n3's disk, with the package installed."""
+        return run("unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "sh", "-ec", """
+            mkdir -p "$1/n3/work" "$1/n3/root"; cd "$1/n3"; ip link set lo up
+            mount -t overlay overlay -o "lowerdir=$1/rootfs,upperdir=upper,workdir=work" root
+            mount -t proc proc root/proc
+            echo force-unsafe-io >root/etc/dpkg/dpkg.cfg.d/quick
+            exec chroot root sh -ec "{ dpkg --install /muster.deb || apt-get install -fy; } >&2; exec 2>&1; $2"
+            """, "sh", self.directory, script, timeout=300)
+
     def test_a_container_needs_no_systemd_that_runs(self):
-        place = self.directory / "n3"
-        (place / "work").mkdir()
-        (place / "root").mkdir()
-        done = subprocess.run(["unshare", "--mount", "sh", "-ec", """
-            mount -t overlay overlay -o "lowerdir=$1/rootfs,upperdir=$2/upper,workdir=$2/work" "$2/root"
-            chroot "$2/root" sh -ec 'apt-get install -y /muster.deb && muster --version && apt-get purge -y muster'
-            """, "sh", self.directory, place], capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("muster 0", done.stdout)
+        self.assertRegex(self.contained(f"""
+            muster init --name n3 --cluster alone --advertise 127.0.0.1
+            muster agent --config /etc/muster/muster.yaml &
+            until muster masters; do kill -0 $!; sleep 0.1; done
+            echo '{WORK}' | muster apply --wait -f -
+            dpkg --install /newer.deb
+            muster workloads -o json
+            kill -INT $!; wait $!
+            apt-get purge -y muster; test ! -e /var/lib/muster"""), '"phase": ?"ready"')
+
+    def test_a_purge_empties_a_disk_for_the_data_and_spares_what_is_mounted_below(self):
+        said = self.contained("""
+            mount -t tmpfs data /var/lib/muster; cd /var/lib/muster; mkdir identity snapshots
+            mount -t tmpfs backups snapshots; touch identity/node.key snapshots/last
+            dpkg --purge muster; echo left: $(find . -type f)""")
+        self.assertIn("left: ./snapshots/last\n", said)
+        self.assertIn("/var/lib/muster is kept", said)
+
+    def test_a_purge_takes_the_keys_behind_a_link(self):
+        self.assertIn("left: /srv/data\n", self.contained("""
+            mv /var/lib/muster /srv/data; ln -s /srv/data /var/lib/muster
+            muster init --name n3 --cluster alone --advertise 127.0.0.1
+            dpkg --purge muster; rm -f /var/lib/muster; echo left: $(find /srv/data)"""))
 
 
 if __name__ == "__main__":

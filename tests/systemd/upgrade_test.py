@@ -1,0 +1,118 @@
+"""Does work run on while the first release, under its own unit, is upgraded to this package? `./run test-upgrade`.
+
+MUSTER_RELEASED names that release's binary; its muster.service lies beside it (released.sh). n1 is the master of a
+secured cluster, n2 an agent. Each has ten workloads that are bound to it: the released agent cannot say that it will be
+back, so whether others would replace them meanwhile depends on how busy this machine is.
+"""
+import json
+import os
+import pathlib
+import re
+import shutil
+
+import bed
+import package_test
+
+NODES = ("n1", "n2")
+PLACES = {f"w{i}": NODES[i % 2] for i in range(20)}
+COUNTER = """name: {name}
+command: [/bin/sh, -c, 'i=0; while echo "line $((i += 1))"; do sleep 1; done']
+user: {user}
+constraints: [node == {node}]
+"""
+
+
+class Upgrade(package_test.Supplied):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        released = pathlib.Path(os.environ["MUSTER_RELEASED"])
+        for node in NODES:
+            disk = cls.directory / node / "upper"
+            for file, place in ((released, "usr/bin/muster"),
+                                (released.with_name("muster.service"), "usr/lib/systemd/system/muster.service")):
+                (disk / place).parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy(file, disk / place)
+            cls.copy_libraries(released, disk)
+        cls.bed("up", len(NODES))
+        cls.shell("n1", "muster init --name n1 --cluster bed --advertise 10.77.0.1; systemctl enable --now muster")
+        token = re.search(r"MUSTER-1-\S+", cls.answer("token create --role agent"))[0]
+        cls.shell("n2", f"muster join --token {token} --name n2 --advertise 10.77.0.2 10.77.0.1:7948;"
+                        "systemctl enable --now muster")
+
+    @classmethod
+    def answer(cls, command):
+        return cls.shell("n1", f"timeout 30 sh -c 'until muster {command}; do sleep 0.1; done'")
+
+    def ready(self):
+        """Instance and process id, by workload, of those whose only copy is ready."""
+        workloads = json.loads(self.answer("workloads --output json"))["workloads"]
+        return {one["name"]: (copy["instance"], copy["pid"]) for one in workloads for copy in one["instances"]
+                if len(one["instances"]) == 1 and copy["phase"] == "ready"}
+
+    def whole(self):
+        return self.wait_for("all copies", lambda: len(found := self.ready()) == len(PLACES) and found, 60)
+
+    def versions(self):
+        return {one["name"]: one["version"] for one in json.loads(self.answer("members --output json"))["members"]}
+
+    def lines(self, name):
+        """How many it has printed; none is missing."""
+        numbers = [int(one) for one in re.findall(r"line (\d+)\n", self.answer(f"logs --tail 10000 {name}"))]
+        self.assertEqual(numbers, list(range(1, len(numbers) + 1)), name)
+        return len(numbers)
+
+    def assert_undisturbed(self, copies):
+        self.assertEqual(self.whole(), copies)
+        self.assertEqual([name for name, (_, pid) in copies.items() if not self.runs(PLACES[name], pid)], [])
+        self.assertEqual(self.answer("kv get kept").strip(), "since the release")
+
+    def assert_logs_go_on(self):
+        for name, count in {name: self.lines(name) for name in PLACES}.items():
+            self.wait_for(f"more lines of {name}", lambda name=name, count=count: self.lines(name) > count)
+
+    def wait_ended(self, name, copies):
+        self.wait_for(f"the end of {name}", lambda: not self.runs(PLACES[name], copies[name][1]))
+
+    def wait_replaced(self, name, copies):
+        self.wait_ended(name, copies)
+        self.wait_for(f"another {name}", lambda: self.ready().get(name, copies[name]) != copies[name])
+
+    def test_twenty_workloads_run_on_and_obey_the_new_agent(self):
+        for i, (name, node) in enumerate(PLACES.items()):
+            spec = COUNTER.format(name=name, node=node, user="root" if i % 3 else "nobody")
+            self.shell("n1", "muster apply -f -", input=spec)
+        self.muster("kv", "put", "kept", "since the release")
+        copies = self.whole()
+        self.assertEqual(self.versions(), dict.fromkeys(NODES, "0.1.0"))
+
+        for node in NODES:
+            self.shell(node, "apt-get install -y /muster.deb")
+            self.wait_for(f"the new agent of {node}", lambda node=node: self.versions().get(node, "0.1.0") != "0.1.0")
+            self.assert_undisturbed(copies)
+        self.assert_logs_go_on()
+        for node in NODES:  # now from what the new agent wrote of them
+            self.shell(node, "systemctl restart muster")
+        self.assert_logs_go_on()
+        self.assert_undisturbed(copies)
+
+        for name in ("w0", "w1"):
+            self.muster("stop", name)
+            self.wait_ended(name, copies)
+        for name in ("w2", "w3"):
+            self.muster("restart", name)
+            self.wait_replaced(name, copies)
+            self.wait_for(f"a line of {name}", lambda name=name: "line 1\n" in self.answer(f"logs {name}"))
+        for name in ("w4", "w5"):
+            self.shell(PLACES[name], f"kill -KILL {copies[name][1]}")
+            self.wait_replaced(name, copies)
+        last = self.ready()
+        self.assertEqual({name for name in copies if last.get(name) != copies[name]}, {f"w{i}" for i in range(6)})
+        for node in reversed(NODES):
+            self.shell(node, "systemctl stop muster")
+        for name in last:
+            self.wait_ended(name, last)
+
+
+if __name__ == "__main__":
+    bed.main()

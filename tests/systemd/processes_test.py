@@ -57,7 +57,7 @@ class Processes(bed.Bed):
         self.assertEqual(self.shell(look), before)
         self.assertEqual(self.copy("held")["pid"], pid)
         self.shell("touch /run/grow")
-        self.assertIn("out of memory (limit 16MiB)", str(self.copy("held", "failed")))
+        self.assertIn("out of memory (limit 16MiB)", str(self.copy("held", "done")))
 
     def test_how_a_job_ended_waits_for_an_agent_that_is_away(self):
         pids = []
@@ -73,8 +73,8 @@ class Processes(bed.Bed):
         for pid in pids:
             self.wait_for("its end", lambda pid=pid: ") Z " in self.shell(f"cat /proc/{pid}/stat"))
         self.shell("systemctl start muster")
-        self.copy("good", "done")
-        self.assertIn("exit 3", str(self.copy("bad", "failed")))
+        self.assertFalse(self.copy("good", "done")["failed"])
+        self.assertIn("exit 3", str(self.copy("bad", "done")))
         self.wait_for("their scopes to go", lambda: not self.scopes("good") and not self.scopes("bad"))
 
     def test_work_outlives_its_keeper_and_the_launcher(self):

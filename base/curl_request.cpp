@@ -1,11 +1,14 @@
 #include "base/curl_request.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <mutex>
 #include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
+
+#include <sys/socket.h>
 
 #include "base/error.h"
 #include "base/version.h"
@@ -121,6 +124,8 @@ bool CurlRequest::prepare() {
   set(CURLOPT_HEADERDATA, this);
   set(CURLOPT_WRITEFUNCTION, &CurlRequest::on_body);
   set(CURLOPT_WRITEDATA, this);
+  set(CURLOPT_OPENSOCKETFUNCTION, &CurlRequest::open_socket);
+  set(CURLOPT_OPENSOCKETDATA, this);
   set(CURLOPT_PRIVATE, this);
   if (request_.connect_only) {
     set(CURLOPT_CONNECT_ONLY, 1L);
@@ -167,7 +172,7 @@ bool CurlRequest::set_headers() {
   for (const std::string& line : lines) {
     curl_slist* longer = curl_slist_append(headers_.get(), line.c_str());
     if (longer == nullptr) {
-      fail("out of memory");
+      refuse("out of memory");
       return false;
     }
     (void)headers_.release();  // `longer` is the same list, or its first node
@@ -199,6 +204,21 @@ std::size_t CurlRequest::on_body(char* bytes, std::size_t size, std::size_t coun
   if (size * count <= room) return size * count;
   request.outcome_.truncated = true;
   return 0;  // ends the request with CURLE_WRITE_ERROR
+}
+
+// libcurl would not say why it got none, and calls that a host that cannot be reached.
+curl_socket_t CurlRequest::open_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* to) {
+  auto& request = *static_cast<CurlRequest*>(self);
+  if (to->family == AF_INET6) request.tried_ipv6_ = true;
+  const int made = ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+  if (made < 0) request.socket_error_ = errno;
+  return made;
+}
+
+bool CurlRequest::no_room(int error) const {
+  // No port is free. But so it is said, too, of an address of IPv6 where that is switched off.
+  if (error == EADDRNOTAVAIL) return !tried_ipv6_;
+  return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
 
 bool CurlRequest::good() const {
@@ -252,12 +272,18 @@ void CurlRequest::fail_with(CURLcode code) {
   curl_easy_getinfo(easy_.get(), CURLINFO_NAMELOOKUP_TIME_T, &resolved_us);
   curl_easy_getinfo(easy_.get(), CURLINFO_CONNECT_TIME_T, &connected_us);
   curl_easy_getinfo(easy_.get(), CURLINFO_OS_ERRNO, &error);
+  if (error == 0) error = socket_error_;
   const bool late = code == CURLE_OPERATION_TIMEDOUT;
   const bool unresolved = resolved_us == 0 && request_.unix_socket.empty();
   const std::string system = std::generic_category().message(static_cast<int>(error));
+  // libcurl has one code for a URL of another protocol and for an answer in one.
+  const bool strange = code == CURLE_UNSUPPORTED_PROTOCOL &&
+                       (has_scheme(request_.url, "http:") || has_scheme(request_.url, "https:"));
+  if (strange) return fail("its answer is not HTTP");
+  const bool bad_url = code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL;
   outcome_.unasked = code == CURLE_COULDNT_RESOLVE_HOST || (late && unresolved) ||
-                     code == CURLE_OUT_OF_MEMORY || code == CURLE_URL_MALFORMAT ||
-                     code == CURLE_UNSUPPORTED_PROTOCOL;
+                     code == CURLE_OUT_OF_MEMORY || (bad_url && redirects_ == 0) ||
+                     (code == CURLE_COULDNT_CONNECT && no_room(static_cast<int>(error)));
   outcome_.unproved = code == CURLE_PEER_FAILED_VERIFICATION;
   if (too_many_headers_) return fail("the answer's headers are longer than 64 KiB");
   if (late) {

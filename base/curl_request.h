@@ -51,14 +51,16 @@ class CurlRequest {
 
   static std::size_t on_header(char* bytes, std::size_t size, std::size_t count, void* self);
   static std::size_t on_body(char* bytes, std::size_t size, std::size_t count, void* self);
+  static curl_socket_t open_socket(void* self, curlsocktype purpose, curl_sockaddr* to);
   template <class Value>
   void set(CURLoption option, Value value);
   bool set_headers();
   void set_method();
   bool follow();
   [[nodiscard]] bool may_follow(const std::string& target) const;
-  void note_status();               // into outcome_, with what belongs to it
-  [[nodiscard]] bool good() const;  // the answer's status is 2xx
+  void note_status();                           // into outcome_, with what belongs to it
+  [[nodiscard]] bool good() const;              // the answer's status is 2xx
+  [[nodiscard]] bool no_room(int error) const;  // on this machine, for a connection
   void fail_with(CURLcode code);
 
   std::uint64_t id_;
@@ -70,6 +72,8 @@ class CurlRequest {
   bool too_many_headers_ = false;
   bool enough_ = false;  // its status is, and nobody was told yet
   int redirects_ = 0;
+  int socket_error_ = 0;  // errno of a socket that could not be made
+  bool tried_ipv6_ = false;
   Duration given_;                           // request_.timeout before any redirect
   CURLcode refused_ = CURLE_OK;              // the first option that libcurl did not take
   std::unique_ptr<CURL, EasyDeleter> easy_;  // last: its destructor may use what is above

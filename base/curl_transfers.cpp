@@ -35,6 +35,7 @@ class CurlTransfers::Loop {
     bool stop = false;
   };
 
+  [[nodiscard]] std::string begin();  // the thread; returns why not
   void main();
   void carry_out(Orders&& orders);
   void collect();
@@ -63,6 +64,21 @@ CurlTransfers::Loop::~Loop() {
   thread_.join();
 }
 
+std::string CurlTransfers::Loop::begin() {
+  initialise_curl();
+  multi_.reset(curl_multi_init());
+  // Without descriptors libcurl makes a handle all the same, which can never be woken.
+  if (!multi_ || curl_multi_wakeup(multi_.get()) != CURLM_OK) {
+    return "no descriptors or no memory for HTTP requests";
+  }
+  try {
+    thread_ = std::thread([this] { main(); });
+  } catch (const std::system_error& error) {
+    return std::string("cannot start a thread for HTTP requests: ") + error.what();
+  }
+  return {};
+}
+
 std::uint64_t CurlTransfers::Loop::start(HttpRequest request, Done done) {
   std::unique_lock lock(mutex_);
   const std::uint64_t id = ++last_id_;
@@ -70,19 +86,14 @@ std::uint64_t CurlTransfers::Loop::start(HttpRequest request, Done done) {
   if (waiting_.size() >= kTransfersMax) {
     refusal = "too many requests at once: " + std::to_string(kTransfersMax) + " are running";
   } else if (!thread_.joinable()) {
-    initialise_curl();
-    if (!multi_) multi_.reset(curl_multi_init());
-    CHECK(multi_ != nullptr);
-    try {
-      thread_ = std::thread([this] { main(); });
-    } catch (const std::system_error& error) {
-      refusal = std::string("cannot start a thread for HTTP requests: ") + error.what();
-    }
+    refusal = begin();
   }
   if (refusal.empty()) {
     waiting_.emplace(id, std::move(done));
     orders_.start.emplace_back(id, std::move(request));
-    curl_multi_wakeup(multi_.get());
+    const bool first = orders_.start.size() == 1;  // the others are taken along with it
+    lock.unlock();                                 // which the thread wants as soon as it is awake
+    if (first) curl_multi_wakeup(multi_.get());
     return id;
   }
   lock.unlock();

@@ -23,16 +23,17 @@ std::string url_of(const ProbeSpec& spec) {
   return spec.scheme + "://" + at + (spec.path.starts_with('/') ? "" : "/") + spec.path;
 }
 
-bool names_user_agent(const ProbeSpec& spec) {
-  constexpr std::string_view kName = "user-agent";
+// `name`: in small letters.
+bool has_header(const ProbeSpec& spec, std::string_view name) {
   return std::any_of(spec.headers.begin(), spec.headers.end(), [&](const auto& header) {
-    return std::equal(header.first.begin(), header.first.end(), kName.begin(), kName.end(),
+    return std::equal(header.first.begin(), header.first.end(), name.begin(), name.end(),
                       [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; });
   });
 }
 
 // Of google.rpc.Code those that a server gives that was asked how it is.
 std::string grpc_error(const std::string& code, const std::string& service) {
+  if (code.empty()) return "its answer is not gRPC";
   if (code == "5") return "it knows no service " + in_quotes(service);
   if (code == "12") return "it does not offer grpc.health.v1.Health";
   return "gRPC status " + code.substr(0, 16);
@@ -91,9 +92,11 @@ std::uint64_t CurlProber::check(const ProbeSpec& spec, Done done) {
     ask_grpc(spec, request);
   } else {
     request.headers = spec.headers;
-    if (!names_user_agent(spec)) {
+    if (!has_header(spec, "user-agent")) {
       request.headers.emplace_back("User-Agent", "muster-probe/" MUSTER_VERSION);
     }
+    // As the kubelet says: the server need not wait for another request.
+    if (!has_header(spec, "connection")) request.headers.emplace_back("Connection", "close");
     request.follow_same_host_redirects = true;
     request.verify_tls = false;  // a probe asks whether it answers, not who it is
   }

@@ -105,6 +105,27 @@ class FullDisk(SmallDisks):
         cluster.wait_for(lambda: ready() == 200, "the agent to be ready again", 5, 0.02)
 
 
+class NoRoomForOutput(SmallDisks):
+    masters, workers = 1, 0
+
+    def test_a_copy_prints_on_and_the_gap_is_named(self):
+        cluster = self.cluster
+        full, printed = cluster.directory / "full", cluster.directory / "printed"
+        script = (f"until test -e {full}; do sleep 0.1; done; head -c 20000000 /dev/zero && touch {printed}; "
+                  "while echo more; do sleep 0.1; done")
+        cluster.apply(cluster.spec(replicas=1, command=["sh", "-c", script], port=None, readiness=None, liveness=None))
+        cluster.wait_for(lambda: cluster.settled("web"), "the copy to run", 20, 0.02)
+        (copy,) = cluster.instances("web")
+        self.fill("n1")
+        full.touch()
+        cluster.wait_for(printed.exists, "all of it to be taken from the copy", 30, 0.02)
+        self.free("n1")
+        log = cluster.nodes["n1"].data / "logs" / f"{copy['instance']}.log"
+        cluster.wait_for(lambda: log.read_text().endswith("more\n"), "its output to be kept again", 30, 0.05)
+        self.assertIn("bytes of output are lost here: No space left on device", log.read_text())
+        self.assertIn(copy["pid"], [one.pid for one in cluster.processes("web")])
+
+
 class FirstStart(SmallDisks):
     masters, workers = 1, 0
 

@@ -75,7 +75,7 @@ class ExecProbes(Asleep, ClusterCase):
 
     def test_one_that_hangs_is_a_failure_and_is_ended_with_its_children(self):
         since = self.cluster.last_event()
-        self.apply(liveness=shell("echo no database; sleep 1000 & wait", timeoutSeconds=0.3,
+        self.apply(liveness=shell("trap '' TERM; echo no database; sleep 1000 & wait", timeoutSeconds=0.3,
                                   failureThreshold=2))
         event = self.cluster.wait_event("instance-running", since, text="liveness probe failed")
         self.assertIn("no answer within 300 ms: no database", event["text"])

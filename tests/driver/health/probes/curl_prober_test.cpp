@@ -1,10 +1,16 @@
 #include "health/probes/curl_prober.h"
 
+#include <fstream>
 #include <future>
 #include <memory>
+#include <thread>
 
 #include <gtest/gtest.h>
+#include <net/if.h>
+#include <sched.h>
+#include <sys/ioctl.h>
 
+#include "base/posix_file.h"
 #include "tests/driver/posix_http_fixture.h"
 
 namespace muster::health {
@@ -116,6 +122,43 @@ TEST_F(CurlProberTest, AClosedPortFailsBothKinds) {
     EXPECT_EQ(verdict.result, CheckResult::Failed);
     EXPECT_NE(verdict.text.find("127.0.0.1"), std::string::npos) << verdict.text;
   }
+}
+
+// Runs `test`, and the threads that it starts, in a network that has nothing but a loopback.
+void in_an_empty_network(const std::function<void()>& test) {
+  std::thread([&] {
+    if (::unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "no right to make a network namespace";
+    const Descriptor any(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    ifreq loopback{};
+    std::string("lo").copy(loopback.ifr_name, 2);
+    loopback.ifr_flags = IFF_UP;
+    ASSERT_EQ(::ioctl(any.get(), SIOCSIFFLAGS, &loopback), 0);
+    test();
+  }).join();
+}
+
+TEST_F(CurlProberTest, AnAddressWithoutARouteFailsEveryKind) {
+  in_an_empty_network([this] {
+    for (const ProbeKind kind : {ProbeKind::Http, ProbeKind::Tcp, ProbeKind::Grpc}) {
+      ProbeSpec far = spec(kind, 80);
+      far.host = "192.0.2.1";
+      far.timeout = seconds(10);
+      const Verdict verdict = check(far);
+      EXPECT_EQ(verdict.result, CheckResult::Failed);
+      EXPECT_TRUE(verdict.text.ends_with("Network is unreachable")) << verdict.text;
+    }
+  });
+}
+
+TEST_F(CurlProberTest, AMachineWithoutAFreePortBlamesNobody) {
+  in_an_empty_network([this] {
+    HttpFixture server([](const std::string&) { return http_reply(200); });
+    std::ofstream range("/proc/sys/net/ipv4/ip_local_port_range");
+    range << server.port() << ' ' << server.port() << std::flush;
+    if (!range) GTEST_SKIP() << "no right to set the range of ports";
+    const Verdict verdict = check(spec(ProbeKind::Http, server.port()));
+    EXPECT_EQ(verdict.result, CheckResult::NotMade) << verdict.text;
+  });
 }
 
 TEST_F(CurlProberTest, ANameThatDoesNotResolveSaysNothingOfTheService) {

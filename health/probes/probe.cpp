@@ -18,6 +18,15 @@ constexpr int kExcusedChecks = 10;
 
 constexpr Duration kKnownWithin = std::chrono::seconds(1);  // whether what ran before is ready
 
+// Waking a thread costs more than a check does. So checks that are due at nearly the same time
+// begin together: once a probe comes sooner by less than a beat, a hundredth of its period at most.
+constexpr Duration kBeat = std::chrono::milliseconds(20);
+
+Instant on_the_beat(Instant due, Duration period) {
+  const bool fits = period >= 100 * kBeat && period % kBeat == Duration::zero();
+  return fits ? due - (due - Instant{}) % kBeat : due;
+}
+
 bool first_value(ProbeRole role) { return role == ProbeRole::Liveness; }
 
 }  // namespace
@@ -63,6 +72,7 @@ void Probe::start(Instant now) {
   // would come together from then on.
   const Duration late = std::max(Duration::zero(), now - next_start_) % spec_.period;
   next_start_ = now + spec_.period - std::max(late, std::exchange(sooner_, Duration::zero()));
+  next_start_ = on_the_beat(next_start_, spec_.period);
 }
 
 void Probe::on_result(std::uint64_t id, CheckResult result, Instant now, bool excused) {
@@ -113,6 +123,7 @@ std::vector<ProbeEffect> Probe::take_effects() { return std::exchange(effects_, 
 
 void Probe::count(bool passed) {
   streak_ = passed ? std::max(streak_, 0) + 1 : std::min(streak_, 0) - 1;
+  streak_ = std::clamp(streak_, -spec_.failure_threshold, spec_.success_threshold);
   const bool settled = streak_ >= spec_.success_threshold || -streak_ >= spec_.failure_threshold;
   const bool next = settled ? passed : passing_;
   // Whoever waits for a start hears also that there was none.

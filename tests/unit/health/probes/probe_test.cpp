@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -104,6 +105,21 @@ TEST_F(ProbeTest, ThousandsThatBeganTogetherAreAskedAllOverThePeriod) {
     now = begin;
   }
   EXPECT_LT(*std::max_element(asked.begin(), asked.end()), 200);
+}
+
+TEST_F(ProbeTest, ThousandsWakeTheirAgentFiftyTimesASecondAndEachKeepsItsPeriod) {
+  std::set<Duration> moments;  // of the period
+  for (int copy = 0; copy < 5000; ++copy) {
+    make(ProbeRole::Liveness, spec(), true);
+    answer({true});
+    ASSERT_LE(probe->deadline(), now + seconds(10));
+    ASSERT_GT(probe->deadline(), now + milliseconds(9980));
+    answer({true});
+    ASSERT_EQ(probe->deadline(), now + seconds(10));
+    moments.insert((now - Instant{}) % seconds(10));
+  }
+  EXPECT_LE(moments.size(), 500U);
+  EXPECT_GT(moments.size(), 450U);
 }
 
 TEST_F(ProbeTest, ACheckThatIsLateOrMadeAgainLeavesTheNextOnesWhereTheyWere) {

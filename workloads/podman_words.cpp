@@ -26,6 +26,9 @@ constexpr std::uint64_t kPeriodMicros = 100'000;  // of a processor quota, the k
 constexpr std::size_t kErrorBytesMax = 400;
 constexpr std::size_t kTailBytes = 4096;
 constexpr std::size_t kHeadBytes = 8;
+// At log_size_max of containers.conf conmon would put a file in the pipe's place. Only another size
+// overrides that.
+constexpr std::int64_t kEndlessBytes = std::int64_t{1} << 62;
 constexpr int kSignalled = 128;
 constexpr int kSignalMax = 64;
 // What is said where the node has no room now, or where what has it may be about to end.
@@ -62,7 +65,10 @@ InstanceId instance_of(const json& labels) {
 
 json limits_of(const Limits& limits) {
   json out = json::object();
-  if (limits.memory_bytes != 0) out["memory"] = {{"limit", limits.memory_bytes}};
+  if (limits.memory_bytes != 0) {
+    // "swap" is memory and swap together; podman would make it twice the limit.
+    out["memory"] = {{"limit", limits.memory_bytes}, {"swap", limits.memory_bytes}};
+  }
   if (limits.cpu_millis != 0) {
     out["cpu"] = {{"period", kPeriodMicros}, {"quota", limits.cpu_millis * kPeriodMicros / 1000}};
   }
@@ -152,7 +158,7 @@ std::string create_container(const WorkloadSpec& spec, const ContainerMark& mark
   if (output.empty()) {
     body["log_configuration"] = {{"driver", "none"}};
   } else {
-    body["log_configuration"] = {{"driver", "k8s-file"}, {"path", output}};
+    body["log_configuration"] = {{"driver", "k8s-file"}, {"path", output}, {"size", kEndlessBytes}};
   }
   return write_json(body);
 }
@@ -253,7 +259,7 @@ std::optional<Exec> read_exec(std::string_view text_of) {
   const json read = read_json(text_of);
   if (!at(read, "Running").is_boolean()) return std::nullopt;
   return Exec{flag(read, "Running"), std::max<std::int64_t>(number(read, "Pid"), 0),
-              small(read, "ExitCode")};
+              small(read, "ExitCode"), flag(read, "CanRemove")};
 }
 
 std::string podman_error(int status, std::string_view body) {

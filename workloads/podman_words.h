@@ -79,7 +79,8 @@ struct ListedContainer {
 struct Exec {  // GET /exec/ID/json
   bool running = false;
   std::int64_t pid = 0;
-  int exit_code = 0;
+  int exit_code = 0;   // 0 also before its end
+  bool ended = false;  // neither this nor running: it has not begun
 };
 [[nodiscard]] std::optional<Exec> read_exec(std::string_view json);
 

@@ -3,25 +3,52 @@
 #include <csignal>
 #include <memory>
 #include <utility>
+#include <vector>
+
+#include <asio/post.hpp>
 
 #include "agent/runtime/posix_exec_prober.h"
 #include "workloads/posix_command.h"
+#include "workloads/posix_control_groups.h"
+#include "workloads/posix_lineage.h"
 #include "workloads/posix_processes.h"
 
 namespace muster::agent {
+namespace {
+
+constexpr const char* kMarkVariable = "MUSTER_EXEC_ID";
+constexpr int kSweepsMax = 3;  // what is found may start more meanwhile
+
+std::vector<workloads::ProcStat> marked_in(const std::string& group, const std::string& mark) {
+  std::vector<workloads::ProcStat> found;
+  for (const std::int64_t pid :
+       group.empty() ? workloads::process_ids() : workloads::control_group_members(group)) {
+    const auto stat = workloads::read_stat(pid);
+    if (!stat) continue;
+    workloads::read_environment(pid, [&](std::string_view name, std::string_view value) {
+      if (name == kMarkVariable && value == mark) found.push_back(*stat);
+    });
+  }
+  return found;
+}
+
+}  // namespace
 
 using health::CheckResult;
 
-std::uint64_t AsioContainerCommands::run(const std::string& container, const RunCheck& order,
-                                         Done done) {
+std::uint64_t AsioContainerCommands::run(const std::string& container, std::string group,
+                                         const RunCheck& order, Done done) {
   const std::uint64_t id = ++last_;
   if (commands_.size() >= kMax) {
     done(CheckResult::NotMade, std::to_string(kMax) + " programs run in containers already");
     return id;
   }
-  commands_.emplace(id, Command{order.probe, order.timeout, std::move(done)});
+  const std::string mark = container + "/" + std::to_string(id);
+  commands_.emplace(id,
+                    Command{order.probe, order.timeout, std::move(done), std::move(group), mark});
   podman_.ask({"POST", "/containers/" + container + "/exec",
-               workloads::create_exec(order.probe.command, {{"MUSTER_PROBE", "exec"}})},
+               workloads::create_exec(order.probe.command,
+                                      {{"MUSTER_PROBE", "exec"}, {kMarkVariable, mark}})},
               [this, id](const PodmanAnswer& made) { begin(id, made); });
   return id;
 }
@@ -60,6 +87,9 @@ void AsioContainerCommands::on_end(std::uint64_t id, bool in_time,
                 if (const std::string why = output.refusal(); refused && !why.empty()) {
                   return tell(id, CheckResult::NotMade, why);
                 }
+                if (how->running ? in_time : !how->ended && how->exit_code == 0) {
+                  return tell(id, CheckResult::NotMade, "podman did not run it to its end");
+                }
                 const workloads::CommandEnd end{
                     in_time || !how->running, {how->exit_code, 0}, output.last_line()};
                 const bool passed = end.in_time && how->exit_code == 0;
@@ -70,7 +100,20 @@ void AsioContainerCommands::on_end(std::uint64_t id, bool in_time,
 
 void AsioContainerCommands::cancel(std::uint64_t id) {
   const auto command = commands_.extract(id);
-  if (!command.empty() && !command.mapped().exec.empty()) kill(command.mapped().exec);
+  if (command.empty() || command.mapped().exec.empty()) return;
+  kill(command.mapped().exec);
+  sweep(command.mapped());
+}
+
+void AsioContainerCommands::sweep(const Command& command) {
+  if (!sweeping_) sweeping_.emplace(std::size_t{1});
+  asio::post(*sweeping_, [group = command.group, mark = command.mark] {
+    for (int round = 0; round < kSweepsMax; ++round) {
+      const auto left = marked_in(group, mark);
+      if (left.empty()) return;
+      workloads::signal_each(left, SIGKILL);
+    }
+  });
 }
 
 // podman itself has no word for that.
@@ -84,7 +127,9 @@ void AsioContainerCommands::kill(const std::string& exec) {
 
 void AsioContainerCommands::tell(std::uint64_t id, CheckResult result, std::string text) {
   const auto command = commands_.extract(id);
-  if (!command.empty()) command.mapped().done(result, std::move(text));
+  if (command.empty()) return;
+  if (!command.mapped().exec.empty()) sweep(command.mapped());
+  command.mapped().done(result, std::move(text));
 }
 
 }  // namespace muster::agent

@@ -7,7 +7,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
+
+#include <asio/thread_pool.hpp>
 
 #include "agent/core/instance.h"
 #include "agent/runtime/asio_podman.h"
@@ -25,8 +28,11 @@ class AsioContainerCommands {
 
   // Runs order.probe.command as the container's user, with its environment. By its exit status it
   // passed or failed; it failed also when it took longer than order.timeout, and is killed then
-  // with its process group. NotMade: it could not be run. Returns what cancel() takes.
-  std::uint64_t run(const std::string& container, const RunCheck& order, Done done);
+  // with its process group. NotMade: it could not be run. What it started ends with it:
+  // that is looked for in the control group `group`, or everywhere if this is empty.
+  // Returns what cancel() takes.
+  std::uint64_t run(const std::string& container, std::string group, const RunCheck& order,
+                    Done done);
   // Kills it. Nobody hears of its end.
   void cancel(std::uint64_t id);
 
@@ -35,17 +41,21 @@ class AsioContainerCommands {
     ProbeSpec probe;
     Duration timeout{};
     Done done;
+    std::string group;
+    std::string mark;    // in the environment of all that it starts
     std::string exec{};  // podman's id of it; empty: none yet
   };
 
   void begin(std::uint64_t id, const PodmanAnswer& made);
   void on_end(std::uint64_t id, bool in_time, const workloads::ExecOutput& output);
   void kill(const std::string& exec);
+  void sweep(const Command& command);
   void tell(std::uint64_t id, health::CheckResult result, std::string text);
 
   AsioPodman& podman_;
   std::uint64_t last_ = 0;
   std::map<std::uint64_t, Command> commands_;  // an entry gone: nobody waits for it
+  std::optional<asio::thread_pool> sweeping_;  // reading /proc may block
 };
 
 }  // namespace muster::agent

@@ -1,6 +1,7 @@
 #include "agent/runtime/asio_containers.h"
 
 #include <algorithm>
+#include <charconv>
 #include <csignal>
 
 #include <asio/io_context.hpp>
@@ -19,7 +20,8 @@ constexpr auto kLookWithout = std::chrono::milliseconds(100);  // a descriptor o
 // Between two questions how a process ended: the first, which doubles, and how often.
 constexpr Duration kAskAgain = std::chrono::milliseconds(50);
 constexpr Duration kAskAgainMax = std::chrono::seconds(2);
-constexpr int kLooksMax = 20;  // half a minute
+constexpr int kLooksMax = 20;  // half a minute, and the time that podman takes
+constexpr Duration kLookTakesMax = std::chrono::seconds(5);
 
 std::string path_of(const std::string& container, const std::string& what = "") {
   return "/containers/" + container + what;
@@ -32,6 +34,14 @@ PodmanQuestion removal_of(const std::string& container) {
 std::string token_of(const StartProcess& order) {
   const auto token = order.env.find("MUSTER_FENCING_TOKEN");
   return token == order.env.end() ? "" : token->second;
+}
+
+// Without podman, which may hang. False: this agent may not, or `signal` is not a number.
+bool signal_directly(const workloads::Process& process, const std::string& signal) {
+  int number = 0;
+  std::from_chars(signal.data(), signal.data() + signal.size(), number);
+  return number > 0 && process.pid > 1 && workloads::is_running(process.pid, process.start_time) &&
+         ::kill(static_cast<pid_t>(process.pid), number) == 0;
 }
 
 }  // namespace
@@ -79,6 +89,11 @@ AsioContainers::Copy& AsioContainers::add(InstanceId id, const WorkloadSpec& spe
   copy.name = name_of(id, spec.name);
   copy.mark = {agent_, cluster_, spec.name, id, ""};
   return copies_.insert_or_assign(id, std::move(copy)).first->second;
+}
+
+std::string AsioContainers::group_of(InstanceId instance) const {
+  const auto found = copies_.find(instance);
+  return found == copies_.end() ? "" : found->second.memory_group;
 }
 
 void AsioContainers::start(const StartProcess& order) {
@@ -170,6 +185,7 @@ void AsioContainers::on_process(Copy& copy, const PodmanAnswer& answer) {
                                                                    "from this node"});
   }
   copy.process = {made->pid, *begun};
+  copy.stop_signal = made->stop_signal;
   await_end(copy);
   ask(copy, {"POST", path_of(copy.container, "/start")}, &AsioContainers::on_started);
 }
@@ -236,7 +252,7 @@ void AsioContainers::on_end(Copy& copy) {
 }
 
 void AsioContainers::ask_how(Copy& copy) {
-  ask(copy, {"GET", path_of(copy.container, "/json")}, &AsioContainers::on_how);
+  ask(copy, {"GET", path_of(copy.container, "/json"), "", kLookTakesMax}, &AsioContainers::on_how);
 }
 
 void AsioContainers::on_how(Copy& copy, const PodmanAnswer& answer) {
@@ -280,7 +296,12 @@ void AsioContainers::signal(const SignalProcess& order) {
     if (copy.container.empty()) later(copy, Duration::zero(), &AsioContainers::break_off);
     return;
   }
-  if (order.signal == Signal::Kill) return kill(copy, "SIGKILL");
+  if (copy.ended) return;  // podman is being asked how
+  if (order.signal == Signal::Kill) {
+    signal_directly(copy.process, std::to_string(SIGKILL));
+    return kill(copy, "SIGKILL");  // as well: only podman thaws one that is paused
+  }
+  if (signal_directly(copy.process, copy.stop_signal)) return;
   podman_.ask({"GET", path_of(copy.container, "/json")},
               still(copy, [this](Copy& same, const PodmanAnswer& answer) {
                 const auto running = workloads::read_container(answer.body);

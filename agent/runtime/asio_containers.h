@@ -51,6 +51,8 @@ class AsioContainers : public CopyDriver {
   [[nodiscard]] std::string name_of(InstanceId instance, const std::string& workload) const {
     return workloads::container_name(agent_, workload, instance);
   }
+  // The directory of the control group that its processes are in; empty: it is not known.
+  [[nodiscard]] std::string group_of(InstanceId instance) const;
 
  private:
   struct Copy {
@@ -68,6 +70,7 @@ class AsioContainers : public CopyDriver {
     bool started = false;
     bool ended = false;
     workloads::Process process{};
+    std::string stop_signal{};                            // as podman said at its start
     std::optional<asio::posix::stream_descriptor> end{};  // readable when the process has ended
     std::string memory_group{};   // where the kernel counts whom it killed for want of memory
     std::string out_of_memory{};  // that it did, for people

@@ -58,7 +58,8 @@ AsioWorkloads::EndProgram AsioWorkloads::run_beside(const RunCheck& order, Posix
     return [&host, id = host.check(order, done)] { host.cancel(id); };
   }
   const std::string container = containers_.name_of(order.instance, order.spec.name);
-  return [this, id = container_commands_.run(container, order, done)] {
+  const std::string group = containers_.group_of(order.instance);
+  return [this, id = container_commands_.run(container, group, order, done)] {
     container_commands_.cancel(id);
   };
 }

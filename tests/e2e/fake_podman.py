@@ -92,6 +92,7 @@ class FakePodman:
         self.containers, self.execs, self.asked = {}, {}, []
         self.pulls_go_on = threading.Event()
         self.pulls_go_on.set()
+        self.loses_execs = ""  # "before" or "after" their start, as when its service ends
         self.busy = set()  # ports of the node that others have
         self.lock = threading.RLock()
         self.server = None
@@ -239,6 +240,10 @@ class FakePodman:
         request.send_response(200)
         request.send_header("Connection", "close")
         request.end_headers()
+        request.close_connection = True
+        if lost := self.loses_execs:
+            execution.update(Running=lost == "after")
+            return
         process = subprocess.Popen(execution["argv"], stdout=subprocess.PIPE,
                                    stderr=subprocess.STDOUT, start_new_session=True,
                                    env={"PATH": os.environ["PATH"], **env})
@@ -246,8 +251,7 @@ class FakePodman:
         for bytes_ in iter(lambda: process.stdout.read1(4096), b""):
             request.wfile.write(b"\1\0\0\0" + len(bytes_).to_bytes(4, "big") + bytes_)
         code = process.wait()
-        execution.update(Running=False, Pid=0, ExitCode=code if code >= 0 else 128 - code)
-        request.close_connection = True
+        execution.update(Running=False, CanRemove=True, Pid=0, ExitCode=code if code >= 0 else 128 - code)
 
     # --- for tests ---------------------------------------------------------------------------
     def running(self, workload=None):

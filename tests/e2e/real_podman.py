@@ -16,11 +16,13 @@ from system import wait_for
 IMAGE = "localhost/small:1"
 CONFIGURATION = """[containers]
 netns = "none"
+log_size_max = 10000
 default_ulimits = ["nofile=20000:20000", "nproc=20000:20000"]
 [engine]
 runtime = "runc"
 cgroup_manager = "cgroupfs"
 events_logger = "file"
+exit_command_delay = 20
 """
 
 

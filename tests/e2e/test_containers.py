@@ -200,6 +200,27 @@ class Containers(unittest.TestCase):
         self.cluster.wait_for(lambda: not any(one["Running"] for one in
                                               self.podmans["n2"].execs.values()), "them to end")
 
+    def test_a_program_whose_end_podman_has_not_seen_has_not_passed(self):
+        for when in ("before", "after"):
+            self.podmans["n2"].loses_execs = when
+            self.apply(name=when, readiness={"exec": {"command": ["false"]}, "timeoutSeconds": 20})
+            self.cluster.wait_for(lambda when=when: "did not run it to its end" in self.copy(when)["probe"],
+                                  "the reason to be told", 30, 0.05)
+            self.assertEqual(self.copy(when)["phase"], "running")
+
+    def test_it_is_stopped_and_killed_while_podman_hangs(self):
+        podman = self.podmans["n2"]
+        for name, heard, grace, end in (("willing", signal.SIGTERM, "1h", signal.SIGTERM),
+                                        ("deaf", signal.SIGWINCH, "200ms", signal.SIGKILL)):
+            podman.images[HELLO]["stop_signal"] = int(heard)
+            self.apply(name=name, stopGracePeriod=grace)
+            self.wait_phase("ready", name=name)
+            container, = podman.running(name)
+            with podman.lock:
+                self.cluster.muster("stop", name)
+                self.cluster.wait_for(lambda one=container: one.status == "exited", "it to end", 20)
+            self.assertEqual(container.code, 128 + end)
+
     def test_hooks_run_in_the_container(self):
         told = self.cluster.directory / "told"
         tell = 'echo "$COLOUR $MUSTER_INSTANCE_ID" >>'

@@ -51,6 +51,19 @@ class Podman(unittest.TestCase):
         logs = self.cluster.nodes["n1"].data / "logs"
         self.assertIn("begin\nend\n", [one.read_text() for one in logs.glob("*.log")])
 
+    def test_no_output_is_lost_to_the_bound_of_podmans_own_logs(self):
+        self.apply("talks", command=["/bin/busybox", "seq", "2000"])
+        self.cluster.wait_for(lambda: "\n2000\n" in self.cluster.muster("logs", "talks").stdout,
+                              "its last line", 60, 0.2)
+
+    def test_what_a_probe_leaves_behind_is_ended(self):
+        leaves = 'test -e /tmp.left || { /bin/busybox setsid sh -c "echo \\$\\$ >/tmp.left; sleep 1000; :" & }; ' \
+                 "until test -s /tmp.left; do sleep 0.1; done; read pid </tmp.left; ! test -e /proc/$pid/exe"
+        self.apply("forks", readiness={"exec": {"command": ["/bin/sh", "-c", leaves]},
+                                       "periodSeconds": 1, "timeoutSeconds": 20})
+        self.addCleanup(self.cluster.remove, "forks")
+        self.wait_phase("forks", "ready")
+
     def test_the_reason_of_each_death_is_told(self):
         self.apply("ends", command=["/bin/sh", "-c", "exit 3"])
         self.wait_phase("ends", "backoff", "exit 3")

@@ -29,7 +29,9 @@ TEST(PodmanWords, AskForAContainerThatItsAgentKnowsAgain) {
   EXPECT_EQ(body["name"], "muster-web-17-5f2c");
   EXPECT_EQ(body["image"], "nginx");
   EXPECT_EQ(body["env"], json({{"A", "b c"}}));
-  EXPECT_EQ(body["log_configuration"], json({{"driver", "k8s-file"}, {"path", "/logs/17.pipe"}}));
+  EXPECT_EQ(
+      body["log_configuration"],
+      json({{"driver", "k8s-file"}, {"path", "/logs/17.pipe"}, {"size", std::int64_t{1} << 62}}));
   EXPECT_FALSE(body.contains("command"));  // those of the image go on
   EXPECT_FALSE(body.contains("user"));
   EXPECT_FALSE(body.contains("work_dir"));
@@ -56,7 +58,8 @@ TEST(PodmanWords, HandOverWhatTheWorkloadSays) {
       {"host_ip": "", "host_port": 53, "container_port": 53, "protocol": "udp"}])"));
   EXPECT_EQ(body["mounts"], json::parse(R"([{"type": "bind", "source": "/srv/data",
       "destination": "/data", "options": ["ro", "rbind"]}])"));
-  EXPECT_EQ(body["resource_limits"], json::parse(R"({"memory": {"limit": 67108864},
+  EXPECT_EQ(body["resource_limits"],
+            json::parse(R"({"memory": {"limit": 67108864, "swap": 67108864},
       "cpu": {"period": 100000, "quota": 25000}, "pids": {"limit": 20}})"));
 }
 

@@ -34,6 +34,7 @@ class Journal(bed.Bed):
         node, pid = self.lone_copy()
         entry = self.journal(node, "MUSTER_WORKLOAD=work")[-1]
         self.assertIn(f"instance {entry['MUSTER_INSTANCE']} of work is ready, pid {pid}", entry["MESSAGE"])
+        self.assertNotRegex(entry["MESSAGE"], r"\d\d:\d\d:\d\d")  # the journal has the time
         self.assertEqual((entry["PRIORITY"], entry["SYSLOG_IDENTIFIER"]), ("6", "muster"))
         self.assertIn("registered with coordinator n1", self.texts(node, "MUSTER_NODE=n1"))
         warnings = "\n".join(self.texts(node, "--priority=warning"))
@@ -95,6 +96,14 @@ class Journal(bed.Bed):
         self.inside("n3", "systemctl", "reload", "muster")
         self.wait_for("the line", lambda: any(
             ": nothing has changed" in text for text in self.texts("n3", "_TRANSPORT=stdout")))
+
+    def test_lines_go_on_after_a_restart_of_the_journal(self):
+        def reloads():
+            return sum(": nothing has changed" in text for text in self.texts("n2", "_TRANSPORT=journal"))
+        agent, before = self.property("n2", "MainPID"), reloads()
+        self.inside("n2", "sh", "-ec", "systemctl restart systemd-journald; systemctl reload muster")
+        self.wait_for("the line", lambda: reloads() > before)
+        self.assertEqual(self.property("n2", "MainPID"), agent)
 
     def test_json_stays_json(self):
         self.assertEqual(self.configure("n3", "$a log: {format: json}"), 0)

@@ -6,19 +6,26 @@ namespace muster {
 namespace {
 
 constexpr std::chrono::hours kLongest{24};  // of RestartSpec::cap: more is no agent's honest word
+constexpr std::uint32_t kMovesOfUnits = 2;
 
 }  // namespace
 
+std::uint32_t moves_of(const WorkloadSpec& spec) {
+  if (spec.on_every_node) return 0;
+  const bool unsaid = spec.restart.attempts == 0 && spec.restart.moves == 0;
+  return unsaid && !spec.unit.empty() ? kMovesOfUnits : spec.restart.moves;
+}
+
 GivenUp given_up(const WorkloadRecord& workload, const Placement& copy) {
   const RestartSpec& restart = workload.spec.restart;
+  const std::uint32_t moves = moves_of(workload.spec);
   const bool failed = copy.status.phase == Phase::Done && copy.status.failed;
   // With `never` it failed for good, as its policy wants it.
-  const bool climbs = restart.attempts != 0 && restart.when != RestartWhen::Never;
+  const bool climbs = (restart.attempts != 0 || moves != 0) && restart.when != RestartWhen::Never;
   if (!failed || !climbs || copy.wanted == Wanted::Stop || copy.revision != workload.revision) {
     return GivenUp::No;
   }
-  const bool may_move = !workload.spec.on_every_node && copy.given_up_on.size() < restart.moves;
-  return may_move ? GivenUp::There : GivenUp::Everywhere;
+  return copy.given_up_on.size() < moves ? GivenUp::There : GivenUp::Everywhere;
 }
 
 GivenUp given_up(const ClusterState& state, const Placement& copy) {

@@ -16,6 +16,10 @@ enum class GivenUp {
   Everywhere,  // nobody tries it again until it is applied anew or restarted
 };
 
+// How often a copy that is given up is moved: restart.moves, and twice for a unit whose workload
+// says nothing of the ladder, as systemd's start limit is its first step.
+[[nodiscard]] std::uint32_t moves_of(const WorkloadSpec& spec);
+
 // A copy of an earlier revision is not moved: one of the wanted revision takes its place.
 [[nodiscard]] GivenUp given_up(const WorkloadRecord& workload, const Placement& copy);
 // The same; No when its workload is not there any more.

@@ -206,7 +206,7 @@ class Planning {
       if (given_up(record, *replaces) == GivenUp::There) {
         reason += "; " + instance + " was given up on " + replaces->node + ", move " +
                   std::to_string(replaces->given_up_on.size() + 1) + " of " +
-                  std::to_string(record.spec.restart.moves);
+                  std::to_string(moves_of(record.spec));
       } else {
         reason += "; replaces " + instance;
       }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ladder.h"
 #include "base/overloaded.h"
 #include "failover/reconcile.h"
 
@@ -288,7 +289,8 @@ void Instance::on(const ProcessExited& event, Instant now) {
   }
   if (ending == nullptr && event.next == ProcessExited::Next::GiveUp) {
     const RestartSpec& restart = spec().restart;
-    const bool ladder = restart.attempts != 0 || restart.moves != 0;
+    if (restart.when == RestartWhen::Never) return ended(true, event.how, now);
+    const bool ladder = restart.attempts != 0 || moves_of(spec()) != 0;
     if (ladder) return give_up("by its driver: " + event.how, now);
     ++status_.restarts;  // what it takes to go on is an operator's, as with one that is refused
     return enter(Waiting{now + assignment_.spec.restart.cap}, Phase::Refused, event.how, now);

@@ -66,6 +66,21 @@ TEST_F(LadderTest, WhatANodeHasGivenUpIsMovedOnceForOneDeath) {
   EXPECT_EQ(only_copy(), second);
 }
 
+TEST_F(LadderTest, AUnitIsMovedWithoutAttemptsTwiceUnlessItsWorkloadSaysOtherwise) {
+  WorkloadRecord db;
+  db.spec.unit = "db.service";
+  Placement copy;
+  copy.revision = db.revision;
+  copy.status.phase = Phase::Done;
+  copy.status.failed = true;
+  copy.given_up_on = {"n1"};
+  EXPECT_EQ(given_up(db, copy), GivenUp::There);
+  copy.given_up_on = {"n1", "n2"};
+  EXPECT_EQ(given_up(db, copy), GivenUp::Everywhere);
+  db.spec.restart.moves = 3;
+  EXPECT_EQ(given_up(db, copy), GivenUp::There);
+}
+
 TEST_F(LadderTest, AfterItsMovesItStaysVisibleAsFailed) {
   for (const char* name : {"n1", "n2", "n3", "n4"}) node(name);
   apply_web(1, 2);

@@ -18,6 +18,7 @@
 #include "agent/cli/text_difference.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
+#include "workloads/unit_name.h"
 #include "workloads/yaml_workload.h"
 
 namespace muster::agent {
@@ -118,6 +119,12 @@ Exit apply(const Target& target, const ApplyArguments& from) {
   std::vector<std::string> names;
   for (const WorkloadSpec& spec : *specs) names.push_back(spec.name);
   if (from.wait) return wait_for_workloads(target, names, *patience);
+  std::vector<std::string> of_units;
+  for (const WorkloadSpec& spec : *specs) {
+    if (spec.unit.empty() || spec.on_every_node || workloads::is_template(spec.unit)) continue;
+    of_units.push_back(spec.name);
+  }
+  if (!of_units.empty()) warn_of_enabled_units(target, of_units);
   tell_failures(client, names);
   return Exit::Done;
 }

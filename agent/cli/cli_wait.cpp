@@ -22,6 +22,7 @@ using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kLookEvery = std::chrono::milliseconds(250);
+constexpr auto kRemarksWithin = std::chrono::seconds(2);
 
 bool is_settled(const json& workload) {
   std::int64_t good = 0;
@@ -48,7 +49,6 @@ std::string reasons_for(const json& workload) {
   return out;
 }
 
-// Once, when all is well.
 void tell_remarks(const std::map<std::string, json>& workloads) {
   for (const auto& [name, workload] : workloads) {
     for (const json& copy : objects(workload, "instances")) {
@@ -62,6 +62,30 @@ void tell_remarks(const std::map<std::string, json>& workloads) {
 }
 
 }  // namespace
+
+void warn_of_enabled_units(const Target& target, const std::vector<std::string>& names) {
+  const AgentClient client(target);
+  const auto end = Clock::now() + kRemarksWithin;
+  for (auto name = names.begin(); name != names.end();) {
+    const auto answer = client.get("/v1/workloads/" + *name);
+    const json workload = answer ? read_json(*answer) : json();
+    const bool known = answer && (is_settled(workload) || !failure_of(workload).empty() ||
+                                  !field(workload, "unplaceable").empty());
+    if (!known && Clock::now() < end) {
+      std::this_thread::sleep_for(kLookEvery / 5);
+      continue;
+    }
+    tell_remarks({{*name, workload}});
+    if (!known) {
+      complain(
+          {Code::Timeout, "should the unit of " + *name + " be enabled, it starts at boot on " +
+                              "every node: \"muster workloads " + *name +
+                              "\" says so once its copies are ready"},
+          Exit::Done);
+    }
+    ++name;
+  }
+}
 
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
                         Duration patience) {

@@ -17,4 +17,8 @@ namespace muster::agent {
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
                         Duration patience);
 
+// Of these workloads of units, just applied: warns of each unit that is enabled. Only the nodes of
+// its copies know that, for whose word it waits two seconds at most.
+void warn_of_enabled_units(const Target& target, const std::vector<std::string>& names);
+
 }  // namespace muster::agent

@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::string_view kBeginning = "0-0";
 constexpr std::string_view kMessage = "MESSAGE=";
+// The library takes its own bound of this size as a hint: sd_journal_get_data(3).
+constexpr std::size_t kMessageBytesMax = std::size_t{64} << 10;
 
 struct Close {
   void operator()(sd_journal* journal) const { sd_journal_close(journal); }
@@ -47,7 +49,7 @@ std::string line_of(sd_journal* journal) {
   if (sd_journal_get_data(journal, "MESSAGE", &data, &size) < 0) return "\n";
   std::string_view line(static_cast<const char*>(data), size);
   line.remove_prefix(std::min(kMessage.size(), line.size()));
-  return std::string(line) + "\n";
+  return std::string(line.substr(0, kMessageBytesMax)) + "\n";
 }
 
 std::string cursor_of(sd_journal* journal) {
@@ -107,7 +109,8 @@ int read_on(sd_journal* journal, const std::string& after, std::size_t bytes_max
 Result<LogPiece> read_unit_log(const std::string& unit, const LogWanted& wanted,
                                std::optional<WallTime> since, std::size_t bytes_max) {
   sd_journal* opened = nullptr;
-  int done = sd_journal_open(&opened, SD_JOURNAL_LOCAL_ONLY | SD_JOURNAL_SYSTEM);
+  // Not the system's files alone: what a service of an ordinary user prints is in that user's.
+  int done = sd_journal_open(&opened, SD_JOURNAL_LOCAL_ONLY);
   const Journal journal(opened);
   if (done >= 0) done = add_matches(opened, unit);
   if (done < 0) return read_error(unit, done);

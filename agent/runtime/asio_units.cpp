@@ -10,7 +10,9 @@
 #include <asio/posix/stream_descriptor.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
+#include <asio/thread_pool.hpp>
 
+#include "agent/runtime/posix_unit_variables.h"
 #include "agent/runtime/sdbus_orders.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "agent/runtime/unit_copies.h"
@@ -26,6 +28,8 @@ constexpr std::chrono::milliseconds kAgainFirst{20};
 constexpr std::chrono::milliseconds kAgainMost{5000};
 // A systemd that is slow, on a busy node or with many units, is not asked all over again.
 constexpr std::chrono::hours kPatience{1};
+// Then the control loop sees to its other work, however much systemd has to tell.
+constexpr int kMessagesInTurn = 16;
 
 // Of a copy without a main process there is nothing to be told apart.
 std::uint64_t start_time_of(std::int64_t pid) {
@@ -43,7 +47,8 @@ Event complete(Event event) {
 }
 
 UnitRules rules_of(const Surroundings& around) {
-  return {around.cluster, static_cast<std::uint64_t>(::getpid()), around.as_root};
+  return {around.cluster, static_cast<std::uint64_t>(::getpid()), around.as_root,
+          [](std::int64_t pid) { return ::getpgid(static_cast<pid_t>(pid)) >= 0; }};
 }
 
 }  // namespace
@@ -56,8 +61,13 @@ class AsioUnits::Impl {
         happened_(std::move(happened)),
         copies_(rules_of(around_)),
         socket_(io),
-        timer_(io) {}
-  ~Impl() { disconnect(); }
+        timer_(io) {
+    if (::geteuid() == 0) warn_unless(remove_left_variables(around_));  // the loop does not run yet
+  }
+  ~Impl() {
+    if (disk_) disk_->join();
+    disconnect();
+  }
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
 
@@ -66,6 +76,15 @@ class AsioUnits::Impl {
   template <class Order>
   void take(void (UnitCopies::*how)(const Order&), const Order& order) {
     (copies_.*how)(order);
+    pump_soon();
+  }
+
+ private:
+  static void warn_unless(const Status& done) {
+    if (!done) say(Level::Warning, done.error().text);
+  }
+
+  void pump_soon() {
     if (std::exchange(due_, true)) return;
     asio::post(io_, [this] {
       due_ = false;
@@ -74,7 +93,6 @@ class AsioUnits::Impl {
     });
   }
 
- private:
   void connect() {
     lost_ = false;
     auto opened = SdbusSystemd::open(
@@ -93,6 +111,7 @@ class AsioUnits::Impl {
   void disconnect() {
     if (socket_.is_open()) socket_.release();  // the library closes it
     systemd_.reset();
+    ++connection_;
     reads_ = writes_ = false;
   }
 
@@ -116,8 +135,13 @@ class AsioUnits::Impl {
   // Until nobody has anything left to say.
   void pump() {
     bool busy = true;
-    while (busy) {
+    for (int turn = 0; busy; ++turn) {
+      if (turn == kMessagesInTurn) return pump_soon();
       busy = exchange_messages();
+      for (const std::string& unit : copies_.take_ended_commands()) {
+        asio::post(disk(),
+                   [file = variables_file(around_, unit)] { warn_unless(remove_variables(file)); });
+      }
       for (Event& event : copies_.take_events()) {
         busy = true;
         happened_(complete(std::move(event)));
@@ -129,11 +153,33 @@ class AsioUnits::Impl {
   bool exchange_messages() {
     if (!systemd_) return false;
     for (const UnitOrder& order : copies_.take_orders()) {
-      carry_out(*systemd_, copies_, around_, order);
+      const auto* command = std::get_if<StartCommand>(&order);
+      if (command != nullptr && !command->order.spec.env.empty()) {
+        start_with_variables(*command);
+      } else {
+        carry_out(*systemd_, copies_, around_, order);
+      }
     }
     const Result<bool> heard = systemd_->process();
     if (!heard) on_lost(heard.error().text);
     return heard && *heard;
+  }
+
+  asio::thread_pool& disk() { return disk_ ? *disk_ : disk_.emplace(1); }
+
+  void start_with_variables(const StartCommand& command) {
+    asio::post(disk(), [this, command, connection = connection_] {
+      const Status written = write_variables(variables_file(around_, command.unit), command.order);
+      asio::post(io_, [this, command, connection, written] {
+        if (connection != connection_) return;  // the next one orders it again
+        if (written) {
+          carry_out(*systemd_, copies_, around_, command);
+        } else {
+          copies_.on_queued(command.unit, tl::unexpected<Error>(written.error()));
+        }
+        pump();
+      });
+    });
   }
 
   void wait() {
@@ -172,6 +218,8 @@ class AsioUnits::Impl {
   bool said_lost_ = false;
   bool reads_ = false;  // somebody waits for the socket, as in the next
   bool writes_ = false;
+  std::uint64_t connection_ = 0;           // how many have ended
+  std::optional<asio::thread_pool> disk_;  // nothing: no command has needed it yet
 };
 
 AsioUnits::AsioUnits(asio::io_context& io, Surroundings around, AsioProcesses& outputs,

@@ -8,10 +8,12 @@
 
 #include <systemd/sd-bus.h>
 
+#include "agent/runtime/posix_unit_variables.h"
+
 namespace muster::agent {
 namespace {
 
-constexpr std::uint64_t kMicrosPerMilli = 1000;
+constexpr std::uint64_t kMicrosPerPercent = 10'000;  // of a second
 
 // Appends properties; remembers that one of them could not be.
 class Properties {
@@ -65,11 +67,18 @@ std::uint64_t longest_grace_micros(const WorkloadSpec& spec) {
   return static_cast<std::uint64_t>(micros.count());
 }
 
+// systemd takes a name to search for or an absolute path, and nothing in between.
+std::string program_of(const WorkloadSpec& spec) {
+  const std::string& program = spec.command.front();
+  if (program.starts_with('/') || program.find('/') == std::string::npos) return program;
+  return spec.working_dir + "/" + program;
+}
+
 void add_execution(Properties& out, const WorkloadSpec& spec) {
   out.other("ExecStartEx", "a(sasas)", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "(sasas)"));
     out.note(sd_bus_message_open_container(out.message(), 'r', "sasas"));
-    out.note(sd_bus_message_append(out.message(), "s", spec.command.front().c_str()));
+    out.note(sd_bus_message_append(out.message(), "s", program_of(spec).c_str()));
     out.texts(spec.command);
     out.texts({"no-env-expand"});
     out.note(sd_bus_message_close_container(out.message()));
@@ -83,15 +92,21 @@ void add_execution(Properties& out, const WorkloadSpec& spec) {
   if (!spec.working_dir.empty()) out.text("WorkingDirectory", spec.working_dir);
 }
 
-void add_environment(Properties& out, const StartProcess& order, const Surroundings& around) {
+void add_environment(Properties& out, const std::string& unit, const StartProcess& order,
+                     const Surroundings& around) {
   std::map<std::string, std::string> all = order.env;
   all.insert(around.env.begin(), around.env.end());
   std::vector<std::string> variables;
   variables.reserve(all.size());
   for (const auto& [name, value] : all) {
+    if (order.spec.env.contains(name)) continue;
     variables.push_back(std::string(name).append("=").append(value));
   }
   out.other("Environment", "as", [&] { out.texts(variables); });
+  if (!order.spec.env.empty()) {
+    out.note(sd_bus_message_append(out.message(), "(sv)", "EnvironmentFiles", "a(sb)", 1,
+                                   variables_file(around, unit).c_str(), 0));
+  }
   // As the agent's own lines have it (agent/runtime/journal_fields.h).
   out.other("LogExtraFields", "aay", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "ay"));
@@ -105,7 +120,12 @@ void add_environment(Properties& out, const StartProcess& order, const Surroundi
 
 void add_limits(Properties& out, const WorkloadSpec& spec) {
   out.number("MemoryMax", spec.limits.memory_bytes);
-  out.number("CPUQuotaPerSecUSec", spec.limits.cpu_millis * kMicrosPerMilli);
+  if (spec.limits.memory_bytes != 0) {  // no swap on top of it, as for a process
+    out.note(sd_bus_message_append(out.message(), "(sv)", "MemorySwapMax", "t", std::uint64_t{0}));
+  }
+  // systemd notes whole percents, and would cut the rest off at its next reload.
+  const std::uint64_t percents = (std::uint64_t{spec.limits.cpu_millis} + 9) / 10;
+  out.number("CPUQuotaPerSecUSec", percents * kMicrosPerPercent);
   out.number("TasksMax", spec.limits.pids);
   out.flag("Delegate", spec.delegate);
 }
@@ -120,7 +140,7 @@ void add_seclusion(Properties& out, const Surroundings& around) {
   out.other("TemporaryFileSystem", "a(ss)", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "(ss)"));
     for (const std::string& path : around.seclusion.hidden) {
-      if (!there(path)) continue;
+      if (path == "/" || !there(path)) continue;
       out.note(sd_bus_message_append(out.message(), "(ss)", path.c_str(), "ro,mode=0755"));
     }
     out.note(sd_bus_message_close_container(out.message()));
@@ -147,7 +167,7 @@ int append_command(sd_bus_message* message, const std::string& unit, const Start
                               ", a workload of muster");
   out.text("Type", "exec");  // so that its start fails when the command cannot be executed
   add_execution(out, order.spec);
-  add_environment(out, order, around);
+  add_environment(out, unit, order, around);
   add_limits(out, order.spec);
   out.number("TimeoutStopUSec", longest_grace_micros(order.spec));
   add_seclusion(out, around);

@@ -14,7 +14,8 @@ struct sd_bus_message;
 
 namespace muster::agent {
 
-// Appends the arguments of StartTransientUnit; below 0: it failed, as of sd-bus.
+// Appends the arguments of StartTransientUnit; below 0: it failed, as of sd-bus. Pre: if the
+// workload has `env`, write_variables() has written that.
 [[nodiscard]] int append_command(sd_bus_message* message, const std::string& unit,
                                  const StartProcess& order, const Surroundings& around);
 

@@ -37,6 +37,7 @@ struct Number {
   std::uint64_t UnitState::*into;
 };
 constexpr std::array kNumbers{Number{"ConditionResult", "b", &UnitState::condition},
+                              Number{"RefuseManualStop", "b", &UnitState::unstoppable},
                               Number{"Job", "(uo)", &UnitState::job},
                               Number{"MainPID", "u", &UnitState::main_pid},
                               Number{"NRestarts", "u", &UnitState::restarts},
@@ -59,6 +60,9 @@ bool read_value(sd_bus_message* message, std::string_view name, UnitState& state
                                        : sd_bus_message_read(message, "v", one.type, &number);
     state.*one.into = number;
     return got > 0;
+  }
+  if (name == "ConditionTimestampMonotonic") {
+    return sd_bus_message_read(message, "v", "t", &state.tried_at) > 0;
   }
   if (name != "LoadError") return sd_bus_message_skip(message, "v") > 0;
   const char* error = nullptr;
@@ -118,8 +122,20 @@ void ask_manager(SdbusSystemd& systemd, const char* member, const std::string& u
   if (!sent) systemd.fail_with(sent.error().text);
 }
 
-SdbusSystemd::Heard queued(UnitCopies& copies, const std::string& unit) {
-  return [&copies, unit](sd_bus_message* answer) {
+// Whether the bus or the library answers because systemd has not: what was asked may have been
+// done or not. Then the connection is given up, and the next one reads what came of it.
+bool unanswered(SdbusSystemd& systemd, sd_bus_message* answer) {
+  const auto error = error_of(answer);
+  const char* const sender = sd_bus_message_get_sender(answer);
+  if (!error || error->code != Code::Internal || (sender != nullptr && *sender == ':'))
+    return false;
+  systemd.fail_with("systemd did not answer: " + error->text);
+  return true;
+}
+
+SdbusSystemd::Heard queued(SdbusSystemd& systemd, UnitCopies& copies, const std::string& unit) {
+  return [&systemd, &copies, unit](sd_bus_message* answer) {
+    if (unanswered(systemd, answer)) return;
     if (auto error = error_of(answer)) {
       return copies.on_queued(unit, tl::unexpected<Error>(std::move(*error)));
     }
@@ -163,41 +179,43 @@ void hear_of_units(SdbusSystemd& systemd, UnitCopies& copies) {
 
 void carry_out(SdbusSystemd& systemd, UnitCopies& copies, const Surroundings& around,
                const UnitOrder& order) {
-  std::visit(
-      Overloaded{
-          [&](const ReadUnit& read) { read_unit(systemd, copies, read.unit); },
-          [&](const StartUnit& start) {
-            ask_manager(systemd, "StartUnit", start.unit, "replace", queued(copies, start.unit));
-          },
-          [&](const StartCommand& start) {
-            const Status sent = systemd.call(
-                kSystemdManagerPath, kSystemdManager, "StartTransientUnit",
-                [&](sd_bus_message* message) {
-                  return append_command(message, start.unit, start.order, around);
-                },
-                queued(copies, start.unit));
-            if (!sent) copies.on_queued(start.unit, tl::unexpected<Error>(sent.error()));
-          },
-          [&](const StopUnit& stop) {
-            ask_manager(systemd, "StopUnit", stop.unit, "replace",
-                        [&copies, unit = stop.unit](sd_bus_message* answer) {
-                          on_not_stopped(copies, unit, answer);
-                        });
-          },
-          [&](const KillUnit& kill) {
-            const Status sent = systemd.call(
-                kSystemdManagerPath, kSystemdManager, "KillUnit",
-                [&](sd_bus_message* message) {
-                  return sd_bus_message_append(message, "ssi", kill.unit.c_str(), "all", SIGKILL);
-                },
-                {});
-            if (!sent) systemd.fail_with(sent.error().text);
-          },
-          [&](const ForgetFailure& forget) {
-            ask_manager(systemd, "ResetFailedUnit", forget.unit, nullptr, {});
-          },
-      },
-      order);
+  std::visit(Overloaded{
+                 [&](const ReadUnit& read) { read_unit(systemd, copies, read.unit); },
+                 [&](const StartUnit& start) {
+                   ask_manager(systemd, "StartUnit", start.unit, "replace",
+                               queued(systemd, copies, start.unit));
+                 },
+                 [&](const StartCommand& start) {
+                   const Status sent = systemd.call(
+                       kSystemdManagerPath, kSystemdManager, "StartTransientUnit",
+                       [&](sd_bus_message* message) {
+                         return append_command(message, start.unit, start.order, around);
+                       },
+                       queued(systemd, copies, start.unit));
+                   if (!sent) copies.on_queued(start.unit, tl::unexpected<Error>(sent.error()));
+                 },
+                 [&](const StopUnit& stop) {
+                   ask_manager(systemd, "StopUnit", stop.unit, "replace",
+                               [&systemd, &copies, unit = stop.unit](sd_bus_message* answer) {
+                                 if (!unanswered(systemd, answer))
+                                   on_not_stopped(copies, unit, answer);
+                               });
+                 },
+                 [&](const KillUnit& kill) {
+                   const Status sent =
+                       systemd.call(kSystemdManagerPath, kSystemdManager, "KillUnit",
+                                    [&](sd_bus_message* message) {
+                                      return sd_bus_message_append(
+                                          message, "ssi", kill.unit.c_str(), "all", SIGKILL);
+                                    },
+                                    {});
+                   if (!sent) systemd.fail_with(sent.error().text);
+                 },
+                 [&](const ForgetFailure& forget) {
+                   ask_manager(systemd, "ResetFailedUnit", forget.unit, nullptr, {});
+                 },
+             },
+             order);
 }
 
 }  // namespace muster::agent

@@ -8,6 +8,10 @@
 namespace muster::agent {
 namespace {
 
+// systemd takes milliseconds to tell all of a unit, and answers in order: a verdict must not wait
+// behind a thousand questions.
+constexpr std::size_t kInReviewMax = 2;
+
 // What systemd's own exit statuses say of a command that it could not execute: systemd.exec(5).
 Error why_not_executed(const WorkloadSpec& spec, const UnitState& state) {
   if (state.exit_status == 200) {
@@ -20,6 +24,16 @@ Error why_not_executed(const WorkloadSpec& spec, const UnitState& state) {
   if (state.exit_status == 217) return {Code::NotFound, "there is no user " + spec.user};
   return {Code::Internal, "systemd could not start it: " + account_of(state).why};
 }
+
+// Of the results of a job, those that leave no trace in its unit: org.freedesktop.systemd1(5).
+std::string hindrance_of(const std::string& result) {
+  if (result == "done" || result == "failed") return "";
+  if (result == "dependency") return "not started: a unit that it requires has failed";
+  if (result == "assert") return "not started: an assertion of its unit fails on this node";
+  return "not started: systemd's job ended as " + result;
+}
+
+Error unwanted() { return {Code::Internal, "it is not wanted any more"}; }
 
 // What an operator should know of a unit that is up.
 std::string remark_on(const std::string& unit, bool everywhere, const UnitState& state) {
@@ -35,7 +49,18 @@ std::string UnitCopies::unit_of(const WorkloadSpec& spec, InstanceId instance) c
 }
 
 void UnitCopies::read(const std::string& unit) {
-  if (connected_) orders_.emplace_back(ReadUnit{unit});
+  const auto at = copies_.find(unit);
+  if (!connected_ || at == copies_.end() || std::exchange(at->second.reading, true)) return;
+  orders_.emplace_back(ReadUnit{unit});
+}
+
+void UnitCopies::review() {
+  for (; !to_review_.empty() && in_review_.size() < kInReviewMax; to_review_.pop_front()) {
+    const auto at = copies_.find(to_review_.front());
+    if (at == copies_.end() || at->second.reading) continue;
+    in_review_.insert(at->first);
+    read(at->first);
+  }
 }
 
 // --- what the agent orders ---
@@ -80,12 +105,22 @@ void UnitCopies::watch(const WatchProcess& order) {
 
 void UnitCopies::signal(const SignalProcess& order) {
   const std::string unit = unit_of(order.spec, order.instance);
+  const auto waits = std::find_if(waiting_.begin(), waiting_.end(), [&](const StartProcess& one) {
+    return one.instance == order.instance;
+  });
+  if (waits != waiting_.end()) {
+    events_.emplace_back(ProcessNotStarted{waits->instance, waits->attempt, unwanted()});
+    waiting_.erase(waits);
+    return;
+  }
   const auto at = copies_.find(unit);
   if (at == copies_.end() || at->second.instance != order.instance) {
     events_.emplace_back(ProcessExited{order.instance, order.pid, true, {}});
     return;
   }
   at->second.stopping = true;
+  // The unit may be none that a copy may have. Of one that has started, the agent asks it again.
+  if (at->second.order && at->second.job.empty()) return;
   at->second.asked = connected_;
   if (!connected_) return;
   // How long a unit may take to stop, its own file says: only commands are killed from here.
@@ -104,14 +139,25 @@ void UnitCopies::on_connected() {
 }
 
 void UnitCopies::on_reloaded() {
-  for (const auto& [unit, copy] : copies_) read(unit);
+  to_review_.clear();
+  for (const auto& [unit, copy] : copies_) {
+    if (copy.progress == Progress::Up && !copy.stopping && copy.pid != 0 &&
+        rules_.exists(copy.pid)) {
+      to_review_.push_back(unit);
+    } else {
+      read(unit);
+    }
+  }
+  review();
 }
 
 void UnitCopies::on_lost() {
   connected_ = false;
   orders_.clear();
+  to_review_.clear();
+  in_review_.clear();
   for (auto& [unit, copy] : copies_) {  // what came of it is read
-    copy.asked = false;
+    copy.asked = copy.reading = false;
     copy.job.clear();
   }
 }
@@ -123,17 +169,28 @@ UnitState* UnitCopies::signalled(const std::string& unit) {
 
 void UnitCopies::on_signalled(const std::string& unit) {
   const auto at = copies_.find(unit);
-  if (at != copies_.end()) judge(at, false);
+  if (at == copies_.end()) return;
+  Copy& copy = at->second;
+  if (copy.state.active != "inactive") {
+    copy.last_end.reset();
+  } else if (copy.state.tried_at != 0) {
+    copy.last_end = copy.state;
+    copy.last_end->job = 0;
+  }
+  judge(at, false);
 }
 
 void UnitCopies::on_read(const std::string& unit, const UnitState& state) {
+  if (in_review_.erase(unit) != 0) review();
   const auto at = copies_.find(unit);
   if (at == copies_.end()) return;
   Copy& copy = at->second;
-  // systemd forgets a command that has ended well: how it ended, a signal has said.
-  const bool forgotten = state.load == "not-found" && copy.state.active == "inactive";
-  if (!forgotten) copy.state = state;
+  copy.reading = false;
+  copy.state = state;
   if (copy.order && !copy.asked) return begin(at);
+  if (!copy.job.empty() && state.job == 0) {  // a reload can drop a job without a word
+    return end_job(at, state.active == "failed" ? "failed" : "done");
+  }
   judge(at, true);
 }
 
@@ -151,9 +208,10 @@ void UnitCopies::begin(Copies::iterator at) {
   }
   const std::optional<Progress> there = account_of(state).progress;
   if (state.active == "active" || (there && there != Progress::Ending)) {
-    say_started(copy);
+    say_started(at);
     return judge(at, true);
   }
+  if (copy.stopping) return refuse(at, unwanted());
   copy.asked = true;
   if (state.active == "failed") orders_.emplace_back(ForgetFailure{unit});
   if (copy.command) {
@@ -170,19 +228,23 @@ void UnitCopies::on_queued(const std::string& unit, const Result<std::string>& j
   at->second.job = *job;
   // A unit may take as long as it wants to start, and be stopped meanwhile. Of a command it is
   // soon known whether it can be executed at all.
-  if (!at->second.command) say_started(at->second);
+  if (!at->second.command) say_started(at);
 }
 
 void UnitCopies::on_job_ended(const std::string& job, const std::string& result) {
   const auto at = std::find_if(copies_.begin(), copies_.end(),
                                [&](const auto& entry) { return entry.second.job == job; });
-  if (at == copies_.end()) return;
+  if (at != copies_.end()) end_job(at, result);
+}
+
+void UnitCopies::end_job(Copies::iterator at, const std::string& result) {
   Copy& copy = at->second;
   copy.job.clear();
+  if (!copy.stopping) copy.hindrance = hindrance_of(result);
   if (copy.order && result != "done") {
     return refuse(at, why_not_executed(copy.order->spec, copy.state));
   }
-  if (copy.order) say_started(copy);
+  if (copy.order) say_started(at);
   read(at->first);
 }
 
@@ -196,22 +258,33 @@ void UnitCopies::refuse(Copies::iterator at, Error error) {
   forget(at);
 }
 
-void UnitCopies::say_started(Copy& copy) {
+void UnitCopies::say_started(Copies::iterator at) {
+  Copy& copy = at->second;
   const UnitAccount account = account_of(copy.state);
   copy.pid = static_cast<std::int64_t>(copy.state.main_pid);
-  copy.progress = account.progress.value_or(Progress::Starting);
+  // It is up together with its remark, which judge() says: whoever waits for it misses none.
+  const bool remarked = !remark_on(at->first, copy.everywhere, copy.state).empty();
+  copy.progress = remarked ? Progress::Starting : account.progress.value_or(Progress::Starting);
   copy.restarts = copy.state.restarts;
   copy.why = account.progress == Progress::Up ? "" : account.why;
   events_.emplace_back(
       ProcessStarted{copy.instance, copy.order->attempt, copy.pid, 0, copy.progress});
   copy.order.reset();
+  copy.stopping = false;  // until its preStop has run
 }
 
 void UnitCopies::judge(Copies::iterator at, bool read_now) {
   Copy& copy = at->second;
   if (copy.order) return;
-  UnitAccount account = account_of(copy.state);
+  const bool unloaded =
+      copy.state.active == "inactive" && copy.state.tried_at == 0 && copy.state.job == 0;
+  UnitAccount account = account_of(unloaded && copy.last_end ? *copy.last_end : copy.state);
+  if (copy.stopping && copy.state.active == "active") account.progress = Progress::Ending;
   if (!account.progress && !copy.job.empty()) return;  // its start is yet to come
+  if (copy.state.active == "active") copy.hindrance.clear();
+  if (!account.progress && !copy.hindrance.empty()) {
+    account = {std::nullopt, true, ProcessExited::Next::Policy, copy.hindrance};
+  }
   // Nobody but the agent starts a command again, so its end needs no second look.
   if (!account.progress) return read_now || copy.command ? end(at, account) : read(at->first);
   if (copy.stopping) {  // the order may have been lost with the connection
@@ -220,6 +293,7 @@ void UnitCopies::judge(Copies::iterator at, bool read_now) {
   }
   const bool queued = copy.state.active == "inactive" || copy.state.active == "failed";
   if (queued && copy.progress == Progress::Starting) return;  // as it was said to be
+  if (queued && !read_now) return read(at->first);  // the job may be the one that has stopped it
   if (account.progress == Progress::Up) {
     account.why = remark_on(at->first, copy.everywhere, copy.state);
   }
@@ -249,6 +323,7 @@ void UnitCopies::forget(Copies::iterator at) {
   if (at->second.command && at->second.state.active == "failed") {
     orders_.emplace_back(ForgetFailure{unit});
   }
+  if (at->second.command) ended_commands_.push_back(unit);
   copies_.erase(at);
   const auto next = std::find_if(waiting_.begin(), waiting_.end(), [&](const StartProcess& order) {
     return unit_of(order.spec, order.instance) == unit;
@@ -261,5 +336,8 @@ void UnitCopies::forget(Copies::iterator at) {
 
 std::vector<UnitOrder> UnitCopies::take_orders() { return std::exchange(orders_, {}); }
 std::vector<Event> UnitCopies::take_events() { return std::exchange(events_, {}); }
+std::vector<std::string> UnitCopies::take_ended_commands() {
+  return std::exchange(ended_commands_, {});
+}
 
 }  // namespace muster::agent

@@ -6,8 +6,11 @@
 // nothing is said of any copy, and afterwards each is read again.
 #pragma once
 
+#include <deque>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -45,6 +48,8 @@ struct UnitRules {
   std::string cluster;
   std::uint64_t own_pid = 0;  // the agent's
   bool as_root = true;        // workloads may be root
+  // Whether a process is there. It only decides which unit is read first.
+  std::function<bool(std::int64_t pid)> exists = [](std::int64_t) { return true; };
 };
 
 class UnitCopies {
@@ -70,6 +75,8 @@ class UnitCopies {
   [[nodiscard]] std::vector<UnitOrder> take_orders();
   // ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited; without start times.
   [[nodiscard]] std::vector<Event> take_events();
+  // Transient services that are no copy any more.
+  [[nodiscard]] std::vector<std::string> take_ended_commands();
 
  private:
   struct Copy {
@@ -78,20 +85,25 @@ class UnitCopies {
     bool everywhere = false;              // one copy on every node is wanted
     std::optional<StartProcess> order{};  // until it is said what came of it
     std::string job{};                    // that starts it; empty: none is under way
+    std::string hindrance{};  // why that job did not start it; empty: it did, or the unit tells
     bool stopping = false;
+    bool reading = false;  // an answer is to come, which is newer than all that is heard before it
     bool asked = false;    // systemd, to start it or to stop it, on this connection
     std::int64_t pid = 0;  // this and the next two: as last said
     Progress progress = Progress::Up;
     std::string why{};
     std::optional<std::uint64_t> restarts{};  // that have been counted
     UnitState state{};
+    std::optional<UnitState> last_end{};  // as it was signalled: systemd may forget it at once
   };
   using Copies = std::map<std::string, Copy>;
 
   void read(const std::string& unit);
+  void review();
   void begin(Copies::iterator at);
   void refuse(Copies::iterator at, Error error);
-  void say_started(Copy& copy);
+  void say_started(Copies::iterator at);
+  void end_job(Copies::iterator at, const std::string& result);
   void judge(Copies::iterator at, bool read_now);
   void end(Copies::iterator at, const UnitAccount& account);
   void forget(Copies::iterator at);
@@ -102,8 +114,11 @@ class UnitCopies {
   bool connected_ = false;
   Copies copies_;                      // by unit
   std::vector<StartProcess> waiting_;  // for a unit that another copy still has
+  std::deque<std::string> to_review_;  // to be read, though nothing says that they have changed
+  std::set<std::string> in_review_;    // of those, being read
   std::vector<UnitOrder> orders_;
   std::vector<Event> events_;
+  std::vector<std::string> ended_commands_;
 };
 
 }  // namespace muster::agent

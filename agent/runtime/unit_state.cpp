@@ -8,9 +8,11 @@ using Next = ProcessExited::Next;
 constexpr std::uint64_t kExited = 1;  // CLD_EXITED
 constexpr std::uint64_t kDumped = 3;  // CLD_DUMPED
 
+bool skipped(const UnitState& state) { return state.tried_at != 0 && state.condition == 0; }
+
 // "exit 3"; "signal 6, core dumped"; "oom-kill, signal 9".
 std::string how_it_ended(const UnitState& state) {
-  if (state.condition == 0) return "not started: a condition of its unit is not met on this node";
+  if (skipped(state)) return "not started: a condition of its unit is not met on this node";
   std::string how;
   if (state.exit_code == kExited) {
     how = "exit " + std::to_string(state.exit_status);
@@ -26,7 +28,8 @@ std::string how_it_ended(const UnitState& state) {
 }
 
 UnitAccount ended(const UnitState& state) {
-  const bool failed = state.active == "failed" || state.condition == 0;
+  if (state.active == "inactive" && state.tried_at == 0) return {std::nullopt, true};  // unknown
+  const bool failed = state.active == "failed" || skipped(state);
   // A unit with Restart= that is down for good has used up its starts, or ended in a way after
   // which it is not to be started again: either is systemd's last word.
   const bool given_up =
@@ -46,7 +49,7 @@ UnitAccount account_of(const UnitState& state) {
   if (state.active == "active" && state.sub == "exited") {
     return {std::nullopt, false, Next::Nothing, how_it_ended(state) + "; it stays active"};
   }
-  if (state.active == "active" || state.active == "reloading") {
+  if (state.active == "active" || state.active == "reloading" || state.active == "refreshing") {
     return {Progress::Up, false, Next::Policy, ""};
   }
   if (state.active == "activating") {
@@ -61,10 +64,15 @@ UnitAccount account_of(const UnitState& state) {
 
 std::string objection_to(const std::string& unit, const UnitState& state) {
   if (state.load == "loaded") {
-    if (state.id == unit) return "";
-    return unit + " is another name of " + state.id + ": set unit to that";
+    if (state.id != unit) return unit + " is another name of " + state.id + ": set unit to that";
+    if (state.unstoppable == 0) return "";
+    return unit + " has RefuseManualStop=yes: muster could neither stop nor move it";
   }
-  if (state.load == "not-found") return "there is no unit " + unit + " on this node";
+  if (state.load == "not-found") {
+    std::string why = "there is no unit " + unit + " on this node";
+    if (unit.find('@') != std::string::npos) return why;
+    return why + "; if it is a template, write " + unit.substr(0, unit.rfind('.')) + "@.service";
+  }
   if (state.load == "masked") {
     return unit + " is masked on this node: `systemctl unmask " + unit + "` lifts that";
   }

@@ -21,7 +21,11 @@ struct UnitState {
   std::string file;        // "enabled", ...; empty: it has none
   std::string restart;     // Restart=
   std::string result;      // of its last run: "success", "exit-code", "signal", "oom-kill", ...
-  std::uint64_t condition = 1;    // its conditions were met when it was last to start
+  // When it was last to start. 0: never, or systemd has unloaded it since, as it does with what is
+  // inactive: then nothing here tells of its last run.
+  std::uint64_t tried_at = 0;
+  std::uint64_t condition = 1;    // its conditions were met then
+  std::uint64_t unstoppable = 0;  // RefuseManualStop=
   std::uint64_t job = 0;          // that waits for it; 0: none
   std::uint64_t main_pid = 0;     // 0: none
   std::uint64_t restarts = 0;     // by systemd, since somebody else started it

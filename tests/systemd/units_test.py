@@ -17,7 +17,21 @@ UNITS = {
                        "[Service]\nExecStart=/bin/sh -c 'exit 3'\nRestart=always\nRestartSec=50ms\n",
     "wrong.service": "[Service]\nType=oneshot\nRestart=always\nExecStart=/bin/true\nExecStart=relative/path\n",
     "once.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
+    "brief_job.service": "[Service]\nExecStart=/bin/true\n",
+    "broken.service": "[Service]\nType=oneshot\nExecStart=/bin/false\n",
+    "needy.service": "[Unit]\nRequires=broken.service\nAfter=broken.service\n[Service]\nExecStart=/bin/true\n",
+    "choosy.service": "[Unit]\nConditionPathExists=/nowhere\n[Service]\nExecStart=/bin/true\n",
+    "asserting.service": "[Unit]\nAssertPathExists=/nowhere\n[Service]\nExecStart=/bin/true\n",
+    "silent.service": "[Service]\nExecStart=/usr/bin/sleep infinity\nWatchdogSec=200ms\nWatchdogSignal=SIGKILL\n",
+    "late.service": "[Service]\nType=notify\nExecStart=/usr/bin/sleep infinity\nTimeoutStartSec=200ms\n",
+    "stubborn.service": "[Unit]\nRefuseManualStop=yes\n[Service]\nExecStart=/bin/true\n",
+    "looping.service": "[Service]\nExecStart=/bin/false\nRestart=always\nRestartSec=1h\n",
+    "removed.service": "[Service]\nExecStart=/usr/bin/sleep infinity\n",
+    "leisurely.service": "[Service]\nExecStart=/usr/bin/sleep infinity\nTimeoutStopSec=60\n"
+                         "ExecReload=/bin/true\n"
+                         "ExecStop=/bin/sh -c 'until test -e /run/stopped; do sleep 0.05; done'\n",
 }
+ON_N2 = ["node == n2"]
 
 
 class Units(bed.Bed):
@@ -57,6 +71,16 @@ class Units(bed.Bed):
 
     def unit(self, name, unit, **keys):
         return self.apply(json.dumps({"name": name, "driver": "systemd", "unit": unit, **keys}))
+
+    def command(self, name, command=("sleep", "infinity"), **keys):
+        return self.apply(json.dumps({"name": name, "driver": "systemd", "command": command, "constraints": ON_N2,
+                                      **keys}))
+
+    def n2(self, script):
+        return self.bed("sh", "n2", "sh", "-ec", script)
+
+    def reaches(self, name, phase):
+        return self.wait_for(f"{name} to be {phase}", lambda: self.copies_of(name, phase))[0]
 
     def kill(self, node, pid):
         self.bed("sh", node, "sh", "-c", f"kill -9 {pid}")
@@ -148,13 +172,121 @@ class Units(bed.Bed):
         self.unit("once", "once.service")
         self.wait_for("it to be done", lambda: self.copies_of("once", "done"))
 
+    def test_each_end_has_its_reason(self):
+        ends = {"brief_job": "exit 0", "needy": "a unit that it requires has failed", "choosy": "a condition",
+                "asserting": "an assertion", "silent": "watchdog, signal 9", "late": "timeout, signal 15",
+                "limited": "exit 3"}
+        for unit, why in ends.items():
+            with self.subTest(unit):
+                name = unit.replace("_", "-")
+                self.unit(name, f"{unit}.service", restart={"policy": "never"})
+                copy = self.reaches(name, "done")
+                self.assertIn(why, copy["why"])
+                self.assertEqual(copy["failed"], why != "exit 0")
+
+    def test_a_unit_at_its_start_limit_is_moved_and_at_last_given_up(self):
+        self.unit("limited", "limited.service")
+        copy, = self.wait_for("two moves", lambda: [
+            one for one in self.copies_of("limited", "done") if len(one["given_up_on"]) == 2])
+        self.assertEqual({copy["node"], *copy["given_up_on"]}, {"n1", "n2", "n3"})
+        self.assertIn("exit 3; systemd does not start it again", copy["why"])
+        self.wait_for("the alert", lambda: "WorkloadGivenUp" in self.muster("alerts"))
+
+    def test_a_unit_is_ready_while_it_reloads_and_not_while_it_stops(self):
+        self.addCleanup(self.n2, "touch /run/stopped")
+        self.unit("leisurely", "leisurely.service", constraints=ON_N2, restart={"initialDelay": "100ms"})
+        copy, = self.ready("leisurely")
+        told = len(self.phases("leisurely"))
+        self.n2("systemctl reload leisurely; systemctl stop --no-block leisurely")
+        self.reaches("leisurely", "running")
+        said, = self.phases("leisurely")[told:]
+        self.assertIn("systemd: stop", said)
+        self.n2("touch /run/stopped")
+        self.assertNotEqual(self.ready("leisurely")[0]["pid"], copy["pid"])
+
+    def test_a_unit_is_stopped_between_two_starts_and_without_its_file(self):
+        self.unit("looping", "looping.service", constraints=ON_N2)
+        self.unit("removed", "removed.service", constraints=ON_N2)
+        self.reaches("looping", "backoff")
+        copy, = self.ready("removed")
+        self.n2("rm /etc/systemd/system/removed.service; systemctl daemon-reload")
+        self.tearDown()
+        self.assertFalse(self.runs("n2", copy["pid"]))
+        self.assertIn(self.show("n2", "looping", "ActiveState")["ActiveState"], ("inactive", "failed"))
+
+    def test_starts_amid_a_systemd_that_begins_anew_neither_fail_nor_leak_a_match(self):
+        def matches():
+            stats = json.loads(self.n2("busctl --json=short call org.freedesktop.DBus /org/freedesktop/DBus "
+                                       "org.freedesktop.DBus.Debug.Stats GetAllMatchRules"))
+            return sum("path_namespace" in rule for rules in stats["data"][0].values() for rule in rules)
+        self.command("first")
+        self.ready("first")
+        before = matches()
+        self.assertGreater(before, 0)
+        self.command("many", replicas=20, env={"A": "b"})
+        self.n2("for i in 1 2 3; do systemctl daemon-reexec; done")
+        self.assertEqual({one["restarts"] for one in self.ready("many", 20)}, {0})
+        self.wait_for("no more matches than before", lambda: 0 < matches() <= before)
+
+    # --- what a command gets, and what others see of it ---
+
+    def test_variables_reach_the_command_and_nobody_else(self):
+        env = {"WORD": "sesame", "ODD": " a\\\n\"b\" 'c' $HOME `d` %n #\t\u00e4\\", "EMPTY": ""}
+        self.command("secret", env=env, dynamicUser=True)
+        copy, = self.ready("secret")
+        unit = f"muster-bed-secret-{copy['instance']}.service"
+        self.assertNotIn("sesame", self.n2(f"systemctl show {unit}; systemctl cat {unit}"))
+        self.assertEqual(self.n2(f"stat -c '%U %a' /var/lib/muster/units/{unit}"), "root 600\n")
+        self.n2(f"touch /var/lib/muster/units/left.service; systemctl restart muster; systemctl restart {unit}")
+        found = self.n2(f"cat /proc/{self.show('n2', unit, 'MainPID')['MainPID']}/environ").split("\0")
+        self.assertLessEqual({f"{name}={value}" for name, value in env.items()}, set(found))
+        self.muster("stop", "secret")
+        self.wait_for("the files to go", lambda: not self.n2("ls /var/lib/muster/units"))
+
+    def test_a_reload_keeps_the_limits(self):
+        self.command("small", ["bin/sleep", "infinity"], workingDir="/usr", limits={"cpu": "255m"}, delegate=True)
+        unit = f"muster-bed-small-{self.ready('small')[0]['instance']}"
+        self.n2("systemctl daemon-reload")
+        wanted = {"CPUQuotaPerSecUSec": "260ms", "Delegate": "yes"}
+        self.assertEqual(self.show("n2", unit, *wanted), wanted)
+
+    def test_the_output_of_an_ordinary_user_is_shown(self):
+        self.n2("useradd --uid 1500 anna")
+        self.command("hers", ["sh", "-c", "echo I am $(id -un); exec sleep infinity"], user="anna")
+        self.ready("hers")
+        self.wait_for("her line", lambda: "I am anna" in self.muster("logs", "hers"))
+
+    def test_a_node_that_forbids_root_runs_made_up_users_only_and_hides_its_files(self):
+        self.addCleanup(self.n2, "cp /run/muster.yaml /etc/muster; systemctl restart muster")
+        self.n2("cp /etc/muster/muster.yaml /run; mkdir /srv/kept; touch /srv/kept/key; "
+                "printf 'allow_root_workloads: false\\nsnapshots: {dir: /srv/kept}\\n' >>/etc/muster/muster.yaml; "
+                "systemctl restart muster")
+        self.setUp()
+        self.command("harmless", dynamicUser=True)
+        pid = self.ready("harmless")[0]["pid"]
+        self.assertRegex(self.n2(f"cat /proc/{pid}/status"), r"(?s)Uid:\t6\d{4}\t.*NoNewPrivs:\t1")
+        self.assertEqual(self.n2(f"cd /proc/{pid}/root; find srv/kept var/lib/muster -type f"), "")
+        self.command("rooted")
+        self.unit("plain", "plain.service", constraints=ON_N2)
+        for name in ("rooted", "plain"):
+            reasons = self.wait_for("the reasons", lambda name=name: self.workloads()[name]["unplaceable"])
+            self.assertIn("n2: it takes no units that may run as root, only commands with dynamicUser", reasons)
+
     # --- what cannot run ---
+
+    def test_each_command_that_cannot_run_says_why(self):
+        for name, keys, why in (("program", {"command": ["/nowhere"]}, "there is no command /nowhere"),
+                                ("user", {"user": "nemo"}, "there is no user nemo"),
+                                ("directory", {"workingDir": "/nowhere"}, "cannot enter its working directory")):
+            self.command(name, **keys)
+            self.assertIn(why, self.reaches(name, "refused")["why"])
 
     def test_each_unit_that_cannot_run_says_why_and_stays_where_it_is(self):
         for name, unit, why in (("missing", "nowhere.service", "there is no unit nowhere.service"),
                                 ("masked", "hidden.service", "hidden.service is masked"),
                                 ("wrong", "wrong.service", "wrong.service cannot be loaded"),
-                                ("limited", "limited.service", "exit 3; systemd does not start it again")):
+                                ("template", "worker.service", "write worker@.service"),
+                                ("stubborn", "stubborn.service", "RefuseManualStop=yes")):
             self.unit(name, unit)
             copy = self.wait_for(name, lambda name=name: self.copies_of(name, "refused"))[0]
             self.assertIn(why, copy["why"])
@@ -171,8 +303,14 @@ class Units(bed.Bed):
     def test_a_unit_that_starts_at_boot_is_remarked_on(self):
         self.bed("sh", "n2", "systemctl", "enable", "--quiet", "postgresql@15-main")
         self.addCleanup(self.bed, "sh", "n2", "systemctl", "disable", "--quiet", "postgresql@15-main")
-        self.unit("db", "postgresql@15-main.service", constraints=["node == n2"])
+        spec = {"name": "db", "driver": "systemd", "unit": "postgresql@15-main.service", "constraints": ON_N2}
+
+        def warnings():
+            return self.bed("sh", "n1", "sh", "-c", "muster --address 10.77.0.1:7948 apply -f - 2>&1 >/dev/null",
+                            input=json.dumps(spec))
+        self.assertIn("enabled", warnings())  # that it may be, where the node is slow
         self.ready("db")
+        self.assertIn("on n2: postgresql@15-main.service is enabled", warnings())
         self.assertIn("is enabled", self.muster("workloads", "db"))
 
 

@@ -1,106 +1,11 @@
 #include "agent/runtime/unit_copies.h"
 
-#include <gtest/gtest.h>
+#include "unit_copies_fixture.h"
 
 namespace muster::agent {
 namespace {
 
 using Next = ProcessExited::Next;
-
-// The test is systemd and the agent.
-struct UnitCopiesTest : testing::Test {
-  void SetUp() override { copies.on_connected(); }
-
-  static WorkloadSpec spec_of(const std::string& unit) {
-    WorkloadSpec spec;
-    spec.name = "web";
-    spec.driver = "systemd";
-    spec.unit = unit;
-    if (unit.empty()) spec.command = {"/bin/web"};
-    return spec;
-  }
-  static UnitState state_of(const std::string& unit, const std::string& active,
-                            const std::string& sub, std::uint64_t pid = 0) {
-    UnitState state;
-    state.id = unit;
-    state.load = "loaded";
-    state.active = active;
-    state.sub = sub;
-    state.restart = "no";
-    state.result = "success";
-    state.main_pid = pid;
-    return state;
-  }
-  static UnitState failed(const std::string& unit, std::uint64_t status) {
-    UnitState state = state_of(unit, "failed", "failed");
-    state.result = "exit-code";
-    state.exit_code = 1;
-    state.exit_status = status;
-    return state;
-  }
-
-  void take() {
-    orders = copies.take_orders();
-    events = copies.take_events();
-  }
-  template <class T>
-  std::vector<T> ordered() {
-    std::vector<T> found;
-    for (const UnitOrder& order : orders) {
-      if (const auto* one = std::get_if<T>(&order)) found.push_back(*one);
-    }
-    return found;
-  }
-  template <class T>
-  std::vector<T> told() {
-    std::vector<T> found;
-    for (const Event& event : events) {
-      if (const auto* one = std::get_if<T>(&event)) found.push_back(*one);
-    }
-    return found;
-  }
-  void start(const std::string& unit, InstanceId instance = 7) {
-    copies.start(StartProcess{instance, 1, spec_of(unit), {}});
-    take();
-  }
-  void stop(const std::string& unit, Signal signal = Signal::Terminate, InstanceId instance = 7) {
-    copies.signal(SignalProcess{instance, 0, 1, signal, spec_of(unit)});
-    take();
-  }
-  void read(const std::string& unit, const UnitState& state) {
-    copies.on_read(unit, state);
-    take();
-  }
-  void signalled(const std::string& unit, const UnitState& state) {
-    *copies.signalled(unit) = state;
-    copies.on_signalled(unit);
-    take();
-  }
-  void queued(const std::string& unit, const std::string& job = "/job/1") {
-    copies.on_queued(unit, job);
-    take();
-  }
-  void job_ended(const std::string& result = "done") {
-    copies.on_job_ended("/job/1", result);
-    take();
-  }
-  // A unit of the node, or a command, runs as process 100.
-  void running(const std::string& unit) {
-    start(unit);
-    const std::string name = unit.empty() ? kCommand : unit;
-    read(name, state_of(name, "inactive", "dead"));
-    queued(name);
-    signalled(name, state_of(name, "active", "running", 100));
-    job_ended();
-    read(name, state_of(name, "active", "running", 100));
-  }
-
-  static constexpr const char* kCommand = "muster-lab-web-7.service";
-  static constexpr const char* kUnit = "db.service";
-  UnitCopies copies{{"lab", 4711, true}};
-  std::vector<UnitOrder> orders;
-  std::vector<Event> events;
-};
 
 // --- starting ---
 
@@ -330,6 +235,33 @@ TEST_F(UnitCopiesTest, AStartThatComesToNothingIsAnEnd) {
             "not started: a condition of its unit is not met on this node");
 }
 
+TEST_F(UnitCopiesTest, OfAUnitThatSystemdHasUnloadedOnlyWhatWasSignalledIsKnown) {
+  UnitState unloaded = state_of(kUnit, "inactive", "dead");
+  unloaded.tried_at = unloaded.condition = 0;
+  running(kUnit);
+  read(kUnit, unloaded);
+  EXPECT_EQ(told<ProcessExited>().at(0).how, "");
+  running(kUnit);
+  UnitState well = state_of(kUnit, "inactive", "dead");
+  well.exit_code = 1;
+  signalled(kUnit, well);
+  signalled(kUnit, unloaded);  // somebody else has asked for it
+  read(kUnit, unloaded);
+  EXPECT_EQ(told<ProcessExited>().at(0).how, "exit 0");
+  EXPECT_FALSE(told<ProcessExited>().at(0).failed);
+}
+
+TEST_F(UnitCopiesTest, WhyItWasKilledIsKept) {
+  for (const std::string result : {"oom-kill", "watchdog", "timeout"}) {
+    running(kUnit);
+    UnitState killed = failed(kUnit, 9);
+    killed.exit_code = 2;
+    killed.result = result;
+    read(kUnit, killed);
+    EXPECT_EQ(told<ProcessExited>().at(0).how, result + ", signal 9");
+  }
+}
+
 TEST_F(UnitCopiesTest, ReadinessEndsWhenSystemdEndsIt) {
   running(kUnit);
   signalled(kUnit, state_of(kUnit, "reloading", "reload", 100));
@@ -359,6 +291,24 @@ TEST_F(UnitCopiesTest, ACommandIsKilledWhenItsTimeIsUp) {
   stop("");
   stop("", Signal::Kill);
   EXPECT_EQ(ordered<KillUnit>().size(), 1U);
+}
+
+TEST_F(UnitCopiesTest, WhatIsStoppedBeforeItsUnitIsReadTouchesNoUnitAndIsAnswered) {
+  start(kUnit);
+  stop(kUnit);
+  EXPECT_TRUE(orders.empty());
+  read(kUnit, state_of(kUnit, "inactive", "dead"));
+  EXPECT_TRUE(orders.empty());
+  EXPECT_EQ(told<ProcessNotStarted>().size(), 1U);
+}
+
+TEST_F(UnitCopiesTest, WhatIsStoppedWhileItWaitsForItsUnitNeverStarts) {
+  running(kUnit);
+  start(kUnit, 8);
+  stop(kUnit, Signal::Terminate, 8);
+  EXPECT_EQ(told<ProcessNotStarted>().at(0).instance, 8U);
+  read(kUnit, state_of(kUnit, "inactive", "dead"));
+  EXPECT_TRUE(orders.empty());
 }
 
 TEST_F(UnitCopiesTest, WhatIsNotThereHasEnded) {
@@ -411,12 +361,40 @@ TEST_F(UnitCopiesTest, AStartWithoutAnAnswerIsAskedForAgain) {
 
 TEST_F(UnitCopiesTest, AReloadHasEveryUnitReadAndChangesNothing) {
   running(kUnit);
-  copies.on_reloaded();
+  copies.on_reloaded();  // it begins
+  copies.on_reloaded();  // it has ended
   take();
   EXPECT_EQ(ordered<ReadUnit>().size(), 1U);
   read(kUnit, state_of(kUnit, "active", "running", 100));
   EXPECT_TRUE(events.empty());
   EXPECT_TRUE(orders.empty());
+}
+
+TEST_F(UnitCopiesTest, AJobWhoseEndIsNotSignalledHoldsNothingUp) {
+  start("");
+  read(kCommand, state_of(kCommand, "inactive", "dead"));
+  queued(kCommand);
+  copies.on_reloaded();
+  read(kCommand, state_of(kCommand, "active", "running", 100));
+  EXPECT_EQ(told<ProcessStarted>().at(0).pid, 100);
+}
+
+TEST_F(UnitCopiesTest, ManyUnitsAreReadFewAtATimeAndFirstThoseWhoseProcessIsGone) {
+  UnitCopies many({"lab", 4711, true, [](std::int64_t pid) { return pid != 99; }});
+  for (InstanceId id = 1; id <= 100; ++id) {
+    many.watch(WatchProcess{id, static_cast<std::int64_t>(id), 5, spec_of("web@.service")});
+  }
+  many.on_connected();
+  std::vector<std::string> asked;
+  while (!(orders = many.take_orders()).empty()) {
+    EXPECT_LE(orders.size(), 3U);
+    for (const ReadUnit& one : ordered<ReadUnit>()) {
+      asked.push_back(one.unit);
+      many.on_read(one.unit, state_of(one.unit, "active", "running", 1));
+    }
+  }
+  ASSERT_EQ(asked.size(), 100U);
+  EXPECT_EQ(asked.front(), "web@99.service");
 }
 
 TEST_F(UnitCopiesTest, TheNextAgentWatchesWhatItFinds) {

@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
-#include <filesystem>
 #include <map>
+#include <memory>
 #include <string_view>
 #include <system_error>
 #include <tuple>
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -40,18 +41,22 @@ WallTime written_at(const struct stat& info) {
       std::chrono::seconds(info.st_mtim.tv_sec) + std::chrono::nanoseconds(info.st_mtim.tv_nsec)));
 }
 
-std::map<InstanceId, Copy> copies_in(const std::string& directory) {
+// Of those that are `running`, which may be thousands, only N.ended is looked at.
+std::map<InstanceId, Copy> copies_in(const std::string& directory,
+                                     const std::set<InstanceId>& running = {}) {
   std::map<InstanceId, Copy> copies;
-  std::error_code error;
-  std::filesystem::directory_iterator entry(directory, error);
-  for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
-    const std::string path = entry->path();
-    const std::string file = entry->path().filename();
+  const std::unique_ptr<DIR, int (*)(DIR*)> listing(::opendir(directory.c_str()), ::closedir);
+  if (!listing) return copies;
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nobody else reads this stream
+  while (const dirent* entry = ::readdir(listing.get())) {
+    const std::string_view file(std::begin(entry->d_name));
     InstanceId id = 0;
     const auto [end, wrong] = std::from_chars(file.data(), file.data() + file.size(), id);
     const std::string_view kind(end, static_cast<std::size_t>(file.data() + file.size() - end));
+    if (wrong != std::errc() || id == 0 || (running.contains(id) && kind != ".ended")) continue;
+    const std::string path = directory + "/" + std::string(file);
     struct stat info {};
-    if (wrong != std::errc() || id == 0 || ::lstat(path.c_str(), &info) != 0) continue;
+    if (::lstat(path.c_str(), &info) != 0) continue;
     if (kind == ".name") copies[id].name = path;
     if (kind == ".pipe") copies[id].pipe = path;
     if (kind == ".ended") {
@@ -129,7 +134,7 @@ void expire_outputs(const std::string& directory, const std::set<InstanceId>& ru
                     const OutputLimits& limits, WallTime now) {
   std::vector<std::tuple<WallTime, WallTime, File>> kept;  // by the end of their copy, then by age
   std::uint64_t bytes = 0;
-  std::map<InstanceId, Copy> copies = copies_in(directory);
+  std::map<InstanceId, Copy> copies = copies_in(directory, running);
   for (auto& [id, copy] : copies) {
     if (running.contains(id)) {
       if (!copy.ended.empty())

@@ -236,9 +236,12 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->member_changes = member_changes_;
   view->health_score = swim_.health_score();
   for (const auto& [id, instance] : supervisor_.instances()) {
-    view->instances[id] = {instance.status(), instance.spec().name,
-                           options_.log_dir + "/" + std::to_string(id) + ".log",
-                           instance.start_time()};
+    const bool in_journal = instance.spec().driver == "systemd";  // no file is to be looked after
+    view->instances.emplace_hint(
+        view->instances.end(), id,
+        InstanceView{instance.status(), instance.spec().name,
+                     in_journal ? "" : options_.log_dir + "/" + std::to_string(id) + ".log",
+                     instance.start_time()});
   }
   view->settled = supervisor_.heard();
   view->images = images_;

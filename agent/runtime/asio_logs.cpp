@@ -32,7 +32,7 @@ void AsioLogs::start() {
 void AsioLogs::note() {
   const auto view = view_();
   for (const auto& [id, instance] : view->instances) {
-    marks_.note(id, instance.log_path, control_now());
+    if (!instance.log_path.empty()) marks_.note(id, instance.log_path, control_now());
   }
   marks_.keep_only([&](InstanceId id) { return view->instances.contains(id); });
 }

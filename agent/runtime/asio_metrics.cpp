@@ -13,6 +13,7 @@ namespace {
 
 std::shared_ptr<const std::vector<collector::Copy>> copies_of(const View& view) {
   auto copies = std::make_shared<std::vector<collector::Copy>>();
+  copies->reserve(view.instances.size());
   for (const auto& [id, instance] : view.instances) {
     copies->push_back({instance.workload, id, instance.status.pid, instance.start_time,
                        instance.status.restarts});

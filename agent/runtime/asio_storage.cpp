@@ -56,6 +56,7 @@ void AsioStorage::set(const SnapshotsConfig& snapshots, const LogsConfig& logs) 
 void AsioStorage::look_after(const View& view) {
   snapshots_.look(view, control_now());
   for (const auto& [id, instance] : view.instances) {
+    if (instance.log_path.empty()) continue;
     // Of processes that write into it themselves; else it never gets there.
     asio::post(disk_, [path = instance.log_path, logs = logs_,
                        about = Subject{instance.workload, id, {}}] {

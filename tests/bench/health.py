@@ -1,11 +1,15 @@
 """What do thousands of probes cost one agent, and how soon does it act on what it sees?"""
 import pathlib
+import random
 import re
 import signal
 import subprocess
+import tempfile
 import time
 
 import cluster as harness
+import drivers
+from system import wait_for
 
 COPIES = 2500  # with two probes each
 WATCH = 60  # seconds
@@ -38,14 +42,14 @@ def one_node():
     return cluster
 
 
-def probes(figures, say):
+def probes(figures, _trials, say):
     """What 2,500 copies with two probes each cost, beside one with none."""
-    def measured(copies):
-        text = subprocess.run([harness.binary("bench_probes", "MUSTER_BENCH_PROBES"), str(copies), str(WATCH)],
+    def measured(copies, seconds):
+        text = subprocess.run([harness.binary("bench_probes", "MUSTER_BENCH_PROBES"), str(copies), str(seconds)],
                               capture_output=True, text=True, check=True).stdout
         say(f"{2 * copies} probes: " + ", ".join(text.splitlines()))
         return {what: float(number) for number, what in re.findall(r"^([\d.]+) (.*)$", text, re.MULTILINE)}
-    none, all_of_them = measured(0), measured(COPIES)
+    none, all_of_them = measured(0, 5), measured(COPIES, WATCH)
     figures.add("probes_cpu", "% core", all_of_them["% of a core"], max=10)
     figures.add("probes_memory", "MiB", all_of_them["MiB resident"] - none["MiB resident"], max=20)
     figures.add("probes_late", "ms", all_of_them["ms late at worst"], max=50)
@@ -54,6 +58,7 @@ def probes(figures, say):
 
 def restarts(figures, trials, say):
     """From kill -9, less the back-off, until the next process writes the time."""
+    trials *= 5
     with one_node() as cluster:
         cluster.start().wait_whole(30)
         stamps = cluster.directory / "stamps"
@@ -72,6 +77,35 @@ def restarts(figures, trials, say):
             took = float(stamps.read_text().split()[-1]) - at - BACK_OFF
             figures.add("killed_to_started_beyond_back_off", "s", took, p99=0.05)
         say(f"restarts: {trials}")
+
+
+def monit(figures, trials, say):
+    """The same of monit at its shortest cycle, a second."""
+    with tempfile.TemporaryDirectory(prefix="muster-monit-") as name:
+        stamps, pid, start, control = (pathlib.Path(name, file) for file in ("stamps", "pid", "start", "monitrc"))
+        stamps.touch()
+        # With a parent that reaps it at once, which not every first process of a machine does.
+        start.write_text(f"(sh -c 'echo $$ >{pid}; date +%s.%N >>{stamps}; exec sleep 60'; :) >/dev/null 2>&1 &\n")
+        control.write_text("set daemon 1\n" + "".join(f"set {x}file {name}/own.{x}\n" for x in ("pid", "id", "state"))
+                           + f'check process brief with pidfile {pid}\n  start program = "/bin/sh {start}"\n')
+        control.chmod(0o600)
+
+        def started(number):
+            return float(wait_for(lambda: stamps.read_text().split()[number:], "monit to start it", 40)[0])
+        with subprocess.Popen(["monit", "-I", "-c", control], stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as peer:
+            try:
+                started(0)
+                for trial in range(max(1, trials // 2)):
+                    harness.pause(1 + random.random())  # at any moment of a cycle after that of its start
+                    at = time.time()
+                    harness.send(int(pid.read_text()), signal.SIGKILL)
+                    figures.add("monit_killed_to_started", "s", started(trial + 1) - at)
+            finally:
+                peer.kill()
+                if pid.exists():
+                    harness.send(int(pid.read_text()), signal.SIGKILL)
+        say("monit: done")
 
 
 def verdicts(figures, trials, say):
@@ -97,7 +131,5 @@ def verdicts(figures, trials, say):
         say(f"verdicts: {trials}")
 
 
-def run(figures, trials, say):
-    probes(figures, say)
-    restarts(figures, 5 * trials, say)
-    verdicts(figures, trials, say)
+MODES = {"probes": probes, "restarts": restarts, "monit": monit, "verdicts": verdicts, "units": drivers.units,
+         "unit-kill": drivers.unit_kill, "upgrade": drivers.upgrade}

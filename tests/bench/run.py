@@ -2,7 +2,7 @@
 """Measures what muster promises. Without a name: failover, coordinator, idle and adoption.
 
 By name only: membership measures against serf, in 45 minutes; masters against etcd, in 25; metrics
-against node_exporter, in 5; health thousands of probes, in 4.
+against node_exporter, in 5; health probes, restarts, units and an upgrade, in 6.
 """
 import argparse
 import importlib
@@ -13,12 +13,14 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "e2e")]
 
 import cluster as harness  # noqa: E402
+import health  # noqa: E402
 import masters  # noqa: E402
 import membership  # noqa: E402
 import metrics  # noqa: E402
 from figures import Figures  # noqa: E402
 
 NAMES = ("failover", "coordinator", "idle", "adoption")
+MODES = {"health": health.MODES, "membership": membership.MODES, "masters": masters.MODES, "metrics": metrics.MODES}
 
 
 def say(text):
@@ -41,23 +43,20 @@ def listed(convert, allowed, what):
 def parse_options():
     parser = argparse.ArgumentParser(prog="./run bench", description=__doc__)
     parser.add_argument("--binaries", help="where muster and muster-hello lie")
-    parser.add_argument("name", nargs="?", choices=(*NAMES, "health", "membership", "masters", "metrics"))
+    parser.add_argument("name", nargs="?", choices=(*NAMES, *MODES))
     parser.add_argument("--trials", type=int, help="default: 20; membership, masters: as each mode needs; "
                         "metrics: scrapes of each, 500")
     parser.add_argument("--json", metavar="FILE", help="also write the figures there")
     parser.add_argument("--nodes", type=listed(int, lambda n: 3 <= n <= 200, "numbers of 3 to 200"),
                         help="membership: how many agents, such as 5,16")
     parser.add_argument("--only", metavar="MODE,...",
-                        type=listed(str, (membership.MODES | masters.MODES | metrics.MODES).__contains__,
-                                    "modes"),
-                        help="membership: of " + ", ".join(membership.MODES) + "; masters: of "
-                        + ", ".join(masters.MODES) + "; metrics: of " + ", ".join(metrics.MODES))
+                        type=listed(str, lambda mode: any(mode in modes for modes in MODES.values()), "modes"),
+                        help="; ".join(f"{name}: of {', '.join(modes)}" for name, modes in MODES.items()))
     parser.add_argument("--plain", action="store_true", help="masters: without TLS, both systems")
     options = parser.parse_args()
     if options.trials is not None and options.trials < 1:
         parser.error("--trials: at least 1")
-    modes = {"membership": membership.MODES, "masters": masters.MODES,
-             "metrics": metrics.MODES}.get(options.name, {})
+    modes = MODES.get(options.name, {})
     if not set(options.only or []) <= set(modes):
         parser.error(f"--only: {options.name} has the modes {', '.join(modes) or '(none)'}")
     if options.nodes and options.name != "membership":
@@ -76,9 +75,13 @@ def measure(options):
     if options.name == "metrics":
         return metrics.measure(say, options.trials, options.only)
     figures = Figures()
+    if options.name == "health":
+        parts = [health.MODES[mode] for mode in options.only or health.MODES]
+    else:
+        parts = [importlib.import_module(name).run for name in ([options.name] if options.name else NAMES)]
     try:
-        for name in [options.name] if options.name else NAMES:
-            importlib.import_module(name).run(figures, options.trials or 20, say)
+        for part in parts:
+            part(figures, options.trials or 20, say)
     except (harness.Failure, harness.Broken) as problem:
         return figures, problem
     return figures, None

@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include <sys/socket.h>
-
 #include "base/error.h"
 #include "base/version.h"
 
@@ -124,8 +122,8 @@ bool CurlRequest::prepare() {
   set(CURLOPT_HEADERDATA, this);
   set(CURLOPT_WRITEFUNCTION, &CurlRequest::on_body);
   set(CURLOPT_WRITEDATA, this);
-  set(CURLOPT_OPENSOCKETFUNCTION, &CurlRequest::open_socket);
-  set(CURLOPT_OPENSOCKETDATA, this);
+  set(CURLOPT_SOCKOPTFUNCTION, &CurlRequest::on_socket);
+  set(CURLOPT_SOCKOPTDATA, this);
   set(CURLOPT_PRIVATE, this);
   if (request_.connect_only) {
     set(CURLOPT_CONNECT_ONLY, 1L);
@@ -206,19 +204,16 @@ std::size_t CurlRequest::on_body(char* bytes, std::size_t size, std::size_t coun
   return 0;  // ends the request with CURLE_WRITE_ERROR
 }
 
-// libcurl would not say why it got none, and calls that a host that cannot be reached.
-curl_socket_t CurlRequest::open_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* to) {
-  auto& request = *static_cast<CurlRequest*>(self);
-  if (to->family == AF_INET6) request.tried_ipv6_ = true;
-  const int made = ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
-  if (made < 0) request.socket_error_ = errno;
-  return made;
+// When libcurl gets no socket, it only says that the host cannot be reached.
+int CurlRequest::on_socket(void* self, curl_socket_t /*made*/, curlsocktype /*purpose*/) {
+  static_cast<CurlRequest*>(self)->had_socket_ = true;
+  return CURL_SOCKOPT_OK;
 }
 
 bool CurlRequest::no_room(int error) const {
-  // No port is free. But so it is said, too, of an address of IPv6 where that is switched off.
-  if (error == EADDRNOTAVAIL) return !tried_ipv6_;
-  return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
+  if (error != EADDRNOTAVAIL) return error == ENOBUFS || error == ENOMEM;
+  // No port is free. But so it is said, too, of a name's address of IPv6 where that is off.
+  return host_of(request_.url.c_str()).find_first_not_of("0123456789.") == std::string::npos;
 }
 
 bool CurlRequest::good() const {
@@ -272,7 +267,7 @@ void CurlRequest::fail_with(CURLcode code) {
   curl_easy_getinfo(easy_.get(), CURLINFO_NAMELOOKUP_TIME_T, &resolved_us);
   curl_easy_getinfo(easy_.get(), CURLINFO_CONNECT_TIME_T, &connected_us);
   curl_easy_getinfo(easy_.get(), CURLINFO_OS_ERRNO, &error);
-  if (error == 0) error = socket_error_;
+  if (code == CURLE_COULDNT_CONNECT && !had_socket_) return refuse("no socket can be opened here");
   const bool late = code == CURLE_OPERATION_TIMEDOUT;
   const bool unresolved = resolved_us == 0 && request_.unix_socket.empty();
   const std::string system = std::generic_category().message(static_cast<int>(error));
@@ -324,6 +319,7 @@ bool CurlRequest::follow() {
   }
   request_.url = target;
   header_bytes_ = 0;
+  had_socket_ = false;
   error_[0] = '\0';
   set(CURLOPT_URL, request_.url.c_str());
   set(CURLOPT_TIMEOUT_MS, to_ms(request_.timeout));

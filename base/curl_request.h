@@ -51,7 +51,7 @@ class CurlRequest {
 
   static std::size_t on_header(char* bytes, std::size_t size, std::size_t count, void* self);
   static std::size_t on_body(char* bytes, std::size_t size, std::size_t count, void* self);
-  static curl_socket_t open_socket(void* self, curlsocktype purpose, curl_sockaddr* to);
+  static int on_socket(void* self, curl_socket_t made, curlsocktype purpose);
   template <class Value>
   void set(CURLoption option, Value value);
   bool set_headers();
@@ -72,8 +72,7 @@ class CurlRequest {
   bool too_many_headers_ = false;
   bool enough_ = false;  // its status is, and nobody was told yet
   int redirects_ = 0;
-  int socket_error_ = 0;  // errno of a socket that could not be made
-  bool tried_ipv6_ = false;
+  bool had_socket_ = false;
   Duration given_;                           // request_.timeout before any redirect
   CURLcode refused_ = CURLE_OK;              // the first option that libcurl did not take
   std::unique_ptr<CURL, EasyDeleter> easy_;  // last: its destructor may use what is above

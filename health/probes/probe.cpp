@@ -18,12 +18,12 @@ constexpr int kExcusedChecks = 10;
 
 constexpr Duration kKnownWithin = std::chrono::seconds(1);  // whether what ran before is ready
 
-// Waking a thread costs more than a check does. So checks that are due at nearly the same time
-// begin together: once a probe comes sooner by less than a beat, a hundredth of its period at most.
-constexpr Duration kBeat = std::chrono::milliseconds(20);
+// Waking a thread costs about as much as a check. So checks that are due at nearly the same time
+// begin together: once a probe comes sooner by less than a beat, a fiftieth of its period at most.
+constexpr Duration kBeat = std::chrono::milliseconds(40);
 
 Instant on_the_beat(Instant due, Duration period) {
-  const bool fits = period >= 100 * kBeat && period % kBeat == Duration::zero();
+  const bool fits = period >= 50 * kBeat && period % kBeat == Duration::zero();
   return fits ? due - (due - Instant{}) % kBeat : due;
 }
 

@@ -101,7 +101,7 @@ class BadServers(Asleep, unittest.TestCase):
         pid, node = self.copy()["pid"], self.cluster.nodes["n1"]
         limits = resource.prlimit(node.agent.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(node.agent.pid, resource.RLIMIT_NOFILE, (5, limits[1]))
-        self.cluster.wait_for(lambda: re.search("liveness unknown: .*Too many open files", node.log.read_text()),
+        self.cluster.wait_for(lambda: re.search("liveness unknown: .*no socket can be opened", node.log.read_text()),
                               "the agent to say that it cannot ask", 30, 0.05)
         resource.prlimit(node.agent.pid, resource.RLIMIT_NOFILE, limits)
         self.wait_result("error", 1)

@@ -107,19 +107,19 @@ TEST_F(ProbeTest, ThousandsThatBeganTogetherAreAskedAllOverThePeriod) {
   EXPECT_LT(*std::max_element(asked.begin(), asked.end()), 200);
 }
 
-TEST_F(ProbeTest, ThousandsWakeTheirAgentFiftyTimesASecondAndEachKeepsItsPeriod) {
+TEST_F(ProbeTest, ThousandsWakeTheirAgent25TimesASecondAndEachKeepsItsPeriod) {
   std::set<Duration> moments;  // of the period
   for (int copy = 0; copy < 5000; ++copy) {
     make(ProbeRole::Liveness, spec(), true);
     answer({true});
     ASSERT_LE(probe->deadline(), now + seconds(10));
-    ASSERT_GT(probe->deadline(), now + milliseconds(9980));
+    ASSERT_GT(probe->deadline(), now + milliseconds(9960));
     answer({true});
     ASSERT_EQ(probe->deadline(), now + seconds(10));
     moments.insert((now - Instant{}) % seconds(10));
   }
-  EXPECT_LE(moments.size(), 500U);
-  EXPECT_GT(moments.size(), 450U);
+  EXPECT_LE(moments.size(), 250U);
+  EXPECT_GT(moments.size(), 225U);
 }
 
 TEST_F(ProbeTest, ACheckThatIsLateOrMadeAgainLeavesTheNextOnesWhereTheyWere) {

@@ -6,6 +6,7 @@
 #include "base/ladder.h"
 #include "base/overloaded.h"
 #include "failover/reconcile.h"
+#include "workloads/container.h"
 
 namespace muster::agent {
 namespace {
@@ -18,7 +19,17 @@ constexpr Duration kPostStartMax = std::chrono::minutes(10);
 
 // With all its checks.
 Duration longest_start(const ProbeSpec& startup) {
-  return startup.initial_delay + startup.period * startup.failure_threshold + startup.timeout;
+  const Duration each = std::max(startup.period, startup.timeout);
+  return startup.initial_delay + each * startup.failure_threshold + startup.timeout;
+}
+
+// Where a copy takes connections on this port: a container may do so on one address only.
+std::string served_at(const WorkloadSpec& spec, std::uint16_t port, const std::string& node) {
+  for (const workloads::PublishedPort& one : workloads::published_ports(spec)) {
+    const bool everywhere = one.address.empty() || one.address == "0.0.0.0";
+    if (one.node == port && !one.udp && !everywhere) return one.address;
+  }
+  return node;
 }
 
 constexpr const char* kUnwatched = "ended while no agent watched";
@@ -215,8 +226,10 @@ std::optional<Instance::Check>& Instance::check_of(ProbeRole role) {
 // Pre: it has such a probe.
 void Instance::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, bool spread) {
   ProbeSpec resolved = spec;
-  if (resolved.host.empty()) resolved.host = context_.address;
   if (resolved.port == 0) resolved.port = assignment_.spec.port;
+  if (resolved.host.empty()) {
+    resolved.host = served_at(assignment_.spec, resolved.port, context_.address);
+  }
   check_of(role).emplace(
       Check{health::Probe(resolved, role, since, context_.rng, spread), resolved});
 }

@@ -221,6 +221,12 @@ class Containers(unittest.TestCase):
                 self.cluster.wait_for(lambda one=container: one.status == "exited", "it to end", 20)
             self.assertEqual(container.code, 128 + end)
 
+    def test_a_probe_asks_where_the_port_is_published(self):
+        address = self.cluster.network + "200"
+        self.apply(ports=[f"{address}:8080:80"], readiness={"tcpSocket": {}})
+        said = self.cluster.wait_for(lambda: self.copy()["probe"], "its answer", 30, 0.05)
+        self.assertIn(f"tcp {address}:8080: ", said)
+
     def test_hooks_run_in_the_container(self):
         told = self.cluster.directory / "told"
         tell = 'echo "$COLOUR $MUSTER_INSTANCE_ID" >>'

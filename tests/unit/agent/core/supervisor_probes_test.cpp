@@ -112,6 +112,14 @@ TEST_F(SupervisorTest, WhatRunsForLongerThanAStartMayTakeHasStarted) {
   }
 }
 
+TEST_F(SupervisorTest, AStartWhoseChecksOutlastTheirPeriodGoesOnUnderTheNextAgent) {
+  rpc::Assignment item = run(1);
+  item.spec.startup = probe(10);
+  item.spec.startup->timeout = 5s;
+  begin({RecoveredInstance{{item, 100, 5, 0}, true, 40s}});
+  EXPECT_EQ(phase(), Phase::Running);
+}
+
 TEST_F(SupervisorTest, ADoomedProcessDoesNotBecomeReady) {
   rpc::Assignment item = run(1);
   item.spec.liveness = probe(1);

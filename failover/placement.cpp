@@ -47,6 +47,20 @@ Load load_of(const ClusterState& state, const NodeName& node) {
   return load;
 }
 
+using Neighbours = std::pair<std::uint32_t, std::uint32_t>;  // copies in a node's zone, and on it
+
+struct Spread {
+  std::map<std::string, std::uint32_t> in_zone;
+  std::map<NodeName, std::uint32_t> on_node;
+
+  void add(const ClusterState& state, const NodeName& name) {
+    ++on_node[name];
+    const auto node = state.nodes.find(name);
+    if (node != state.nodes.end()) ++in_zone[node->second.info.zone];
+  }
+  Neighbours around(const NodeInfo& node) { return {in_zone[node.zone], on_node[node.name]}; }
+};
+
 std::uint64_t per_mille(std::uint64_t part, std::uint64_t whole) {
   return whole == 0 ? 0 : part * 1000 / whole;
 }
@@ -124,16 +138,19 @@ std::optional<Rejection> reject(const ClusterState& state, const NodeRecord& nod
 Choice choose_node(const ClusterState& state, const WorkloadSpec& spec,
                    const std::vector<NodeName>& given_up_on) {
   Choice choice;
-  using Score = std::tuple<std::ptrdiff_t, std::uint32_t, std::uint32_t, std::uint64_t,
-                           std::uint32_t, NodeName>;
+  using Score =
+      std::tuple<std::ptrdiff_t, Neighbours, Neighbours, std::uint64_t, std::uint32_t, NodeName>;
   std::optional<Score> best;
-  std::map<std::string, std::uint32_t> in_zone;
-  std::map<NodeName, std::uint32_t> on_node;
+  // Copies of the present revision count first: they are the ones that a roll-out leaves.
+  Spread present;
+  Spread all;
+  const auto record = state.workloads.find(spec.name);
   for (const auto& [id, placement] : state.placements) {
     if (placement.workload != spec.name || placement.lost) continue;
-    ++on_node[placement.node];
-    const auto node = state.nodes.find(placement.node);
-    if (node != state.nodes.end()) ++in_zone[node->second.info.zone];
+    all.add(state, placement.node);
+    if (record == state.workloads.end() || placement.revision == record->second.revision) {
+      present.add(state, placement.node);
+    }
   }
   for (const auto& [name, node] : state.nodes) {
     if (auto no = reject(state, node, spec)) {
@@ -145,17 +162,18 @@ Choice choose_node(const ClusterState& state, const WorkloadSpec& spec,
         std::max(per_mille(load.cpu_millis, node.info.capacity.cpu_millis),
                  per_mille(load.memory_bytes, node.info.capacity.memory_bytes));
     const Score score{std::count(given_up_on.begin(), given_up_on.end(), name),
-                      in_zone[node.info.zone],
-                      on_node[name],
+                      present.around(node.info),
+                      all.around(node.info),
                       reserved,
                       load.copies,
                       name};
     if (best && *best < score) continue;
     best = score;
     choice.node = name;
-    choice.reason = std::to_string(std::get<1>(score)) + " copies in zone \"" + node.info.zone +
-                    "\", " + std::to_string(std::get<2>(score)) + " on " + name + ", " +
-                    std::to_string(reserved / 10) + " % reserved";
+    const auto [in_zone, on_node] = std::get<1>(score);
+    choice.reason = std::to_string(in_zone) + " copies in zone \"" + node.info.zone + "\", " +
+                    std::to_string(on_node) + " on " + name + ", " + std::to_string(reserved / 10) +
+                    " % reserved";
   }
   return choice;
 }

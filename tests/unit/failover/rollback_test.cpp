@@ -1,4 +1,6 @@
 // Which copies go on when a change is taken back, and which end when a workload is restarted?
+#include <set>
+
 #include <gtest/gtest.h>
 
 #include "tests/unit/failover/state/state_fixture.h"
@@ -157,6 +159,21 @@ TEST_F(RollbackTest, NoCopiesIsANumberOfCopies) {
   ASSERT_TRUE(put(PutWorkload{shop("1", 2)}));
   settle();
   EXPECT_EQ(copies("shop").size(), 2U);
+}
+
+TEST_F(RollbackTest, ARollOutLeavesTheCopiesSpreadWhateverElseTheNodesCarry) {
+  ASSERT_TRUE(put(PutWorkload{shop("1")}));
+  for (const char* busy : {"n1", "n2", "n3"}) {
+    WorkloadSpec other = spec("other", 4);
+    other.constraints = {{"node", true, busy}};
+    ASSERT_TRUE(put(PutWorkload{other}));
+    settle();
+    ASSERT_TRUE(put(RestartWorkload{"shop"}));
+    settle();
+    std::set<NodeName> nodes;
+    for (const InstanceId id : copies("shop")) nodes.insert(node_of(id));
+    EXPECT_EQ(nodes.size(), 3U) << busy;
+  }
 }
 
 // An agent that was restarted knows that the job ended, and not how.

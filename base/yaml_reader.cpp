@@ -222,11 +222,13 @@ bool YamlNode::read(std::string& out) const {
 bool YamlNode::read(bool& out) const {
   const std::string* text = plain_scalar("true or false");
   if (!text) return false;
-  if (*text != "true" && *text != "false") {
+  // The spellings of YAML 1.2's core schema: templates in Python write True.
+  const bool yes = *text == "true" || *text == "True" || *text == "TRUE";
+  if (!yes && *text != "false" && *text != "False" && *text != "FALSE") {
     mismatch("true or false");
     return false;
   }
-  out = *text == "true";
+  out = yes;
   return true;
 }
 

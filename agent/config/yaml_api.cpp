@@ -39,8 +39,8 @@ Result<FileKind> kind_of_file(std::string_view text, const std::string& file) {
   const auto yaml = YamlFile::parse(text, file);
   if (!yaml) return tl::unexpected<Error>(yaml.error());
   for (const YamlNode& document : yaml->documents()) {
-    if (document.key("name").present() || document.key("command").present()) {
-      return FileKind::Workloads;
+    for (const char* key : {"name", "command", "driver", "unit", "image"}) {
+      if (document.key(key).present()) return FileKind::Workloads;
     }
   }
   return FileKind::Configuration;

@@ -207,6 +207,18 @@ class BadRequest(ClusterCase):
                 self.assertEqual(answer.status, 400, answer.body)
         self.assertEqual(self.cluster.workloads(), {})
 
+    def test_a_unit_without_a_name_is_not_taken_for_a_configuration(self):
+        path = self.cluster.directory / "nameless.yaml"
+        path.write_text("{driver: systemd, unit: web.service}")
+        self.assertIn("name: is missing", self.cluster.muster("validate", "-f", path).stderr)
+
+    def test_true_and_false_have_the_spellings_of_yaml(self):
+        path = self.cluster.directory / "flag.yaml"
+        for word, refused in (("True", True), ("TRUE", True), ("False", False), ("FALSE", False)):
+            path.write_text(f"name: web\ncommand: [/bin/true]\nprefetch: {word}\n")
+            shown = self.cluster.muster("validate", "-f", path)
+            self.assertIn("takes driver: podman" if refused else "nothing wrong", shown.stdout + shown.stderr)
+
     def test_a_missing_spec_is_named(self):
         shown = self.cluster.muster("apply", "-f", "/nowhere/web.yaml")
         self.assertNotEqual(shown.returncode, 0)

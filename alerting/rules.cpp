@@ -141,9 +141,11 @@ std::string loop_of(const Placement& copy, std::uint32_t restarts_min) {
 }
 
 std::optional<Evaluation::Trouble> Evaluation::trouble_of(const Placement& placement) const {
-  if (placement.wanted != Wanted::Run || placement.lost) return std::nullopt;
   const InstanceStatus& status = placement.status;
   const Phase phase = status.phase;
+  // What had ended is not run again when its node is away, and so has still failed.
+  const bool replaced = placement.lost && phase != Phase::Done;
+  if (placement.wanted != Wanted::Run || replaced) return std::nullopt;
   const WallTime since = since_of(placement);
   const std::string where = where_of(placement);
   std::string why = status.why.empty() ? "" : ": " + status.why;

@@ -156,7 +156,7 @@ std::set<std::string> lost_nodes(const ClusterState& state, std::string_view wor
 }
 
 // Events of the workload and its copies, or of one, each with the time since the one that it
-// follows from: the last about the same, else the last of all.
+// follows from: the last about the same since the workload was changed, else the last of all.
 json steps_json(const ClusterState& state, const std::string& workload,
                 const std::string& instance) {
   const std::set<std::string> nodes = lost_nodes(state, workload);
@@ -173,6 +173,7 @@ json steps_json(const ClusterState& state, const std::string& workload,
     json step = event_json(event);
     step["after_ms"] = since ? json((event.at - *since).count()) : json();
     list.push_back(std::move(step));
+    if (!copy && !node) last.clear();  // what copies do next follows from the operator's word
     last[event.subject] = event.at;
     newest = event.at;
   }

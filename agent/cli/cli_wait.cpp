@@ -27,10 +27,12 @@ constexpr auto kRemarksWithin = std::chrono::seconds(2);
 bool is_settled(const json& workload) {
   std::int64_t good = 0;
   for (const json& copy : objects(workload, "instances")) {
-    if (yes(copy, "lost")) continue;
     const std::string phase = phase_of(copy);
     const bool current =
         number(copy, "revision") == number(workload, "revision") && text(copy, "wanted") == "run";
+    // A job stays done when its node goes, but one for every node is not wanted there any more.
+    const bool stays = current && phase == "done" && !yes(workload, "on_every_node");
+    if (yes(copy, "lost") && !stays) continue;
     if (!current) return false;  // it is still to go
     good += phase == "ready" || phase == "done" ? 1 : 0;
   }

@@ -79,7 +79,8 @@ Exit show_workloads(const Target& target, const std::string& name) {
 }  // namespace
 
 std::string phase_of(const json& copy) {
-  if (yes(copy, "lost")) return "lost";
+  // What had ended before its node went stays so: nothing takes its place.
+  if (yes(copy, "lost") && text(copy, "phase") != "done") return "lost";
   return yes(copy, "failed") ? "failed" : text(copy, "phase");
 }
 
@@ -129,7 +130,7 @@ std::string why_of(const json& copy) {
 std::string failure_of(const json& workload) {
   const std::string name = text(workload, "name");
   for (const json& copy : objects(workload, "instances")) {
-    if (yes(copy, "lost") || number(copy, "revision") != number(workload, "revision")) continue;
+    if (number(copy, "revision") != number(workload, "revision")) continue;
     if (yes(copy, "moving")) continue;
     const std::string phase = phase_of(copy);
     if (phase != "failed" && phase != "refused") continue;
@@ -140,6 +141,7 @@ std::string failure_of(const json& workload) {
 }
 
 std::string standing_of(const json& workload) {
+  if (number(workload, "revision") == 0) return text(workload, "name") + ": stopped";
   const std::string progress = progress_of(workload);
   return text(workload, "name") + ": " + digits(workload, "ready") + " of " +
          digits(workload, "wanted") + " ready, " +

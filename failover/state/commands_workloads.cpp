@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "base/ladder.h"
@@ -9,6 +10,7 @@ namespace {
 constexpr std::uint32_t kFormerSince = 4;     // version that knows what earlier revisions run
 constexpr std::uint32_t kProbesSince = 4;     // version whose events tell what probes say
 constexpr std::uint32_t kNextStartSince = 5;  // and when a copy is started again
+constexpr std::uint32_t kOutcomesSince = 5;   // and that it failed, and when a probe answered
 
 tl::unexpected<Error> gone(InstanceId instance) {
   return fail(Code::NotFound, "instance " + std::to_string(instance) + " is not on record");
@@ -198,7 +200,10 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
         version_ >= kProbesSince && !status.probe.empty() && placement.status.probe != status.probe;
     placement.status = status;
     if (!moved && !asked) continue;
-    std::string text = about(placement) + " is " + std::string(to_text(status.phase));
+    const bool outcomes = version_ >= kOutcomesSince;
+    const bool failed = outcomes && status.phase == Phase::Done && status.failed;
+    const std::string phase(to_text(status.phase));
+    std::string text = about(placement) + (failed ? " has failed" : " is " + phase);
     if (status.pid != 0) text += ", pid " + std::to_string(status.pid);
     if (!status.why.empty() && moved) text += ": " + status.why;
     if (asked && status.why.find(status.probe) == std::string::npos) {
@@ -208,8 +213,9 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     if (given_up(state_, placement) == GivenUp::Everywhere) {
       text += "; nobody tries it again until the workload is applied or restarted";
     }
-    event_at(status.at, "instance-" + std::string(to_text(status.phase)), subject(placement),
-             std::move(text));
+    // status.at is when the phase began, which may be long before a probe's new answer.
+    const WallTime at = moved || !outcomes ? status.at : std::max(status.at, at_);
+    event_at(at, "instance-" + phase, subject(placement), std::move(text));
   }
   return "reported";
 }

@@ -66,6 +66,7 @@ class Busy(unittest.TestCase):
         harness.pause(3)  # fifteen failures
         self.assertEqual(cluster.instances("web")[0]["pid"], copy["pid"])
         self.assertEqual(node.log.read_text().count(EXCUSE), 1)
+        self.assertIn(EXCUSE, cluster.muster("why", "instance", str(copy["instance"])).stdout)
         pressure.share = 0.0
         event = cluster.wait_event("instance-running", 0, text="liveness probe failed", timeout=150)
         self.assertIn(f"instance/{copy['instance']}", event["subject"])

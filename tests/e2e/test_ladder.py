@@ -53,10 +53,10 @@ class Ladder(LadderCase):
         told = self.muster("why", "workload", "job")
         at = 0
         for rung in (f"on {first} is backoff: exit 3, next start after 50ms",
-                     f"on {first} is done: given up after 2 restarts: exit 3",
+                     f"on {first} has failed: given up after 2 restarts: exit 3",
                      f"was given up on {first}, move 1 of 2",
                      f"was given up on {second}, move 2 of 2",
-                     f"on {last['node']} is done: given up after 2 restarts: exit 3; nobody tries it again"):
+                     f"on {last['node']} has failed: given up after 2 restarts: exit 3; nobody tries it again"):
             self.assertIn(rung, told[at:])
             at = told.index(rung, at)
         self.assertIn("move 2 of 2", self.muster("why", "instance", str(last["instance"])))
@@ -87,6 +87,32 @@ class Ladder(LadderCase):
         wait = self.cluster.get("/v1/why/instance/" + str(copy["instance"]))["events"][-1]["text"]
         self.assertTrue(wait.endswith("is backoff: signal 11, next start after 1h"), wait)
         self.assertIn(f"signal 11; next start {copy['next_start']}", self.muster("workloads", "job"))
+
+    def test_each_step_has_its_own_time(self):
+        self.apply("exec sleep 1000", name="slow", readiness={
+            "exec": {"command": ["/bin/false"]}, "initialDelaySeconds": 0.5, "periodSeconds": 0.2})
+        self.wait_copy("its probe's answer", lambda one: "exit 1" in one["probe"], "slow")
+        self.cluster.remove("slow")
+        steps = self.cluster.get("/v1/why/workload/slow")["events"]
+        running = [step for step in steps if step["kind"] == "instance-running"]
+        if len(running) > 1:  # a late agent tells of the start and the answer at once
+            self.assertGreater(running[-1]["at_ms"], running[0]["at_ms"])
+        stop = [step["kind"] for step in steps].index("workload-stopped")
+        self.assertEqual(steps[stop + 1]["after_ms"], steps[stop + 1]["at_ms"] - steps[stop]["at_ms"])
+        self.cluster.wait_for(lambda: self.muster("why", "workload", "slow").startswith("slow: stopped "),
+                              "it to be told as stopped", 20)
+
+    def test_a_job_stays_done_while_its_node_is_away(self):
+        spec = self.cluster.directory / "once.yaml"
+        spec.write_text("{name: once, command: [/bin/true], restart: never, constraints: [node == n4]}")
+        self.muster("apply", "-f", spec)
+        self.wait_copy("it to be done", lambda one: one["phase"] == "done", "once")
+        self.cluster.kill_agent("n4")
+        self.addCleanup(self.cluster.wait_whole, workloads=False)
+        self.addCleanup(self.cluster.start, "n4")
+        self.wait_copy("its node to fail", lambda one: one["lost"], "once")
+        self.assertIn("n4(done)", self.muster("workloads"))
+        self.muster("apply", "--wait", "--timeout", "5s", "-f", spec)
 
 
 class Hooks(LadderCase):

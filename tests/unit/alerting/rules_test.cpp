@@ -113,6 +113,8 @@ TEST_F(RulesTest, AJobThatFailedForGoodIsFailingAndOneThatIsDoneIsNot) {
   EXPECT_EQ(alert.labels.at("alertname"), "WorkloadFailing");
   EXPECT_EQ(alert.starts_at, kNow - hours(1));
   EXPECT_TRUE(alert.annotations.at("description").ends_with("is not tried again: exit 3"));
+  job.lost = true;
+  EXPECT_EQ(now().at(0).labels, alert.labels);
 }
 
 TEST_F(RulesTest, ACopyThatMovesIsOneAlertUntilItHasSettledOrIsGivenUp) {

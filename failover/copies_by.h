@@ -15,6 +15,12 @@ namespace muster::failover {
 
 using Placements = std::vector<const Placement*>;  // ordered by instance
 
+// Where the copy with this number is, or belongs.
+inline Placements::iterator place_in(Placements& list, const Placement& copy) {
+  return std::partition_point(list.begin(), list.end(),
+                              [&](const Placement* one) { return one->instance < copy.instance; });
+}
+
 class CopiesBy {
  public:
   // `key`: &Placement::node or &Placement::workload.
@@ -36,12 +42,6 @@ class CopiesBy {
   }
 
  private:
-  static Placements::iterator place_in(Placements& list, const Placement& copy) {
-    return std::partition_point(list.begin(), list.end(), [&](const Placement* one) {
-      return one->instance < copy.instance;
-    });
-  }
-
   std::string Placement::*key_;
   std::map<std::string, Placements> lists_;
   Placements none_;

@@ -2,12 +2,10 @@
 //
 // Pure functions of the cluster's state. Order of the rules for one copy: constraints, then what is
 // free on the node (port, cpu, memory), then spread: fewest copies in the zone, fewest on the node,
-// lowest load, name. Every node that is not taken has a reason. Choosing is in placement.cpp,
-// planning in placement_plan.cpp.
+// lowest load, name. Every node that is not taken has a reason. failover/occupancy.h chooses.
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,27 +13,6 @@
 #include "base/command.h"
 
 namespace muster::failover {
-
-struct Rejection {
-  NodeName node;
-  std::string reason;
-  bool operator==(const Rejection&) const = default;
-};
-
-struct Choice {
-  NodeName node;       // empty: no node can take it
-  std::string reason;  // why this one
-  std::vector<Rejection> rejected;
-};
-
-// Where the next copy of `spec` goes. One that was given up somewhere goes back there only when no
-// other node can take it, and then to where that happened the least.
-[[nodiscard]] Choice choose_node(const ClusterState& state, const WorkloadSpec& spec,
-                                 const std::vector<NodeName>& given_up_on = {});
-
-// Why `node` cannot take one more copy of `spec`; nothing when it can.
-[[nodiscard]] std::optional<Rejection> reject(const ClusterState& state, const NodeRecord& node,
-                                              const WorkloadSpec& spec);
 
 // How many copies `spec` wants; on every node: on those alive that it could ever run on.
 [[nodiscard]] std::uint32_t wanted_copies(const ClusterState& state, const WorkloadSpec& spec);

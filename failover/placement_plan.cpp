@@ -1,10 +1,11 @@
-// The part of failover/placement.h that plans.
 #include <algorithm>
 #include <set>
 #include <tuple>
 #include <utility>
 
 #include "base/ladder.h"
+#include "failover/feasibility.h"
+#include "failover/occupancy.h"
 #include "failover/placement.h"
 #include "failover/state/commands.h"
 
@@ -16,12 +17,12 @@ bool succeeded(const Placement& placement) { return done(placement) && !placemen
 
 // Copies of one workload, sorted by what may happen to them. Pointers into the state.
 struct Copies {
-  std::vector<const Placement*> current;   // of the wanted revision
-  std::vector<const Placement*> old;       // of an earlier one, or on a node that is leaving
-  std::vector<const Placement*> stopping;  // still on their way out
-  std::vector<const Placement*> moving;    // given up where they were, to be placed elsewhere
-  std::set<InstanceId> replaced;           // whose work others have taken over
-  [[nodiscard]] static std::uint32_t ready(const std::vector<const Placement*>& copies) {
+  Placements current;             // of the wanted revision
+  Placements old;                 // of an earlier one, or on a node that is leaving
+  Placements stopping;            // still on their way out
+  Placements moving;              // given up where they were, to be placed elsewhere
+  std::set<InstanceId> replaced;  // whose work others have taken over
+  [[nodiscard]] static std::uint32_t ready(const Placements& copies) {
     return static_cast<std::uint32_t>(
         std::count_if(copies.begin(), copies.end(),
                       [](const Placement* p) { return p->status.phase == Phase::Ready; }));
@@ -34,24 +35,23 @@ struct Copies {
   }
 };
 
-bool leaves(const ClusterState& state, const NodeName& node) {
-  const auto record = state.nodes.find(node);
-  return record != state.nodes.end() && record->second.leaves();
-}
-
-Copies copies_of(const ClusterState& state, const WorkloadRecord& record) {
+Copies sorted(const Placements& placed, const WorkloadRecord& record,
+              const std::set<NodeName>& leaving) {
   Copies copies;
-  for (const auto& [id, placement] : state.placements) {
-    if (placement.workload != record.spec.name) continue;
+  for (const Placement* copy : placed) {
+    const Placement& placement = *copy;
     // A copy that has done its work stays done wherever its node went.
     if (placement.lost && !done(placement)) continue;
-    if (placement.wanted == Wanted::Run) copies.replaced.insert(placement.replaces);
+    if (placement.wanted == Wanted::Run && placement.replaces != 0) {
+      copies.replaced.insert(placement.replaces);
+    }
     if (placement.wanted == Wanted::Stop) {
       copies.stopping.push_back(&placement);
     } else if (given_up(record, placement) == GivenUp::There) {
       copies.moving.push_back(&placement);
     } else if (placement.revision == record.revision &&
-               (done(placement) || record.spec.on_every_node || !leaves(state, placement.node))) {
+               (done(placement) || record.spec.on_every_node ||
+                !leaving.contains(placement.node))) {
       copies.current.push_back(&placement);
     } else {
       copies.old.push_back(&placement);
@@ -68,7 +68,7 @@ bool going_nowhere(const Placement& placement) {
 // Which of `among` is given up first: one that cannot run, then one whose node was away while
 // another copy took its place (and has a higher fencing token), then one that is not ready, then
 // the youngest. Pre: there is one.
-const Placement* given_up_first(const std::vector<const Placement*>& among, const Copies& copies) {
+const Placement* given_up_first(const Placements& among, const Copies& copies) {
   const auto rank = [&](const Placement* p) {
     return std::tuple(!going_nowhere(*p), !copies.replaced.contains(p->instance),
                       p->status.phase == Phase::Ready, ~p->instance);
@@ -92,36 +92,23 @@ std::string how_it_is(const Placement& copy) {
   return text;
 }
 
-// Whether a node that is alive may have a copy when there is room.
-bool ever_fits(NodeRecord node, const WorkloadSpec& spec) {
-  WorkloadSpec anywhere;
-  anywhere.constraints = spec.constraints;
-  anywhere.driver = spec.driver;
-  anywhere.dynamic_user = spec.dynamic_user;
-  anywhere.user = spec.user;
-  anywhere.startup = spec.startup;
-  anywhere.liveness = spec.liveness;
-  anywhere.readiness = spec.readiness;
-  anywhere.limits = spec.limits;
-  node.cut_off = false;  // a copy that runs there is wanted still
-  node.parting.reset();
-  return !reject(ClusterState{}, node, anywhere);
-}
-
 std::string copies_text(std::size_t count) {
   return std::to_string(count) + (count == 1 ? " copy" : " copies");
 }
 
 class Planning {
  public:
-  Planning(ClusterState state, WallTime at) : state_(std::move(state)), at_(at) {}
+  Planning(ClusterState state, WallTime at)
+      : before_(std::move(state)), state_(before_), occupancy_(state_), at_(at) {
+    for (const auto& [name, node] : before_.nodes) {
+      if (node.leaves()) leaving_.insert(name);
+    }
+  }
 
   Plan run() {
     forget_ended();
-    std::vector<std::string> names;
-    for (const auto& [name, record] : state_.workloads) names.push_back(name);
-    for (const std::string& name : names) {
-      const WorkloadRecord record = state_.workloads.at(name);
+    for (const auto& [name, record] : before_.workloads) {
+      copies_.reset();
       if (record.spec.on_every_node) {
         cover_nodes(record);
       } else {
@@ -135,11 +122,21 @@ class Planning {
   }
 
  private:
-  void decide(CommandBody body) {
-    const Command command{std::move(body), at_, {}};
-    if (!apply(state_, state_.index, command)) return;
-    out_.commands.push_back(command.body);
+  // `changes`: the copy that the command is about; 0: none.
+  void decide(CommandBody body, InstanceId changes = 0) {
+    const InstanceId fresh = state_.next_instance;
+    if (changes != 0) occupancy_.remove(state_.placements.at(changes));
+    Command command{std::move(body), at_, {}};
+    if (apply(state_, state_.index, command)) out_.commands.push_back(std::move(command.body));
+    for (const InstanceId id : {changes, fresh}) {
+      const auto copy = state_.placements.find(id);
+      if (copy != state_.placements.end()) occupancy_.add(copy->second);
+    }
     copies_.reset();
+  }
+
+  void stop(const Placement& copy, std::string why) {
+    decide(StopInstance{copy.instance, std::move(why)}, copy.instance);
   }
 
   // Why a workload is not as wanted yet: the first reason counts.
@@ -147,17 +144,16 @@ class Planning {
     out_.waits.emplace(record.spec.name, std::move(why));
   }
 
-  // Of the workload in hand. They are counted again only when something was decided.
-  Copies copies_of(const WorkloadRecord& record) {
-    if (!copies_ || copies_->first != record.spec.name) {
-      copies_.emplace(record.spec.name, failover::copies_of(state_, record));
-    }
-    return copies_->second;
+  // Of the workload in hand, until the next decision.
+  const Copies& copies_of(const WorkloadRecord& record) {
+    if (!copies_) copies_ = sorted(occupancy_.copies_of(record.spec.name), record, leaving_);
+    return *copies_;
   }
 
   // What every rule is content with may still have to begin, or to end.
   void watch(const WorkloadRecord& record) {
-    const Copies copies = copies_of(record);
+    if (out_.waits.contains(record.spec.name)) return;
+    const Copies& copies = copies_of(record);
     for (const Placement* copy : copies.current) {
       if (copy->status.phase != Phase::Ready && !succeeded(*copy)) {
         return wait(record, how_it_is(*copy));
@@ -178,7 +174,7 @@ class Planning {
         ended.emplace_back(id, placement.status.failed ? "it had failed" : "stopped");
       }
     }
-    for (auto& [id, why] : ended) decide(ForgetInstance{id, std::move(why)});
+    for (auto& [id, why] : ended) decide(ForgetInstance{id, std::move(why)}, id);
   }
 
   // The copy that the next placement stands in for: one that was given up where it was, else the
@@ -186,15 +182,12 @@ class Planning {
   [[nodiscard]] const Placement* unreplaced(const std::string& workload,
                                             const Copies& copies) const {
     if (!copies.moving.empty()) return copies.moving.front();
-    for (const auto& candidate : state_.placements) {
-      const Placement& lost = candidate.second;
-      const bool goes = lost.lost || leaves(state_, lost.node);
-      if (lost.workload != workload || !goes || lost.wanted == Wanted::Stop) continue;
-      if (done(lost)) continue;
-      const bool taken =
-          std::any_of(state_.placements.begin(), state_.placements.end(),
-                      [&](const auto& entry) { return entry.second.replaces == lost.instance; });
-      if (!taken) return &lost;
+    std::set<InstanceId> taken;
+    for (const Placement* copy : occupancy_.copies_of(workload)) taken.insert(copy->replaces);
+    for (const Placement* copy : occupancy_.copies_of(workload)) {
+      const bool goes = copy->lost || leaving_.contains(copy->node);
+      if (!goes || copy->wanted == Wanted::Stop || done(*copy)) continue;
+      if (!taken.contains(copy->instance)) return copy;
     }
     return nullptr;
   }
@@ -211,8 +204,10 @@ class Planning {
         reason += "; replaces " + instance;
       }
     }
-    decide(PlaceInstance{record.spec.name, record.revision, choice.node,
-                         replaces == nullptr ? 0 : replaces->instance, std::move(reason)});
+    const InstanceId replaced = replaces == nullptr ? 0 : replaces->instance;
+    decide(
+        PlaceInstance{record.spec.name, record.revision, choice.node, replaced, std::move(reason)},
+        replaced);
   }
 
   // Where the next copy has failed already.
@@ -240,14 +235,14 @@ class Planning {
   void fill(const WorkloadRecord& record) {
     const std::string& name = record.spec.name;
     for (;;) {
-      const Copies copies = copies_of(record);
+      const Copies& copies = copies_of(record);
       if (copies.current.size() >= record.spec.replicas) return placeable(name);
       const bool rolling = std::any_of(copies.old.begin(), copies.old.end(), [&](const auto* old) {
         return old->revision != record.revision;
       });
       if (rolling && copies.proven() < copies.current.size()) return watch(record);
       const Placement* replaces = unreplaced(name, copies);
-      const Choice choice = choose_node(state_, record.spec, shunned(record, replaces));
+      const Choice choice = occupancy_.choose(record.spec, shunned(record, replaces));
       if (!choice.node.empty()) {
         place(record, choice, replaces);
         continue;
@@ -259,26 +254,27 @@ class Planning {
       }
       if (rolling && make_room(record, copies)) return placeable(name);
       std::vector<std::string> reasons;
-      for (const Rejection& r : choice.rejected) reasons.push_back(r.node + ": " + r.reason);
+      for (const Rejection& r : occupancy_.rejections(record.spec)) {
+        reasons.push_back(r.node + ": " + r.reason);
+      }
       return unplaceable(record, std::move(reasons));
     }
   }
 
-  [[nodiscard]] bool fits_without(const WorkloadRecord& record,
-                                  const std::vector<const Placement*>& copies) const {
-    ClusterState without = state_;
-    for (const Placement* copy : copies) without.placements.erase(copy->instance);
-    return !choose_node(without, record.spec).node.empty();
+  [[nodiscard]] bool fits_without(const WorkloadRecord& record, const Placements& copies) {
+    for (const Placement* copy : copies) occupancy_.remove(*copy);
+    const bool fits = !occupancy_.choose(record.spec).node.empty();
+    for (const Placement* copy : copies) occupancy_.add(*copy);
+    return fits;
   }
 
   // Stops one old copy if its end lets a new one be placed: it holds the port or the memory.
   bool make_room(const WorkloadRecord& record, const Copies& copies) {
-    for (std::vector<const Placement*> old = copies.old; !old.empty();) {
+    for (Placements old = copies.old; !old.empty();) {
       const Placement* victim = given_up_first(old, copies);
       std::erase(old, victim);
       if (!fits_without(record, {victim})) continue;
-      decide(StopInstance{victim->instance,
-                          "makes room for revision " + std::to_string(record.revision)});
+      stop(*victim, "makes room for revision " + std::to_string(record.revision));
       return true;
     }
     return false;
@@ -287,14 +283,14 @@ class Planning {
   // Stops old copies that the wanted number can do without.
   void roll(const WorkloadRecord& record) {
     for (;;) {
-      const Copies copies = copies_of(record);
+      const Copies& copies = copies_of(record);
       if (copies.old.empty()) return;
       const Placement* victim = given_up_first(copies.old, copies);
       const std::uint32_t ready = copies.proven() + Copies::ready(copies.old) -
                                   (victim->status.phase == Phase::Ready ? 1U : 0U);
       const bool enough = ready >= record.spec.replicas;
       const bool useless = (going_nowhere(*victim) || done(*victim)) && !copies.current.empty();
-      const bool moves = leaves(state_, victim->node);
+      const bool moves = leaving_.contains(victim->node);
       const bool stuck = moves && state_.unplaceable.contains(record.spec.name);
       if (!enough && !useless && !stuck) {
         const char* whose = moves ? " on nodes that are leaving go on until "
@@ -303,10 +299,11 @@ class Planning {
                                 std::to_string(record.spec.replicas) + " are ready without them");
       }
       const std::string revision = "revision " + std::to_string(record.revision);
-      decide(StopInstance{victim->instance, !moves  ? revision + " has replaced it"
-                                            : stuck ? victim->node + " is leaving, and no other "
-                                                                     "node can take it"
-                                                    : victim->node + " is leaving"});
+      stop(*victim, !moves  ? revision + " has replaced it"
+                    : stuck ? victim->node +
+                                  " is leaving, and no other "
+                                  "node can take it"
+                            : victim->node + " is leaving");
     }
   }
 
@@ -315,9 +312,9 @@ class Planning {
     const std::string surplus =
         "more copies than the wanted " + std::to_string(record.spec.replicas);
     for (;;) {
-      const Copies copies = copies_of(record);
+      const Copies& copies = copies_of(record);
       if (copies.current.size() >= record.spec.replicas && !copies.moving.empty()) {
-        decide(StopInstance{copies.moving.front()->instance, surplus});
+        stop(*copies.moving.front(), surplus);
         continue;
       }
       if (copies.current.size() <= record.spec.replicas) return;
@@ -325,7 +322,7 @@ class Planning {
       const bool counts = victim->status.phase == Phase::Ready || succeeded(*victim);
       const std::uint32_t ready = copies.proven() - (counts ? 1U : 0U);
       if (ready < record.spec.replicas && !going_nowhere(*victim)) return watch(record);
-      decide(StopInstance{victim->instance, surplus});
+      stop(*victim, surplus);
     }
   }
 
@@ -334,51 +331,51 @@ class Planning {
   void cover_nodes(const WorkloadRecord& record) {
     const std::string& name = record.spec.name;
     std::vector<std::string> reasons;
-    std::vector<NodeName> alive;
-    for (const auto& [node, entry] : state_.nodes) {
-      if (entry.state == NodeState::Alive) alive.push_back(node);
+    const Copies& all = copies_of(record);
+    const bool worked = all.stopping.empty() && all.proven() == all.current.size();
+    const std::size_t decided = out_.commands.size();
+    std::map<NodeName, Copies> by_node;
+    for (const auto kind : {&Copies::current, &Copies::old, &Copies::stopping}) {
+      for (const Placement* copy : all.*kind) (by_node[copy->node].*kind).push_back(copy);
     }
-    for (const NodeName& node : alive) {
-      const auto here = [&](const std::vector<const Placement*>& copies) {
-        std::vector<InstanceId> ids;
-        for (const Placement* p : copies) {
-          if (p->node == node) ids.push_back(p->instance);
-        }
-        return ids;
-      };
-      const Copies copies = copies_of(record);
-      std::vector<InstanceId> current = here(copies.current);
-      const bool calm = copies.stopping.empty() && copies.proven() == copies.current.size();
-      for (const Placement* old : copies.old) {
-        const bool useless = going_nowhere(*old) || done(*old);
-        if (old->node != node || !(calm || useless)) continue;
-        decide(StopInstance{old->instance, "spec changed"});
+    for (const auto& [node, entry] : before_.nodes) {
+      if (entry.state != NodeState::Alive) continue;
+      Copies& here = by_node[node];
+      const bool calm = worked && out_.commands.size() == decided;
+      for (const Placement* old : here.old) {
+        if (calm || going_nowhere(*old) || done(*old)) stop(*old, "spec changed");
       }
-      for (; current.size() > 1; current.pop_back()) {
-        decide(StopInstance{current.back(), "one copy a node"});
+      for (; here.current.size() > 1; here.current.pop_back()) {
+        stop(*here.current.back(), "one copy a node");
       }
-      if (!current.empty() || !here(copies.stopping).empty()) continue;
-      if (!here(copies.old).empty()) {  // its end frees the place
+      if (!here.current.empty() || !here.stopping.empty()) continue;
+      if (!here.old.empty()) {  // its end frees the place
         watch(record);
         continue;
       }
-      if (const auto no = reject(state_, state_.nodes.at(node), record.spec)) {
-        reasons.push_back(node + ": " + no->reason);
-        const bool told = out_.waits.contains(name);
-        if (!told && ever_fits(state_.nodes.at(node), record.spec)) wait(record, reasons.back());
+      if (const auto why = occupancy_.why_not(entry, record.spec)) {
+        reasons.push_back(node + ": " + *why);
+        if (ever_fits(entry, record.spec)) wait(record, reasons.back());
         continue;
       }
       decide(PlaceInstance{name, record.revision, node, 0, "one copy on every node"});
     }
-    const bool nowhere = !reasons.empty() && live_copies(state_, name) == 0;
+    const Placements& placed = occupancy_.copies_of(name);
+    const bool nowhere =
+        !reasons.empty() && std::none_of(placed.begin(), placed.end(), [](const Placement* copy) {
+          return !copy->lost && copy->wanted == Wanted::Run;
+        });
     if (nowhere) return unplaceable(record, std::move(reasons));
     placeable(name);
   }
 
+  const ClusterState before_;  // keeps what is pointed to when state_ gets maps of its own
   ClusterState state_;
+  Occupancy occupancy_;
+  std::set<NodeName> leaving_;
   WallTime at_;
   Plan out_;
-  std::optional<std::pair<std::string, Copies>> copies_;
+  std::optional<Copies> copies_;
 };
 
 }  // namespace

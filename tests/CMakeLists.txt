@@ -160,6 +160,9 @@ set_target_properties(bench_probes PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT
 add_executable(bench_codec EXCLUDE_FROM_ALL bench/codec_speed.cpp)
 target_link_libraries(bench_codec PRIVATE base)
 set_target_properties(bench_codec PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement.cpp)
+target_link_libraries(bench_placement PRIVATE failover_core)
+set_target_properties(bench_placement PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 # etcd's own protocol, for the same bench, which installs the library; nothing else needs it.
 pkg_check_modules(GRPC IMPORTED_TARGET grpc++)
 if(GRPC_FOUND)

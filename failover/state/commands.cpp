@@ -109,12 +109,4 @@ Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& c
   return result;
 }
 
-std::uint32_t live_copies(const ClusterState& state, const std::string& workload) {
-  return static_cast<std::uint32_t>(
-      std::count_if(state.placements.begin(), state.placements.end(), [&](const auto& entry) {
-        return entry.second.workload == workload && !entry.second.lost &&
-               entry.second.wanted == Wanted::Run;
-      }));
-}
-
 }  // namespace muster::failover

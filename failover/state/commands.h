@@ -19,7 +19,4 @@ namespace muster::failover {
 // to be of another client or for something else.
 Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& command);
 
-// Copies that an operator would count: not lost, wanted, of this workload.
-[[nodiscard]] std::uint32_t live_copies(const ClusterState& state, const std::string& workload);
-
 }  // namespace muster::failover

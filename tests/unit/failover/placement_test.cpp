@@ -151,7 +151,7 @@ TEST_F(PlacementTest, TheLessReservedNodeIsPreferred) {
   ASSERT_TRUE(put(PutWorkload{heavy}));
   step();
   ASSERT_EQ(node_of(1), "n1");
-  EXPECT_EQ(choose_node(state, spec("web", 1)).node, "n2");
+  EXPECT_EQ(Occupancy(state).choose(spec("web", 1)).node, "n2");
 }
 
 TEST_F(PlacementTest, SpreadComesBeforeLoad) {
@@ -171,11 +171,12 @@ TEST_F(PlacementTest, EveryNodeThatIsNotTakenHasAReason) {
   node("n1");
   node("n2", "b", {0, 0});
   ASSERT_TRUE(put(NodeFailed{"n1", ""}));
-  const Choice choice = choose_node(state, spec("web", 1));
+  const Choice choice = Occupancy(state).choose(spec("web", 1));
   EXPECT_EQ(choice.node, "");
-  ASSERT_EQ(choice.rejected.size(), 2U);
-  EXPECT_EQ(choice.rejected[0], (Rejection{"n1", "it is failed"}));
-  EXPECT_EQ(choice.rejected[1], (Rejection{"n2", "cpu: 100m wanted, 0m of 0m are reserved"}));
+  const std::vector<Rejection> rejected = Occupancy(state).rejections(spec("web", 1));
+  ASSERT_EQ(rejected.size(), 2U);
+  EXPECT_EQ(rejected[0], (Rejection{"n1", "it is failed"}));
+  EXPECT_EQ(rejected[1], (Rejection{"n2", "cpu: 100m wanted, 0m of 0m are reserved"}));
 }
 
 // --- plans ---

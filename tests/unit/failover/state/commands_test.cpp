@@ -180,12 +180,12 @@ TEST_F(CommandsTest, ACopyOfADownNodeIsLostUntilItIsKept) {
     step();
     ASSERT_TRUE(left ? put(NodeLeft{"n1"}) : put(NodeFailed{"n1", "silent"}));
     EXPECT_TRUE(placement(1).lost);
-    EXPECT_EQ(live_copies(state, "web"), 0U);
+    EXPECT_EQ(copies("web").size(), 0U);
     node("n1");
     EXPECT_TRUE(placement(1).lost) << "that its node is up says nothing about the copy";
     ASSERT_TRUE(put(KeepInstance{1}));
     EXPECT_FALSE(placement(1).lost);
-    EXPECT_EQ(live_copies(state, "web"), 1U);
+    EXPECT_EQ(copies("web").size(), 1U);
   }
 }
 

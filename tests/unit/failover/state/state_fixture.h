@@ -12,6 +12,7 @@
 
 #include <gtest/gtest.h>
 
+#include "failover/occupancy.h"
 #include "failover/placement.h"
 #include "failover/reconcile.h"
 #include "failover/state/commands.h"
@@ -132,8 +133,7 @@ struct StateTest : testing::Test {
   }
 
   std::string why_not(const NodeName& name, const WorkloadSpec& wanted) {
-    const auto no = reject(state, state.nodes.at(name), wanted);
-    return no ? no->reason : "";
+    return Occupancy(state).why_not(state.nodes.at(name), wanted).value_or("");
   }
   NodeName node_of(InstanceId id) { return placement(id).node; }
   // Plans and obeys one command at a time; checks that enough are ready all the way.

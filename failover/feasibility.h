@@ -1,0 +1,27 @@
+// May a node run a workload at all, whatever runs there already?
+//
+// Pure functions. Reasons are for people; none means yes.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/cluster_state.h"
+
+namespace muster::failover {
+
+// Why it gets no new copy of any workload now.
+[[nodiscard]] std::optional<std::string> why_closed(const NodeRecord& node);
+
+// Why never one of this: user, version, driver, limits, constraints.
+[[nodiscard]] std::optional<std::string> why_unsuited(const NodeInfo& node,
+                                                      const WorkloadSpec& spec);
+
+// The first; null: all are met.
+[[nodiscard]] const Constraint* unmet_constraint(const NodeInfo& node, const WorkloadSpec& spec);
+
+// Whether a node is alive and may have a copy when there is room. One that is leaving or cut off
+// counts: a copy that runs there is wanted still.
+[[nodiscard]] bool ever_fits(const NodeRecord& node, const WorkloadSpec& spec);
+
+}  // namespace muster::failover

@@ -224,6 +224,10 @@ void UnitCopies::begin(Copies::iterator at) {
 void UnitCopies::on_queued(const std::string& unit, const Result<std::string>& job) {
   const auto at = copies_.find(unit);
   if (at == copies_.end() || !at->second.order) return;
+  // An order of the connection before has come through late: the next attempt takes that over.
+  if (!job && job.error().code == Code::Conflict) {
+    return refuse(at, {Code::Internal, job.error().text});
+  }
   if (!job) return refuse(at, job.error());
   at->second.job = *job;
   // A unit may take as long as it wants to start, and be stopped meanwhile. Of a command it is
@@ -285,8 +289,9 @@ void UnitCopies::judge(Copies::iterator at, bool read_now) {
   if (!account.progress && !copy.hindrance.empty()) {
     account = {std::nullopt, true, ProcessExited::Next::Policy, copy.hindrance};
   }
-  // Nobody but the agent starts a command again, so its end needs no second look.
-  if (!account.progress) return read_now || copy.command ? end(at, account) : read(at->first);
+  // Nobody but the agent starts a command again, so its failure needs no second look.
+  const bool certain = read_now || (copy.command && copy.state.active == "failed");
+  if (!account.progress) return certain ? end(at, account) : read(at->first);
   if (copy.stopping) {  // the order may have been lost with the connection
     if (!std::exchange(copy.asked, true)) orders_.emplace_back(StopUnit{at->first});
     return;

@@ -214,18 +214,20 @@ class Units(bed.Bed):
         self.assertFalse(self.runs("n2", copy["pid"]))
         self.assertIn(self.show("n2", "looping", "ActiveState")["ActiveState"], ("inactive", "failed"))
 
-    def test_starts_amid_a_systemd_that_begins_anew_neither_fail_nor_leak_a_match(self):
+    def test_starts_amid_a_systemd_that_begins_anew_come_about_and_leak_no_match(self):
         def matches():
             stats = json.loads(self.n2("busctl --json=short call org.freedesktop.DBus /org/freedesktop/DBus "
                                        "org.freedesktop.DBus.Debug.Stats GetAllMatchRules"))
             return sum("path_namespace" in rule for rules in stats["data"][0].values() for rule in rules)
         self.command("first")
-        self.ready("first")
+        first, = self.ready("first")
         before = matches()
         self.assertGreater(before, 0)
-        self.command("many", replicas=20, env={"A": "b"})
+        self.command("many", replicas=20, env={"A": "b"}, restart={"initialDelay": "100ms"})
         self.n2("for i in 1 2 3; do systemctl daemon-reexec; done")
-        self.assertEqual({one["restarts"] for one in self.ready("many", 20)}, {0})
+        pids = {str(one["pid"]) for one in self.ready("many", 20)}  # a start that was cut short may be repeated
+        self.assertEqual(pids, set(self.n2("systemctl show --value --property=MainPID 'muster-bed-many-*'").split()))
+        self.assertEqual(self.ready("first"), [first])
         self.wait_for("no more matches than before", lambda: 0 < matches() <= before)
 
     # --- what a command gets, and what others see of it ---

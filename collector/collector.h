@@ -46,13 +46,13 @@ using Others = std::vector<Shown>;
 
 // Takes out of `own`, what this collector has just returned, what cannot be shown beside the
 // others.
-using Settle = std::function<void(const Others& others, Families& own, Complaints&)>;
+using CrossCheck = std::function<void(const Others& others, Families& own, Complaints&)>;
 
 struct Collector {
   std::string name;
   bool by_default = true;  // runs unless the configuration says otherwise
   Collect collect;
-  Settle settle = {};  // called after all have run, if collect succeeded; most have none
+  CrossCheck cross_check = {};  // called after all have run, if collect succeeded; most have none
 };
 
 // The flags of node_exporter that the comments name; systemd/muster.yaml has their defaults.

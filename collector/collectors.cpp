@@ -143,7 +143,7 @@ Collector textfile(const CollectorOptions& options) {
       "textfile", true,
       [files](const HostFs& fs, Complaints& complaints) { return files->collect(fs, complaints); },
       [files](const Others& others, Families& own, Complaints& complaints) {
-        files->settle(others, own, complaints);
+        files->cross_check(others, own, complaints);
       }};
 }
 Collect systemd(const CollectorOptions& options) {

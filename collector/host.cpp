@@ -34,14 +34,14 @@ std::string without_counters(std::string_view text) {
   return out;
 }
 
-void settle(std::vector<CollectorRun>& runs) {
+void cross_check(std::vector<CollectorRun>& runs) {
   for (CollectorRun& run : runs) {
-    if (!run.settle || !run.families) continue;
+    if (!run.cross_check || !run.families) continue;
     Others others;
     for (const CollectorRun& other : runs) {
       if (&other != &run && other.families) others.push_back({other.name, &*other.families});
     }
-    run.settle(others, *run.families, run.complaints);
+    run.cross_check(others, *run.families, run.complaints);
   }
 }
 
@@ -66,7 +66,7 @@ tl::unexpected<Error> unknown_capacity(std::string_view why) {
 }  // namespace
 
 HostReport host_report(std::vector<CollectorRun> runs) {
-  settle(runs);
+  cross_check(runs);
   Family durations{"node_scrape_collector_duration_seconds",
                    "node_exporter: Duration of a collector scrape.",
                    MetricType::Gauge,

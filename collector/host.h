@@ -21,9 +21,9 @@ struct CollectorRun {  // one collector, run once
   Result<Families> families;
   Complaints complaints;
   Duration took{};
-  bool timed_out = false;  // it has been given up in this run
-  bool cut_off = false;    // for lack of its asker's time: nothing is known against it
-  Settle settle = {};      // Collector::settle
+  bool timed_out = false;       // it has been given up in this run
+  bool cut_off = false;         // for lack of its asker's time: nothing is known against it
+  CrossCheck cross_check = {};  // Collector::cross_check
 };
 
 struct HostReport {

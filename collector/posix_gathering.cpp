@@ -135,7 +135,7 @@ HostReport PosixGathering::run(const Chosen& chosen, Duration within) {
     CollectorRun one{machine_->collectors[chosen[k]].name, {}, {}, outcomes[k].took};
     const bool returned = outcomes[k].end == PosixRelay::End::Returned;
     if (returned) {
-      one.settle = machine_->collectors[chosen[k]].settle;
+      one.cross_check = machine_->collectors[chosen[k]].cross_check;
       one.families = std::move(slots[k]->families);
       one.complaints = std::move(slots[k]->complaints);
     } else {

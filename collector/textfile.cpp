@@ -205,7 +205,7 @@ void Textfiles::remember(const Others& others) {
   }
 }
 
-void Textfiles::settle(const Others& others, Families& own, Complaints& complaints) {
+void Textfiles::cross_check(const Others& others, Families& own, Complaints& complaints) {
   remember(others);
   std::vector<File> fitting;
   for (File& file : files_) {

@@ -1,10 +1,10 @@
 // Which metrics do other programs leave in text files for this machine's scrape?
 //
 // Core: the *.prom files of a directory in, their families out. A file is taken whole or refused
-// whole, by name: what it says must fit to the other files and, in settle(), to what the other
+// whole, by name: what it says must fit to the other files and, in cross_check(), to what the other
 // collectors show, or showed last where a scrape does not ask for them: so the verdict on a file
-// does not go by who asks. Keeps the files of one scrape between collect() and settle(); one thread
-// at a time.
+// does not go by who asks. Keeps the files of one scrape between collect() and cross_check(); one
+// thread at a time.
 #pragma once
 
 #include <cstddef>
@@ -34,7 +34,7 @@ class Textfiles {
   // Never fails: a file that is not understood is a complaint, and node_textfile_scrape_error 1.
   [[nodiscard]] Result<Families> collect(const HostFs& fs, Complaints& complaints);
   // As collector.h has it. Pre: `own` is what collect() has just returned.
-  void settle(const Others& others, Families& own, Complaints& complaints);
+  void cross_check(const Others& others, Families& own, Complaints& complaints);
 
  private:
   struct File {

@@ -78,7 +78,7 @@ std::uint64_t Workloads::Total::show(std::uint64_t running) {
 }
 
 // Takes what ended since the last look into what is gone.
-void Workloads::settle(const ProcessTree::Members& before) {
+void Workloads::count_ended(const ProcessTree::Members& before) {
   const ProcessTree::Members& now = tree_.members();
   for (const auto& [pid, member] : before) {
     const auto there = now.find(pid);
@@ -200,7 +200,7 @@ Result<Families> Workloads::collect(const HostFs& fs, const std::vector<Copy>& c
   if (const Status looked = tree_.look(fs, copies); !looked) {
     return tl::unexpected(looked.error());
   }
-  settle(before);
+  count_ended(before);
   const std::map<InstanceId, Use> uses = measure(fs);
   if (!agents_group_) {
     agents_group_ = fs.read("/proc/self/cgroup").and_then(parse_process_cgroup).value_or("");

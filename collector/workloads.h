@@ -59,7 +59,7 @@ class Workloads {
     std::optional<IoBytes> io;
   };
 
-  void settle(const ProcessTree::Members& before);
+  void count_ended(const ProcessTree::Members& before);
   [[nodiscard]] std::map<InstanceId, Use> measure(const HostFs& fs);
   [[nodiscard]] bool find_group(const HostFs& fs, const Copy& copy, Account& account);
   [[nodiscard]] std::optional<GroupUse> read_group(const HostFs& fs, Account& account) const;

@@ -29,9 +29,9 @@ void run(const Collector& collector, const fuzz::ToldHost& host) {
     return;
   }
   fuzz::fit_to_be_shown(*families);
-  if (!collector.settle) return;
+  if (!collector.cross_check) return;
   const Families others = *families;
-  collector.settle({{"others", &others}}, *families, complaints);
+  collector.cross_check({{"others", &others}}, *families, complaints);
   fuzz::fit_to_be_shown(*families);
 }
 

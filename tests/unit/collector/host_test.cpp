@@ -75,16 +75,16 @@ TEST(Host, ACollectorWithoutAnythingToReportOnHasNoSuccessAndNoError) {
 }
 
 TEST(Host, ACollectorThatSucceededIsSettledWithWhatTheOthersShow) {
-  const Settle settle = [](const Others& others, Families& own, Complaints& complaints) {
+  const CrossCheck cross_check = [](const Others& others, Families& own, Complaints& complaints) {
     own.clear();
     for (const auto& [collector, other] : others) {
       complaints.push_back("beside " + std::string(collector) + "'s " + other->at(0).name);
     }
   };
   CollectorRun settled = run("settled", family("a"));
-  settled.settle = settle;
+  settled.cross_check = cross_check;
   CollectorRun failed = run("failed", fail(Code::DataLoss, "odd"));
-  failed.settle = settle;
+  failed.cross_check = cross_check;
   const HostReport report =
       host_report({run("b", family("b")), settled, failed, run("c", family("c"))});
   EXPECT_EQ(lines(report),

@@ -167,7 +167,7 @@ TEST(Textfile, WhatAnotherCollectorShowsTooIsTakenBackByFile) {
   const Families others{{"node_load1", "", MetricType::Gauge, {{{}, 0.5}}},
                         {"node_disks", "", MetricType::Gauge, {{{{"device", "sda"}}, 1}}},
                         {"node_forks", "", MetricType::Gauge, {{{}, 1}}}};
-  host.textfiles.settle({{"odd", &others}}, own, host.complaints);
+  host.textfiles.cross_check({{"odd", &others}}, own, host.complaints);
   EXPECT_EQ(exposition_text(own),
             "# HELP node_disks Metric read from /srv/text/more.prom\n# TYPE node_disks gauge\n"
             "node_disks{device=\"tape\"} 1\n" +
@@ -188,7 +188,7 @@ TEST(Textfile, TheVerdictOnAFileDoesNotGoByWhoAsks) {
   const Families none;
   const auto taken = [&](const Others& others) {
     Families own = host.own();
-    host.textfiles.settle(others, own, host.complaints);
+    host.textfiles.cross_check(others, own, host.complaints);
     return exposition_text(own).find("node_load1 99") != std::string::npos;
   };
   EXPECT_FALSE(taken({{"loadavg", &loads}, {"stat", &none}}));
@@ -215,7 +215,7 @@ TEST(Textfile, WithinAScrapeTheMachineWinsOverAFile) {
     if (each.name != "loadavg" && each.name != "textfile") continue;
     CollectorRun run{each.name, {}, {}, {}};
     run.families = each.collect(host, run.complaints);
-    run.settle = each.settle;
+    run.cross_check = each.cross_check;
     runs.push_back(std::move(run));
   }
   const HostReport report = host_report(std::move(runs));

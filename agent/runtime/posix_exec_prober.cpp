@@ -40,7 +40,8 @@ workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surro
   start.env = order.env;
   start.env.erase("MUSTER_INSTANCE_ID");
   for (const auto& [name, value] : marks_of(around)) start.env[name] = value;
-  start.user = order.spec.user;
+  // A dynamic user is known to its unit alone; who asked for one wants nothing to run as root.
+  start.user = order.spec.dynamic_user ? "nobody" : order.spec.user;
   start.working_dir = order.spec.working_dir;
   start.env.insert(around.env.begin(), around.env.end());
   start.seclusion = around.seclusion;

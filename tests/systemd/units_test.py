@@ -127,6 +127,12 @@ class Units(bed.Bed):
             one for one in self.copies_of("beacon") if one["pid"] != pid])[0]
         self.assertEqual((again["restarts"], again["instance"]), (1, copy["instance"]))
 
+    def test_nothing_of_a_dynamic_user_runs_as_root(self):
+        unprivileged = ["sh", "-c", "test $(id -u) != 0"]
+        self.command("modest", dynamicUser=True, postStart=unprivileged,
+                     readiness={"exec": {"command": unprivileged}, "periodSeconds": 0.5})
+        self.assertEqual(self.ready("modest")[0]["restarts"], 0)
+
     # --- what systemd does, and what is said of it ---
 
     def test_systemd_restarts_what_it_is_told_to_restart(self):

@@ -19,7 +19,7 @@ TEST(CommandKinds, WhatOlderMastersCannotReadHasAHigherVersion) {
   workload.spec.liveness.emplace();
   EXPECT_EQ(version_of(workload), kCommandVersion);
   workload.spec.liveness->kind = ProbeKind::Grpc;
-  EXPECT_EQ(version_of(workload), 4U) << "an older master would stop at it";
+  EXPECT_EQ(version_of(workload), 5U) << "an older master would stop at it";
 }
 
 TEST(CommandKinds, WhatTheClusterDecidesAloneNoClientMayAskFor) {

@@ -70,6 +70,13 @@ def fields(document, node, open_references=()):
     return below | (set(named) if isinstance(named, dict) else set())
 
 
+def kernel_has(family):
+    """Some families are named by a protocol that the kernel lists, and newer kernels have dropped UDP-Lite."""
+    named = re.search(r" node_(?:netstat|sockstat)_([A-Za-z]+)", family)
+    files = ("snmp", "netstat", "sockstat")
+    return not named or any(named[1] in pathlib.Path("/proc/net", file).read_text() for file in files)
+
+
 class Released(unittest.TestCase):
     def setUp(self):
         if os.geteuid() != 0:
@@ -167,7 +174,7 @@ class Released(unittest.TestCase):
     def test_its_metrics_are_there(self):
         for release in self.each():
             self.opened(release, "plain")
-            names = set((release / "metrics.txt").read_text().splitlines())
+            names = set(filter(kernel_has, (release / "metrics.txt").read_text().splitlines()))
             missing = []
 
             def all_there():

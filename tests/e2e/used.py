@@ -52,6 +52,7 @@ def commands_in(arguments):
                     parts = shlex.split(command, comments=True)
                 except ValueError:  # half a quoted text
                     continue
+                parts = parts[1:] if parts[:1] == ["exec"] else parts
                 if parts and pathlib.Path(parts[0]).name == "muster":
                     yield parts[1:]
             return

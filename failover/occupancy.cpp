@@ -124,14 +124,14 @@ void Occupancy::remove(const Placement& copy) {
 std::optional<std::string> Occupancy::why_no_room(const Load& load,
                                                   const WorkloadSpec& spec) const {
   const auto named = [](const Placement& copy) {
-    return "instance " + std::to_string(copy.instance) + " of " + copy.workload;
+    return std::to_string(copy.instance) + " of " + copy.workload;
   };
   if (const Placement* owner = unit_owner(state_, load.copies, spec)) {
-    return spec.unit + " is " + named(*owner) +
+    return spec.unit + " is instance " + named(*owner) +
            " there: only of a template, such as web@.service, a node runs several";
   }
   if (const Placement* owner = port_owner(load.copies, spec.port)) {
-    return "port " + std::to_string(spec.port) + " is taken by " + named(*owner);
+    return "port " + std::to_string(spec.port) + " is taken by instance " + named(*owner);
   }
   const Resources& capacity = load.node->info.capacity;
   if (load.cpu_millis + spec.resources.cpu_millis > capacity.cpu_millis) {

@@ -61,10 +61,13 @@ std::string group_name(const Surroundings& around, InstanceId instance) {
 
 // Of copies that ended while no agent was there, or whose last process hung in the kernel then. Not
 // while one is started, which enters its group after that was made.
-void remove_empty_groups(const Surroundings& around) {
+void remove_empty_groups(const Surroundings& around, const std::vector<InstanceId>& running) {
+  std::set<std::string> used;  // may be thousands, each with a directory to be read
+  for (const InstanceId instance : running) used.insert(group_name(around, instance));
   for (const std::string& directory : around.launcher->groups().directories()) {
     for (const std::string& group :
          workloads::control_groups_below(directory, group_prefix(around))) {
+      if (used.contains(group.substr(directory.size() + 1))) continue;
       if (workloads::control_group_members(group).empty()) workloads::remove_control_group(group);
     }
   }
@@ -195,7 +198,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
 
   void look_after(const std::vector<InstanceId>& running) {
     asio::post(starting_, [self = shared_from_this(), running, ended = around_.ended_outputs] {
-      remove_empty_groups(self->around_);
+      remove_empty_groups(self->around_, running);
       self->outputs_.attend(running);
       workloads::expire_outputs(self->around_.outputs.directory, {running.begin(), running.end()},
                                 ended, wall_now());

@@ -33,6 +33,24 @@ def unit_kill(figures, trials, say):
         say(f"units killed: {trials}")
 
 
+def scopes(figures, trials, say):
+    """From kill -9 of a process, less the back-off, until the next one writes the time in a scope of its own."""
+    with systemd_nodes.booted() as nodes:
+        nodes.apply({"name": "brief", "command": ["sh", "-c", "echo $$ $(date +%s.%N) >>/run/stamps; exec sleep 1d"],
+                     "restart": {"initialDelay": "100ms", "maxDelay": "100ms"}})
+        stamps = nodes.proc / "1/root/run/stamps"
+
+        def start(number):
+            return harness.wait_for(lambda: stamps.exists() and stamps.read_text().splitlines()[number:],
+                                    "its start", 20)[0].split()
+        for trial in range(5 * trials):
+            pid = int(start(trial)[0])
+            at = time.time()
+            nodes.kill(pid)
+            figures.add("killed_to_started_in_scope", "s", float(start(trial + 1)[1]) - at - 0.1, p99=0.05)
+        say(f"restarts in scopes: {5 * trials}")
+
+
 def units(figures, trials, say):
     """All that the agent uses counts. Where it asked them, systemd and the bus would work, too."""
     with systemd_nodes.booted() as nodes:

@@ -1,4 +1,5 @@
 """What do thousands of probes cost one agent, and how soon does it act on what it sees?"""
+import json
 import pathlib
 import random
 import re
@@ -9,6 +10,7 @@ import time
 
 import cluster as harness
 import drivers
+from idle import processor_seconds
 from system import wait_for
 
 COPIES = 2500  # with two probes each
@@ -54,6 +56,24 @@ def probes(figures, _trials, say):
     figures.add("probes_memory", "MiB", all_of_them["MiB resident"] - none["MiB resident"], max=20)
     figures.add("probes_late", "ms", all_of_them["ms late at worst"], max=50)
     figures.add("probes_not_passed", "count", all_of_them.get("failure", 0) + all_of_them.get("error", 0), max=0)
+
+
+def whole_agent(figures, _trials, say):
+    """The same probes with as many real copies, on an agent that is their coordinator, too."""
+    with one_node() as cluster:
+        cluster.start().wait_whole(30)
+        cluster.apply(cluster.spec("asked", replicas=1, port=8080))
+        probe = {"httpGet": {"path": "/healthz", "port": 8080}}
+        for part in range(5):
+            cluster.apply(json.dumps({"name": f"many-{part}", "replicas": COPIES // 5, "command": ["sleep", "1d"],
+                                      "liveness": probe, "readiness": probe}))
+            cluster.wait_for(lambda part=part: cluster.workload(f"many-{part}")["ready"] == COPIES // 5,
+                             "its copies", 120, 1)
+        say(f"{COPIES} copies run")
+        pid = cluster.nodes["n1"].agent.pid
+        before = processor_seconds(pid)
+        harness.pause(WATCH)  # what is measured is what happens in this time
+        figures.add("probes_whole_agent_cpu", "% core", (processor_seconds(pid) - before) * 100 / WATCH, max=10)
 
 
 def restarts(figures, trials, say):
@@ -132,4 +152,4 @@ def verdicts(figures, trials, say):
 
 
 MODES = {"probes": probes, "restarts": restarts, "monit": monit, "verdicts": verdicts, "units": drivers.units,
-         "unit-kill": drivers.unit_kill, "upgrade": drivers.upgrade}
+         "unit-kill": drivers.unit_kill, "upgrade": drivers.upgrade, "scopes": drivers.scopes, "agent": whole_agent}

@@ -23,7 +23,7 @@
 namespace muster::workloads {
 namespace {
 
-constexpr std::size_t kBlockBytes = 64 * 1024;  // what a pipe holds
+constexpr std::size_t kBlockBytes = std::size_t{64} << 10;  // what a pipe holds
 
 struct Stream {
   InstanceId instance = 0;

@@ -44,8 +44,8 @@ constexpr const char* kClusterVariable = "MUSTER_CLUSTER_ID";
 std::string how_it_ended(const std::optional<Exit>& exit, const std::string& memory) {
   if (!exit) return memory;
   if (exit->signal == SIGKILL && !memory.empty()) return memory + ", signal 9";
-  const std::string how = exit->signal != 0 ? "signal " + std::to_string(exit->signal)
-                                            : "exit " + std::to_string(exit->code);
+  std::string how = exit->signal != 0 ? "signal " + std::to_string(exit->signal)
+                                      : "exit " + std::to_string(exit->code);
   if (memory.empty() || *exit == Exit{}) return how;
   return how + ", after the kernel had killed a process that it started: " + memory;
 }

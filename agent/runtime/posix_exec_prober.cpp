@@ -76,7 +76,7 @@ PosixExecProber::~PosixExecProber() {
   for (auto& [id, check] : checks_) check.thread.join();
 }
 
-std::uint64_t PosixExecProber::check(const RunCheck& order, Done done) {
+std::uint64_t PosixExecProber::check(const RunCheck& order, const Done& done) {
   std::uint64_t id = 0;
   Status begun;
   {

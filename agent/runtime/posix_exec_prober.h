@@ -37,7 +37,7 @@ class PosixExecProber {
   // its exit status it passed or failed; it failed also when it took longer than order.timeout.
   // NotMade: it could not be started, or there was no room for it, which is said within check().
   // Returns what cancel() takes.
-  std::uint64_t check(const RunCheck& order, Done done);
+  std::uint64_t check(const RunCheck& order, const Done& done);
   // Nobody wants to know any more: kills the program, and waits for nothing. `done` may have begun.
   void cancel(std::uint64_t check);
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "alerting/alert.h"
+#include "base/brakes.h"
 #include "base/cluster_state.h"
 
 namespace muster::alerting {
@@ -31,6 +32,7 @@ struct RuleOptions {
   // with a short good moment in it is one alert and not many.
   Duration settled_after = std::chrono::seconds(60);
   Duration coordinator_changed_for = std::chrono::seconds(60);  // then that alert resolves
+  Brakes brakes{};
 };
 
 // Everything that fires now, ordered by alertname, then by what it is about:

@@ -26,8 +26,9 @@ namespace muster {
 
 // The newest format of the state, and of the commands that lead to it, that is read. 1: before
 // keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
-// restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up.
-inline constexpr std::uint32_t kStateVersion = 5;
+// restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
+// before exclusive workloads, groups, drains, brakes and the record of decisions.
+inline constexpr std::uint32_t kStateVersion = 6;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.
@@ -62,8 +63,27 @@ struct NodeInfo {  // what an agent says of itself when it registers
   std::vector<std::string> drivers{};  // besides "process", which every agent has
   // What of WorkloadSpec::limits its kernel keeps: "cpu", "memory", "pids".
   std::vector<std::string> limits{};
+  // Who ends its leased copies when its agent cannot: "keeper" or "systemd", and "watchdog".
+  std::vector<std::string> fencers{};
+  std::map<std::string, std::string> volumes{};  // data that lies there: directories, by name
   bool operator==(const NodeInfo&) const = default;
 };
+
+// A failure of a node, or a move that a failure forced on a workload: what flap budgets count.
+struct Setback {
+  WallTime at{};
+  std::string what;  // for people
+  bool operator==(const Setback&) const = default;
+};
+inline constexpr std::size_t kSetbacksMax = 100;  // the newest ones are kept
+
+// What an operator has ordered for a node. It outlasts the node's failures and restarts.
+enum class Maintenance {
+  None,
+  Cordoned,  // nothing new is placed there
+  Draining,  // ... and what runs there goes elsewhere
+};
+[[nodiscard]] std::string_view to_text(Maintenance mode);  // "none", "cordoned", "draining"
 
 struct NodeRecord {
   NodeInfo info;
@@ -72,7 +92,12 @@ struct NodeRecord {
   // Membership sees it alive, and its agent has had no stream to the coordinator for a while.
   bool cut_off = false;
   std::optional<Parting> parting{};  // until an agent registers anew
+  Maintenance maintenance = Maintenance::None;
+  WallTime drain_by{};              // with Draining: what is still there then is stopped
+  std::vector<Setback> setbacks{};  // since they were acknowledged; oldest first
   [[nodiscard]] bool leaves() const { return parting && parting->for_good(); }
+  // Its work is to go elsewhere, and as a master it is not to lead.
+  [[nodiscard]] bool vacates() const { return leaves() || maintenance == Maintenance::Draining; }
   bool operator==(const NodeRecord&) const = default;
 };
 
@@ -88,6 +113,8 @@ struct WorkloadRecord {
   WallTime applied_at{};
   // What copies of earlier revisions run, oldest first; since version 4, at most kFormerSpecsMax.
   std::vector<FormerSpec> former{};
+  bool unmanaged = false;           // its copies are neither probed, restarted nor moved
+  std::vector<Setback> setbacks{};  // since they were acknowledged; oldest first
   bool operator==(const WorkloadRecord&) const = default;
 };
 
@@ -105,6 +132,16 @@ enum class Phase {
 };
 [[nodiscard]] std::string_view to_text(Phase phase);  // "pending", "starting", ...
 
+// How far a copy is with being the active one (has_active()).
+enum class Standing {
+  Standby,    // also every copy of other workloads
+  Promoting,  // it has the lease
+  Active,     // ... is promoted, and has its address
+  Demoting,
+  Unfit,  // it could not be made active, and is no candidate for a while
+};
+[[nodiscard]] std::string_view to_text(Standing standing);  // "standby", "promoting", ...
+
 struct InstanceStatus {
   InstanceId instance = 0;
   Phase phase = Phase::Pending;
@@ -117,6 +154,7 @@ struct InstanceStatus {
   // same words for the same cause: every change of it is a write of the masters.
   std::string probe{};
   WallTime next_start{};  // with Backoff and Refused: when it is tried again; 0: unknown
+  Standing standing = Standing::Standby;
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -138,6 +176,12 @@ struct Placement {
   InstanceStatus status;
   // Where it was given up before it was moved here (RestartSpec::moves), oldest first.
   std::vector<NodeName> given_up_on{};
+  Duration lease{0};       // lease_of() its spec
+  bool exclusive = false;  // as its spec
+  bool active = false;     // it shall be the active one; of a workload's copies one at most
+  std::uint32_t failed_promotions = 0;  // since one succeeded here
+  // It runs, or is active, only under a lease.
+  [[nodiscard]] bool leased() const { return exclusive || active; }
   bool operator==(const Placement&) const = default;
 };
 
@@ -151,6 +195,23 @@ struct EventRecord {
   bool operator==(const EventRecord&) const = default;
 };
 inline constexpr std::size_t kEventsMax = 1024;
+
+// An event about a node, a workload or an alert, kept for longer and with its grounds.
+struct Decision {
+  EventRecord event;
+  std::string workload;              // that it is about; empty: none
+  std::vector<std::string> grounds;  // such as the other candidates: "n2: port 80 is taken ..."
+  bool operator==(const Decision&) const = default;
+};
+inline constexpr std::size_t kDecisionsMax = 200'000;
+inline constexpr std::chrono::hours kDecisionsKept{7 * 24};
+
+// So many nodes have failed at once that the fault may be elsewhere: their work is not moved.
+struct Brake {
+  WallTime since{};
+  std::vector<NodeName> nodes;  // that had failed then
+  bool operator==(const Brake&) const = default;
+};
 
 // An alert that receivers were told of, so that the next coordinator can resolve it.
 struct AlertRecord {
@@ -217,6 +278,9 @@ struct ClusterState {
   SharedMap<std::string, RevokedRecord> revoked;                    // by serial
   GossipKeys gossip_keys;
   RememberedRequests requests;  // of clients, done last
+  std::optional<Brake> brake;
+  WallTime brake_released{};    // by an operator: failures until then engage it no more
+  CowList<Decision> decisions;  // oldest first; since version 6
   bool operator==(const ClusterState&) const = default;
 };
 // These many are remembered however old they are, and more while they are younger than agents go on

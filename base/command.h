@@ -70,13 +70,14 @@ struct StopWorkload {
   std::string name;
   bool operator==(const StopWorkload&) const = default;
 };
-struct PlaceInstance {
+struct PlaceInstance {  // of an exclusive workload, it has every other copy stopped
   static constexpr CommandKind kKind{.field = 5, .name = "place-instance"};
   std::string workload;
   std::uint64_t revision = 1;
   NodeName node;
   InstanceId replaces = 0;
   std::string reason;
+  std::vector<std::string> grounds{};  // Decision::grounds; since version 6
   bool operator==(const PlaceInstance&) const = default;
 };
 struct StopInstance {
@@ -336,6 +337,68 @@ struct RestartWorkload {  // copy by copy, as a change of its spec
   bool operator==(const RestartWorkload&) const = default;
 };
 
+// Makes a copy the active one, with a new fencing token, and all others of its workload standbys.
+struct Activate {
+  static constexpr CommandKind kKind{.field = 47, .name = "activate", .since = 6};
+  InstanceId instance = 0;
+  std::string reason;
+  bool forced = false;                 // by a failure of the one before: a Setback
+  std::vector<std::string> grounds{};  // Decision::grounds
+  bool operator==(const Activate&) const = default;
+};
+struct SwitchOver {  // the same for an operator: Conflict unless the copy there is a ready standby
+  static constexpr CommandKind kKind{
+      .field = 48, .name = "switch-over", .role = Role::Operator, .since = 6};
+  std::string workload;
+  NodeName node;
+  bool operator==(const SwitchOver&) const = default;
+};
+struct MaintainNode {  // NodeRecord::maintenance
+  static constexpr CommandKind kKind{
+      .field = 49, .name = "maintain-node", .role = Role::Operator, .since = 6};
+  NodeName node;
+  Maintenance mode = Maintenance::None;
+  Duration deadline{0};  // with Draining: from Command::at
+  bool operator==(const MaintainNode&) const = default;
+};
+struct ManageWorkload {  // WorkloadRecord::unmanaged
+  static constexpr CommandKind kKind{
+      .field = 50, .name = "manage-workload", .role = Role::Operator, .since = 6};
+  std::string name;
+  bool managed = true;
+  bool operator==(const ManageWorkload&) const = default;
+};
+// By the coordinator. Without nodes it is lifted: enough of them are back.
+struct SetBrake {
+  static constexpr CommandKind kKind{.field = 51, .name = "set-brake", .since = 6};
+  std::vector<NodeName> nodes;
+  std::string reason;
+  bool operator==(const SetBrake&) const = default;
+};
+struct ReleaseBrake {  // Conflict when it is not engaged
+  static constexpr CommandKind kKind{
+      .field = 52, .name = "release-brake", .role = Role::Operator, .since = 6};
+  std::string comment;
+  bool operator==(const ReleaseBrake&) const = default;
+};
+struct Acknowledge {  // forgets the Setbacks of a workload, or of a node
+  static constexpr CommandKind kKind{
+      .field = 53, .name = "acknowledge", .role = Role::Operator, .since = 6};
+  std::string workload;  // empty: it is about `node`
+  NodeName node;
+  bool operator==(const Acknowledge&) const = default;
+};
+// When the coordinator knew that the events with these sequences were committed: for the record of
+// decisions. It goes with a batch that is proposed anyway.
+struct NoteCommit {
+  static constexpr CommandKind kKind{
+      .field = 54, .name = "note-commit", .since = 6, .leaves_plan = true};
+  std::uint64_t first = 0;
+  std::uint64_t last = 0;
+  WallTime at{};
+  bool operator==(const NoteCommit&) const = default;
+};
+
 using CommandBody = CompiledOnce<std::variant<
     CoordinatorElected, NodeUp, NodeSuspected, NodeFailed, NodeLeft, PutWorkload, StopWorkload,
     PlaceInstance, StopInstance, ForgetInstance, KeepInstance, ReportInstances, MarkUnplaceable,
@@ -343,7 +406,8 @@ using CommandBody = CompiledOnce<std::variant<
     DeletePrefix, GrantLease, RenewLease, ReleaseLease, ExpireLease, PutToken, DeleteToken,
     UseJoinToken, RecordCertificate, RevokeNode, PutAuthority, RetireAuthority, PutGossipKeys,
     PutSilence, DeleteSilence, RecordUserCertificate, RevokeUserCertificates, ForgetNode,
-    RestartWorkload, NodeCutOff, NodeParting>>;
+    RestartWorkload, NodeCutOff, NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload,
+    SetBrake, ReleaseBrake, Acknowledge, NoteCommit>>;
 extern template class CompiledOnce<CommandBody::Variant>;
 
 template <class... Bodies>

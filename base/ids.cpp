@@ -34,6 +34,11 @@ std::uint64_t fnv1a64(std::string_view bytes, std::uint64_t seed) {
   return hash;
 }
 
+std::string Address::text() const {
+  const bool six = host.find(':') != std::string::npos;
+  return (six ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
+
 Result<Address> parse_address(std::string_view text) {
   const auto colon = text.rfind(':');
   const auto wrong = [&] {

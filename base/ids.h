@@ -37,12 +37,12 @@ inline constexpr std::uint64_t kFnvOffset = 14695981039346656037ULL;
   return fnv1a64(name + "/" + boot);
 }
 
-// A numeric IPv4 address or a host name with a port. Text form: host:port.
+// A numeric address or a host name, with a port. Text form: host:port, and [host]:port for IPv6.
 struct Address {
   std::string host;
   std::uint16_t port = 0;
   auto operator<=>(const Address&) const = default;
-  [[nodiscard]] std::string text() const { return host + ":" + std::to_string(port); }
+  [[nodiscard]] std::string text() const;
 };
 // Fails with InvalidArgument unless `text` is host:port with a port in 1..65535.
 [[nodiscard]] Result<Address> parse_address(std::string_view text);

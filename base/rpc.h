@@ -69,12 +69,26 @@ struct Register {
   MasterId master_id = 0;                 // of one that is a master, or may become one
   bool operator==(const Register&) const = default;
 };
+// A copy wants its workload's lease, or to keep it. One that an agent's next heartbeat does not
+// name has given it back.
+struct LeaseAsk {
+  InstanceId instance = 0;  // 0: the coordinator, for its own address
+  bool held = false;        // it has it when this is sent
+  bool operator==(const LeaseAsk&) const = default;
+};
+struct LeaseAnswer {
+  InstanceId instance = 0;
+  std::string refusal;  // for people; empty: it is granted, counted from HeartbeatAck::sent_at_ns
+  bool taken = false;   // another copy has it
+  bool operator==(const LeaseAnswer&) const = default;
+};
 struct Heartbeat {
   std::uint64_t sequence = 0;
   std::int64_t sent_at_ns = 0;  // CLOCK_BOOTTIME of the agent; it counts its lease from here
   std::uint64_t applied = 0;    // of a master: what its state has come to
   bool disk_failing = false;    // of a master: its log cannot be written
   WallTime clock{};             // of the agent's machine; WallTime{}: an older agent
+  std::vector<LeaseAsk> leases{};
   bool operator==(const Heartbeat&) const = default;
 };
 struct HeartbeatAck {
@@ -83,6 +97,8 @@ struct HeartbeatAck {
   std::uint64_t epoch = 0;      // the coordinator's term
   std::uint32_t lease_ms = 0;   // granted, counted from sent_at_ns; 0: nothing is granted
   WallTime clock{};             // of the coordinator's machine; WallTime{}: an older one
+  // Only in further answers to a heartbeat that asked, when a quorum has confirmed the coordinator.
+  std::vector<LeaseAnswer> leases{};
   bool operator==(const HeartbeatAck&) const = default;
 };
 struct StatusReport {
@@ -95,6 +111,10 @@ struct Assignment {
   std::uint64_t revision = 1;
   Wanted wanted = Wanted::Run;
   WorkloadSpec spec;
+  // These and `token` may change while a copy lives.
+  bool active = false;                 // Placement::active
+  bool unmanaged = false;              // WorkloadRecord::unmanaged
+  std::vector<std::string> members{};  // of a group: the hosts of the other copies' nodes
   bool operator==(const Assignment&) const = default;
 };
 struct Assignments {  // always the whole list of the node

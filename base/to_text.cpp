@@ -27,6 +27,44 @@ std::string to_text(const Constraint& constraint) {
   return constraint.label + (constraint.equal ? " == " : " != ") + constraint.value;
 }
 
+std::string_view to_text(OnReturn rule) {
+  switch (rule) {
+    case OnReturn::KeepReplacement: return "keep-replacement";
+    case OnReturn::KeepOriginal: return "keep-original";
+    case OnReturn::BestScore: return "best-score";
+    case OnReturn::LongestRunning: return "longest-running";
+  }
+  return "keep-replacement";
+}
+
+std::string_view to_text(Strategy strategy) {
+  switch (strategy) {
+    case Strategy::Spread: return "spread";
+    case Strategy::Binpack: return "binpack";
+  }
+  return "spread";
+}
+
+std::string_view to_text(Maintenance mode) {
+  switch (mode) {
+    case Maintenance::None: return "none";
+    case Maintenance::Cordoned: return "cordoned";
+    case Maintenance::Draining: return "draining";
+  }
+  return "none";
+}
+
+std::string_view to_text(Standing standing) {
+  switch (standing) {
+    case Standing::Standby: return "standby";
+    case Standing::Promoting: return "promoting";
+    case Standing::Active: return "active";
+    case Standing::Demoting: return "demoting";
+    case Standing::Unfit: return "unfit";
+  }
+  return "standby";
+}
+
 std::string_view to_text(NodeState state) {
   switch (state) {
     case NodeState::Alive: return "alive";

@@ -5,26 +5,32 @@ namespace {
 
 constexpr std::uint32_t kAlways = 1;
 constexpr std::uint32_t kWithDrivers = 5;
+constexpr std::uint32_t kWithFailover = 6;
 
 bool is_new(const std::optional<ProbeSpec>& probe) {
   return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0});
 }
 
-// Something of what came after the first release.
-bool is_new(const WorkloadSpec& spec) {
+}  // namespace
+
+std::uint32_t read_since(const WorkloadSpec& spec) {
   const auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port,
                resources, labels, constraints, restart, startup, liveness, readiness, stop_grace,
                limits, post_start, pre_stop, unit, dynamic_user, delegate, image, ports, volumes,
-               prefetch] = spec;
+               prefetch, exclusive, lease, floating_address, group, on_return, priority, strategy,
+               affinity, anti_affinity, host_volumes, after] = spec;
+  if (exclusive || lease != Duration{0} || floating_address || group ||
+      on_return != OnReturn::KeepReplacement || priority != 0 || strategy != Strategy::Spread ||
+      !affinity.empty() || !anti_affinity.empty() || !host_volumes.empty() || !after.empty()) {
+    return kWithFailover;
+  }
   const auto& [when, initial, cap, attempts, interval, moves] = restart;
-  return driver != "process" || attempts != 0 || interval != Duration{0} || moves != 0 || startup ||
-         is_new(liveness) || is_new(readiness) || limits != Limits{} || !post_start.empty() ||
-         !pre_stop.empty() || !unit.empty() || dynamic_user || delegate || !image.empty() ||
-         !ports.empty() || !volumes.empty() || prefetch;
+  const bool drivers = driver != "process" || attempts != 0 || interval != Duration{0} ||
+                       moves != 0 || startup || is_new(liveness) || is_new(readiness) ||
+                       limits != Limits{} || !post_start.empty() || !pre_stop.empty() ||
+                       !unit.empty() || dynamic_user || delegate || !image.empty() ||
+                       !ports.empty() || !volumes.empty() || prefetch;
+  return drivers ? kWithDrivers : kAlways;
 }
-
-}  // namespace
-
-std::uint32_t read_since(const WorkloadSpec& spec) { return is_new(spec) ? kWithDrivers : kAlways; }
 
 }  // namespace muster

@@ -76,6 +76,35 @@ struct Constraint {
 };
 [[nodiscard]] std::string to_text(const Constraint& constraint);  // "disk == ssd"
 
+// An address that one node has at a time.
+struct FloatingAddress {
+  std::string ip;         // IPv4 or IPv6 with the length of its prefix: "10.0.0.50/24"
+  std::string interface;  // of the node: "eth0"
+  auto operator<=>(const FloatingAddress&) const = default;
+};
+
+// Of a service with state: every copy starts as a standby, and one is made the active member.
+struct GroupSpec {
+  std::uint32_t standbys = 1;        // WorkloadSpec::replicas is one more
+  std::vector<std::string> promote;  // argv: makes a standby active; empty: nothing to do
+  std::vector<std::string> demote;   // argv: the reverse
+  std::vector<std::string> check;    // argv: is this member well? In place of `readiness`
+  Duration timeout = std::chrono::seconds(30);  // of each of the three; then it is killed
+  std::string prefer;                           // a node; empty: none
+  bool failback = false;  // the preferred one is made active when it is well again
+  bool operator==(const GroupSpec&) const = default;
+};
+
+// Which of two copies stays, when a node is back with one that was replaced.
+enum class OnReturn { KeepReplacement, KeepOriginal, BestScore, LongestRunning };
+// "keep-replacement", "keep-original", "best-score", "longest-running"
+[[nodiscard]] std::string_view to_text(OnReturn rule);
+
+enum class Strategy { Spread, Binpack };
+[[nodiscard]] std::string_view to_text(Strategy strategy);  // "spread", "binpack"
+
+inline constexpr Duration kLeaseUsual = std::chrono::seconds(2);
+
 struct WorkloadSpec {
   std::string name;            // valid_name()
   std::uint32_t replicas = 1;  // ignored when on_every_node
@@ -107,8 +136,30 @@ struct WorkloadSpec {
   std::vector<std::string> ports;    // "8080:80": of the node, of the container
   std::vector<std::string> volumes;  // "/srv/data:/data" or "/srv/data:/data:ro"
   bool prefetch = false;             // nodes that may take a copy over pull the image ahead
+  bool exclusive = false;            // at most one copy runs, whatever fails
+  Duration lease{0};                 // as lease_of(); 0: kLeaseUsual
+  std::optional<FloatingAddress> floating_address{};
+  std::optional<GroupSpec> group{};
+  OnReturn on_return = OnReturn::KeepReplacement;
+  std::uint32_t priority = 0;  // copies of a lower one make room for it
+  Strategy strategy = Strategy::Spread;
+  // Wishes for a node. The label "workload" is met by a node that has a copy of that one.
+  std::vector<Constraint> affinity{};
+  std::vector<std::string> anti_affinity{};  // workloads that it shares no node with; may be itself
+  std::vector<std::string> host_volumes{};   // of NodeInfo::volumes: it runs only where they are
+  std::vector<std::string> after{};          // workloads that are ready before a copy is placed
   bool operator==(const WorkloadSpec&) const = default;
 };
+
+// One of its copies is the active one: that of a group, or the one that has the address.
+[[nodiscard]] inline bool has_active(const WorkloadSpec& spec) {
+  return spec.group || (spec.floating_address && !spec.exclusive);
+}
+// For how long one renewal lets an exclusive copy run, or a copy be active; 0: it has neither.
+[[nodiscard]] inline Duration lease_of(const WorkloadSpec& spec) {
+  if (!spec.exclusive && !has_active(spec)) return Duration{0};
+  return spec.lease == Duration{0} ? kLeaseUsual : spec.lease;
+}
 
 // The least kStateVersion (base/cluster_state.h) of an agent that reads all of it.
 [[nodiscard]] std::uint32_t read_since(const WorkloadSpec& spec);

@@ -7,13 +7,26 @@
 #include <cstdint>
 
 #include "base/time.h"
+#include "base/workload.h"
 
 namespace muster::failover {
 
-inline constexpr Duration kLease = std::chrono::seconds(2);
+inline constexpr Duration kLease = kLeaseUsual;
 // Bound on how much faster one clock may run than another, in thousandths.
 inline constexpr int kDriftPerMille = 10;
 
+// The moments of one lease, from the heartbeat that renewed it: docs/FAILOVER.md has the reasons.
+struct LeaseTimes {
+  Duration lease;
+  [[nodiscard]] constexpr Duration renew_every() const { return lease / 10; }
+  [[nodiscard]] constexpr Duration terminate() const { return lease * 15 / 20; }  // SIGTERM
+  [[nodiscard]] constexpr Duration kill() const { return lease * 17 / 20; }       // SIGKILL
+  [[nodiscard]] constexpr Duration guard() const { return lease * 18 / 20; }  // the second fencer's
+  // The granter's: then another may have it.
+  [[nodiscard]] constexpr Duration wait() const { return lease + lease * kDriftPerMille / 1000; }
+};
+
+// Of the node as a whole, for people: copies go by agent/core/tenure.h.
 class LeaseHolder {
  public:
   // An older epoch (a coordinator that was replaced) and an answer out of order change nothing.

@@ -6,9 +6,11 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "base/brakes.h"
 #include "base/cluster_state.h"
 #include "base/command.h"
 
@@ -22,7 +24,15 @@ struct Plan {
   // By workload that is not as wanted when all of these are carried out: what has to happen first,
   // for people.
   std::map<std::string, std::string> waits;
+  WallTime again{};  // then time alone changes the plan; 0: never
   bool operator==(const Plan&) const = default;
+};
+
+// What counts beside the replicated state.
+struct Circumstances {
+  Brakes brakes{};
+  std::set<NodeName> suspected{};         // by membership, and not failed yet
+  std::uint32_t version = kStateVersion;  // of the commands that all masters read
 };
 
 // What brings `state` towards what its workloads want. No commands: nothing is to be done now.
@@ -36,6 +46,6 @@ struct Plan {
 // - a changed spec is rolled out copy by copy, the new one ready before an old one is stopped,
 //   unless only the old one's port is in the way; on every node: node by node, old copy first;
 // - a copy on a node that is gone for good, or that ended, is forgotten.
-[[nodiscard]] Plan plan(ClusterState state, WallTime at);
+[[nodiscard]] Plan plan(ClusterState state, WallTime at, const Circumstances& beside = {});
 
 }  // namespace muster::failover

@@ -387,6 +387,8 @@ std::uint32_t wanted_copies(const ClusterState& state, const WorkloadSpec& spec)
                     [&](const auto& node) { return ever_fits(node.second, spec); }));
 }
 
-Plan plan(ClusterState state, WallTime at) { return Planning(std::move(state), at).run(); }
+Plan plan(ClusterState state, WallTime at, const Circumstances& /*beside*/) {
+  return Planning(std::move(state), at).run();
+}
 
 }  // namespace muster::failover

@@ -10,7 +10,19 @@ namespace {
 bool only_adopted(const Placement& placement, const InstanceStatus& status) {
   const InstanceStatus& known = placement.status;
   return !placement.lost && known.phase == Phase::Ready && status.phase == Phase::Running &&
-         status.pid == known.pid && status.why == kAdopted && status.probe.empty();
+         status.pid == known.pid && status.why == kAdopted && status.probe.empty() &&
+         status.standing == known.standing;
+}
+
+std::vector<std::string> other_members(const ClusterState& state, const Placement& member,
+                                       const Placements& group) {
+  std::vector<std::string> hosts;
+  for (const Placement* other : group) {
+    const auto node = state.nodes.find(other->node);
+    if (other == &member || other->lost || node == state.nodes.end()) continue;
+    hosts.push_back(node->second.info.rpc.host);
+  }
+  return hosts;
 }
 
 }  // namespace
@@ -22,7 +34,8 @@ const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision
   return record.spec;
 }
 
-std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Placements& copies) {
+std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Placements& copies,
+                                            const CopiesBy* by_workload) {
   std::vector<rpc::Assignment> items;
   for (const Placement* copy : copies) {
     const Placement& placement = *copy;
@@ -37,8 +50,13 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Pla
     const auto workload = state.workloads.find(placement.workload);
     if (workload != state.workloads.end()) {
       item.spec = spec_of(workload->second, placement.revision);
+      item.unmanaged = workload->second.unmanaged;
     } else {
       item.spec.name = placement.workload;  // gone: there is only something to stop
+    }
+    item.active = placement.active;
+    if (item.spec.group && by_workload != nullptr) {
+      item.members = other_members(state, placement, by_workload->of(placement.workload));
     }
     items.push_back(std::move(item));
   }

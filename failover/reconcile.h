@@ -22,9 +22,10 @@ inline constexpr std::string_view kAdopted = "adopted";
 
 // Everything that the node of these copies must run or stop: its whole list, ordered by instance.
 // An agent stops what it runs and does not find here. The spec counts only when the agent sees the
-// instance for the first time: an instance never changes.
+// instance for the first time. Without `by_workload` nobody is told of the members of a group.
 [[nodiscard]] std::vector<rpc::Assignment> assignments_of(const ClusterState& state,
-                                                          const Placements& copies);
+                                                          const Placements& copies,
+                                                          const CopiesBy* by_workload = nullptr);
 
 // The commands that take an agent's registration into the state, in order: the node is up; lost
 // copies that it still runs are kept, those that it does not run are forgotten unless they had

@@ -10,6 +10,7 @@
 #include "base/ids.h"
 #include "base/quantity.h"
 #include "workloads/container.h"
+#include "workloads/failover_check.h"
 #include "workloads/unit_check.h"
 
 namespace muster::workloads {
@@ -123,6 +124,7 @@ class Check {
     }
     for (Problem& problem : unit_problems(spec_)) problems_.push_back(std::move(problem));
     for (Problem& problem : container_problems(spec_)) problems_.push_back(std::move(problem));
+    for (Problem& problem : failover_problems(spec_)) problems_.push_back(std::move(problem));
     if (spec_.labels.size() > kLabelsMax) {
       add("labels", "more than " + std::to_string(kLabelsMax));
     }
@@ -154,6 +156,11 @@ class Check {
     if (spec_.unit.empty() && spec_.image.empty()) arguments("command", spec_.command);
     if (!spec_.post_start.empty()) arguments("postStart", spec_.post_start);
     if (!spec_.pre_stop.empty()) arguments("preStop", spec_.pre_stop);
+    if (const std::optional<GroupSpec>& group = spec_.group) {
+      if (!group->promote.empty()) arguments("group.promote", group->promote);
+      if (!group->demote.empty()) arguments("group.demote", group->demote);
+      if (!group->check.empty()) arguments("group.check", group->check);
+    }
     const std::string& user = spec_.user;
     const bool named = user.empty() || user_number(user) ||
                        (user.size() <= kUserBytesMax && only(user, "_.-") &&
@@ -194,13 +201,18 @@ class Check {
     if (spec_.resources.memory_bytes > kMemoryBytesMax) {
       add("resources.memory", size_text(spec_.resources.memory_bytes) + " is more than 1024TiB");
     }
-    if (spec_.constraints.size() > kConstraintsMax) {
-      add("constraints", "more than " + std::to_string(kConstraintsMax));
+    constraints("constraints", spec_.constraints);
+    constraints("affinity", spec_.affinity);
+  }
+
+  void constraints(const std::string& key, const std::vector<Constraint>& all) {
+    if (all.size() > kConstraintsMax) {
+      add(key, "more than " + std::to_string(kConstraintsMax));
       return;
     }
-    for (std::size_t i = 0; i < spec_.constraints.size(); ++i) {
-      const Constraint& constraint = spec_.constraints[i];
-      const std::string path = "constraints[" + std::to_string(i) + "]";
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      const Constraint& constraint = all[i];
+      const std::string path = key + "[" + std::to_string(i) + "]";
       if (!valid_label_key(constraint.label)) {
         add(path, in_quotes(constraint.label) + " is not a label's name");
       }

@@ -29,6 +29,12 @@ struct JsonKeys {
     if (value != 0) out[key] = value;
   }
   void count(const char* key, int value) { out[key] = value; }
+  void count(const char* key, std::uint32_t value) { out[key] = value; }
+  void optional_number(const char* key, std::uint32_t value) { optional_count(key, value); }
+  template <class Enum>
+  void choice(const char* key, Enum value, Enum /*last*/) {
+    if (value != Enum{}) out[key] = to_text(value);
+  }
   void optional_count(const char* key, std::uint32_t value) {
     if (value != 0) out[key] = value;
   }
@@ -63,6 +69,9 @@ struct JsonKeys {
     out[key] = json::array();
     for (const Constraint& one : value) out[key].push_back(to_text(one));
   }
+  void optional_constraints(const char* key, const std::vector<Constraint>& value) {
+    if (!value.empty()) constraints(key, value);
+  }
   void headers(const char* key, const std::vector<std::pair<std::string, std::string>>& value) {
     out[key] = json::array();
     for (const auto& [field, text] : value) out[key].push_back({{"name", field}, {"value", text}});
@@ -74,6 +83,13 @@ struct JsonKeys {
     } else {
       out["replicas"] = replicas;
     }
+  }
+  template <class Part, class Members>
+  void part(const char* key, const std::optional<Part>& value, Members members) {
+    if (!value) return;
+    JsonKeys in;
+    members(*value, in);
+    out[key] = std::move(in.out);
   }
   void resources(const char* key, const Resources& value) {
     JsonKeys in;

@@ -14,7 +14,9 @@ template <class Spec, class Keys>
 void workload_keys(Spec& spec, Keys& keys) {
   auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port, resources,
          labels, constraints, restart, startup, liveness, readiness, stop_grace, limits, post_start,
-         pre_stop, unit, dynamic_user, delegate, image, ports, volumes, prefetch] = spec;
+         pre_stop, unit, dynamic_user, delegate, image, ports, volumes, prefetch, exclusive, lease,
+         floating_address, group, on_return, priority, strategy, affinity, anti_affinity,
+         host_volumes, after] = spec;
   keys.name("name", name);
   keys.copies(replicas, on_every_node);
   keys.text("driver", driver);
@@ -41,6 +43,30 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.deadly_probe("liveness", liveness);
   keys.probe("readiness", readiness);
   keys.duration("stopGracePeriod", stop_grace);
+  keys.flag("exclusive", exclusive);
+  keys.optional_duration("lease", lease);
+  keys.part("floatingAddress", floating_address, [](auto& part, auto& in) {
+    auto& [ip, interface] = part;
+    in.text("ip", ip);
+    in.text("interface", interface);
+  });
+  keys.part("group", group, [](auto& part, auto& in) {
+    auto& [standbys, promote, demote, check, timeout, prefer, failback] = part;
+    in.count("standbys", standbys);
+    in.optional_command("promote", promote);
+    in.optional_command("demote", demote);
+    in.optional_command("check", check);
+    in.duration("timeout", timeout);
+    in.text("prefer", prefer);
+    in.flag("failback", failback);
+  });
+  keys.choice("onReturn", on_return, OnReturn::LongestRunning);
+  keys.optional_number("priority", priority);
+  keys.choice("strategy", strategy, Strategy::Binpack);
+  keys.optional_constraints("affinity", affinity);
+  keys.texts("antiAffinity", anti_affinity);
+  keys.texts("hostVolumes", host_volumes);
+  keys.texts("after", after);
 }
 
 template <class Part, class Keys>
@@ -67,6 +93,14 @@ void restart_keys(Part& part, Keys& keys) {
   keys.optional_count("attempts", attempts);
   keys.optional_duration("interval", interval);
   keys.optional_count("moves", moves);
+}
+
+// `reschedule`: the second step of the ladder, in other words. Only read.
+template <class Keys>
+void reschedule_keys(RestartSpec& part, Keys& keys) {
+  keys.optional_count("after", part.attempts);
+  keys.optional_duration("within", part.interval);
+  keys.optional_count("max", part.moves);
 }
 
 // One of these says what kind of probe it is.

@@ -1,5 +1,6 @@
 #include "workloads/yaml_workload.h"
 
+#include <algorithm>
 #include <array>
 #include <limits>
 #include <optional>
@@ -17,6 +18,7 @@ namespace {
 constexpr std::uint16_t kPortMin = 1;
 constexpr std::uint16_t kPortMax = std::numeric_limits<std::uint16_t>::max();
 constexpr std::uint32_t kCountMax = 1'000'000;
+constexpr std::uint32_t kRescheduleMoves = 5;  // without reschedule.max
 
 // What Kubernetes, Compose, Nomad and systemd call what has another name here.
 constexpr std::array kForeign{
@@ -49,7 +51,6 @@ constexpr std::array kForeign{
     ForeignKey{"securityContext", "write user"},
     ForeignKey{"lifecycle", "write postStart and preStop, each a command"},
     ForeignKey{"restart_attempts", "write restart: {attempts: ...}"},
-    ForeignKey{"reschedule", "write restart: {attempts: ..., moves: ...}"},
     ForeignKey{"pids_limit", "write limits: {pids: ...}"},
     ForeignKey{"MemoryMax", "write limits: {memory: ...}"},
     ForeignKey{"CPUQuota", "write limits: {cpu: ...}"},
@@ -60,7 +61,10 @@ constexpr std::array kForeign{
     ForeignKey{"scale", "write replicas"},
     ForeignKey{"deploy", "write replicas and resources"},
     ForeignKey{"nodeSelector", "write constraints, such as [\"disk == ssd\"]"},
-    ForeignKey{"affinity", "write constraints, such as [\"disk == ssd\"]"},
+    ForeignKey{"depends_on", "write after"},
+    ForeignKey{"After", "write after"},
+    ForeignKey{"priorityClassName", "write priority, a number"},
+    ForeignKey{"virtual_ipaddress", "write floatingAddress: {ip: ..., interface: ...}"},
     ForeignKey{"constraint", "write constraints, such as [\"disk == ssd\"]"},
     ForeignKey{"apiVersion",
                "this is a file for Kubernetes: a workload begins with name and command"},
@@ -235,6 +239,26 @@ class YamlKeys {
   void optional_count(const char* key, std::uint32_t& out) {
     from_.key(key).read_number<std::uint32_t>(out, 1, kCountMax);
   }
+  void count(const char* key, std::uint32_t& out) { optional_count(key, out); }
+  void optional_number(const char* key, std::uint32_t& out) {
+    from_.key(key).read_number<std::uint32_t>(out, 0, kCountMax);
+  }
+  // One of the enumerators up to `last`; Nomad writes them with underscores.
+  template <class Enum>
+  void choice(const char* key, Enum& out, Enum last) {
+    const YamlNode at = from_.key(key);
+    std::string written;
+    if (!at.read(written)) return;
+    std::string word = lower(written);
+    std::replace(word.begin(), word.end(), '_', '-');
+    std::string all;
+    for (int i = 0; i <= static_cast<int>(last); ++i) {
+      out = static_cast<Enum>(i);
+      if (to_text(out) == word) return;
+      all += (i == 0 ? "" : out == last ? " or " : ", ") + std::string(to_text(out));
+    }
+    at.wrong("expected " + all + ", found " + in_quotes(written));
+  }
   void flag(const char* key, bool& out) { from_.key(key).read(out); }
   void duration(const char* key, Duration& out) { from_.key(key).read_duration(out); }
   void optional_duration(const char* key, Duration& out) { duration(key, out); }
@@ -264,12 +288,20 @@ class YamlKeys {
   void constraints(const char* key, std::vector<Constraint>& out) {
     read_constraints(from_.key(key), out);
   }
+  void optional_constraints(const char* key, std::vector<Constraint>& out) {
+    constraints(key, out);
+  }
   void headers(const char* key, std::vector<std::pair<std::string, std::string>>& out) {
     read_headers(from_.key(key), out);
   }
 
   void copies(std::uint32_t& replicas, bool& on_every_node) {
     read_copies(from_, replicas, on_every_node);
+  }
+  template <class Part, class Members>
+  void part(const char* key, std::optional<Part>& out, Members members) {
+    YamlKeys in(from_.key(key));
+    if (in.from_.present()) members(out.emplace(), in);
   }
   void resources(const char* key, Resources& out) {
     const YamlNode at = from_.key(key);
@@ -326,11 +358,24 @@ class YamlKeys {
   int kinds_ = 0;  // of a probe, that are there
 };
 
+void read_reschedule(const YamlNode& from, RestartSpec& out) {
+  if (!from.present()) return;
+  if (out.attempts != 0 || out.interval != Duration{0} || out.moves != 0) {
+    from.wrong("says what restart.attempts, .interval and .moves say: remove one of the two");
+  }
+  if (!from.key("after").present()) from.wrong("has no after: write after how many restarts");
+  out.moves = kRescheduleMoves;
+  YamlKeys keys(from);
+  reschedule_keys(out, keys);
+}
+
 WorkloadSpec read_workload(const YamlNode& document) {
   WorkloadSpec spec;
   document.foreign(kForeign);
   YamlKeys keys(document);
   workload_keys(spec, keys);
+  read_reschedule(document.key("reschedule"), spec.restart);
+  if (spec.group && !document.key("replicas").present()) spec.replicas = spec.group->standbys + 1;
   if (spec.port == 0) spec.port = first_port(spec.ports);
   const bool runs = spec.driver == "podman" || document.key("command").present() ||
                     !spec.unit.empty() || !spec.image.empty();

@@ -14,6 +14,7 @@
 
 #include "agent/api/command_kinds.h"
 #include "alerting/matchers.h"
+#include "base/brakes.h"
 #include "base/cluster_state.h"
 #include "base/gossip.h"
 #include "base/raft_types.h"
@@ -83,6 +84,7 @@ struct MasterView {  // only on masters
   std::shared_ptr<const ClusterState> state;  // never null
   std::shared_ptr<const Waits> waits;         // null: only the coordinator knows
   alerting::WholeMatch whole_match{};         // for silences; any thread
+  Brakes brakes{};                            // as this master is set
 };
 
 struct InstanceView {  // what this agent runs itself

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "agent/config/failover_config.h"
 #include "agent/config/membership_settings.h"
 #include "base/quantity.h"
 #include "health/membership/swim_profile.h"
@@ -63,6 +64,7 @@ class Check {
     resources();
     membership();
     consensus();
+    for (Problem& problem : failover_problems(config_)) problems_.push_back(std::move(problem));
     alerts();
     snapshots();
     door();

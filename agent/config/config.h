@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agent/config/metrics_config.h"
+#include "base/brakes.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/problem.h"
@@ -30,6 +31,8 @@ struct NodeConfig {
   // Who restarts is waited for so long before its workloads are replaced; 0: not at all.
   Duration return_within = std::chrono::seconds(10);
   std::uint32_t busy_percent = 80;  // health::Busy; 0: never busy
+  std::map<std::string, std::string>
+      volumes{};  // data that lies here: absolute directories, by name
 };
 
 struct ListenConfig {
@@ -75,6 +78,13 @@ struct GossipConfig {
 struct ConsensusConfig {
   Duration election_timeout = std::chrono::milliseconds(450);    // >= 3 heartbeat_intervals, <= 1m
   Duration heartbeat_interval = std::chrono::milliseconds(150);  // 10ms to 10s
+};
+
+// docs/FAILOVER.md.
+struct FailoverConfig {
+  Brakes brakes;                        // masters
+  FloatingAddress coordinator_address;  // masters: who is the coordinator has it; empty: none
+  std::string watchdog;                 // a device, such as /dev/watchdog; empty: none is used
 };
 
 struct AlertReceiver {
@@ -137,6 +147,7 @@ struct Config {
   GossipConfig gossip;
   MembershipConfig membership;
   ConsensusConfig consensus;
+  FailoverConfig failover;
   AlertsConfig alerts;
   SnapshotsConfig snapshots;
   MetricsConfig metrics;

@@ -15,8 +15,8 @@ class Renewal {
 
   Renewed take(const Config& read) {
     auto& [cluster, node, data_dir, listen, join, role, masters, identity, insecure, resources,
-           gossip, membership, consensus, alerts, snapshots, metrics, logs, podman, history, log,
-           leave_on_terminate, allow_workloads, allow_root_workloads] = out_.config;
+           gossip, membership, consensus, failover, alerts, snapshots, metrics, logs, podman,
+           history, log, leave_on_terminate, allow_workloads, allow_root_workloads] = out_.config;
     fixed("cluster", cluster, read.cluster);
     section(node, read.node);
     fixed("data_dir", data_dir, read.data_dir);
@@ -30,6 +30,7 @@ class Renewal {
     section(gossip, read.gossip);
     section(membership, read.membership);
     section(consensus, read.consensus);
+    section(failover, read.failover);
     section(alerts, read.alerts);
     section(snapshots, read.snapshots);
     section(metrics, read.metrics);
@@ -56,13 +57,14 @@ class Renewal {
   }
 
   void section(NodeConfig& running, const NodeConfig& read) {
-    auto& [name, zone, labels, address, return_within, busy_percent] = running;
+    auto& [name, zone, labels, address, return_within, busy_percent, volumes] = running;
     fixed("node.name", name, read.name);
     fixed("node.zone", zone, read.zone);
     fixed("node.labels", labels, read.labels);
     fixed("node.address", address, read.address);
     live("node.return_within", return_within, read.return_within);
     live("node.busy_percent", busy_percent, read.busy_percent);
+    fixed("node.volumes", volumes, read.volumes);
   }
 
   void section(const ListenConfig& running, const ListenConfig& read) {
@@ -113,6 +115,19 @@ class Renewal {
     const auto& [election_timeout, heartbeat_interval] = running;
     fixed("consensus.election_timeout", election_timeout, read.election_timeout);
     fixed("consensus.heartbeat_interval", heartbeat_interval, read.heartbeat_interval);
+  }
+
+  void section(FailoverConfig& running, const FailoverConfig& read) {
+    auto& [brakes, coordinator_address, watchdog] = running;
+    auto& [percent, nodes, within, moves_per_minute, flaps, flaps_within] = brakes;
+    live("failover.brake_percent", percent, read.brakes.percent);
+    live("failover.brake_nodes", nodes, read.brakes.nodes);
+    live("failover.brake_within", within, read.brakes.within);
+    live("failover.moves_per_minute", moves_per_minute, read.brakes.moves_per_minute);
+    live("failover.flaps", flaps, read.brakes.flaps);
+    live("failover.flaps_within", flaps_within, read.brakes.flaps_within);
+    fixed("failover.coordinator_address", coordinator_address, read.coordinator_address);
+    fixed("failover.watchdog", watchdog, read.watchdog);
   }
 
   void section(AlertsConfig& running, const AlertsConfig& read) {

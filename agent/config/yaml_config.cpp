@@ -53,6 +53,7 @@ void read_node(const YamlNode& from, NodeConfig& out) {
   from.key("address").read(out.address);
   from.key("return_within").read_duration(out.return_within);
   from.key("busy_percent").read_number<std::uint32_t>(out.busy_percent, 0, 100);
+  read_texts(from.key("volumes"), workloads::kLabelsMax, out.volumes);
 }
 
 void read_listen(const YamlNode& from, ListenConfig& out) {
@@ -97,6 +98,21 @@ void read_consensus(const YamlNode& from, ConsensusConfig& out) {
   from.key("heartbeat_interval").read_duration(out.heartbeat_interval);
 }
 
+void read_failover(const YamlNode& from, FailoverConfig& out) {
+  constexpr std::uint32_t kMany = 1'000'000;
+  Brakes& brakes = out.brakes;
+  from.key("brake_percent").read_number<std::uint32_t>(brakes.percent, 1, 100);
+  from.key("brake_nodes").read_number<std::uint32_t>(brakes.nodes, 1, kMany);
+  from.key("brake_within").read_duration(brakes.within);
+  from.key("moves_per_minute").read_number<std::uint32_t>(brakes.moves_per_minute, 0, kMany);
+  from.key("flaps").read_number<std::uint32_t>(brakes.flaps, 0, kSetbacksMax);
+  from.key("flaps_within").read_duration(brakes.flaps_within);
+  const YamlNode address = from.key("coordinator_address");
+  address.key("ip").read(out.coordinator_address.ip);
+  address.key("interface").read(out.coordinator_address.interface);
+  from.key("watchdog").read(out.watchdog);
+}
+
 void read_alerts(const YamlNode& from, AlertsConfig& out) {
   for (const YamlNode& item : from.key("receivers").items(kListMax, "a list of {name, url}")) {
     AlertReceiver& receiver = out.receivers.emplace_back();
@@ -136,6 +152,7 @@ Config read_config(const YamlNode& root, const ConfigContext& context) {
   root.key("gossip").key("keyring").read(config.gossip.keyring);
   read_membership(root.key("membership"), config.membership);
   read_consensus(root.key("consensus"), config.consensus);
+  read_failover(root.key("failover"), config.failover);
   read_alerts(root.key("alerts"), config.alerts);
   const YamlNode snapshots = root.key("snapshots");
   snapshots.key("interval").read_duration(config.snapshots.interval);

@@ -24,11 +24,12 @@ constexpr Duration kForgetEvery = std::chrono::minutes(1);  // a look at who is 
 // Commands in the order of their proposal, each already applied to a scratch copy of the state.
 class Coordinator::Batch {
  public:
-  Batch(const ClusterState& state, WallTime at, std::uint32_t written_for)
-      : scratch_(state), at_(at), written_for_(written_for) {}
+  Batch(const ClusterState& state, WallTime at, std::uint32_t written_for,
+        const failover::LeaseTable& leases, Instant now)
+      : scratch_(state), at_(at), written_for_(written_for), leases_(leases), now_(now) {}
 
   void add(CommandBody body) {
-    if (version_of(body) > written_for_) return;
+    if (version_of(body) > written_for_ || is_too_early(body)) return;
     Command command{std::move(body), at_, {}};
     command.version = version_for(command.body, written_for_);
     if (failover::apply(scratch_, scratch_.index, command)) commands_.push_back(std::move(command));
@@ -39,11 +40,37 @@ class Coordinator::Batch {
   [[nodiscard]] const ClusterState& scratch() const { return scratch_; }
   [[nodiscard]] WallTime at() const { return at_; }
   [[nodiscard]] std::vector<Command> take() { return std::move(commands_); }
+  [[nodiscard]] Instant again() const { return again_; }  // for what was too early
 
  private:
+  // A copy stays on record while it may have a lease: the next coordinator goes by that.
+  bool is_too_early(const CommandBody& body) {
+    const auto* forget = std::get_if<ForgetInstance>(&body);
+    if (forget == nullptr) return false;
+    const auto copy = scratch().placements.find(forget->instance);
+    if (copy == scratch().placements.end()) return false;
+    const Instant until = leases_.held_until(copy->second);
+    if (until <= now_) return false;
+    again_ = std::min(again_, until);
+    // An agent's registration is said once: the plan forgets what has ended.
+    InstanceStatus ended = copy->second.status;
+    if (copy->second.wanted == Wanted::Run) add(StopInstance{forget->instance, forget->reason});
+    if (ended.phase == Phase::Stopped || ended.phase == Phase::Done) return true;
+    ended.phase = Phase::Stopped;
+    ended.standing = Standing::Standby;
+    ended.pid = 0;
+    ended.at = at_;
+    ended.why = forget->reason;
+    add(ReportInstances{{std::move(ended)}});
+    return true;
+  }
+
   ClusterState scratch_;
   WallTime at_;
   std::uint32_t written_for_;
+  const failover::LeaseTable& leases_;
+  Instant now_;
+  Instant again_ = kNever;
   std::vector<Command> commands_;
 };
 
@@ -75,6 +102,7 @@ void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now)
   suspected_.clear();
   unheard_.clear();
   expected_.clear();
+  granting_.reset();
   announcement_ = CoordinatorElected{self_, term, why};
   reply_all();
 }
@@ -83,6 +111,7 @@ void Coordinator::end() {
   if (!active_) return;
   active_ = false;
   waits_.reset();
+  granting_.reset();
   proposed_.reset();
   silence_check_ = kNever;
   forget_check_ = kNever;
@@ -94,6 +123,11 @@ void Coordinator::end() {
 void Coordinator::forget_after(Duration time, Instant now) {
   options_.forget_after = time;
   if (active_) forget_check_ = time == Duration::zero() ? kNever : now;
+}
+
+void Coordinator::set_brakes(const Brakes& brakes) {
+  options_.brakes = brakes;
+  dirty_ = true;
 }
 
 void Coordinator::on_sighting(const NodeName& node, const Sighting& sighting) {
@@ -115,6 +149,7 @@ void Coordinator::on_state(const ClusterState& state) {
   dirty_ = true;
   push_assignments(state);
   confirm_partings(state);
+  if (granting_) granting_->on_state(state);
 }
 
 std::vector<std::string> Coordinator::images_for(const NodeName& node) const {
@@ -127,11 +162,14 @@ void Coordinator::push_assignments(const ClusterState& state) {
   const bool same = state.placements == pushed_.placements && state.workloads == pushed_.workloads;
   if (!same || state.nodes != pushed_.nodes) ahead_ = failover::images_ahead(state);
   std::optional<failover::CopiesBy> copies;
+  std::optional<failover::CopiesBy> members;
   for (auto& [stream, agent] : agents_) {
     const bool told = same && agent.sent && agent.images == images_for(agent.node);
     if (!agent.admitted || told) continue;
     if (!copies) copies.emplace(&Placement::node, state);
-    push_assignments(state, stream, agent, failover::assignments_of(state, copies->of(agent.node)));
+    if (!members) members.emplace(&Placement::workload, state);
+    push_assignments(state, stream, agent,
+                     failover::assignments_of(state, copies->of(agent.node), &*members));
   }
   pushed_ = state;
 }
@@ -316,20 +354,29 @@ void Coordinator::cut_silent(Instant now) {
   }
 }
 
+void Coordinator::add_plan(Batch& batch, Instant now) {
+  failover::Circumstances beside{options_.brakes, {}, written_for_};
+  for (const auto& [node, seen] : sightings_) {
+    if (seen.state == MemberState::Suspect) beside.suspected.insert(node);
+  }
+  failover::Plan plan = failover::plan(batch.scratch(), batch.at(), beside);
+  batch.add_all(std::move(plan.commands));
+  waits_ = std::make_shared<const Waits>(std::move(plan.waits));
+  plan_check_ = batch.again();
+  if (plan.again <= batch.at()) return;
+  // The wall clock may be set meanwhile.
+  const auto wait = std::min<WallTime::duration>(plan.again - batch.at(), std::chrono::minutes(1));
+  plan_check_ = std::min(plan_check_, now + wait);
+}
+
 void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   if (!active_) return;
   cut_silent(now);
   take_contenders(now);
-  if (now >= cut_off_check_) {
-    cut_off_check_ = kNever;
-    dirty_ = true;
-  }
-  if (now >= expected_check_) {
-    expected_check_ = kNever;
-    dirty_ = true;
-  }
-  if (now >= unseen_check_) {  // once: afterwards only what changes matters
-    unseen_check_ = kNever;
+  grant_leases(state, now);
+  for (Instant* check : {&cut_off_check_, &expected_check_, &unseen_check_, &plan_check_}) {
+    if (now < *check) continue;
+    *check = kNever;
     dirty_ = true;
   }
   if (now >= forget_check_) {
@@ -338,7 +385,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   }
   if (proposed_ || !dirty_ || now < not_before_) return;
   dirty_ = false;
-  Batch batch(state, wall, written_for_);
+  Batch batch(state, wall, written_for_, granting_->table(), now);
   if (announcement_) batch.add(*announcement_);
   add_verdicts(batch, now);
   for (NodeName& node : forgettable(batch.scratch(), wall)) batch.add(ForgetNode{std::move(node)});
@@ -347,9 +394,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   add_cut_offs(batch, now);
   add_reports(batch);
   batch.add_all(notes_);
-  failover::Plan plan = failover::plan(batch.scratch(), batch.at());
-  batch.add_all(std::move(plan.commands));
-  waits_ = std::make_shared<const Waits>(std::move(plan.waits));
+  add_plan(batch, now);
   const std::uint64_t id = ++last_batch_;
   proposed_ = Proposed{id, now, announcement_.has_value(), std::exchange(notes_, {})};
   std::vector<Command> commands = batch.take();
@@ -365,7 +410,8 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
 Instant Coordinator::deadline() const {
   if (!active_) return kNever;
   const Instant checks =
-      std::min({silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_});
+      std::min({silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_,
+                plan_check_, granting_ ? granting_->deadline() : kNever});
   return dirty_ && !proposed_ ? std::min(not_before_, checks) : checks;
 }
 

@@ -18,7 +18,9 @@
 #include "agent/api/view.h"
 #include "agent/core/clock_watch.h"
 #include "agent/core/electorate.h"
+#include "agent/core/granting.h"
 #include "agent/core/streams.h"
+#include "base/brakes.h"
 #include "base/cluster_state.h"
 #include "base/command.h"
 #include "base/gossip.h"
@@ -43,13 +45,16 @@ struct CoordinatorOptions {
   // After a batch with registrations: a thousand agents that come back at once are a few batches,
   // not a thousand. Others wait for none: what agents report is told as it happens.
   Duration pause = std::chrono::milliseconds(10);
+  Brakes brakes{};
+  Duration own_lease = kLeaseUsual;  // of the coordinator's address
 };
 
 struct ProposeBatch {  // answered by on_batch_done() once every command is applied or has failed
   std::uint64_t batch = 0;
   std::vector<Command> commands;
 };
-using CoordinatorEffect = std::variant<SendFrame, CloseStream, ProposeBatch>;
+struct ConfirmLead {};  // by a quorum, from now on: answered by one on_confirmed()
+using CoordinatorEffect = std::variant<SendFrame, CloseStream, ProposeBatch, ConfirmLead>;
 
 // What membership knows of a node, with what it can say about why.
 struct Sighting {
@@ -95,6 +100,9 @@ class Coordinator {
   void write_for(std::uint32_t version) { written_for_ = version; }
   // CoordinatorOptions::forget_after from now on.
   void forget_after(Duration time, Instant now);
+  void set_brakes(const Brakes& brakes);
+  [[nodiscard]] const Brakes& brakes() const { return options_.brakes; }
+  void on_confirmed(bool leads);
   // What agents must know from now on: sent to all that are registered. On every master: the reply
   // to a Hello has its cluster and its masters.
   void set_facts(rpc::Facts facts);
@@ -170,6 +178,8 @@ class Coordinator {
                         std::vector<rpc::Assignment> items);
   [[nodiscard]] rpc::HelloReply reply() const;
   void cut_silent(Instant now);
+  void grant_leases(const ClusterState& state, Instant now);
+  void add_plan(Batch& batch, Instant now);
   // What an agent says of its instances, the last word on each; false: of more than there can be.
   [[nodiscard]] static bool hear(std::map<InstanceId, InstanceStatus>& said,
                                  const std::vector<InstanceStatus>& statuses);
@@ -209,6 +219,8 @@ class Coordinator {
   Instant forget_check_ = kNever;
   Instant cut_off_check_ = kNever;
   Instant expected_check_ = kNever;
+  Instant plan_check_ = kNever;       // time alone changes the plan
+  std::optional<Granting> granting_;  // from the first step() of a term
   std::uint64_t last_batch_ = 0;
   std::optional<Proposed> proposed_;
   Instant not_before_{};                            // of the next batch

@@ -28,6 +28,7 @@ rpc::HelloReply Coordinator::reply() const {
 Coordinator::Agents::iterator Coordinator::forget(Agents::iterator agent) {
   masters_.erase(agent->first);
   contenders_.erase(agent->first);
+  if (granting_) granting_->on_closed(agent->first);
   dirty_ = true;  // somebody else may have its name now, or it is cut off
   return agents_.erase(agent);
 }
@@ -147,9 +148,32 @@ void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Inst
     lease_ms = static_cast<std::uint32_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(failover::kLease).count());
     refuse_contenders(agent, now);
+    if (granting_ && granting_->on_heartbeat(stream, {agent.node, agent.info.boot}, beat, now)) {
+      dirty_ = true;  // a copy that has ended may be forgotten now
+    }
   }
   effects_.emplace_back(
       SendFrame{stream, rpc::HeartbeatAck{beat.sequence, beat.sent_at_ns, term_, lease_ms, wall}});
+}
+
+void Coordinator::on_confirmed(bool leads) {
+  if (granting_) granting_->on_confirmed(leads);
+}
+
+void Coordinator::grant_leases(const ClusterState& state, Instant now) {
+  if (!granting_) granting_.emplace(state, self_, term_, options_.own_lease, now);
+  for (SendFrame& frame : granting_->take_answers(state, now))
+    effects_.emplace_back(std::move(frame));
+  if (granting_->take_question()) effects_.emplace_back(ConfirmLead{});
+  // Its leased copies have ended, however well membership sees it: they go elsewhere at once.
+  for (const NodeName& node : granting_->take_lapsed(now)) {
+    if (const auto agent = registered_as(node, 0); agent != agents_.end()) {
+      effects_.emplace_back(CloseStream{agent->first, "agent " + node + " renews no lease"});
+      forget(agent);
+    }
+    unheard_[node] = now - options_.unheard_max;
+    dirty_ = true;
+  }
 }
 
 void Coordinator::on_status(StreamId stream, const rpc::StatusReport& report, Instant now) {

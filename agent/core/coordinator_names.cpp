@@ -84,6 +84,7 @@ void Coordinator::take(StreamId stream, Agent& agent, const rpc::Register& regis
   agent.registered = true;
   agent.admitting = 0;
   agent.admitted = false;
+  if (granting_) granting_->on_heard(agent.node, now);
   agent.last_heard = now;
   agent.given_up = false;
   agent.info = registration.info;

@@ -86,13 +86,14 @@ struct Halt {  // this agent must not go on: exit with this code after saying wh
   std::string why;
 };
 
-using Effect = CompiledOnce<std::variant<
-    health::SendPacket, health::StartSync, health::AnswerSync, health::StartStreamPing,
-    health::AnswerStreamPing, OpenStream, SendFrame, CloseStream, failover::SaveVote,
-    failover::AppendLog, failover::PutSnapshot, SaveInstance, ForgetStored, StartProcess,
-    SignalProcess, WatchProcess, RunCheck, RunHook, EndHook, alerting::Deliver, WriteDone, ReadDone,
-    AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts, MakeCertificateRequest,
-    StoreCertificate, RetireMaster, Notice, Measured, Halt>>;
+using Effect = CompiledOnce<
+    std::variant<health::SendPacket, health::StartSync, health::AnswerSync, health::StartStreamPing,
+                 health::AnswerStreamPing, OpenStream, SendFrame, CloseStream, failover::SaveVote,
+                 failover::AppendLog, failover::PutSnapshot, SaveInstance, ForgetStored,
+                 StartProcess, SignalProcess, WatchProcess, RunCheck, RunHook, EndHook,
+                 alerting::Deliver, WriteDone, ReadDone, AnswerRead, EncodeSnapshot, SaveClusterId,
+                 SaveMasters, InstallFacts, MakeCertificateRequest, StoreCertificate, RetireMaster,
+                 Notice, Measured, Halt, Guard, Unguard, HoldAddress, DropAddress>>;
 
 }  // namespace muster::agent
 

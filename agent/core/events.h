@@ -9,9 +9,11 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "agent/core/renewing.h"
 #include "alerting/pipeline.h"
+#include "base/brakes.h"
 #include "base/command.h"
 #include "base/compiled_once.h"
 #include "base/error.h"
@@ -162,6 +164,19 @@ struct HookEnded {  // of a RunHook
   bool passed = false;
   std::string text;  // for people: how it ended, or why it did not run
 };
+struct AddressChanged {  // of a HoldAddress, until its DropAddress; repeats do nothing
+  enum class State {
+    Held,        // it is on its interface, and the neighbours are told
+    Waiting,     // another host answers it, or the link is down: the driver tries on
+    Impossible,  // no such interface, or this agent may not: likewise, but less often
+  };
+  InstanceId instance = 0;
+  State state = State::Held;
+  std::string why{};  // for people; the same words for the same cause
+};
+struct FencersChanged {  // NodeInfo::fencers
+  std::vector<std::string> fencers;
+};
 struct DeliveryEnded {
   std::uint64_t id = 0;
   alerting::DeliveryOutcome outcome;
@@ -209,6 +224,7 @@ struct SettingsChanged {               // what may change while an agent runs
   bool takes_workloads = true;         // NodeInfo
   Duration forget_after{};             // CoordinatorOptions
   alerting::PipelineOptions alerts{};  // MasterOptions
+  Brakes brakes{};                     // CoordinatorOptions
 };
 struct DriverChanged {  // NodeInfo::drivers
   std::string driver;
@@ -225,7 +241,8 @@ using Event = CompiledOnce<std::variant<
     CertificateStored, InstanceSaved, ProcessStarted, ProcessNotStarted, ProcessChanged,
     ProcessExited, CheckEnded, HookEnded, DeliveryEnded, WriteRequested, ReadRequested,
     MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested, WallRead,
-    SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick>>;
+    SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick, AddressChanged,
+    FencersChanged>>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

@@ -4,37 +4,17 @@
 #include <utility>
 
 #include "base/ladder.h"
-#include "base/overloaded.h"
 #include "failover/reconcile.h"
-#include "workloads/container.h"
 
 namespace muster::agent {
 namespace {
 
 constexpr Duration kSaveRetry = std::chrono::seconds(1);
 constexpr Duration kKillRepeat = std::chrono::seconds(1);
-constexpr Duration kTellFirst = std::chrono::seconds(1);  // a start of less than that is no news
-constexpr Duration kTellGapMax = std::chrono::seconds(64);
 constexpr Duration kPostStartMax = std::chrono::minutes(10);
-
-// With all its checks.
-Duration longest_start(const ProbeSpec& startup) {
-  const Duration each = std::max(startup.period, startup.timeout);
-  return startup.initial_delay + each * startup.failure_threshold + startup.timeout;
-}
-
-// Where a copy takes connections on this port: a container may do so on one address only.
-std::string served_at(const WorkloadSpec& spec, std::uint16_t port, const std::string& node) {
-  for (const workloads::PublishedPort& one : workloads::published_ports(spec)) {
-    const bool everywhere = one.address.empty() || one.address == "0.0.0.0";
-    if (one.node == port && !one.udp && !everywhere) return one.address;
-  }
-  return node;
-}
 
 constexpr const char* kUnwatched = "ended while no agent watched";
 
-using health::CheckResult;
 using health::ProbeRole;
 
 }  // namespace
@@ -46,12 +26,13 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
       policy_(assignment_.spec.restart, restarts) {
   status_.instance = assignment_.instance;
   status_.restarts = restarts;
+  if (lease_of(spec()) != Duration{0}) tenure_.emplace(status_.instance, lease_of(spec()));
   enter(Saving{false}, Phase::Starting, "", now);
   save();
 }
 
 Instance::Instance(InstanceContext& context, const workloads::StoredInstance& running, Duration age,
-                   Instant now)
+                   std::optional<Instant> guarded_until, Instant now)
     : context_(context),
       assignment_(running.assignment),
       policy_(assignment_.spec.restart, running.restarts) {
@@ -65,10 +46,11 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   post_start_due_ = running.post_start_due;
   if (post_start_due_) {  // the agent before died meanwhile
     follow(Progress::Up, "", now);
-    return;
+  } else {
+    make_checks(now, true);
+    enter(Up{}, phase_up(), std::string(failover::kAdopted), now);
   }
-  make_checks(now, true);
-  enter(Up{}, phase_up(), std::string(failover::kAdopted), now);
+  adopt_lease(guarded_until, now);
 }
 
 Instance::Instance(InstanceContext& context, const workloads::StoredInstance& stored,
@@ -89,6 +71,15 @@ std::map<std::string, std::string> Instance::environment() const {
   env["MUSTER_TOKEN"] = std::to_string(assignment_.token);  // its older name
   env["MUSTER_FENCING_TOKEN"] = std::to_string(assignment_.token);
   if (assignment_.spec.port != 0) env["MUSTER_PORT"] = std::to_string(assignment_.spec.port);
+  if (const std::optional<FloatingAddress>& address = spec().floating_address) {
+    env["MUSTER_FLOATING_ADDRESS"] = address->ip.substr(0, address->ip.find('/'));
+  }
+  if (spec().group) {
+    env["MUSTER_ROLE"] = promoted_ && !hook_ ? "active" : "standby";
+    std::string& members = env["MUSTER_MEMBERS"];
+    for (const std::string& host : assignment_.members)
+      members += (members.empty() ? "" : " ") + host;
+  }
   return env;
 }
 
@@ -110,8 +101,10 @@ void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
 
 void Instance::save() {
   save_retry_at_ = kNever;
-  context_.effects.emplace_back(SaveInstance{workloads::StoredInstance{
-      assignment_, status_.pid, start_time_, status_.restarts, post_start_due_}});
+  workloads::StoredInstance stored{assignment_, status_.pid, start_time_, status_.restarts,
+                                   post_start_due_};
+  stored.assignment.active = promoted_;  // what the next agent must know of a process that it finds
+  context_.effects.emplace_back(SaveInstance{std::move(stored)});
 }
 
 void Instance::on(const InstanceSaved& event, Instant now) {
@@ -127,10 +120,20 @@ void Instance::on(const InstanceSaved& event, Instant now) {
 }
 
 void Instance::launch(Instant now) {
-  if (status_.phase != Phase::Starting) enter(Launching{false}, Phase::Starting, "", now);
+  if (const std::string why = why_not_yet(now); !why.empty()) {
+    const auto& address = tenure_ ? tenure_->address() : std::nullopt;
+    const bool never = address && address->state == AddressChanged::State::Impossible;
+    if (std::holds_alternative<Awaiting>(stage_) && status_.why == why) return;
+    return enter(Awaiting{}, never ? Phase::Refused : Phase::Starting, why, now);
+  }
+  if (status_.phase != Phase::Starting || std::holds_alternative<Awaiting>(stage_)) {
+    enter(Launching{false}, Phase::Starting, "", now);
+  }
   stage_ = Launching{false};
-  context_.effects.emplace_back(
-      StartProcess{status_.instance, ++attempt_, assignment_.spec, environment()});
+  align(now);  // its fencer knows of it first
+  context_.effects.emplace_back(StartProcess{status_.instance, ++attempt_, assignment_.spec,
+                                             environment(),
+                                             spec().exclusive ? tenure_->ends() : kNever});
 }
 
 void Instance::on(const ProcessStarted& event, Instant now) {
@@ -144,6 +147,7 @@ void Instance::on(const ProcessStarted& event, Instant now) {
   post_start_due_ = !spec().post_start.empty();
   save();
   if (unwanted) return stop(now);
+  if (spec().exclusive && !tenure_->held(now)) return fence(now);
   follow(event.progress, "", now);
 }
 
@@ -158,6 +162,7 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   start_time_ = event.start_time;
   status_.restarts += event.restarts;
   if (event.restarts != 0) post_start_due_ = !spec().post_start.empty();
+  if (event.restarts != 0 || event.progress == Progress::Restarting) step_back();
   if (!same) save();
   if (std::holds_alternative<Ending>(stage_)) return;
   if (same && event.progress == progress_ && event.restarts == 0) {
@@ -198,6 +203,7 @@ void Instance::on(const ProcessNotStarted& event, Instant now) {
   if (launching->unwanted) return enter(Over{}, Phase::Stopped, "", now);
   const RestartSpec& restart = assignment_.spec.restart;
   const auto& [code, text] = event.error;
+  if (code == Code::Timeout && spec().exclusive) return launch(now);  // StartProcess::not_after
   if (code == Code::Exhausted || code == Code::Internal) {
     // The machine could not do it now; the workload may be in order.
     return go_on(policy_.on_not_started(now), "not started: " + text, now);
@@ -209,59 +215,6 @@ void Instance::on(const ProcessNotStarted& event, Instant now) {
 
 bool Instance::runs() const {
   return std::holds_alternative<Up>(stage_) || std::holds_alternative<Ending>(stage_);
-}
-
-bool Instance::starting() const { return startup_ && !startup_->probe.passing(); }
-
-Phase Instance::phase_up() const {
-  return starting() || readiness_ ? Phase::Running : Phase::Ready;
-}
-
-std::optional<Instance::Check>& Instance::check_of(ProbeRole role) {
-  return role == ProbeRole::Startup    ? startup_
-         : role == ProbeRole::Liveness ? liveness_
-                                       : readiness_;
-}
-
-// Pre: it has such a probe.
-void Instance::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, bool spread) {
-  ProbeSpec resolved = spec;
-  if (resolved.port == 0) resolved.port = assignment_.spec.port;
-  if (resolved.host.empty()) {
-    resolved.host = served_at(assignment_.spec, resolved.port, context_.address);
-  }
-  check_of(role).emplace(
-      Check{health::Probe(resolved, role, since, context_.rng, spread), resolved});
-}
-
-void Instance::drop_checks() {
-  startup_.reset();
-  liveness_.reset();
-  readiness_.reset();
-}
-
-void Instance::make_checks(Instant now, bool adopted) {
-  drop_checks();
-  tell_gap_ = kTellFirst;
-  tell_not_before_ = now + kTellFirst;
-  const std::optional<ProbeSpec>& startup = assignment_.spec.startup;
-  // What runs for longer than a start may take has started: else it would have been ended.
-  if (startup && (!adopted || now - started_at_ <= longest_start(*startup))) {
-    return make_check(*startup, ProbeRole::Startup, started_at_);
-  }
-  begin_checks(now, adopted);
-}
-
-void Instance::begin_checks(Instant now, bool adopted) {
-  const WorkloadSpec& spec = assignment_.spec;
-  // It ran before this agent did, so it may be ready; but it may have begun just before, so it is
-  // not killed. There may be thousands, and they are not asked all at once.
-  const Instant since = adopted ? now : started_at_;
-  if (spec.liveness) make_check(*spec.liveness, ProbeRole::Liveness, since, adopted);
-  if (!spec.readiness) return;
-  ProbeSpec readiness = *spec.readiness;
-  if (adopted) readiness.initial_delay = Duration::zero();
-  make_check(readiness, ProbeRole::Readiness, since, adopted);
 }
 
 void Instance::signal(Signal signal) {
@@ -284,6 +237,8 @@ void Instance::stop(Instant now) {
   startup_.reset();  // their failures no longer count
   liveness_.reset();
   if (!runs()) return enter(Over{}, Phase::Stopped, "", now);
+  if (ending != nullptr && ending->fenced)
+    return enter(Ending{ending->kill_at, {}, {}, true}, Phase::Stopping, "", now);
   const Instant kill_at = now + assignment_.spec.stop_grace;
   const bool told = ending != nullptr && !hook_;  // its preStop has ended
   enter(Ending{kill_at, {}}, Phase::Stopping, "", now);
@@ -296,6 +251,7 @@ void Instance::on(const ProcessExited& event, Instant now) {
   start_time_ = 0;
   drop_checks();
   drop_hook();
+  step_back();
   const auto* ending = std::get_if<Ending>(&stage_);
   if (ending == nullptr && event.next == ProcessExited::Next::Nothing) {
     return enter(Over{}, Phase::Done, event.how, now);
@@ -311,7 +267,9 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (ending == nullptr) return ended(event.failed, event.how, now);
   const std::string remark = ending->remark.empty() ? "" : "; " + ending->remark;
   if (ending->doom.empty()) return enter(Over{}, Phase::Stopped, event.how + remark, now);
-  ended(true, ending->doom + remark, now);
+  if (!ending->fenced) return ended(true, ending->doom + remark, now);
+  enter(Awaiting{}, Phase::Starting, ending->doom, now);
+  launch(now);
 }
 
 void Instance::ended(bool failed, const std::string& how, Instant now) {
@@ -338,117 +296,9 @@ void Instance::give_up(const std::string& why, Instant now) {
   enter(Over{}, Phase::Done, "given up " + why, now);
 }
 
-void Instance::on(const CheckEnded& event, bool late, Instant now) {
-  std::optional<Check>& check = check_of(event.role);
-  if (!check || check->asked != event.id) return;
-  const CheckResult result = late ? CheckResult::NotMade : event.result;
-  if (!late) {
-    check->answer = result == CheckResult::Passed ? "" : event.text;
-    check->result = result;
-  }
-  context_.effects.emplace_back(
-      ProbeCounted{assignment_.spec.name, event.role, result, now - check->asked_at});
-  const std::string_view excuse = context_.busy.excuse(check->asked_at);
-  check->probe.on_result(check->running, result, now, !excuse.empty());
-  check->excuse = check->probe.held() ? excuse : "";
-  take_check_effects(check, event.role, now);
-  tell_checks(now);
-}
-
-std::string Instance::unready() const {
-  if (status_.phase != Phase::Running) return "";
-  if (starting()) {
-    const bool said = !startup_->answer.empty() && std::holds_alternative<Up>(stage_);
-    return said ? "startup probe: " + startup_->answer : "";
-  }
-  return readiness_ ? readiness_->answer : "";
-}
-
-std::string Instance::unasked() const {
-  for (const std::optional<Check>* one : {&startup_, &liveness_}) {
-    if (!*one || (*one)->excuse.empty()) continue;
-    const std::string_view role =
-        to_text(one == &startup_ ? ProbeRole::Startup : ProbeRole::Liveness);
-    return std::string(role) + " probe fails, which does not count while " +
-           std::string((*one)->excuse);
-  }
-  const bool asked = !liveness_ || liveness_->result != CheckResult::NotMade;
-  return asked ? "" : "liveness unknown: " + liveness_->answer;
-}
-
-void Instance::tell_checks(Instant now) {
-  const std::string dark = unasked();
-  tell_at_ = kNever;
-  if (unready() == status_.probe && dark == unasked_) return;
-  if (now < tell_not_before_) {
-    tell_at_ = tell_not_before_;
-    return;
-  }
-  tell_gap_ = std::min(2 * tell_gap_, kTellGapMax);
-  tell_not_before_ = now + tell_gap_;
-  status_.probe = unready();
-  if (status_.why == unasked_) status_.why = dark;
-  unasked_ = dark;
-  context_.effects.emplace_back(StatusChanged{status_, spec().name});
-}
-
-void Instance::take_check_effects(std::optional<Check>& check, ProbeRole role, Instant now) {
-  for (const health::ProbeEffect& effect : check->probe.take_effects()) {
-    std::visit(Overloaded{[&](const health::StartCheck& start) {
-                            check->running = start.id;
-                            check->asked = ++last_check_;
-                            check->asked_at = now;
-                            RunCheck order{status_.instance,
-                                           role,
-                                           check->asked,
-                                           start.give_up_at - now,
-                                           check->resolved,
-                                           {},
-                                           {}};
-                            if (order.probe.kind == ProbeKind::Exec) {
-                              order.spec = assignment_.spec;
-                              order.env = environment();
-                            }
-                            context_.effects.emplace_back(std::move(order));
-                          },
-                          [&](const health::VerdictChanged& verdict) {
-                            on_verdict(role, verdict.passing, check->answer, now);
-                          }},
-               effect);
-  }
-}
-
-void Instance::on_verdict(ProbeRole role, bool passing, const std::string& answer, Instant now) {
-  if (role == ProbeRole::Readiness) {
-    if (!std::holds_alternative<Up>(stage_)) return;
-    if (status_.phase == Phase::Running && passing) enter(Up{}, Phase::Ready, "", now);
-    if (status_.phase == Phase::Ready && !passing) {
-      enter(Up{}, Phase::Running, "not ready: " + answer, now);
-    }
-    return;
-  }
-  if (!passing) return doom(role, answer, now);
-  if (role != ProbeRole::Startup || !std::holds_alternative<Up>(stage_)) return;
-  begin_checks(now, false);
-  if (!readiness_) enter(Up{}, Phase::Ready, "", now);
-}
-
-void Instance::doom(ProbeRole role, const std::string& answer, Instant now) {
-  if (!runs()) return;
-  const Duration own = check_of(role)->resolved.termination_grace;
-  const Duration grace = own != Duration{0} ? own : assignment_.spec.stop_grace;
-  doom(grace, std::string(to_text(role)) + " probe failed: " + answer, now);
-}
-
 void Instance::doom(Duration grace, const std::string& why, Instant now) {
   enter(Ending{now + grace, why}, Phase::Running, why, now);
   terminate(now + grace, now);
-}
-
-void Instance::tick_check(std::optional<Check>& check, ProbeRole role, Instant now) {
-  if (!check || now < check->probe.deadline()) return;
-  check->probe.tick(now);
-  take_check_effects(check, role, now);
 }
 
 void Instance::tick(Instant now) {
@@ -470,6 +320,7 @@ void Instance::tick(Instant now) {
   }
   tick_check(readiness_, ProbeRole::Readiness, now);
   tick_hook(now);
+  if (now >= fit_at_ && !promoted_) stand(Standing::Standby, "");
   if (now >= tell_at_) tell_checks(now);
 }
 
@@ -481,6 +332,7 @@ Instant Instance::deadline() const {
     next = std::min(next, waiting->restart_at);
   }
   if (hook_) next = std::min(next, hook_->overdue_at);
+  if (tenure_) next = std::min({next, tenure_->deadline(), promoted_ ? kNever : fit_at_});
   if (startup_ && ending == nullptr) next = std::min(next, startup_->probe.deadline());
   if (liveness_ && ending == nullptr) next = std::min(next, liveness_->probe.deadline());
   if (readiness_) next = std::min(next, readiness_->probe.deadline());

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "agent/core/events.h"
+#include "agent/core/tenure.h"
 #include "base/cluster_state.h"
 #include "base/rng.h"
 #include "base/time.h"
@@ -35,6 +36,8 @@ struct StartProcess {  // answered by ProcessStarted or ProcessNotStarted with t
   std::uint64_t attempt = 0;
   WorkloadSpec spec;
   std::map<std::string, std::string> env;  // spec.env and MUSTER_*
+  // Of a leased copy: later its program must not begin, and ProcessNotStarted has Code::Timeout.
+  Instant not_after = kNever;
 };
 enum class Signal { Terminate, Kill };
 // The spec comes with every order: it says which driver is meant, and what that has to know.
@@ -63,8 +66,10 @@ struct RunCheck {  // answered by CheckEnded; an answer after give_up_at does no
   WorkloadSpec spec;
   std::map<std::string, std::string> env;
 };
-enum class Hook { PostStart, PreStop };
-[[nodiscard]] std::string_view to_text(Hook hook);  // "postStart", "preStop": their keys
+enum class Hook { PostStart, PreStop, Promote, Demote };
+[[nodiscard]] std::string_view to_text(Hook hook);  // "postStart", "promote", ...: their keys
+// Empty: it has none.
+[[nodiscard]] const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook);
 struct RunHook {  // a program beside the copy: answered by HookEnded
   InstanceId instance = 0;
   std::uint64_t id = 0;
@@ -89,7 +94,8 @@ struct ProbeCounted {  // for metrics
 };
 using InstanceEffect =
     std::variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunCheck,
-                 RunHook, EndHook, StatusChanged, ProbeCounted>;
+                 RunHook, EndHook, StatusChanged, ProbeCounted, WantLease, Guard, Unguard,
+                 HoldAddress, DropAddress>;
 
 // What all instances of an agent share. Referenced, never copied.
 struct InstanceContext {
@@ -108,9 +114,9 @@ class Instance {
   Instance(InstanceContext& context, rpc::Assignment assignment, std::uint32_t restarts,
            Instant now);
   // A process that ran before this agent did.
-  // `age`: for how long it has run.
+  // `age`: for how long it has run. `guarded_until`: as RecoveredInstance.
   Instance(InstanceContext& context, const workloads::StoredInstance& running, Duration age,
-           Instant now);
+           std::optional<Instant> guarded_until, Instant now);
   // One that ran before this agent did, has ended since and is never to be started again.
   struct Ended {};
   Instance(InstanceContext& context, const workloads::StoredInstance& stored, Ended ended,
@@ -118,6 +124,12 @@ class Instance {
 
   // Ends it: preStop, SIGTERM, and SIGKILL after the grace of its spec. Repeats do nothing.
   void stop(Instant now);
+  // Takes what may change of its assignment.
+  void reassign(const rpc::Assignment& assignment, Instant now);
+  // Does what its lease asks for now. Before and after everything else that it is told.
+  void heed_lease(Instant now);
+  void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
+  void doubt_lease(Instant now);  // as Tenure::doubt()
 
   void on(const InstanceSaved& event, Instant now);
   void on(const ProcessStarted& event, Instant now);
@@ -127,6 +139,7 @@ class Instance {
   // `late`: this agent was stalled, so an overdue check says nothing about the process.
   void on(const CheckEnded& event, bool late, Instant now);
   void on(const HookEnded& event, Instant now);
+  void on(const AddressChanged& event, Instant now);
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;
 
@@ -143,7 +156,8 @@ class Instance {
   struct Saving {  // nothing starts before it is stored
     bool unwanted;
   };
-  struct Launching {  // a StartProcess is on its way
+  struct Awaiting {};  // its lease, its address, or being managed again
+  struct Launching {   // a StartProcess is on its way
     bool unwanted;
   };
   struct Up {};    // it runs, or its driver sees to that
@@ -151,12 +165,13 @@ class Instance {
     Instant kill_at;
     std::string doom;      // what it failed: it is started again; empty: it was stopped for good
     std::string remark{};  // what went wrong with its preStop
+    bool fenced = false;   // its lease has run out: that is no failure of its own
   };
   struct Waiting {
     Instant restart_at;
   };
   struct Over {};
-  using Stage = std::variant<Saving, Launching, Up, Ending, Waiting, Over>;
+  using Stage = std::variant<Saving, Awaiting, Launching, Up, Ending, Waiting, Over>;
 
   struct Check {
     health::Probe probe;
@@ -207,6 +222,22 @@ class Instance {
   void terminate(Instant kill_at, Instant now);
   [[nodiscard]] std::map<std::string, std::string> environment() const;
 
+  // instance_leases.cpp
+  [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may
+  [[nodiscard]] std::string why_no_lease() const;
+  [[nodiscard]] Tenure::Needs needs() const;
+  void align(Instant now);
+  void align(const Tenure::Needs& wanted, Instant now);
+  void adopt_lease(std::optional<Instant> guarded_until, Instant now);
+  void fence(Instant now);
+  void heed_turn(Instant now);  // whether it shall be the active one
+  void promote(Instant now);
+  void demote(Instant now);
+  void on_group_hook(Hook hook, const std::string& failure, Instant now);
+  void unfit(const std::string& why, Instant now);
+  void stand(Standing standing, const std::string& why);
+  void step_back();  // its process has ended, and with it what it was promoted to
+
   InstanceContext& context_;
   rpc::Assignment assignment_;
   workloads::RestartPolicy policy_;
@@ -234,6 +265,10 @@ class Instance {
   Instant tell_not_before_{};
   Duration tell_gap_{};
   std::uint64_t last_check_ = 0;  // over all its processes: an answer about an old one is known
+  std::optional<Tenure> tenure_;  // where lease_of() its spec is not 0
+  // It was promoted, or may have been, and is no standby before it is demoted or has ended.
+  bool promoted_ = false;
+  Instant fit_at_ = kNever;  // of one that is Unfit
 };
 
 }  // namespace muster::agent

@@ -1,4 +1,5 @@
-// The part of Instance that runs programs of the workload's own beside a copy: postStart, preStop.
+// The part of Instance that runs programs of the workload's own beside a copy: postStart, preStop,
+// promote, demote.
 #include <algorithm>
 #include <utility>
 
@@ -17,12 +18,29 @@ constexpr Duration kDriverOwes = std::chrono::milliseconds(500);
 
 }  // namespace
 
-std::string_view to_text(Hook hook) { return hook == Hook::PostStart ? "postStart" : "preStop"; }
+std::string_view to_text(Hook hook) {
+  switch (hook) {
+    case Hook::PostStart: return "postStart";
+    case Hook::PreStop: return "preStop";
+    case Hook::Promote: return "promote";
+    case Hook::Demote: return "demote";
+  }
+  return "";
+}
+
+const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook) {
+  static const std::vector<std::string> kNone;
+  if (hook == Hook::PostStart) return spec.post_start;
+  if (hook == Hook::PreStop) return spec.pre_stop;
+  if (!spec.group) return kNone;
+  return hook == Hook::Promote ? spec.group->promote : spec.group->demote;
+}
 
 void Instance::begin_hook(Hook hook, Instant by, Instant now) {
-  hook_ = RunningHook{hook, ++last_hook_, by + kDriverOwes};
-  context_.effects.emplace_back(
-      RunHook{status_.instance, last_hook_, hook, by - now, spec(), environment()});
+  RunHook order{status_.instance, ++last_hook_, hook, by - now, spec(), environment()};
+  if (hook == Hook::Promote) order.env["MUSTER_ROLE"] = "standby";
+  hook_ = RunningHook{hook, last_hook_, by + kDriverOwes};
+  context_.effects.emplace_back(std::move(order));
 }
 
 void Instance::drop_hook() {
@@ -36,6 +54,7 @@ void Instance::on(const HookEnded& event, Instant now) {
   const Hook hook = std::exchange(hook_, std::nullopt)->hook;
   const std::string failure =
       event.passed ? "" : std::string(to_text(hook)) + " failed: " + event.text;
+  if (hook == Hook::Promote || hook == Hook::Demote) return on_group_hook(hook, failure, now);
   if (hook == Hook::PreStop) {
     if (auto* ending = std::get_if<Ending>(&stage_)) ending->remark = failure;
     return signal(Signal::Terminate);
@@ -55,8 +74,15 @@ void Instance::tick_hook(Instant now) {
 
 void Instance::terminate(Instant kill_at, Instant now) {
   if (hook_ && hook_->hook == Hook::PreStop) return;  // SIGTERM follows it
+  if (hook_ && hook_->hook == Hook::Demote) return;   // likewise
   drop_hook();
   const Instant by = kill_at - last_words(kill_at - now);
+  const bool in_order = status_.phase == Phase::Stopping && status_.standing == Standing::Active;
+  if (in_order && by > now && !command_of(spec(), Hook::Demote).empty()) {
+    stand(Standing::Demoting, "");
+    align(now);
+    return begin_hook(Hook::Demote, std::min(by, now + spec().group->timeout), now);
+  }
   if (spec().pre_stop.empty() || by <= now) return signal(Signal::Terminate);
   begin_hook(Hook::PreStop, by, now);
 }

@@ -245,6 +245,7 @@ void Master::submit(const Origin& origin, const Command& command, Instant now) {
   if (const auto* put = std::get_if<PutWorkload>(&command.body)) {
     const std::vector<Problem> wrong = workloads::problems(put->spec);
     if (!wrong.empty()) return finish(origin, tl::unexpected(to_error(wrong.front())));
+    if (Status ok = check_lease(put->spec); !ok) return finish(origin, tl::unexpected(ok.error()));
   }
   const auto* revoke = std::get_if<RevokeNode>(&command.body);
   if (revoke != nullptr && std::as_const(*state_).masters.contains(revoke->node)) {
@@ -427,6 +428,8 @@ void Master::evaluate_alerts(Instant now) {
   own_alerts_.set_active(own_firing, wall, now);
   if (!coordinating_) return;
   if (now >= coordinating_->clocks_due) look_at_clocks(now);
+  yield_lead(now);
+  options_.rules.brakes = coordinator_.brakes();
   std::vector<alerting::Alert> firing = alerting::evaluate(*state_, wall, options_.rules);
   alerting::mute(firing, silences, wall, options_.whole_match);
   coordinating_->alerts.set_active(firing, wall, now);
@@ -464,6 +467,7 @@ MasterView Master::view() const {
   view.servers = servers_view();
   view.agents = coordinator_.agents();
   view.waits = coordinator_.waits();
+  view.brakes = coordinator_.brakes();
   if (coordinating_) view.rotations = views_of(coordinating_->rotations);
   view.state = state_;
   view.whole_match = options_.whole_match;

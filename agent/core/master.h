@@ -59,6 +59,7 @@ struct MasterOptions {
   Duration quorum_patience = std::chrono::seconds(3);
   // It knew no leader when it ran last; nothing: it knew one, or what it knew is not known.
   std::optional<Leaderless> leaderless{};
+  Duration lease_min{};  // membership needs as long to notice a death: shorter leases are refused
 };
 
 struct LeaderKnown {  // empty: unknown
@@ -123,6 +124,8 @@ class Master {
   void on_renew(StreamId stream, const std::optional<PeerIdentity>& peer, const rpc::Renew& renew,
                 Instant now);
   [[nodiscard]] bool active() const { return coordinating_.has_value(); }  // it is the coordinator
+  // Who should lead in place of this coordinator when it goes; 0: there is nobody, or it is none.
+  [[nodiscard]] MasterId successor(Instant now) const;
   [[nodiscard]] raft::Term term() const { return engine_->term(); }
   [[nodiscard]] raft::Index commit() const { return engine_->commit_index(); }
   [[nodiscard]] const ClusterState& state() const { return *state_; }  // until the next event
@@ -187,6 +190,8 @@ class Master {
     std::vector<NodeName> unwritable{};  // masters with a vote whose disks fail
     Instant unwritable_since = kNever;   // they are too many
     Instant disks_due{};                 // to be looked at again
+    std::uint64_t confirming = 0;        // the read that answers ConfirmLead; 0: none
+    Instant yield_not_before{};
   };
   // An empty disk: do the others know a cluster that had this one?
   struct Forming {
@@ -270,6 +275,11 @@ class Master {
   void watch_disks(Instant now);
   [[nodiscard]] std::string why_unwritable() const;
   void watch_leader(Instant now);
+  // master_leases.cpp
+  void confirm_lead(Instant now);
+  bool on_confirmed(std::uint64_t read, bool leads);  // false: it is another read
+  [[nodiscard]] Status check_lease(const WorkloadSpec& spec) const;
+  void yield_lead(Instant now);
   void evaluate_alerts(Instant now);
   void hint(const NodeName& node, Instant now);
   void knock(Instant now);

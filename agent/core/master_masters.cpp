@@ -389,10 +389,12 @@ void Master::read(AnswerRead pending, Instant now) {
 }
 
 void Master::on(const failover::ReadReady& ready) {
+  if (on_confirmed(ready.read, true)) return;
   if (auto waiting = reads_.extract(ready.read)) emit(std::move(waiting.mapped()));
 }
 
 void Master::on(const failover::ReadFailed& failed) {
+  if (on_confirmed(failed.read, false)) return;
   const auto waiting = reads_.extract(failed.read);
   if (!waiting) return;
   const AnswerRead& asked = waiting.mapped();

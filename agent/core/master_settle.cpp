@@ -87,6 +87,7 @@ bool Master::drain_coordinator(Instant now) {
   for (CoordinatorEffect& effect : effects) {
     std::visit(Overloaded{
                    [&](ProposeBatch& batch) { propose_batch(batch, now); },
+                   [&](ConfirmLead&) { confirm_lead(now); },
                    [&](auto& other) { emit(std::move(other)); },
                },
                effect);
@@ -233,6 +234,7 @@ void Master::learn_leader() {
 
 void Master::on(const SettingsChanged& event, Instant now) {
   coordinator_.forget_after(event.forget_after, now);
+  coordinator_.set_brakes(event.brakes);
   const std::uint64_t first = options_.alerts.first_delivery;
   options_.alerts = event.alerts;
   options_.alerts.first_delivery = first;

@@ -61,6 +61,10 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
   if (options_.info.master) {
     options_.master.masters = options_.masters;
     options_.master.leaderless = recovered.leaderless;
+    options_.master.lease_min = options_.swim.probe_interval * (1 + options_.swim.suspicion_mult);
+    Duration& own_lease = options_.master.coordinator.own_lease;
+    own_lease = std::max(own_lease, options_.master.lease_min);
+    if (options_.coordinator_address) own_address_.emplace(0, own_lease);
     master_ = std::make_unique<Master>(
         options_.master, options_.info, hello_of(options_, cluster_id_),
         std::move(recovered.consensus), std::move(codec), wall_, ids_, rng_.next(), now);
@@ -126,6 +130,12 @@ void Node::on(const InstanceSaved& event, Instant now) {
 
 void Node::on(const WallRead& event, Instant now) {
   const bool set = identity::clocks_differ(wall_.wall_at(now), event.wall);
+  // A virtual machine that was paused sees no more of that than a wall clock that leaps ahead.
+  if (event.wall - wall_.wall_at(now) > kLeaseUsual / 4) {
+    supervisor_.doubt_leases(now);
+    if (own_address_) own_address_->doubt(now);
+    session_.beat_now(now);
+  }
   wall_ = {now, event.wall};
   session_.set_wall(wall_);
   if (!set) return;
@@ -148,6 +158,20 @@ void Node::on(const DriverChanged& event, Instant /*now*/) {
   std::erase(drivers, event.driver);
   if (event.there) drivers.push_back(event.driver);
   register_anew();
+}
+
+void Node::on(const FencersChanged& event, Instant /*now*/) {
+  if (std::exchange(options_.info.fencers, event.fencers) != event.fencers) register_anew();
+}
+
+void Node::on(const AddressChanged& event, Instant now) {
+  if (event.instance != 0) return supervisor_.on(event, now);
+  if (!own_address_) return;
+  own_address_->on(event);
+  const std::string address = "the coordinator's address " + options_.coordinator_address->ip;
+  emit(event.state == AddressChanged::State::Held
+           ? Notice{Level::Info, "this node has " + address}
+           : Notice{Level::Warning, address + " is not taken: " + event.why});
 }
 
 void Node::register_anew() {
@@ -183,7 +207,8 @@ Instant Node::deadline() const {
   if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
   next = std::min({next, questions_.deadline(), hand_overs_.deadline()});
-  if (going_) next = std::min({next, going_->by, going_->alone_by});
+  if (going_) next = std::min({next, going_->by, going_->alone_by, going_->lead_by});
+  if (own_address_) next = std::min(next, own_address_->deadline());
   if (!strangers_.empty()) next = std::min(next, strangers_.begin()->first);
   return next;
 }

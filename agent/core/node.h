@@ -53,6 +53,7 @@ struct NodeOptions {
   std::uint32_t busy_percent = 80;  // health::Busy
   std::string log_dir;              // where output files are, for views
   std::uint64_t seed = 0;
+  std::optional<FloatingAddress> coordinator_address{};  // masters: the coordinator has it
 };
 
 // What the runtime found on the disk.
@@ -121,6 +122,8 @@ class Node {
   void on(const WallRead& event, Instant now);
   void on(const SettingsChanged& event, Instant now);
   void on(const DriverChanged& event, Instant now);
+  void on(const FencersChanged& event, Instant now);
+  void on(const AddressChanged& event, Instant now);
   void on(const LeaveRequested& event, Instant now);
   void on(const RestartRequested& event, Instant now);
   void on(const Tick& event, Instant now);
@@ -178,7 +181,9 @@ class Node {
   void settle(Instant now);
   bool drain_swim(Instant now);
   bool drain_session(Instant now);
-  bool drain_supervisor();
+  bool drain_supervisor(Instant now);
+  bool hold_own_address(Instant now);  // false: there was nothing to do
+  void on_leases(const LeasesAnswered& answered, Instant now);
   bool drain_master(Instant now);
   void on_member_changed(const health::MemberChanged& change, Instant now);
   void say_outsider(const health::Outsider& outsider);
@@ -207,8 +212,9 @@ class Node {
   Instant take_again_ = kNever;
   bool clock_off_ = false;  // the coordinator's and this one differ, and that was said
   Supervisor supervisor_;
-  std::vector<std::string> images_;  // that the coordinator wants to be pulled ahead
-  std::unique_ptr<Master> master_;   // null on other agents
+  std::optional<Tenure> own_address_;  // NodeOptions::coordinator_address
+  std::vector<std::string> images_;    // that the coordinator wants to be pulled ahead
+  std::unique_ptr<Master> master_;     // null on other agents
   std::map<StreamId, Peer> peers_;
   std::set<std::pair<Instant, StreamId>> strangers_;  // the nameless of them, by hello_due
   struct Refusal {
@@ -229,9 +235,10 @@ class Node {
   mutable MembersShown shown_;
   struct Going {  // what comes before it leaves, or restarts
     Parting parting;
-    bool known = false;  // to the masters
-    Instant by{};        // nobody is waited for any longer
-    Instant alone_by{};  // ... without a coordinator
+    bool known = false;        // to the masters
+    Instant by{};              // nobody is waited for any longer
+    Instant alone_by{};        // ... without a coordinator
+    Instant lead_by = kNever;  // ... to take this one's office over
   };
   std::optional<Going> going_;
   std::optional<Instant> begun_;  // when this agent did; nothing once a coordinator took it

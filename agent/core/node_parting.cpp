@@ -30,7 +30,9 @@ void Node::on(const LeaveRequested& /*event*/, Instant now) {
   if (leaving_ || (going_ && going_->parting.for_good())) return;
   going_ = Going{{}, false, now + kAlonePatience, now + kAlonePatience};
   const bool begins = begun_ && now < *begun_ + kAlonePatience;
-  if (supervisor_.idle() || (!begins && !say_parting())) return leave(now);
+  const bool leads = master_ && master_->successor(now) != 0;
+  if (leads) going_->lead_by = now + kKnownPatience;
+  if ((supervisor_.idle() && !leads) || (!begins && !say_parting())) return leave(now);
   emit(Notice{Level::Info, "leaving: other nodes take the workloads over first"});
 }
 
@@ -61,7 +63,8 @@ bool Node::part(Instant now) {
   const bool moved = std::all_of(
       supervisor_.instances().begin(), supervisor_.instances().end(),
       [](const auto& one) { return one.second.over() || one.second.spec().on_every_node; });
-  if (!moved && !given_up) return false;
+  if (now >= going_->lead_by || (master_ && !master_->active())) going_->lead_by = kNever;
+  if ((!moved || going_->lead_by != kNever) && !given_up) return false;
   leave(now);
   return true;
 }

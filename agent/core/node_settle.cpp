@@ -15,9 +15,10 @@ void Node::settle(Instant now) {
   bool busy = true;
   while (busy) {
     busy = drain_swim(now);
-    busy = drain_supervisor() || busy;
+    busy = drain_supervisor(now) || busy;
     busy = drain_session(now) || busy;
     busy = drain_master(now) || busy;
+    busy = hold_own_address(now) || busy;
     busy = part(now) || busy;
   }
   if (session_.registered() && master_ && !master_->forming() && registered_id_ != master_->id()) {
@@ -155,6 +156,7 @@ bool Node::drain_session(Instant now) {
                      }
                      renewing_.on_disconnected(now);
                    },
+                   [&](LeasesAnswered& answered) { on_leases(answered, now); },
                    [&](SessionRebuffed& rebuffed) {
                      emit(Notice{Level::Error, rebuffed.why, {.node = rebuffed.master}});
                    },
@@ -184,7 +186,29 @@ void Node::send_reports() {
   session_.send(std::move(report));
 }
 
-bool Node::drain_supervisor() {
+void Node::on_leases(const LeasesAnswered& answered, Instant now) {
+  for (const rpc::LeaseAnswer& answer : answered.answers) {
+    if (answer.instance != 0) supervisor_.on_lease(answer, answered.sent_at, now);
+    if (answer.instance == 0 && own_address_)
+      own_address_->on_answer(answer, answered.sent_at, now);
+  }
+}
+
+bool Node::hold_own_address(Instant now) {
+  if (!own_address_) return false;
+  WorkloadSpec spec;
+  spec.floating_address = options_.coordinator_address;
+  const bool leads = master_->active() && !leaving_;
+  std::vector<TenureEffect> effects = own_address_->align({leads, leads}, spec, now);
+  for (TenureEffect& effect : effects) {
+    std::visit(Overloaded{[&](WantLease& lease) { session_.want(lease, now); },
+                          [&](auto& other) { emit(std::move(other)); }},
+               effect);
+  }
+  return !effects.empty();
+}
+
+bool Node::drain_supervisor(Instant now) {
   std::vector<InstanceEffect> effects = supervisor_.take_effects();
   for (InstanceEffect& effect : effects) {
     std::visit(Overloaded{
@@ -203,6 +227,7 @@ bool Node::drain_supervisor() {
                                    {{"workload", probe.workload},
                                     {"probe", std::string(to_text(probe.role))}}});
                    },
+                   [&](WantLease& lease) { session_.want(lease, now); },
                    [&](StartProcess& start) {
                      if (start.attempt > 1) {
                        emit(Measured{"muster_restarts_total", 1, {{"workload", start.spec.name}}});

@@ -134,6 +134,10 @@ void Session::on_frame(StreamId stream, const rpc::Frame& frame, Instant now) {
   // An answer to what was never asked, or was asked in the future, would be a lease without end.
   if (ack->sequence == 0 || ack->sequence > sequence_) return;
   if (ack->sent_at_ns > now.time_since_epoch().count()) return;
+  if (!ack->leases.empty()) {
+    effects_.emplace_back(LeasesAnswered{Instant(Duration(ack->sent_at_ns)), ack->leases});
+    return;
+  }
   last_ack_ = now;
   if (ack->sequence >= doubt_beat_) successor_.clear();
   clocks_.reset();
@@ -271,8 +275,23 @@ void Session::tick(Instant now) {
 void Session::beat(Instant now) {
   rpc::Heartbeat beat{++sequence_, now.time_since_epoch().count(), applied_, disk_failing_,
                       wall_.wall_at(now)};
-  effects_.emplace_back(SendFrame{stream_, beat});
-  deadline_ = now + options_.heartbeat_interval;
+  Duration interval = options_.heartbeat_interval;
+  for (const auto& [instance, lease] : wanted_) {
+    beat.leases.push_back({instance, now < lease.held_until});
+    interval = std::min(interval, lease.renew_every);
+  }
+  effects_.emplace_back(SendFrame{stream_, std::move(beat)});
+  deadline_ = successor_.empty() ? now + interval : std::min(now + interval, doubt_ends_);
+}
+
+void Session::want(const WantLease& lease, Instant now) {
+  const bool news = lease.wanted ? wanted_.insert_or_assign(lease.instance, lease).second
+                                 : wanted_.erase(lease.instance) != 0;
+  if (news) beat_now(now);
+}
+
+void Session::beat_now(Instant now) {
+  if (state_ == State::Registered) deadline_ = std::min(deadline_, now);
 }
 
 std::vector<SessionEffect> Session::take_effects() { return std::exchange(effects_, {}); }

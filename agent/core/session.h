@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "agent/core/streams.h"
+#include "agent/core/tenure.h"
 #include "base/rng.h"
 #include "base/rpc.h"
 #include "base/time.h"
@@ -55,8 +57,12 @@ struct SessionRebuffed {  // by one master; another may take this agent: the sea
   NodeName master;
   std::string why;
 };
+struct LeasesAnswered {
+  Instant sent_at;  // the heartbeat that asked
+  std::vector<rpc::LeaseAnswer> answers;
+};
 using SessionEffect = std::variant<OpenStream, SendFrame, CloseStream, SessionUp, SessionDown,
-                                   SessionRefused, SessionRebuffed>;
+                                   SessionRefused, SessionRebuffed, LeasesAnswered>;
 
 class Session {
  public:
@@ -91,6 +97,10 @@ class Session {
   void set_wall(const WallAnchor& wall) { wall_ = wall; }
   // From now on Hellos say this.
   void set_cluster_id(const std::string& id) { hello_.cluster_id = id; }
+
+  // A heartbeat is due at once when a lease is newly wanted or given back.
+  void want(const WantLease& lease, Instant now);
+  void beat_now(Instant now);
 
   // Sends on the registered stream; false, and nothing sent, when there is none.
   bool send(rpc::Frame frame);
@@ -167,6 +177,7 @@ class Session {
   WallAnchor wall_;
   std::optional<Clocks> clocks_;
   failover::LeaseHolder lease_;
+  std::map<InstanceId, WantLease> wanted_;
   std::vector<SessionEffect> effects_;
 };
 

@@ -23,6 +23,7 @@ Notice notice_of(const StatusChanged& changed) {
   const InstanceStatus& status = changed.status;
   Subject about{changed.workload, status.instance, {}};
   std::string text = copy_text(about) + " is " + std::string(to_text(status.phase));
+  if (status.standing != Standing::Standby) text += " and " + std::string(to_text(status.standing));
   if (status.pid != 0) text += ", pid " + std::to_string(status.pid);
   if (!status.why.empty()) text += ": " + status.why;
   if (status.why.find(status.probe) == std::string::npos) text += ", not ready: " + status.probe;

@@ -18,7 +18,7 @@ Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
   for (const RecoveredInstance& found : recovered) {
     const InstanceId id = found.stored.assignment.instance;
     if (found.running) {
-      instances_.try_emplace(id, context_, found.stored, found.age, now);
+      instances_.try_emplace(id, context_, found.stored, found.age, found.guarded_until, now);
     } else if (found.stored.pid != 0 &&
                found.stored.assignment.spec.restart.when == RestartWhen::Never) {
       instances_.try_emplace(id, context_, found.stored, Instance::Ended{}, now);
@@ -26,7 +26,7 @@ Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
       remembered_[id] = found.stored.restarts;
     }
   }
-  for (const auto& [id, instance] : instances_) changed(instance);
+  for (auto& [id, instance] : instances_) changed(instance, now);
 }
 
 void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now) {
@@ -38,6 +38,8 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
     listed_.insert(item.instance);
     const auto found = instances_.find(item.instance);
     if (found != instances_.end()) {
+      found->second.heed_lease(now);
+      found->second.reassign(item, now);
       if (item.wanted == Wanted::Stop) found->second.stop(now);
       if (item.wanted == Wanted::Stop && found->second.over()) {
         effects_.emplace_back(StatusChanged{found->second.status(), found->second.spec().name});
@@ -61,7 +63,7 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
   }
   for (auto& [id, instance] : instances_) {
     if (!listed_.contains(id)) instance.stop(now);
-    changed(instance);
+    changed(instance, now);
   }
   sweep();
 }
@@ -84,13 +86,14 @@ Instant Supervisor::stop_all(Instant now) {
   Duration slowest{};
   for (auto& [id, instance] : instances_) {
     instance.stop(now);
-    changed(instance);
+    changed(instance, now);
     slowest = std::max(slowest, instance.spec().stop_grace);
   }
   return now + slowest;
 }
 
-void Supervisor::changed(const Instance& instance) {
+void Supervisor::changed(Instance& instance, Instant now) {
+  instance.heed_lease(now);
   const InstanceId id = instance.status().instance;
   const Instant due = instance.deadline();
   const auto [entry, fresh] = due_of_.try_emplace(id, due);
@@ -102,11 +105,12 @@ void Supervisor::changed(const Instance& instance) {
 }
 
 template <class Event, class... More>
-void Supervisor::tell(const Event& event, More... more) {
+void Supervisor::tell(const Event& event, Instant now, More... more) {
   const auto found = instances_.find(event.instance);
   if (found == instances_.end()) return;
-  found->second.on(event, more...);
-  changed(found->second);
+  found->second.heed_lease(now);
+  found->second.on(event, more..., now);
+  changed(found->second, now);
   if (found->second.over()) sweep();
 }
 
@@ -115,8 +119,24 @@ void Supervisor::on(const ProcessStarted& event, Instant now) { tell(event, now)
 void Supervisor::on(const ProcessNotStarted& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessChanged& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
-void Supervisor::on(const CheckEnded& event, Instant now) { tell(event, late(now), now); }
+void Supervisor::on(const CheckEnded& event, Instant now) { tell(event, now, late(now)); }
 void Supervisor::on(const HookEnded& event, Instant now) { tell(event, now); }
+void Supervisor::on(const AddressChanged& event, Instant now) { tell(event, now); }
+
+void Supervisor::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
+  const auto found = instances_.find(answer.instance);
+  if (found == instances_.end()) return;
+  found->second.heed_lease(now);
+  found->second.on_lease(answer, sent_at, now);
+  changed(found->second, now);
+}
+
+void Supervisor::doubt_leases(Instant now) {
+  for (auto& [id, instance] : instances_) {
+    instance.doubt_lease(now);
+    changed(instance, now);
+  }
+}
 
 bool Supervisor::late(Instant now) const {
   const Instant due = deadline();
@@ -131,8 +151,9 @@ void Supervisor::tick(Instant now) {
   }
   for (const InstanceId id : due) {
     Instance& instance = instances_.at(id);
+    instance.heed_lease(now);
     instance.tick(now);
-    changed(instance);
+    changed(instance, now);
   }
 }
 

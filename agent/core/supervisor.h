@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -20,6 +21,8 @@ struct RecoveredInstance {
   workloads::StoredInstance stored;
   bool running = false;  // stored.pid is alive and the same process
   Duration age{0};       // for how long it has run
+  // Of the last Guard that its fencer was given in this boot; nothing: none, or nobody knows.
+  std::optional<Instant> guarded_until{};
 };
 
 class Supervisor {
@@ -44,6 +47,9 @@ class Supervisor {
   void set_busy_percent(std::uint32_t percent) { context_.busy.set_percent(percent); }
   void on(const Strained& event, Instant now) { context_.busy.on_strain(event.strain, now); }
   void on(const HookEnded& event, Instant now);
+  void on(const AddressChanged& event, Instant now);
+  void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
+  void doubt_leases(Instant now);  // as Tenure::doubt()
 
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -58,10 +64,10 @@ class Supervisor {
 
  private:
   // One that has changed, or may have.
-  void changed(const Instance& instance);
+  void changed(Instance& instance, Instant now);
   // Of instance event.instance, if it is there.
   template <class Event, class... More>
-  void tell(const Event& event, More... more);
+  void tell(const Event& event, Instant now, More... more);
   void sweep();  // drops what is over and no longer asked for
   // A deadline passed long ago: this agent was stalled.
   [[nodiscard]] bool late(Instant now) const;

@@ -21,6 +21,7 @@ namespace {
 constexpr auto kPublishNews = std::chrono::milliseconds(10);
 constexpr auto kPublishRest = std::chrono::seconds(1);
 constexpr auto kChores = std::chrono::seconds(5);
+constexpr auto kLeapMin = std::chrono::milliseconds(250);
 // Whoever waits for this agent to start waits no longer for a coordinator to take it: boots do.
 constexpr auto kSettleMax = std::chrono::seconds(3);
 
@@ -103,6 +104,13 @@ void Runtime::carry_out(Instant decided_at) {
 void Runtime::tick(Duration late) {
   strain_.on_lag(late);
   loop_lag_.observe(seconds(late));
+  // Leases are checked again when it has leapt: Node::on(WallRead).
+  const WallTime wall = wall_now();
+  const Instant now = control_now();
+  if (std::chrono::abs(wall - wall_read_.wall_at(now)) > kLeapMin) {
+    wall_read_ = {now, wall};
+    happened(WallRead{wall});
+  }
   happened(Tick{});
 }
 

@@ -118,6 +118,7 @@ class Runtime {
   Node node_;
   AsioHttp http_;
   Instant publish_at_ = kNever;
+  WallAnchor wall_read_;  // when the wall clock last leapt
   raft::Index applied_published_ = 0;
   bool noticed_ = false;  // since the last view
   bool leaving_ = false;

@@ -27,6 +27,8 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, H
       processes_(io, around, happened_),
       units_(io, around, processes_, happened_),
       containers_(io, around, processes_, happened_),
+      fencers_(io, around, happened_),
+      addresses_(io, happened_),
       podman_(around.podman) {}
 
 CopyDriver* AsioWorkloads::driver_of(const WorkloadSpec& spec) const {
@@ -89,8 +91,7 @@ void AsioWorkloads::act(RunHook& effect) {
   order.timeout = effect.timeout;
   order.probe.kind = ProbeKind::Exec;
   order.probe.timeout = effect.timeout;
-  order.probe.command =
-      effect.hook == Hook::PostStart ? effect.spec.post_start : effect.spec.pre_stop;
+  order.probe.command = command_of(effect.spec, effect.hook);
   order.spec = std::move(effect.spec);
   order.env = std::move(effect.env);
   const std::pair key{effect.instance, effect.id};

@@ -14,8 +14,10 @@
 #include "agent/api/view.h"
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
+#include "agent/runtime/asio_addresses.h"
 #include "agent/runtime/asio_container_commands.h"
 #include "agent/runtime/asio_containers.h"
+#include "agent/runtime/asio_fencers.h"
 #include "agent/runtime/asio_processes.h"
 #include "agent/runtime/asio_units.h"
 #include "agent/runtime/copy_driver.h"
@@ -37,6 +39,10 @@ class AsioWorkloads {
   void act(RunCheck& effect);
   void act(RunHook& effect);
   void act(EndHook& effect);
+  void act(Guard& effect) { fencers_.guard(effect); }
+  void act(Unguard& effect) { fencers_.unguard(effect); }
+  void act(HoldAddress& effect) { addresses_.hold(effect); }
+  void act(DropAddress& effect) { addresses_.drop(effect); }
 
   // From now on processes are marked as this cluster's.
   void set_cluster_id(const std::string& id) { processes_.set_cluster_id(id); }
@@ -62,6 +68,8 @@ class AsioWorkloads {
   AsioProcesses processes_;
   AsioUnits units_;
   AsioContainers containers_;
+  AsioFencers fencers_;
+  AsioAddresses addresses_;
   AsioContainerCommands container_commands_{containers_.podman()};
   const std::string podman_;  // its socket; empty: it is not used
   int without_podman_ = 0;    // looks in a row that did not find it

@@ -27,6 +27,7 @@ NodeInfo node_info(const Config& config, const Circumstances& here) {
   info.state_version = kStateVersion;
   info.boot = here.boot;
   info.drivers = here.drivers;
+  info.volumes = config.node.volumes;
   return info;
 }
 
@@ -67,6 +68,10 @@ NodeOptions node_options(const Config& config, const Circumstances& here) {
   options.return_within = config.node.return_within;
   options.busy_percent = config.node.busy_percent;
   options.master.coordinator.forget_after = config.membership.forget_after;
+  options.master.coordinator.brakes = config.failover.brakes;
+  if (!config.failover.coordinator_address.ip.empty()) {
+    options.coordinator_address = config.failover.coordinator_address;
+  }
   options.master.alerts = pipeline(config);
   options.master.rules.cluster = config.cluster;
   // A lost quorum is told after the time in which an undisturbed election always succeeds.
@@ -77,8 +82,8 @@ NodeOptions node_options(const Config& config, const Circumstances& here) {
 }
 
 SettingsChanged settings_of(const Config& config) {
-  return {config.node.return_within, config.node.busy_percent, config.allow_workloads,
-          config.membership.forget_after, pipeline(config)};
+  return {config.node.return_within,      config.node.busy_percent, config.allow_workloads,
+          config.membership.forget_after, pipeline(config),         config.failover.brakes};
 }
 
 std::string membership_text(const MembershipConfig& membership) {

@@ -85,6 +85,8 @@ Surroundings surroundings(const Config& config) {
   Surroundings made;
   made.cluster = config.cluster;
   made.node = config.node.name;
+  made.data_dir = config.data_dir;
+  made.watchdog = config.failover.watchdog;
   made.agent_id = id_of(config.data_dir);
   made.env["MUSTER_HTTP_ADDRESS"] = http_address(config);
   if (config.secured()) made.env["MUSTER_CA"] = public_authorities(config);

@@ -34,6 +34,8 @@ struct Surroundings {
   workloads::RelayOptions outputs;
   workloads::OutputLimits ended_outputs;
   std::string podman;  // its socket; empty: no container runs here
+  std::string data_dir;
+  std::string watchdog;  // a device; empty: none is used
 };
 
 // Of the agent with this configuration. Pre: data_dir exists.

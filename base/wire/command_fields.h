@@ -55,7 +55,8 @@ MESSAGE(PlaceInstance,
         field(2, "revision", &T::revision),
         field(3, "node", &T::node, Name{}),
         field(4, "replaces", &T::replaces),
-        field(5, "reason", &T::reason, Text{kTextBytesMax}));
+        field(5, "reason", &T::reason, Text{kTextBytesMax}),
+        list(6, "grounds", &T::grounds, kTextsMax, Text{kTextBytesMax}));
 MESSAGE(StopInstance,
         "stop_instance",
         field(1, "instance", &T::instance),
@@ -157,6 +158,42 @@ MESSAGE(RevokeUserCertificates,
         "revoke_user_certificates",
         field(1, "name", &T::name, NameOrNone{}),
         field(2, "serial", &T::serial, Text{kLabelBytesMax}));
+
+// --- failover ---
+
+MESSAGE(Activate,
+        "activate",
+        field(1, "instance", &T::instance),
+        field(2, "reason", &T::reason, Text{kTextBytesMax}),
+        field(3, "forced", &T::forced),
+        list(4, "grounds", &T::grounds, kTextsMax, Text{kTextBytesMax}));
+MESSAGE(SwitchOver,
+        "switch_over",
+        field(1, "workload", &T::workload, Name{}),
+        field(2, "node", &T::node, Name{}));
+MESSAGE(MaintainNode,
+        "maintain_node",
+        field(1, "node", &T::node, Name{}),
+        field(2, "mode", &T::mode, Later{}),
+        field(3, "deadline_ns", &T::deadline));
+MESSAGE(ManageWorkload,
+        "manage_workload",
+        field(1, "name", &T::name, Name{}),
+        field(2, "managed", &T::managed));
+MESSAGE(SetBrake,
+        "set_brake",
+        list(1, "nodes", &T::nodes, kNodesMax, Name{}),
+        field(2, "reason", &T::reason, Text{kTextBytesMax}));
+MESSAGE(ReleaseBrake, "release_brake", field(1, "comment", &T::comment, Text{kLabelBytesMax}));
+MESSAGE(Acknowledge,
+        "acknowledge",
+        field(1, "workload", &T::workload, NameOrNone{}),
+        field(2, "node", &T::node, NameOrNone{}));
+MESSAGE(NoteCommit,
+        "note_commit",
+        field(1, "first", &T::first),
+        field(2, "last", &T::last),
+        field(3, "at_ms", &T::at));
 
 // The numbers of the bodies are those of their CommandKind.
 inline constexpr auto kCommandNumbers = [] {

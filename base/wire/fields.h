@@ -56,6 +56,7 @@ struct Version {  // 1 to `most`; what a newer muster wrote is refused as that
 struct Fixed {};     // fixed64: digests and ids, which are long
 struct Zigzag {};    // sint64
 struct Inverted {};  // a flag that is true where nothing is said
+struct Later {};     // an enumerator that counts from 0: the first is meant where nothing is said
 struct Unsaid {      // what is meant where nothing is said
   std::uint32_t value;
 };

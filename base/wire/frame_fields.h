@@ -59,13 +59,22 @@ MESSAGE(rpc::Register,
         list(2, "instances", &T::instances, kInstancesMax),
         field(3, "master_id", &T::master_id, Fixed{}));
 
+MESSAGE(rpc::LeaseAsk, "lease_ask", field(1, "instance", &T::instance), field(2, "held", &T::held));
+
+MESSAGE(rpc::LeaseAnswer,
+        "lease_answer",
+        field(1, "instance", &T::instance),
+        field(2, "refusal", &T::refusal, Text{kLabelBytesMax}),
+        field(3, "taken", &T::taken));
+
 MESSAGE(rpc::Heartbeat,
         "heartbeat",
         field(1, "sequence", &T::sequence),
         field(2, "sent_at_ns", &T::sent_at_ns, kBootNs),
         field(3, "applied", &T::applied),
         field(4, "disk_failing", &T::disk_failing),
-        field(5, "clock_ms", &T::clock));
+        field(5, "clock_ms", &T::clock),
+        list(6, "leases", &T::leases, kInstancesMax));
 
 MESSAGE(rpc::HeartbeatAck,
         "heartbeat_ack",
@@ -73,7 +82,8 @@ MESSAGE(rpc::HeartbeatAck,
         field(2, "sent_at_ns", &T::sent_at_ns, kBootNs),
         field(3, "epoch", &T::epoch),
         field(4, "lease_ms", &T::lease_ms),
-        field(5, "clock_ms", &T::clock));
+        field(5, "clock_ms", &T::clock),
+        list(6, "leases", &T::leases, kInstancesMax));
 
 MESSAGE(rpc::StatusReport, "status_report", list(1, "statuses", &T::statuses, kInstancesMax));
 
@@ -83,7 +93,10 @@ MESSAGE(rpc::Assignment,
         field(2, "token", &T::token),
         field(3, "revision", &T::revision),
         field(4, "wanted", &T::wanted),
-        field(5, "spec", &T::spec, Required{}));
+        field(5, "spec", &T::spec, Required{}),
+        field(6, "active", &T::active),
+        field(7, "unmanaged", &T::unmanaged),
+        list(8, "members", &T::members, kTextsMax, Text{kHostBytesMax}));
 
 struct StoredAssignment {};  // its key is the version of its format
 MESSAGE(StoredAssignment,

@@ -136,7 +136,7 @@ std::uint64_t number_from(const V& value, const Rule& rule) {
     const auto& all = kEnumerators<V>;
     const auto found = std::find(all.begin(), all.end(), value);
     CHECK(found != all.end());
-    return static_cast<std::uint64_t>(found - all.begin()) + 1;
+    return static_cast<std::uint64_t>(found - all.begin()) + (std::is_same_v<Rule, Later> ? 0 : 1);
   } else if constexpr (std::is_same_v<V, WallTime>) {
     const std::int64_t ms = value.time_since_epoch().count();
     if constexpr (!std::is_same_v<Rule, Zigzag>) return static_cast<std::uint64_t>(ms);
@@ -270,8 +270,9 @@ V number_to(std::uint64_t number, const Rule& rule, Place place, Reader& reader)
   } else if constexpr (std::is_enum_v<V>) {
     const auto& all = kEnumerators<V>;
     const auto n = static_cast<std::int32_t>(number);
-    if (n > 0 && static_cast<std::size_t>(n) <= all.size()) {
-      return all[static_cast<std::size_t>(n) - 1];
+    const std::int64_t nth = std::int64_t{n} - (std::is_same_v<Rule, Later> ? 0 : 1);
+    if (nth >= 0 && static_cast<std::size_t>(nth) < all.size()) {
+      return all[static_cast<std::size_t>(nth)];
     }
     if (reader.present(place, n != 0)) {
       reader.refuse(place, "has the unknown number " + std::to_string(n));

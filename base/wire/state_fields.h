@@ -21,6 +21,8 @@ inline constexpr Range kPid{0, std::numeric_limits<std::int32_t>::max()};
 ENUMERATORS(NodeState, Alive, Failed, Left);
 ENUMERATORS(Phase, Pending, Starting, Running, Ready, Backoff, Done, Stopping, Stopped, Refused);
 ENUMERATORS(Wanted, Run, Stop);
+ENUMERATORS(Maintenance, None, Cordoned, Draining);
+ENUMERATORS(Standing, Standby, Promoting, Active, Demoting, Unfit);
 ENUMERATORS(MatchKind, Equal, NotEqual, Like, NotLike, Regex, NotRegex);
 ENUMERATORS(Code,
             InvalidArgument,
@@ -55,7 +57,14 @@ MESSAGE(NodeInfo,
         field(12, "takes_no_root_workloads", &T::takes_root_workloads, Inverted{}),
         field(13, "state_version", &T::state_version, Unsaid{kStateVersionUnsaid}),
         list(14, "drivers", &T::drivers, kTextsMax, Text{kLabelBytesMax}),
-        list(15, "limits", &T::limits, kTextsMax, Text{kLabelBytesMax}));
+        list(15, "limits", &T::limits, kTextsMax, Text{kLabelBytesMax}),
+        list(16, "fencers", &T::fencers, kTextsMax, Text{kLabelBytesMax}),
+        pairs(17, "volumes", &T::volumes));
+
+MESSAGE(Setback,
+        "setback",
+        field(1, "at_ms", &T::at),
+        field(2, "what", &T::what, Text{kTextBytesMax}));
 
 MESSAGE(Parting, "parting", field(1, "return_within_ms", &T::return_within_ms));
 
@@ -66,7 +75,10 @@ MESSAGE(NodeRecord,
         field(3, "state", &T::state),
         field(4, "since_ms", &T::since),
         field(5, "cut_off", &T::cut_off),
-        field(6, "parting", &T::parting));
+        field(6, "parting", &T::parting),
+        field(7, "maintenance", &T::maintenance, Later{}),
+        field(8, "drain_by_ms", &T::drain_by),
+        list(9, "setbacks", &T::setbacks, 16 * kSetbacksMax));
 
 MESSAGE(FormerSpec,
         "former_spec",
@@ -79,7 +91,9 @@ MESSAGE(WorkloadRecord,
         field(2, "spec", &T::spec, Required{}),
         field(3, "revision", &T::revision),
         field(4, "applied_at_ms", &T::applied_at),
-        list(5, "former", &T::former, 16 * kFormerSpecsMax));
+        list(5, "former", &T::former, 16 * kFormerSpecsMax),
+        field(6, "unmanaged", &T::unmanaged),
+        list(7, "setbacks", &T::setbacks, 16 * kSetbacksMax));
 
 MESSAGE(InstanceStatus,
         "instance_status",
@@ -91,7 +105,8 @@ MESSAGE(InstanceStatus,
         field(6, "why", &T::why, Text{kTextBytesMax}),
         field(7, "failed", &T::failed),
         field(8, "probe", &T::probe, Text{kTextBytesMax}),
-        field(9, "next_start_ms", &T::next_start));
+        field(9, "next_start_ms", &T::next_start),
+        field(10, "standing", &T::standing, Later{}));
 
 MESSAGE(Placement,
         "placement",
@@ -109,7 +124,11 @@ MESSAGE(Placement,
         field(12, "status", &T::status, Required{}),
         field(13, "port", &T::port),
         field(14, "resources", &T::resources, Optional{}),
-        list(15, "given_up_on", &T::given_up_on, kTextsMax, Name{}));
+        list(15, "given_up_on", &T::given_up_on, kTextsMax, Name{}),
+        field(16, "lease_ns", &T::lease),
+        field(17, "exclusive", &T::exclusive),
+        field(18, "active", &T::active),
+        field(19, "failed_promotions", &T::failed_promotions));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,
@@ -124,6 +143,17 @@ MESSAGE(EventRecord,
         field(3, "kind", &T::kind, Text{kLabelBytesMax}),
         field(4, "subject", &T::subject, Text{kLabelBytesMax}),
         field(5, "text", &T::text, Text{kTextBytesMax}));
+
+MESSAGE(Decision,
+        "decision",
+        field(1, "event", &T::event, Required{}),
+        field(2, "workload", &T::workload, NameOrNone{}),
+        list(3, "grounds", &T::grounds, kTextsMax, Text{kTextBytesMax}));
+
+MESSAGE(Brake,
+        "brake",
+        field(1, "since_ms", &T::since),
+        list(2, "nodes", &T::nodes, kNodesMax, Name{}));
 
 MESSAGE(AlertRecord,
         "alert_record",
@@ -240,6 +270,9 @@ MESSAGE(ClusterState,
         group(&StoredRequests::clock,
               field(29, "requests_clock_ms", &RequestClock::ms),
               field(30, "requests_last_ms", &RequestClock::last)),
+        field(31, "brake", &T::brake),
+        field(32, "brake_released_ms", &T::brake_released),
+        list(33, "decisions", &T::decisions, 4 * kDecisionsMax),
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::requests));

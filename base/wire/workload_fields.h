@@ -11,6 +11,8 @@ inline constexpr Range kThreshold{1, 1'000'000};
 
 ENUMERATORS(ProbeKind, Http, Tcp, Exec, Grpc);
 ENUMERATORS(RestartWhen, Always, OnFailure, Never);
+ENUMERATORS(OnReturn, KeepReplacement, KeepOriginal, BestScore, LongestRunning);
+ENUMERATORS(Strategy, Spread, Binpack);
 
 MESSAGE(Address, "address", field(1, "host", &T::host, Host{}), field(2, "port", &T::port));
 
@@ -57,6 +59,21 @@ MESSAGE(Constraint,
         field(2, "equal", &T::equal),
         field(3, "value", &T::value, Text{kTextBytesMax}));
 
+MESSAGE(FloatingAddress,
+        "floating_address",
+        field(1, "ip", &T::ip, Text{kHostBytesMax}),
+        field(2, "interface", &T::interface, Text{kHostBytesMax}));
+
+MESSAGE(GroupSpec,
+        "group",
+        field(1, "standbys", &T::standbys),
+        list(2, "promote", &T::promote, kTextsMax, Text{kArgumentBytesMax}),
+        list(3, "demote", &T::demote, kTextsMax, Text{kArgumentBytesMax}),
+        list(4, "check", &T::check, kTextsMax, Text{kArgumentBytesMax}),
+        field(5, "timeout_ns", &T::timeout),
+        field(6, "prefer", &T::prefer, NameOrNone{}),
+        field(7, "failback", &T::failback));
+
 MESSAGE(WorkloadSpec,
         "workload_spec",
         field(1, "name", &T::name, Name{}),
@@ -85,6 +102,17 @@ MESSAGE(WorkloadSpec,
         field(24, "image", &T::image, Text{kLabelBytesMax}),
         list(25, "ports", &T::ports, kTextsMax, Text{kLabelBytesMax}),
         list(26, "volumes", &T::volumes, kTextsMax, Text{kTextBytesMax}),
-        field(27, "prefetch", &T::prefetch));
+        field(27, "prefetch", &T::prefetch),
+        field(28, "exclusive", &T::exclusive),
+        field(29, "lease_ns", &T::lease),
+        field(30, "floating_address", &T::floating_address),
+        field(31, "group", &T::group),
+        field(32, "on_return", &T::on_return, Later{}),
+        field(33, "priority", &T::priority),
+        field(34, "strategy", &T::strategy, Later{}),
+        list(35, "affinity", &T::affinity, kTextsMax),
+        list(36, "anti_affinity", &T::anti_affinity, kTextsMax, Name{}),
+        list(37, "host_volumes", &T::host_volumes, kTextsMax, Name{}),
+        list(38, "after", &T::after, kTextsMax, Name{}));
 
 }  // namespace muster::protobuf

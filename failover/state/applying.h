@@ -50,6 +50,18 @@ class Applying {
   Said operator()(const ReportInstances& c);
   Said operator()(const MarkUnplaceable& c);
 
+  // commands_failover.cpp
+  Said operator()(const Activate& c);
+  Said operator()(const SwitchOver& c);
+  Said operator()(const MaintainNode& c);
+  Said operator()(const ManageWorkload& c);
+  Said operator()(const SetBrake& c);
+  Said operator()(const ReleaseBrake& c);
+  Said operator()(const Acknowledge& c);
+
+  // commands.cpp
+  Said operator()(const NoteCommit& c);
+
   // commands_alerts.cpp
   Said operator()(const AlertFiring& c);
   Said operator()(const AlertResolved& c);
@@ -93,6 +105,13 @@ class Applying {
   // Those of its copies that are tried again when it is applied anew.
   [[nodiscard]] std::set<InstanceId> given_up_everywhere(const WorkloadRecord& record) const;
   void take_over(Placement& placement);  // from the one that it replaces
+  // commands_failover.cpp
+  // What it claims or waits for does not go with the other workloads: Conflict.
+  [[nodiscard]] Status check_beside_others(const WorkloadSpec& spec) const;
+  void count_move(const Placement& placement);   // if a failure has forced it
+  void stop_others(const Placement& placement);  // than this exclusive one
+  Said activate(InstanceId instance, const std::string& reason, std::vector<std::string> grounds);
+  void add_setback(std::vector<Setback>& setbacks, std::string what) const;
   // Forgets the former specs that no copy runs any more.
   void prune_former(const std::string& workload);
   void key_changed(std::string key, bool prefix);
@@ -104,8 +123,11 @@ class Applying {
   void purge_tokens();
   [[nodiscard]] Status make_room_for_revoked(std::size_t more);
 
-  void event(const char* kind, std::string about_what, std::string text);
-  void event_at(WallTime at, std::string kind, std::string about_what, std::string text);
+  // `grounds`: Decision::grounds.
+  void event(const char* kind, std::string about_what, std::string text,
+             std::vector<std::string> grounds = {});
+  void event_at(WallTime at, std::string kind, std::string about_what, std::string text,
+                std::vector<std::string> grounds = {});
   // " by NAME from ADDRESS"; empty for the cluster's own decisions.
   [[nodiscard]] std::string on_behalf() const;
 
@@ -116,6 +138,13 @@ class Applying {
   std::uint32_t version_;
   std::uint64_t token_ = 0;
 };
+
+inline constexpr std::uint32_t kFailoverSince =
+    6;  // version that counts setbacks and keeps decisions
+
+[[nodiscard]] tl::unexpected<Error> no_node(const NodeName& name);
+[[nodiscard]] tl::unexpected<Error> no_workload(const std::string& name);
+[[nodiscard]] tl::unexpected<Error> gone(InstanceId instance);
 
 // "instance 4 of web on n1", "instance/4".
 [[nodiscard]] std::string about(const Placement& placement);

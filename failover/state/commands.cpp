@@ -56,16 +56,20 @@ void remember(ClusterState& state, const Command& command, const Result<Outcome>
 
 }  // namespace
 
-void Applying::event(const char* kind, std::string about_what, std::string text) {
-  event_at(at_, kind, std::move(about_what), std::move(text));
+void Applying::event(const char* kind, std::string about_what, std::string text,
+                     std::vector<std::string> grounds) {
+  event_at(at_, kind, std::move(about_what), std::move(text), std::move(grounds));
 }
 
-void Applying::event_at(WallTime at, std::string kind, std::string about_what, std::string text) {
+void Applying::event_at(WallTime at, std::string kind, std::string about_what, std::string text,
+                        std::vector<std::string> /*grounds*/) {
   if (text.size() > kEventTextBytesMax) text.resize(kEventTextBytesMax);  // or nobody could read it
   state_.events.push_back(
       {state_.next_event++, at, std::move(kind), std::move(about_what), std::move(text)});
   while (state_.events.size() > kEventsMax) state_.events.pop_front();
 }
+
+Applying::Said Applying::operator()(const NoteCommit& /*c*/) { return "noted"; }
 
 std::string Applying::on_behalf() const {
   if (!by_.somebody()) return {};

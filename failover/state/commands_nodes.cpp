@@ -3,14 +3,11 @@
 #include "failover/state/applying.h"
 
 namespace muster::failover {
-namespace {
 
 tl::unexpected<Error> no_node(const NodeName& name) {
   return fail(Code::NotFound,
               "no node is named " + in_quotes(name) + ": `muster nodes` lists those there are");
 }
-
-}  // namespace
 
 Applying::Said Applying::operator()(const CoordinatorElected& c) {
   const std::string before = state_.coordinator;
@@ -118,6 +115,8 @@ Applying::Said Applying::down(const NodeName& name, NodeState to, const char* ki
   record.cut_off = false;
   record.parting.reset();
   record.since = at_;
+  if (to == NodeState::Failed && version_ >= kFailoverSince)
+    add_setback(record.setbacks, "it failed");
   // Its copies may still run there: they stay on record as lost until the node says otherwise.
   for (auto& [id, placement] : state_.placements.edit()) {
     if (placement.node == name) placement.lost = true;

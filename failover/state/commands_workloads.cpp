@@ -12,6 +12,25 @@ constexpr std::uint32_t kProbesSince = 4;     // version whose events tell what 
 constexpr std::uint32_t kNextStartSince = 5;  // and when a copy is started again
 constexpr std::uint32_t kOutcomesSince = 5;   // and that it failed, and when a probe answered
 
+// Another number of copies makes those that there are no worse, nor do other wishes for the next.
+bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
+  WorkloadSpec counted = one;
+  counted.replicas = other.replicas;
+  counted.on_return = other.on_return;
+  counted.priority = other.priority;
+  counted.strategy = other.strategy;
+  counted.affinity = other.affinity;
+  counted.after = other.after;
+  if (counted.group && other.group) {
+    counted.group->standbys = other.group->standbys;
+    counted.group->prefer = other.group->prefer;
+    counted.group->failback = other.group->failback;
+  }
+  return counted == other;
+}
+
+}  // namespace
+
 tl::unexpected<Error> gone(InstanceId instance) {
   return fail(Code::NotFound, "instance " + std::to_string(instance) + " is not on record");
 }
@@ -19,15 +38,6 @@ tl::unexpected<Error> no_workload(const std::string& name) {
   return fail(Code::NotFound,
               "no workload is named \"" + name + "\": `muster workloads` lists those there are");
 }
-
-// Another number of copies makes those that there are no worse.
-bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
-  WorkloadSpec counted = one;
-  counted.replicas = other.replicas;
-  return counted == other;
-}
-
-}  // namespace
 
 std::string about(const Placement& placement) {
   return "instance " + std::to_string(placement.instance) + " of " + placement.workload + " on " +
@@ -38,6 +48,7 @@ std::string subject(const Placement& placement) {
 }
 
 Applying::Said Applying::operator()(const PutWorkload& c) {
+  if (Status ok = check_beside_others(c.spec); !ok) return tl::unexpected(ok.error());
   WorkloadRecord& record = state_.workloads[c.spec.name];
   const bool fresh = record.spec.name.empty();
   const std::set<InstanceId> failed = given_up_everywhere(record);
@@ -139,9 +150,13 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   placement.reason = c.reason;
   placement.status.instance = placement.instance;
   placement.status.at = at_;
+  placement.lease = lease_of(workload->second.spec);
+  placement.exclusive = workload->second.spec.exclusive;
   take_over(placement);
   const std::string text = about(placement) + " placed: " + c.reason;
-  event("placed", subject(placement), text);
+  event("placed", subject(placement), text, c.grounds);
+  if (placement.exclusive) stop_others(placement);
+  if (version_ >= kFailoverSince) count_move(placement);
   state_.placements.emplace(placement.instance, std::move(placement));
   return text;
 }
@@ -198,7 +213,15 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     const bool moved = placement.status.phase != status.phase;
     const bool asked =
         version_ >= kProbesSince && !status.probe.empty() && placement.status.probe != status.probe;
-    placement.status = status;
+    const bool turned = std::exchange(placement.status, status).standing != status.standing;
+    if (turned && status.standing == Standing::Unfit) ++placement.failed_promotions;
+    if (turned && status.standing == Standing::Active) placement.failed_promotions = 0;
+    if (turned) {
+      const std::string standing(to_text(status.standing));
+      event_at(
+          std::max(status.at, at_), "member-" + standing, subject(placement),
+          about(placement) + " is " + standing + (status.why.empty() ? "" : ": " + status.why));
+    }
     if (!moved && !asked) continue;
     const bool outcomes = version_ >= kOutcomesSince;
     const bool failed = outcomes && status.phase == Phase::Done && status.failed;

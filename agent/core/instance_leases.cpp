@@ -1,0 +1,203 @@
+// The part of Instance that runs, or is the active one, only under a lease.
+//
+// An exclusive copy: lease, address, start. One of a group: start as a standby; when it is ready
+// and its turn has come, lease, promote, address; and back again in the reverse order. A member of
+// which nobody knows what it is, is ended: every start makes a standby.
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/instance.h"
+
+namespace muster::agent {
+namespace {
+
+// The coordinator has tried the others by then.
+constexpr Duration kUnfitFor = std::chrono::seconds(5);
+
+}  // namespace
+
+void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
+  assignment_.token = assignment.token;
+  assignment_.active = assignment.active;
+  assignment_.members = assignment.members;
+  if (std::exchange(assignment_.unmanaged, assignment.unmanaged) == assignment.unmanaged) return;
+  if (over()) return;
+  if (!std::holds_alternative<Saving>(stage_)) save();
+  if (std::holds_alternative<Awaiting>(stage_)) return launch(now);
+  if (!std::holds_alternative<Up>(stage_) || progress_ != Progress::Up || post_start_due_) return;
+  const bool ready = status_.phase == Phase::Ready;
+  make_checks(now, true);
+  // What was ready is taken to be so until its probe says otherwise.
+  if (ready && readiness_) readiness_->probe.adopt(true);
+  if (!ready && !assignment_.unmanaged) enter(Up{}, phase_up(), "", now);
+}
+
+void Instance::adopt_lease(std::optional<Instant> guarded_until, Instant now) {
+  if (lease_of(spec()) == Duration{0}) return;
+  tenure_.emplace(status_.instance, lease_of(spec()));
+  if (guarded_until) tenure_->resume(*guarded_until);
+  if (spec().exclusive || !(guarded_until || assignment_.active)) return;
+  promoted_ = true;
+  assignment_.active = true;  // until the coordinator says otherwise
+  stand(Standing::Active, status_.why);
+  // Whether its promotion had ended nobody knows.
+  if (tenure_->held(now) && !hook_ && !command_of(spec(), Hook::Promote).empty()) {
+    begin_hook(Hook::Promote, now + spec().group->timeout, now);
+  }
+}
+
+void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
+  if (tenure_) tenure_->on_answer(answer, sent_at, now);
+}
+
+void Instance::doubt_lease(Instant now) {
+  if (tenure_) tenure_->doubt(now);
+}
+
+void Instance::on(const AddressChanged& event, Instant /*now*/) {
+  if (tenure_) tenure_->on(event);
+}
+
+std::string Instance::why_no_lease() const {
+  const std::string& refusal = tenure_->refusal();
+  return "waits for its lease" + (refusal.empty() ? "" : ": " + refusal);
+}
+
+std::string Instance::why_not_yet(Instant now) const {
+  if (assignment_.unmanaged) return "is not started while its workload is not managed";
+  if (!spec().exclusive) return "";
+  if (!tenure_->held(now)) return why_no_lease();
+  if (!spec().floating_address || tenure_->has_address()) return "";
+  return "waits for its address" + (tenure_->address() ? ": " + tenure_->address()->why : "");
+}
+
+Tenure::Needs Instance::needs() const {
+  const bool there = runs() || std::holds_alternative<Launching>(stage_);
+  if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_};
+  const bool candidate = assignment_.active && !assignment_.unmanaged &&
+                         status_.standing == Standing::Standby && status_.phase == Phase::Ready;
+  const bool promoting = status_.standing == Standing::Promoting && !hook_;
+  return {promoted_ || candidate, promoted_ && (promoting || status_.standing == Standing::Active),
+          promoted_ && spec().group, status_.pid, start_time_};
+}
+
+void Instance::align(Instant now) {
+  if (tenure_) align(needs(), now);
+}
+
+void Instance::align(const Tenure::Needs& wanted, Instant now) {
+  for (TenureEffect& effect : tenure_->align(wanted, spec(), now)) {
+    std::visit([&](auto& what) { context_.effects.emplace_back(std::move(what)); }, effect);
+  }
+}
+
+void Instance::heed_lease(Instant now) {
+  if (!tenure_) return;
+  if (!tenure_->held(now)) {
+    if (runs() && needs().processes) fence(now);
+    if (promoted_ && !spec().group) {
+      promoted_ = false;
+      stand(Standing::Standby, "its lease has run out");
+    }
+  }
+  if (std::holds_alternative<Awaiting>(stage_)) launch(now);
+  if (!spec().exclusive && std::holds_alternative<Up>(stage_)) heed_turn(now);
+  align(now);
+}
+
+// No hook delays it, and no renewal that comes late takes it back.
+void Instance::fence(Instant now) {
+  const auto* ending = std::get_if<Ending>(&stage_);
+  if (ending != nullptr && ending->fenced) return;
+  Ending fenced = ending != nullptr ? *ending : Ending{kNever, "its lease has run out"};
+  fenced.kill_at = std::min(fenced.kill_at, std::max(tenure_->kill_at(), now));
+  fenced.fenced = true;
+  const bool late = fenced.kill_at <= now;
+  drop_hook();
+  drop_checks();
+  if (promoted_ && status_.standing != Standing::Unfit) status_.standing = Standing::Demoting;
+  enter(fenced, fenced.doom.empty() ? Phase::Stopping : Phase::Running, "its lease has run out",
+        now);
+  signal(late ? Signal::Kill : Signal::Terminate);
+}
+
+void Instance::heed_turn(Instant now) {
+  const Standing standing = status_.standing;
+  const bool up = standing == Standing::Promoting || standing == Standing::Active;
+  if (up && !assignment_.active) return demote(now);
+  if (standing == Standing::Standby && needs().lease) {
+    return tenure_->held(now) ? promote(now) : stand(standing, why_no_lease());
+  }
+  if (!up || hook_) return;
+  const std::optional<AddressChanged>& address = tenure_->address();
+  if (!spec().floating_address || tenure_->has_address()) {
+    if (standing != Standing::Active) stand(Standing::Active, "");
+  } else if (address && address->state == AddressChanged::State::Impossible) {
+    unfit(address->why, now);
+  } else if (address) {
+    stand(Standing::Promoting, "waits for its address: " + address->why);
+  }
+}
+
+void Instance::promote(Instant now) {
+  promoted_ = true;
+  save();
+  stand(Standing::Promoting, "");
+  if (command_of(spec(), Hook::Promote).empty()) return heed_turn(now);
+  // Its fencer knows of it first, and its address comes last.
+  Tenure::Needs first = needs();
+  first.address = false;
+  align(first, now);
+  begin_hook(Hook::Promote, now + spec().group->timeout, now);
+}
+
+void Instance::demote(Instant now) {
+  const bool half = hook_.has_value();  // its promotion is broken off
+  drop_hook();
+  stand(Standing::Demoting, "");
+  align(now);  // its address goes first
+  if (half) return on_group_hook(Hook::Demote, "its promotion was broken off", now);
+  if (!command_of(spec(), Hook::Demote).empty()) {
+    return begin_hook(Hook::Demote, now + spec().group->timeout, now);
+  }
+  const bool changed = !command_of(spec(), Hook::Promote).empty();
+  on_group_hook(Hook::Demote, changed ? "without group.demote a restart makes it a standby" : "",
+                now);
+}
+
+void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now) {
+  if (auto* ending = std::get_if<Ending>(&stage_)) {  // it keeps its lease until it has ended
+    ending->remark = failure;
+    return terminate(ending->kill_at, now);
+  }
+  if (hook == Hook::Promote) return failure.empty() ? heed_turn(now) : unfit(failure, now);
+  if (!failure.empty()) return doom(std::min(spec().stop_grace, lease_of(spec())), failure, now);
+  promoted_ = false;
+  save();
+  stand(Standing::Standby, "");
+}
+
+void Instance::unfit(const std::string& why, Instant now) {
+  stand(Standing::Unfit, why);
+  fit_at_ = now + kUnfitFor;
+  // The next candidate waits for its end.
+  if (spec().group) return doom(std::min(spec().stop_grace, lease_of(spec())), why, now);
+  promoted_ = false;
+}
+
+void Instance::stand(Standing standing, const std::string& why) {
+  fit_at_ = kNever;
+  // Of a copy that does not serve, the reason for that matters more.
+  const bool says = status_.phase == Phase::Ready && status_.why != why;
+  if (standing == status_.standing && !says) return;
+  status_.standing = standing;
+  if (says) status_.why = why;
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
+void Instance::step_back() {
+  if (!std::exchange(promoted_, false)) return;
+  if (status_.standing != Standing::Unfit) status_.standing = Standing::Standby;
+}
+
+}  // namespace muster::agent

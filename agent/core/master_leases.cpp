@@ -1,0 +1,67 @@
+// The part of Master that stands behind the coordinator's leases, and gives its office up in time.
+#include "agent/core/master.h"
+#include "base/quantity.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kYieldEvery = std::chrono::seconds(1);
+
+}  // namespace
+
+// A linearizable read of nothing: a quorum has echoed a probe that was sent after now.
+void Master::confirm_lead(Instant now) {
+  if (!coordinating_) return;
+  coordinating_->confirming = ++last_read_;
+  engine_->read(last_read_, now);
+}
+
+bool Master::on_confirmed(std::uint64_t read, bool leads) {
+  if (!coordinating_ || coordinating_->confirming != read) return false;
+  coordinator_.on_confirmed(leads);
+  return true;
+}
+
+Status Master::check_lease(const WorkloadSpec& spec) const {
+  const Duration lease = lease_of(spec);
+  if (lease == Duration{0} || lease >= options_.lease_min) return {};
+  return fail(Code::InvalidArgument,
+              "lease: " + duration_text(lease) + " is shorter than the " +
+                  duration_text(options_.lease_min) +
+                  " that this cluster's membership needs to notice a death, so that a healthy copy "
+                  "would be ended: write that or more");
+}
+
+MasterId Master::successor(Instant now) const {
+  if (!coordinating_) return 0;
+  const ClusterState& state = *state_;
+  MasterId best = 0;
+  raft::Index furthest = 0;
+  for (const ServerView& server : servers_view()) {
+    const auto node = state.nodes.find(server.name);
+    if (!server.voter || server.name == self_ || node == state.nodes.end()) continue;
+    const bool heard =
+        server.last_contact != kNever && now - server.last_contact < options_.raft.election_timeout;
+    const bool stays =
+        node->second.state == NodeState::Alive && !node->second.vacates() && !node->second.parting;
+    if (!heard || !stays || server.disk_failing || server.match < furthest) continue;
+    best = electorate_.id_of(server.name);
+    furthest = server.match;
+  }
+  return best;
+}
+
+void Master::yield_lead(Instant now) {
+  if (!coordinating_ || now < coordinating_->yield_not_before) return;
+  const ClusterState& state = *state_;
+  const auto own = state.nodes.find(self_);
+  // An agent before this one may have been leaving.
+  if (own == state.nodes.end() || own->second.info.boot != boot_ || !own->second.vacates()) return;
+  const MasterId next = successor(now);
+  if (next == 0 || !engine_->transfer(next, now)) return;
+  coordinating_->yield_not_before = now + kYieldEvery;
+  emit(Notice{Level::Info, "handing leadership over to " + electorate_.name_of(next) +
+                               ": this node is being vacated"});
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,30 @@
+// Who puts floating addresses on their interfaces, and takes them off?
+//
+// A driver. Called on the control thread, on which its Events come too, never from within a call.
+#pragma once
+
+#include <memory>
+
+#include "agent/core/events.h"
+#include "agent/core/tenure.h"
+
+namespace asio {
+class io_context;
+}
+
+namespace muster::agent {
+
+class AsioAddresses {
+ public:
+  AsioAddresses(asio::io_context& io, Happened happened);
+  ~AsioAddresses();
+
+  void hold(const HoldAddress& order);
+  void drop(const DropAddress& order);
+
+ private:
+  class Impl;
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace muster::agent

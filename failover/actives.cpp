@@ -1,0 +1,115 @@
+#include "failover/actives.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "failover/reconcile.h"
+
+namespace muster::failover {
+namespace {
+
+std::string named(const Placement& copy) {
+  return "instance " + std::to_string(copy.instance) + " on " + copy.node;
+}
+
+bool vacated(const ClusterState& state, const Placement& copy) {
+  const auto node = state.nodes.find(copy.node);
+  return node != state.nodes.end() && node->second.vacates();
+}
+
+// What keeps it from serving; empty: nothing.
+std::string trouble_of(const ClusterState& state, const Placement& copy) {
+  const auto node = state.nodes.find(copy.node);
+  if (copy.lost || node == state.nodes.end()) return "is lost with its node";
+  if (node->second.cut_off) return "is on a node that cannot renew a lease";
+  if (copy.wanted == Wanted::Stop) return "is ending";
+  if (copy.lease == Duration{0} || copy.exclusive) return "is of a revision without standbys";
+  const InstanceStatus& status = copy.status;
+  const std::string why = status.why.empty() ? "" : ": " + status.why;
+  if (status.standing == Standing::Unfit) return "could not be made active" + why;
+  if (status.phase == Phase::Ready) return "";
+  // An agent that has only begun anew has asked nothing yet.
+  if (copy.active && status.standing != Standing::Standby && status.probe.empty() &&
+      status.why == kAdopted) {
+    return "";
+  }
+  return "is not ready (" + std::string(to_text(status.phase)) + why + ")";
+}
+
+std::string why_no_candidate(const ClusterState& state, const Placement& copy) {
+  if (std::string trouble = trouble_of(state, copy); !trouble.empty()) return trouble;
+  if (copy.status.standing != Standing::Standby) return "is not a standby yet";
+  return "";
+}
+
+// Why a copy that serves gives way to `next`; empty: it does not.
+std::string why_give_way(const ClusterState& state, const WorkloadRecord& record,
+                         const Placement& active, const Placement& next) {
+  if (vacated(state, next)) return "";
+  if (vacated(state, active)) return active.node + " is being vacated";
+  if (next.failed_promotions != 0 || next.revision != record.revision) return "";
+  if (active.revision != record.revision) {
+    return "it is of revision " + std::to_string(record.revision) + ", and " + named(active) +
+           " is not";
+  }
+  const std::optional<GroupSpec>& group = record.spec.group;
+  const bool back = group && group->failback && group->prefer == next.node;
+  return back ? next.node + " is preferred, and well again" : "";
+}
+
+}  // namespace
+
+Succession succession(const ClusterState& state, const WorkloadRecord& record,
+                      const Placements& copies) {
+  const std::string preferred = record.spec.group ? record.spec.group->prefer : "";
+  const auto rank = [&](const Placement* copy) {
+    return std::tuple(copy->failed_promotions, vacated(state, *copy),
+                      copy->revision != record.revision, copy->node != preferred, copy->instance);
+  };
+  const Placement* active = nullptr;
+  const Placement* best = nullptr;
+  bool starts = false;  // the preferred one, for the first time
+  for (const Placement* copy : copies) {
+    if (copy->active) active = copy;
+    const Phase phase = copy->status.phase;
+    starts = starts || (copy->node == preferred && !copy->lost && copy->status.probe.empty() &&
+                        copy->wanted == Wanted::Run && copy->status.restarts == 0 &&
+                        (phase == Phase::Pending || phase == Phase::Starting ||
+                         (phase == Phase::Running && copy->status.why.empty())));
+    if (copy->active || !why_no_candidate(state, *copy).empty()) continue;
+    if (best == nullptr || rank(copy) < rank(best)) best = copy;
+  }
+  const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
+  if (active == nullptr && starts)
+    return {{}, "the copy on " + preferred + ", which is preferred, starts"};
+  if (best == nullptr && active == nullptr) {
+    return {{}, record.spec.replicas == 0 ? "" : "no copy is ready to be made active"};
+  }
+  if (best == nullptr && !trouble.empty()) {
+    return {{}, named(*active) + " " + trouble + ", and no standby is ready"};
+  }
+  const std::string reason = active == nullptr  ? "none is active"
+                             : !trouble.empty() ? named(*active) + " " + trouble
+                             : best != nullptr  ? why_give_way(state, record, *active, *best)
+                                                : "";
+  if (reason.empty()) {
+    const InstanceStatus& status = active->status;
+    if (status.standing == Standing::Active) return {};
+    return {
+        {},
+        named(*active) + " is being made active" + (status.why.empty() ? "" : ": " + status.why)};
+  }
+  Activate activate{best->instance, reason,
+                    !trouble.empty() && (active->lost || active->wanted == Wanted::Run)};
+  for (const Placement* copy : copies) {
+    constexpr std::size_t kGroundsMax = 16;
+    if (copy == best || copy == active || activate.grounds.size() == kGroundsMax) continue;
+    const std::string why = why_no_candidate(state, *copy);
+    activate.grounds.push_back(named(*copy) + " " +
+                               (why.empty() ? "is a candidate of lower rank" : why));
+  }
+  return {std::move(activate), named(*best) + " is being made active"};
+}
+
+}  // namespace muster::failover

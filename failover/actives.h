@@ -1,0 +1,29 @@
+// Which copy of a group, or of a workload with an address, shall be the active one?
+//
+// A pure function. It only says whose turn it is: failover/lease_table.h has that one wait until
+// the one before has been demoted or has ended.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/cluster_state.h"
+#include "base/command.h"
+#include "failover/copies_by.h"
+
+namespace muster::failover {
+
+struct Succession {
+  std::optional<Activate> activate{};  // nothing: it stays as it is
+  std::string wait{};                  // why no copy is active, for people; empty: one is
+};
+
+// The active one stays while it is ready, and else as long as there is no candidate: a ready
+// standby. It gives way in order (Activate::forced is false) when its node is vacated, when it is
+// of an earlier revision than a candidate, and for group.failback. The best candidate has failed
+// the fewest promotions; then is of the wanted revision; is the preferred one; is the oldest.
+// `copies`: all of the workload. Pre: has_active(record.spec).
+[[nodiscard]] Succession succession(const ClusterState& state, const WorkloadRecord& record,
+                                    const Placements& copies);
+
+}  // namespace muster::failover

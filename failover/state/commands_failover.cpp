@@ -1,0 +1,227 @@
+// Commands about who is active, what is maintained, and what holds moves back.
+#include <algorithm>
+#include <utility>
+
+#include "base/ip_address.h"
+#include "base/quantity.h"
+#include "failover/state/applying.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr Duration kDrainMax = std::chrono::hours(24 * 30);
+constexpr std::size_t kBrakeCommentBytesMax = 1024;
+
+std::optional<IpAddress> ip_of(const WorkloadSpec& spec) {
+  const auto prefix =
+      spec.floating_address ? parse_prefix(spec.floating_address->ip) : std::nullopt;
+  return prefix ? std::optional(prefix->ip) : std::nullopt;
+}
+
+// One of those that `spec` waits for, at whatever remove, that waits for it; empty: none does.
+std::string waits_in_turn(const ClusterState& state, const WorkloadSpec& spec) {
+  std::set<std::string> seen(spec.after.begin(), spec.after.end());
+  for (std::vector<std::string> open = spec.after; !open.empty();) {
+    const auto found = state.workloads.find(open.back());
+    open.pop_back();
+    if (found == state.workloads.end()) continue;
+    for (const std::string& next : found->second.spec.after) {
+      if (next == spec.name) return found->first;
+      if (seen.insert(next).second) open.push_back(next);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Status Applying::check_beside_others(const WorkloadSpec& spec) const {
+  const ClusterState& state = state_;
+  if (const std::string other = waits_in_turn(state, spec); !other.empty()) {
+    return fail(Code::Conflict, "after: " + other + " starts after " + spec.name +
+                                    ", so neither could ever start: nothing was changed");
+  }
+  const std::optional<IpAddress> ip = ip_of(spec);
+  if (!ip) return {};
+  const std::string taken = "floatingAddress: " + ip->text() + " is the address of ";
+  for (const auto& [name, record] : state.workloads) {
+    if (name == spec.name || ip_of(record.spec) != ip) continue;
+    return fail(Code::Conflict, taken + "workload " + name + ": stop that one, or take another");
+  }
+  for (const auto& [name, node] : state.nodes) {
+    if (parse_ip(node.info.rpc.host) != ip) continue;
+    return fail(Code::Conflict, taken + "node " + name + ": take one that no machine has");
+  }
+  return {};
+}
+
+void Applying::add_setback(std::vector<Setback>& setbacks, std::string what) const {
+  setbacks.push_back({at_, std::move(what)});
+  if (setbacks.size() > kSetbacksMax) setbacks.erase(setbacks.begin());
+}
+
+// All copies that one failure of a node moves count as one.
+void Applying::count_move(const Placement& placement) {
+  const ClusterState& state = state_;
+  const auto before = state.placements.find(placement.replaces);
+  if (before == state.placements.end()) return;
+  const auto node = state.nodes.find(before->second.node);
+  if (node == state.nodes.end()) return;
+  const bool failed = node->second.state == NodeState::Failed;
+  // Of a group it is the change of the active member that counts.
+  if ((!failed && !node->second.cut_off) || before->second.active) return;
+  const std::string what = "moved off " + node->first;
+  std::vector<Setback>& setbacks = state_.workloads[placement.workload].setbacks;
+  const bool counted =
+      failed && std::any_of(setbacks.begin(), setbacks.end(), [&](const auto& one) {
+        return one.what == what && one.at >= node->second.since;
+      });
+  if (!counted) add_setback(setbacks, what);
+}
+
+// So the one copy that may take the lease is the one with the highest fencing token.
+void Applying::stop_others(const Placement& placement) {
+  std::vector<InstanceId> others;
+  for (const auto& [id, other] : std::as_const(state_).placements) {
+    if (other.workload == placement.workload && other.wanted == Wanted::Run) others.push_back(id);
+  }
+  for (const InstanceId id : others) {
+    const Said stopped = (*this)(StopInstance{
+        id, "it is exclusive, and instance " + std::to_string(placement.instance) + " follows it"});
+    CHECK(stopped.has_value());
+  }
+}
+
+Applying::Said Applying::activate(InstanceId instance, const std::string& reason,
+                                  std::vector<std::string> grounds) {
+  Placement& chosen = state_.placements[instance];
+  for (auto& [id, other] : state_.placements.edit()) {
+    if (other.workload == chosen.workload) other.active = id == instance;
+  }
+  chosen.token = state_.next_token++;
+  const std::string text = about(chosen) + " is to be the active one: " + reason;
+  event("activated", subject(chosen), text + on_behalf(), std::move(grounds));
+  return text;
+}
+
+Applying::Said Applying::operator()(const Activate& c) {
+  const ClusterState& state = state_;
+  const auto found = state.placements.find(c.instance);
+  if (found == state.placements.end()) return gone(c.instance);
+  const Placement copy = found->second;
+  if (!state.workloads.contains(copy.workload)) return no_workload(copy.workload);
+  if (copy.active) return about(copy) + " is the active one already";
+  if (copy.lease == Duration{0} || copy.exclusive || copy.lost || copy.wanted == Wanted::Stop) {
+    return fail(Code::Conflict, about(copy) + " cannot be made active");
+  }
+  if (c.forced) {
+    add_setback(state_.workloads[copy.workload].setbacks,
+                "failed over to " + copy.node + ": " + c.reason);
+  }
+  return activate(c.instance, c.reason, c.grounds);
+}
+
+Applying::Said Applying::operator()(const SwitchOver& c) {
+  const ClusterState& state = state_;
+  const auto record = state.workloads.find(c.workload);
+  if (record == state.workloads.end()) return no_workload(c.workload);
+  const WorkloadSpec& spec = record->second.spec;
+  const auto refuse = [](const std::string& why) {
+    return fail(Code::Conflict, why + ": nothing was changed");
+  };
+  if (!has_active(spec)) return refuse(c.workload + " has no standbys");
+  if (record->second.unmanaged) return refuse(c.workload + " is not managed");
+  const auto node = state.nodes.find(c.node);
+  if (node == state.nodes.end()) return no_node(c.node);
+  if (node->second.vacates() || node->second.cut_off) {
+    return refuse(c.node + (node->second.cut_off ? " is not registered" : " is being vacated"));
+  }
+  if (spec.group && spec.group->failback && spec.group->prefer != c.node) {
+    return refuse("group.failback would take " + c.workload + " back to " + spec.group->prefer);
+  }
+  for (const auto& [id, copy] : state.placements) {
+    if (copy.workload != c.workload || copy.node != c.node) continue;
+    if (copy.lost || copy.wanted == Wanted::Stop || copy.lease == Duration{0}) continue;
+    if (copy.active) return about(copy) + " is the active one already";
+    if (copy.status.phase != Phase::Ready || copy.status.standing != Standing::Standby) {
+      return refuse(about(copy) + " is no ready standby");
+    }
+    return activate(InstanceId{id}, "asked for", {});
+  }
+  return refuse(c.workload + " has no copy on " + c.node);
+}
+
+Applying::Said Applying::operator()(const MaintainNode& c) {
+  if (!std::as_const(state_).nodes.contains(c.node)) return no_node(c.node);
+  const bool drains = c.mode == Maintenance::Draining;
+  if (drains && (c.deadline <= Duration{0} || c.deadline > kDrainMax)) {
+    return fail(Code::InvalidArgument, "a drain's deadline is more than 0s and at most 720h");
+  }
+  NodeRecord& record = state_.nodes[c.node];
+  const std::string text =
+      c.node + (drains ? " is draining: its work goes elsewhere, and what is left after " +
+                             duration_text(c.deadline) + " is stopped"
+                : c.mode == Maintenance::Cordoned ? " is cordoned: nothing new is placed there"
+                                                  : " takes workloads again");
+  if (record.maintenance == c.mode && !drains) return text;
+  record.maintenance = c.mode;
+  record.drain_by =
+      drains ? at_ + std::chrono::ceil<std::chrono::milliseconds>(c.deadline) : WallTime{};
+  event(drains                            ? "node-draining"
+        : c.mode == Maintenance::Cordoned ? "node-cordoned"
+                                          : "node-uncordoned",
+        "node/" + c.node, text + on_behalf());
+  return text;
+}
+
+Applying::Said Applying::operator()(const ManageWorkload& c) {
+  WorkloadRecord* record = state_.workloads.edit(c.name);
+  if (record == nullptr) return no_workload(c.name);
+  const std::string text = "workload " + c.name +
+                           (c.managed ? " is managed" : " is neither probed, restarted nor moved");
+  if (std::exchange(record->unmanaged, !c.managed) == !c.managed) return text;
+  event(c.managed ? "workload-managed" : "workload-unmanaged", "workload/" + c.name,
+        text + on_behalf());
+  return text;
+}
+
+Applying::Said Applying::operator()(const SetBrake& c) {
+  if (c.nodes.empty() != state_.brake.has_value()) return "the brake is so already";
+  state_.brake = c.nodes.empty() ? std::nullopt : std::optional(Brake{at_, c.nodes});
+  const std::string text =
+      (state_.brake ? "the brake is engaged: " : "the brake is lifted: ") + c.reason;
+  event(state_.brake ? "brake-engaged" : "brake-lifted", "cluster", text);
+  return text;
+}
+
+Applying::Said Applying::operator()(const ReleaseBrake& c) {
+  if (Status ok = check_comment("the comment", c.comment, kBrakeCommentBytesMax); !ok) {
+    return tl::unexpected(ok.error());
+  }
+  if (!state_.brake) return fail(Code::Conflict, "the brake is not engaged: nothing was changed");
+  state_.brake.reset();
+  state_.brake_released = at_;
+  const std::string text = "the brake is released";
+  event("brake-released", "cluster",
+        text + on_behalf() + (c.comment.empty() ? "" : ": " + c.comment));
+  return text + ": the work of failed nodes is moved";
+}
+
+Applying::Said Applying::operator()(const Acknowledge& c) {
+  const bool node = c.workload.empty();
+  const ClusterState& state = state_;
+  if (node && !state.nodes.contains(c.node)) return no_node(c.node);
+  if (!node && !state.workloads.contains(c.workload)) return no_workload(c.workload);
+  const std::size_t count =
+      std::exchange(node ? state_.nodes[c.node].setbacks : state_.workloads[c.workload].setbacks,
+                    {})
+          .size();
+  const std::string& name = node ? c.node : c.workload;
+  if (count == 0) return name + " has nothing to acknowledge";
+  const std::string text = std::to_string(count) + (node ? " failure" : " failover") +
+                           (count == 1 ? "" : "s") + " of " + name + " acknowledged";
+  event("acknowledged", (node ? "node/" : "workload/") + name, text + on_behalf());
+  return text;
+}
+
+}  // namespace muster::failover

@@ -111,6 +111,11 @@ foreach(seeds 1..250 251..500)
   set_tests_properties(sim.consensus.${seeds} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 # Those that begin with one master, as `muster init` does.
+add_test(NAME sim.leases COMMAND muster-sim --mode leases --seeds 1..100 --seconds 60)
+add_test(NAME sim.leases.without_margin COMMAND muster-sim --mode leases --seeds 1..200 --seconds 60
+                                                --without-margin --until-violation)
+set_tests_properties(sim.leases sim.leases.without_margin PROPERTIES LABELS sim TIMEOUT ${patience})
+set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 add_test(NAME sim.consensus.one COMMAND muster-sim --mode consensus --masters 1 --seeds 1..100)
 set_tests_properties(sim.consensus.one PROPERTIES LABELS sim TIMEOUT ${patience})
 

@@ -39,6 +39,7 @@ constexpr std::array kRoutes{
     Route{"GET", "/v1/members", Source::Agent, kViewer, kOwnListing,
           FromView{member_list, Topic::Members}},
     Route{"GET", "/v1/why/node/{name}", Source::Agent, kViewer, "", FromView{why_node}},
+    Route{"GET", "/v1/why/alert/{name}", Source::Cluster, kViewer, "stale", FromView{why_alert}},
     Route{"GET", "/v1/why/workload/{name}", Source::Cluster, kViewer, kListing,
           FromView{why_workload, Topic::Workloads}},
     Route{"GET", "/v1/why/instance/{instance}", Source::Cluster, kViewer, kListing,

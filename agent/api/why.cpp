@@ -7,7 +7,10 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/json.h"
+#include "agent/api/steps.h"
+#include "alerting/rules.h"
 #include "base/problem.h"
+#include "failover/state/decisions.h"
 
 namespace muster::agent {
 namespace {
@@ -174,9 +177,12 @@ json event_json(const MemberEvent& event, const WallAnchor& clock) {
 json cluster_events(const ClusterState& state, const std::string& name) {
   const std::string subject = "node/" + name;
   json list = json::array();
-  for (const EventRecord& event : state.events) {
-    if (event.subject != subject) continue;
-    json one = agent::event_json(event);
+  const std::vector<Decision> all =
+      failover::decisions_about(state, [&](const EventRecord& event, const std::string& /*whose*/) {
+        return event.subject == subject;
+      });
+  for (std::size_t i = all.size() - std::min(all.size(), kStepsMax); i < all.size(); ++i) {
+    json one = agent::event_json(all[i].event);
     one.erase("subject");  // it is who was asked about
     list.push_back(std::move(one));
   }
@@ -229,6 +235,21 @@ std::vector<std::string> explain(const MemberEvent& event, const WallAnchor& clo
               ": look at its load, its network and its clock"};
   }
   return {};
+}
+
+ApiResponse why_alert(const ViewRead& read) {
+  const auto& names = alerting::kAlertNames;
+  if (std::find(names.begin(), names.end(), read.name) == names.end()) {
+    return problem(404, "not found",
+                   "no alert is called " + in_quotes(read.name) + ": there are " +
+                       listed({names.begin(), names.end()}));
+  }
+  const MasterView& master = read.master();
+  const json body{{"name", read.name},
+                  {"events", alert_steps(*master.state, read.name)},
+                  {"stale", !master.has_leader},
+                  {"index", master.state->index}};
+  return indexed(ok_json(body), *master.state);
 }
 
 ApiResponse why_node(const ViewRead& read) {

@@ -1,19 +1,18 @@
 #include "agent/api/workloads.h"
 
 #include <algorithm>
-#include <map>
-#include <optional>
 #include <set>
-#include <string_view>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "agent/api/json.h"
+#include "agent/api/steps.h"
 #include "base/ladder.h"
 #include "base/problem.h"
 #include "failover/copies_by.h"
 #include "failover/placement.h"
+#include "failover/state/decisions.h"
 #include "workloads/workload_json.h"
 
 namespace muster::agent {
@@ -135,54 +134,9 @@ json any_json(const MasterView& master, const std::string& name, const CopiesBy&
 
 // --- what led there ---
 
-// "web" of an event whose text begins with "instance 7 of web on n2"; empty: it is about no copy.
-std::string_view workload_of(const EventRecord& event) {
-  constexpr std::string_view kInstance = "instance/";
-  if (!event.subject.starts_with(kInstance)) return {};
-  const std::string before = "instance " + event.subject.substr(kInstance.size()) + " of ";
-  std::string_view text = event.text;
-  if (!text.starts_with(before)) return {};
-  text.remove_prefix(before.size());
-  return text.substr(0, text.find(' '));
-}
-
-// Nodes that its copies were lost with: why others took their place.
-std::set<std::string> lost_nodes(const ClusterState& state, std::string_view workload) {
-  std::set<std::string> nodes;
-  for (const auto& [id, placement] : state.placements) {
-    if (placement.workload == workload && placement.lost) nodes.insert("node/" + placement.node);
-  }
-  return nodes;
-}
-
-// Events of the workload and its copies, or of one, each with the time since the one that it
-// follows from: the last about the same since the workload was changed, else the last of all.
-json steps_json(const ClusterState& state, const std::string& workload,
-                const std::string& instance) {
-  const std::set<std::string> nodes = lost_nodes(state, workload);
-  std::map<std::string, WallTime> last;
-  std::optional<WallTime> newest;
-  json list = json::array();
-  for (const EventRecord& event : state.events) {
-    const bool copy = workload_of(event) == workload &&
-                      (instance.empty() || event.subject == "instance/" + instance);
-    const bool node = nodes.contains(event.subject) && event.kind != "node-suspected" && newest;
-    if (!copy && !node && event.subject != "workload/" + workload) continue;
-    const auto same = last.find(event.subject);
-    const auto since = same == last.end() ? newest : same->second;
-    json step = event_json(event);
-    step["after_ms"] = since ? json((event.at - *since).count()) : json();
-    list.push_back(std::move(step));
-    if (!copy && !node) last.clear();  // what copies do next follows from the operator's word
-    last[event.subject] = event.at;
-    newest = event.at;
-  }
-  return list;
-}
-
 ApiResponse why(const ViewRead& read, const std::string& workload, const std::string& instance) {
   const MasterView& master = read.master();
-  json steps = steps_json(*master.state, workload, instance);
+  json steps = workload_steps(*master.state, workload, instance);
   if (steps.empty() && !names_of(*master.state).contains(workload)) {
     return problem(Error{Code::NotFound, "no workload is called " + in_quotes(workload)});
   }
@@ -228,10 +182,12 @@ ApiResponse why_instance(const ViewRead& read) {
   for (const auto& [id, placement] : state.placements) {
     if (std::to_string(id) == read.name) return why(read, placement.workload, read.name);
   }
-  for (const EventRecord& event : state.events) {
-    if (event.subject != "instance/" + read.name || workload_of(event).empty()) continue;
-    return why(read, std::string(workload_of(event)), read.name);
-  }
+  const std::vector<Decision> past = failover::decisions_about(
+      state,
+      [subject = "instance/" + read.name](const EventRecord& event, const std::string& whose) {
+        return event.subject == subject && !whose.empty();
+      });
+  if (!past.empty()) return why(read, past.front().workload, read.name);
   return problem(Error{Code::NotFound, "no instance has the number " + in_quotes(read.name) +
                                            ", as far as the events go back"});
 }

@@ -1,4 +1,4 @@
-// muster why: what happened to a node, a workload or a copy of one, and on which evidence.
+// muster why: what happened to a node, a workload, a copy or an alert, and on which evidence.
 #include <cstdint>
 #include <cstdio>
 #include <memory>
@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "agent/api/query.h"
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
@@ -78,7 +79,12 @@ std::string step_text(const json& step) {
   }
   char line[96];
   std::snprintf(line, sizeof line, "%s  %10s  ", shown_time(text(step, "at")).c_str(), after);
-  return line + text(step, "text") + "\n";
+  std::string out = line + text(step, "text") + "\n";
+  const std::string indent(std::string_view(line).size() + 2, ' ');
+  for (const json& ground : field(step, "grounds")) {
+    if (ground.is_string()) out += indent + shown(ground.get<std::string>()) + "\n";
+  }
+  return out;
 }
 
 std::string why_workload_text(const json& body) {
@@ -93,6 +99,14 @@ std::string why_workload_text(const json& body) {
   out += "\n";
   for (const json& step : objects(body, "events")) out += step_text(step);
   return out;
+}
+
+std::string why_alert_text(const json& body) {
+  std::string out;
+  for (const json& step : objects(body, "events")) out += step_text(step);
+  if (out.empty())
+    out = text(body, "name") + " has not been told of, as far as the record goes back\n";
+  return stale_line(body) + out;
 }
 
 Exit why_workload(const Target& target, const std::string& name) {
@@ -116,6 +130,13 @@ void add_why(CLI::App& app, Chosen& chosen) {
            [name](const Target& target) { return why_workload(target, *name); })
       ->add_option("name", *name, "the workload")
       ->type_name(kWorkloadName)
+      ->required();
+  add_word(*why, chosen, "alert", "before each alert of this name",
+           [name](const Target& target) {
+             return show(target, "/v1/why/alert/" + percent_encoded(*name), why_alert_text);
+           })
+      ->add_option("name", *name, "such as NodeFailed")
+      ->type_name("ALERT")
       ->required();
   const auto instance = std::make_shared<std::uint64_t>();
   add_word(*why, chosen, "instance", "to one copy",

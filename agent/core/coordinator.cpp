@@ -103,6 +103,7 @@ void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now)
   unheard_.clear();
   expected_.clear();
   granting_.reset();
+  commit_.reset();
   announcement_ = CoordinatorElected{self_, term, why};
   reply_all();
 }
@@ -200,6 +201,7 @@ void Coordinator::on_batch_done(std::uint64_t batch) {
   }
   if (!done.failed) {
     if (done.announces) announcement_.reset();
+    if (done.first_event != 0) commit_ = NoteCommit{done.first_event};
     return;
   }
   notes_.insert(notes_.begin(), done.notes.begin(), done.notes.end());
@@ -374,6 +376,8 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   cut_silent(now);
   take_contenders(now);
   grant_leases(state, now);
+  if (commit_ && commit_->last == 0)
+    commit_ = NoteCommit{commit_->first, state.next_event - 1, wall};
   for (Instant* check : {&cut_off_check_, &expected_check_, &unseen_check_, &plan_check_}) {
     if (now < *check) continue;
     *check = kNever;
@@ -403,6 +407,16 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
     on_batch_done(id);
     push_assignments(state);
     return;
+  }
+  const bool decides = std::any_of(commands.begin(), commands.end(), [](const Command& one) {
+    return std::holds_alternative<PlaceInstance>(one.body) ||
+           std::holds_alternative<Activate>(one.body);
+  });
+  if (decides && written_for_ >= NoteCommit::kKind.since) proposed_->first_event = state.next_event;
+  if (const auto commit = std::exchange(commit_, std::nullopt);
+      commit && written_for_ >= NoteCommit::kKind.since) {
+    commands.insert(commands.begin(),
+                    Command{.body = *commit, .at = wall, .version = written_for_});
   }
   effects_.emplace_back(ProposeBatch{id, std::move(commands)});
 }

@@ -159,6 +159,7 @@ class Coordinator {
     bool announces = false;            // it has announcement_
     std::vector<CommandBody> notes{};  // that it has
     bool failed = false;               // something of it was not taken
+    std::uint64_t first_event = 0;     // of a batch that places or activates; else 0
   };
 
   using Agents = std::map<StreamId, Agent>;
@@ -229,6 +230,7 @@ class Coordinator {
   std::map<NodeName, std::string> suspected_;  // suspicions not proposed yet, with evidence
   std::map<NodeName, std::map<InstanceId, InstanceStatus>> reports_;
   std::vector<CommandBody> notes_;
+  std::optional<NoteCommit> commit_;  // of such a batch, for the next one; `last` 0: not dated yet
   rpc::Facts facts_;
   std::map<NodeName, std::vector<std::string>> ahead_;  // images that nodes are to pull ahead
   ClusterState pushed_;  // what the assignments that were sent last were made of

@@ -103,7 +103,9 @@ void Instance::save() {
   save_retry_at_ = kNever;
   workloads::StoredInstance stored{assignment_, status_.pid, start_time_, status_.restarts,
                                    post_start_due_};
-  stored.assignment.active = promoted_;  // what the next agent must know of a process that it finds
+  stored.assignment.active =
+      status_.standing ==
+      Standing::Active;  // what the next agent must know of a process that it finds
   context_.effects.emplace_back(SaveInstance{std::move(stored)});
 }
 

@@ -38,12 +38,13 @@ void Instance::adopt_lease(std::optional<Instant> guarded_until, Instant now) {
   if (guarded_until) tenure_->resume(*guarded_until);
   if (spec().exclusive || !(guarded_until || assignment_.active)) return;
   promoted_ = true;
+  if (spec().group && !assignment_.active) {
+    stand(Standing::Demoting, "");
+    return doom(std::min(spec().stop_grace, lease_of(spec())),
+                "its agent ended amid a promotion or demotion", now);
+  }
   assignment_.active = true;  // until the coordinator says otherwise
   stand(Standing::Active, status_.why);
-  // Whether its promotion had ended nobody knows.
-  if (tenure_->held(now) && !hook_ && !command_of(spec(), Hook::Promote).empty()) {
-    begin_hook(Hook::Promote, now + spec().group->timeout, now);
-  }
 }
 
 void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
@@ -98,6 +99,7 @@ void Instance::heed_lease(Instant now) {
     if (promoted_ && !spec().group) {
       promoted_ = false;
       stand(Standing::Standby, "its lease has run out");
+      save();
     }
   }
   if (std::holds_alternative<Awaiting>(stage_)) launch(now);
@@ -131,7 +133,9 @@ void Instance::heed_turn(Instant now) {
   if (!up || hook_) return;
   const std::optional<AddressChanged>& address = tenure_->address();
   if (!spec().floating_address || tenure_->has_address()) {
-    if (standing != Standing::Active) stand(Standing::Active, "");
+    if (standing == Standing::Active) return;
+    stand(Standing::Active, "");
+    save();
   } else if (address && address->state == AddressChanged::State::Impossible) {
     unfit(address->why, now);
   } else if (address) {
@@ -141,7 +145,6 @@ void Instance::heed_turn(Instant now) {
 
 void Instance::promote(Instant now) {
   promoted_ = true;
-  save();
   stand(Standing::Promoting, "");
   if (command_of(spec(), Hook::Promote).empty()) return heed_turn(now);
   // Its fencer knows of it first, and its address comes last.
@@ -156,6 +159,7 @@ void Instance::demote(Instant now) {
   drop_hook();
   stand(Standing::Demoting, "");
   align(now);  // its address goes first
+  save();
   if (half) return on_group_hook(Hook::Demote, "its promotion was broken off", now);
   if (!command_of(spec(), Hook::Demote).empty()) {
     return begin_hook(Hook::Demote, now + spec().group->timeout, now);
@@ -173,7 +177,6 @@ void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now)
   if (hook == Hook::Promote) return failure.empty() ? heed_turn(now) : unfit(failure, now);
   if (!failure.empty()) return doom(std::min(spec().stop_grace, lease_of(spec())), failure, now);
   promoted_ = false;
-  save();
   stand(Standing::Standby, "");
 }
 

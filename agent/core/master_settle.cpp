@@ -8,8 +8,29 @@
 #include "agent/core/master.h"
 #include "base/overloaded.h"
 #include "failover/state/commands.h"
+#include "failover/state/decisions.h"
 
 namespace muster::agent {
+namespace {
+
+// The journal has the coordinator's decisions. Pre: `command` has made the newest event.
+std::optional<Notice> notice_of_decision(const Command& command, const ClusterState& state) {
+  const auto is = [&]<class... Kinds>() {
+    return (std::holds_alternative<Kinds>(command.body) || ...);
+  };
+  if (!is.operator()<PlaceInstance, StopInstance, Activate, SetBrake>()) return std::nullopt;
+  // An exclusive copy's is followed by those of the copies that it ends.
+  const bool places = is.operator()<PlaceInstance>();
+  const auto event =
+      std::find_if(state.events.rbegin(), state.events.rend(),
+                   [&](const EventRecord& one) { return !places || one.kind == "placed"; });
+  if (event == state.events.rend()) return std::nullopt;
+  return Notice{event->kind == "brake-engaged" ? Level::Warning : Level::Info,
+                "decided: " + event->text,
+                {.workload = failover::workload_of(*event)}};
+}
+
+}  // namespace
 
 // In this order until nobody has anything left to say: what consensus agreed on is applied, the
 // coordinator decides on the new state and proposes, consensus takes the proposal.
@@ -149,7 +170,10 @@ void Master::on(const failover::Applied& applied) {
   if (!leaves_plan(command->body)) state_changed_ = true;
   const std::size_t events_before = state_->next_event;
   const Result<Outcome> result = failover::apply(writable(), applied.index, *command);
-  if (coordinating_ && state_->next_event != events_before) measure(*command);
+  if (coordinating_ && state_->next_event != events_before) {
+    measure(*command);
+    if (const auto notice = notice_of_decision(*command, *state_)) emit(*notice);
+  }
   if (changes_facts(command->body)) {
     facts_due_ = true;
     refresh_electorate();

@@ -128,6 +128,7 @@ class Applying {
              std::vector<std::string> grounds = {});
   void event_at(WallTime at, std::string kind, std::string about_what, std::string text,
                 std::vector<std::string> grounds = {});
+  void record(Decision decision);  // in ClusterState::decisions
   // " by NAME from ADDRESS"; empty for the cluster's own decisions.
   [[nodiscard]] std::string on_behalf() const;
 

@@ -1,17 +1,20 @@
 #include "failover/state/commands.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <variant>
 
 #include "base/problem.h"
 #include "failover/state/applying.h"
+#include "failover/state/decisions.h"
 
 namespace muster::failover {
 namespace {
 
 constexpr std::size_t kAnswerBytesKept = 1024;  // of the text of a remembered answer
 constexpr std::uint32_t kTimedSince = 4;        // version that remembers requests by time
+constexpr int kExpiredAtOnce = 4;
 
 // 0: nobody can say.
 std::uint64_t asked_of(const Command& command) {
@@ -62,14 +65,42 @@ void Applying::event(const char* kind, std::string about_what, std::string text,
 }
 
 void Applying::event_at(WallTime at, std::string kind, std::string about_what, std::string text,
-                        std::vector<std::string> /*grounds*/) {
+                        std::vector<std::string> grounds) {
   if (text.size() > kEventTextBytesMax) text.resize(kEventTextBytesMax);  // or nobody could read it
   state_.events.push_back(
       {state_.next_event++, at, std::move(kind), std::move(about_what), std::move(text)});
+  const EventRecord& made = *std::as_const(state_).events.rbegin();
+  record({made, workload_of(made), std::move(grounds)});
   while (state_.events.size() > kEventsMax) state_.events.pop_front();
 }
 
-Applying::Said Applying::operator()(const NoteCommit& /*c*/) { return "noted"; }
+void Applying::record(Decision decision) {
+  if (version_ < kFailoverSince) return;
+  CowList<Decision>& decisions = state_.decisions;
+  // A few at a time: a clock that is wrong for a moment must not empty the record.
+  for (int dropped = 0; dropped < kExpiredAtOnce && !decisions.empty(); ++dropped) {
+    if (decisions.size() < kDecisionsMax && decisions.begin()->event.at + kDecisionsKept >= at_)
+      break;
+    decisions.pop_front();
+  }
+  decisions.push_back(std::move(decision));
+}
+
+Applying::Said Applying::operator()(const NoteCommit& c) {
+  const CowList<Decision> before = state_.decisions;
+  auto first = before.end();
+  while (first != before.begin() && std::prev(first)->event.sequence >= c.first) --first;
+  for (; first != before.end() && first->event.sequence <= c.last; ++first) {
+    const EventRecord& event = first->event;
+    if (event.kind != "placed" && event.kind != "activated") continue;
+    const std::string copy = "instance " + event.subject.substr(event.subject.find('/') + 1);
+    record({{event.sequence, c.at, "committed", event.subject,
+             copy + ": a quorum of the masters has committed that"},
+            first->workload,
+            {}});
+  }
+  return "noted";
+}
 
 std::string Applying::on_behalf() const {
   if (!by_.somebody()) return {};

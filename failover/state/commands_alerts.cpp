@@ -26,14 +26,41 @@ Status check_silence(const PutSilence& c, WallTime at) {
   return check_comment("the comment", silence.comment, kCommentBytesMax);
 }
 
+// Its grounds are the subjects that it is about.
+Decision decision_on(const AlertRecord& alert, bool fires, std::uint64_t sequence, WallTime at) {
+  const auto of = [](const std::map<std::string, std::string>& texts, const char* key) {
+    const auto found = texts.find(key);
+    return found == texts.end() ? std::string() : found->second;
+  };
+  const std::string name = of(alert.labels, "alertname").substr(0, kIdBytesMax);
+  std::string text = name + (fires ? " fires: " : " is over: ") + of(alert.annotations, "summary");
+  if (fires) text += "; " + of(alert.annotations, "description");
+  Decision decision{{sequence, at, fires ? "alert-firing" : "alert-resolved", "alert/" + name,
+                     text.substr(0, kEventTextBytesMax)},
+                    {},
+                    {}};
+  for (const char* label : {"node", "workload"}) {
+    const std::string value = of(alert.labels, label);
+    if (valid_name(value)) decision.grounds.push_back(label + ("/" + value));
+  }
+  return decision;
+}
+
 }  // namespace
 
 Applying::Said Applying::operator()(const AlertFiring& c) {
+  if (!std::as_const(state_).alerts.contains(c.fingerprint)) {
+    record(decision_on(c.alert, true, state_.next_event - 1, at_));
+  }
   state_.alerts[c.fingerprint] = c.alert;
   return "alert noted";
 }
 
 Applying::Said Applying::operator()(const AlertResolved& c) {
+  const ClusterState& state = state_;
+  if (const auto told = state.alerts.find(c.fingerprint); told != state.alerts.end()) {
+    record(decision_on(told->second, false, state_.next_event - 1, at_));
+  }
   state_.alerts.erase(c.fingerprint);
   return "alert resolved";
 }

@@ -21,12 +21,28 @@
 
 namespace muster::sim {
 
+// From a signal to the end of a leased process, at most: half of what the usual lease leaves for
+// it.
+inline constexpr Duration kEndTakes = std::chrono::milliseconds(100);
+
 struct Process {
   std::int64_t pid = 0;
   InstanceId instance = 0;
   std::uint64_t token = 0;
   std::string workload;
   Instant started{};
+  bool exclusive = false;
+  bool promoted = false;
+  bool leased = false;    // its end takes time, as that of real ones does
+  bool stubborn = false;  // only SIGKILL ends it
+};
+
+// A floating address that the driver was told to hold.
+struct Floating {
+  std::string ip;
+  Instant until{};  // by the host's clock
+  bool added = false;
+  std::uint64_t life = 0;  // of the agent that was told
 };
 
 // One end of a stream.
@@ -83,6 +99,8 @@ struct Host {
   bool disk_full = false;
 
   std::map<std::int64_t, Process> processes;
+  std::map<InstanceId, agent::Guard> guards;  // of its second fencer
+  std::map<InstanceId, Floating> addresses;
   StreamId next_accepted = 0;
 
   // For the checkers.

@@ -36,6 +36,7 @@ struct Arguments {
   unsigned loss = 1;
   bool json = false;
   bool until_violation = false;
+  bool without_margin = false;
 };
 
 class Stopwatch {
@@ -181,6 +182,8 @@ int run(const Arguments& arguments) {
     return usage_error("at most 1000 whole agents, --nodes without a seed runs more memberships");
   SeedOptions options;
   if (arguments.mode == "consensus") options.mode = Mode::Consensus;
+  if (arguments.mode == "leases") options.mode = Mode::Leases;
+  options.without_margin = arguments.without_margin;
   options.nodes = arguments.nodes;
   options.masters = arguments.masters;
   options.time = std::chrono::duration_cast<Duration>(
@@ -228,8 +231,9 @@ int main(int argc, char** argv) {
          "measures the membership of so many, up to 60000, without the rest of an agent")
       ->check(CLI::Range(1, 60'000));
   app.add_option("--mode", arguments.mode,
-                 "agents: whole ones; consensus: of masters nothing but that, and much more of it")
-      ->check(CLI::IsMember({"agents", "consensus"}))
+                 "agents: whole ones; leases: with exclusive workloads, groups and addresses;\n"
+                 "consensus: of masters nothing but that, and much more of it")
+      ->check(CLI::IsMember({"agents", "leases", "consensus"}))
       ->capture_default_str();
   app.add_option("--crowds", arguments.crowds, "of those memberships, one after another")
       ->check(CLI::Range(1, 1000));
@@ -248,6 +252,8 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 1024))
       ->capture_default_str();
   app.add_flag("--until-violation", arguments.until_violation, "end after the first one");
+  app.add_flag("--without-margin", arguments.without_margin,
+               "fencers act only when a lease is over, which must be noticed");
   app.add_flag("--json", arguments.json, "one line of JSON a seed");
   try {
     app.parse(argc, argv);

@@ -31,6 +31,8 @@ std::string hex(std::uint64_t number) {
 std::string command_of(const SeedOptions& options) {
   std::string command = "muster-sim";
   if (options.mode == Mode::Consensus) command += " --mode consensus";
+  if (options.mode == Mode::Leases) command += " --mode leases";
+  if (options.without_margin) command += " --without-margin";
   command += " --seed " + std::to_string(options.seed);
   if (options.nodes != 0) command += " --nodes " + std::to_string(options.nodes);
   if (options.masters != 0) command += " --masters " + std::to_string(options.masters);

@@ -14,7 +14,8 @@ constexpr std::size_t kTail = 60;
 // Somebody applies and stops workloads, through any agent that runs.
 class Client {
  public:
-  Client(World& world, std::uint64_t seed) : world_(world), rng_(seed) {}
+  Client(World& world, std::uint64_t seed, bool leases)
+      : world_(world), rng_(seed), leases_(leases) {}
   void begin() {
     on_ = true;
     next();
@@ -35,6 +36,7 @@ class Client {
     const auto& names = world_.names();
     const NodeName& node = names[static_cast<std::size_t>(rng_.below(names.size()))];
     if (!world_.alive(node)) return;
+    if (leases_) return ask_for_leased(node);
     WorkloadSpec spec;
     spec.name = "w" + std::to_string(rng_.below(std::uint64_t{3}));
     if (rng_.chance(15)) {
@@ -51,8 +53,34 @@ class Client {
     world_.write(node, PutWorkload{spec});
   }
 
+  void ask_for_leased(const NodeName& node) {
+    const auto& names = world_.names();
+    const NodeName& other = names[static_cast<std::size_t>(rng_.below(names.size()))];
+    const std::uint64_t kind = rng_.below(std::uint64_t{4});
+    WorkloadSpec spec;
+    spec.name = "w" + std::to_string(kind);
+    spec.command = {rng_.chance(50) ? "stubborn" : "service"};
+    spec.restart.initial = std::chrono::milliseconds(200);
+    spec.restart.cap = std::chrono::seconds(2);
+    spec.stop_grace = std::chrono::seconds(3);
+    if (rng_.chance(20)) spec.lease = std::chrono::seconds(3);
+    spec.exclusive = kind < 2;
+    spec.replicas = spec.exclusive ? 1 : 2;
+    if (kind != 0) spec.floating_address = {"10.9.0." + std::to_string(kind) + "/24", "eth0"};
+    if (kind == 2)
+      spec.group = GroupSpec{1, {"flaky"}, {"flaky"}, {}, std::chrono::seconds(5), {}, false};
+    const std::uint64_t what = rng_.below(std::uint64_t{20});
+    world_.write(node, what == 0   ? CommandBody(StopWorkload{spec.name})
+                       : what == 1 ? CommandBody(SwitchOver{"w2", other})
+                       : what == 2 ? CommandBody(MaintainNode{names.back(), Maintenance::Draining,
+                                                              std::chrono::seconds(5)})
+                       : what == 3 ? CommandBody(MaintainNode{names.back(), Maintenance::None})
+                                   : CommandBody(PutWorkload{spec}));
+  }
+
   World& world_;
   Rng rng_;
+  bool leases_;
   bool on_ = false;
 };
 
@@ -65,7 +93,14 @@ class SeedRun {
     world.masters = options_.masters != 0 ? options_.masters : (rng_.chance(75) ? 3 : 5);
     world.skewed_clocks = kinds_.contains(Fault::ClockSkew);
     world.small_snapshots = kinds_.contains(Fault::SmallSnapshots);
+    world.without_margin = options_.without_margin;
+    // Two clocks differ by the bound at most.
+    if (options_.mode == Mode::Leases) world.skew_ppm = failover::kDriftPerMille * 1000 / 2 - 50;
     world_.emplace(world, rng_.next());
+    for (const NodeName& name : world_->names()) {
+      if (options_.mode == Mode::Leases)
+        world_->configure(name).coordinator_address = {"10.9.0.9/24", "eth0"};
+    }
     if (traced) world_->trace().keep();
     report_.seed = options_.seed;
     report_.nodes = world.nodes;
@@ -75,7 +110,7 @@ class SeedRun {
 
   SeedReport run() {
     Faults faults(*world_, kinds_, rng_.next());
-    Client client(*world_, rng_.next());
+    Client client(*world_, rng_.next(), options_.mode == Mode::Leases);
     const Instant begun = world_->now();
     const Instant calm = begun + options_.time * 2 / 3;
     start_agents();

@@ -17,6 +17,7 @@ namespace muster::sim {
 
 enum class Mode {
   Agents,     // whole agents
+  Leases,     // the same with exclusive workloads, groups, addresses and drains
   Consensus,  // masters, of which nothing runs but their consensus: quorum_run.h
 };
 
@@ -27,6 +28,7 @@ struct SeedOptions {
   std::size_t masters = 0;  // 0: the seed draws 3 or 5
   Duration time = std::chrono::seconds(120);
   std::optional<std::set<Fault>> faults;  // nothing: the seed draws
+  bool without_margin = false;            // WorldOptions
 };
 
 struct SeedReport {

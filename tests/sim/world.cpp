@@ -37,6 +37,7 @@ agent::NodeOptions options_of(HostId id, const WorldOptions& world) {
   node.swim = world.swim;
   node.master.gather = true;
   node.master.rules.cluster = "sim";
+  node.master.coordinator.brakes.flaps = 0;  // nobody here acknowledges
   if (world.small_snapshots) {
     node.master.raft.snapshot_threshold = 20;
     node.master.raft.snapshot_trailing = 5;
@@ -69,7 +70,9 @@ World::World(const WorldOptions& options, std::uint64_t seed)
     host.disk = options_.disk;
     host.beliefs.resize(hosts_.size());
     if (options_.skewed_clocks) {
-      host.ppm = static_cast<int>(rng_.below(401)) - 200;
+      host.ppm =
+          static_cast<int>(rng_.below(2 * static_cast<std::uint64_t>(options_.skew_ppm) + 1)) -
+          options_.skew_ppm;
       host.boot_time = rng_.below(std::chrono::hours(24 * 365));
     }
     ids_[names_[id]] = id;

@@ -4,7 +4,8 @@
 // disks, clocks and processes of its own, and breaks each of them on demand. Nothing here reads a
 // clock; the same seed gives the same trace. Parts: world.cpp (time, driving, questions),
 // world_hosts.cpp (lives, freezing, clocks), world_network.cpp, world_disk.cpp,
-// world_processes.cpp, world_checks.cpp (what the checkers are told).
+// world_processes.cpp, world_leases.cpp (fencers, addresses, never twice), world_checks.cpp (what
+// the checkers are told).
 #pragma once
 
 #include <cstdint>
@@ -39,6 +40,9 @@ struct WorldOptions {
   bool skewed_clocks = false;                    // rates within 200 ppm of each other's
   bool small_snapshots = false;                  // of the masters' log, every few entries
   health::SwimOptions swim;
+  int skew_ppm = 200;  // of skewed clocks, to either side
+  // What the checkers must notice: the second fencer acts only when the whole lease is over.
+  bool without_margin = false;
 };
 
 struct Delivered {
@@ -116,6 +120,7 @@ class World {
   [[nodiscard]] const std::map<std::int64_t, Process>& processes_on(const NodeName& name) const {
     return host(name).processes;
   }
+  [[nodiscard]] std::vector<NodeName> holders_of(const std::string& ip) const;  // with its prefix
   [[nodiscard]] const std::vector<Delivered>& delivered() const { return delivered_; }
   [[nodiscard]] const std::vector<std::string>& halts() const { return halts_; }
   // What the views or the masters still disagree on; empty: nothing. For a calm cluster.
@@ -196,6 +201,14 @@ class World {
   void spawn(HostId id, std::uint64_t life, agent::StartProcess order);
   void check_alone(HostId id, InstanceId instance, std::int64_t pid);
 
+  void end_process(HostId id, std::int64_t pid, Duration after, const std::string& how);
+
+  // world_leases.cpp
+  void check_only(HostId id, const Process& process, std::uint64_t token);
+  void run_fencer(HostId id, InstanceId instance);
+  void add_address(HostId id, std::uint64_t life, InstanceId instance);
+  void lose_everything(Host& host);  // that ran there
+
   // world_checks.cpp
   [[nodiscard]] MembershipChecker::Truth truth() const;
   void observe(HostId id);
@@ -222,6 +235,10 @@ class World {
   void act(HostId id, Host& host, agent::RunCheck& effect);
   void act(HostId id, Host& host, agent::RunHook& effect);
   void act(HostId id, Host& host, agent::EndHook& effect);
+  void act(HostId id, Host& host, agent::Guard& effect);
+  void act(HostId id, Host& host, agent::Unguard& effect);
+  void act(HostId id, Host& host, agent::HoldAddress& effect);
+  void act(HostId id, Host& host, agent::DropAddress& effect);
   void act(HostId id, Host& host, alerting::Deliver& effect);
   void act(HostId id, Host& host, agent::WriteDone& effect);
   void act(HostId id, Host& host, agent::ReadDone& effect);
@@ -253,6 +270,7 @@ class World {
   std::map<std::uint64_t, Exchange> pings_;  // their ids are sequences
   std::uint64_t last_exchange_ = 0;
   std::int64_t last_pid_ = 1000;
+  std::map<std::string, std::uint64_t> tokens_;  // the highest that each workload has acted with
   std::uint64_t last_request_ = 0;
   std::map<std::uint64_t, Result<Outcome>> write_results_;
   std::vector<Delivered> delivered_;

@@ -108,6 +108,13 @@ std::string World::masters_disagreement() const {
           return copy.workload == name && copy.wanted == Wanted::Run && !copy.lost &&
                  copy.revision == workload.revision && copy.status.phase == Phase::Ready;
         }));
+    const std::optional<FloatingAddress>& address = workload.spec.floating_address;
+    if (address && holders_of(address->ip).size() != 1) return "nobody has the address of " + name;
+    const std::vector<Process> running = processes(name);
+    const auto promoted = [](const Process& process) { return process.promoted; };
+    if (workload.spec.group && std::none_of(running.begin(), running.end(), promoted)) {
+      return "no member of " + name + " is active";
+    }
     if (ready == workload.spec.replicas) continue;
     return std::to_string(ready) + " of " + std::to_string(workload.spec.replicas) + " copies of " +
            name + " are ready";

@@ -81,6 +81,8 @@ agent::Recovered World::recover(const Host& host) const {
       running = true;
     }
     recovered.instances.push_back({std::move(found), running});
+    const auto guard = host.guards.find(instance);
+    if (guard != host.guards.end()) recovered.instances.back().guarded_until = guard->second.until;
   }
   return recovered;
 }
@@ -144,14 +146,14 @@ void World::kill_agent(const NodeName& name) {
 
 void World::kill_node(const NodeName& name) {
   kill_agent(name);
-  host(name).processes.clear();
+  lose_everything(host(name));
 }
 
 void World::power_off(const NodeName& name) {
   trace_.add(now(), name, "** power off");
   host(name).off = true;
   end_agent(id_of(name));
-  host(name).processes.clear();
+  lose_everything(host(name));
 }
 
 void World::leave(const NodeName& name) {

@@ -19,7 +19,7 @@ void World::act(HostId id, Host& host, agent::StartProcess& effect) {
 // The process begins some time before its agent hears of it; an agent may die in between.
 void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order) {
   const Duration wait = options_.exec / 2;
-  at(now() + wait, [this, id, life, order = std::move(order)]() mutable {
+  at(now() + wait, [this, id, life, wait, order = std::move(order)]() mutable {
     Host& host = hosts_[id];
     if (host.life != life) return;
     if (host.frozen) {  // so is the thread that starts processes
@@ -27,10 +27,19 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order) {
         spawn(id, life, std::move(later));
       });
     }
+    if (local(host, now()) > order.not_after) {
+      return post(
+          id, life, wait,
+          agent::ProcessNotStarted{order.instance, order.attempt, {Code::Timeout, "too late"}});
+    }
     const std::int64_t pid = ++last_pid_;
     check_alone(id, order.instance, pid);
     const std::uint64_t token = std::stoull(order.env.at("MUSTER_TOKEN"));
-    host.processes[pid] = {pid, order.instance, token, order.spec.name, now()};
+    Process process{pid, order.instance, token, order.spec.name, now(), order.spec.exclusive};
+    process.leased = lease_of(order.spec) != Duration{0};
+    process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
+    if (process.exclusive) check_only(id, process, token);
+    host.processes[pid] = process;
     post(
         id, life, options_.exec - options_.exec / 2,
         agent::ProcessStarted{order.instance, order.attempt, pid, static_cast<std::uint64_t>(pid)});
@@ -56,7 +65,22 @@ void World::kill_process(const NodeName& node, std::int64_t pid) {
   post(id_of(node), one.life, options_.exec, agent::ProcessExited{instance, pid, true, "signal 9"});
 }
 
+void World::end_process(HostId id, std::int64_t pid, Duration after, const std::string& how) {
+  at(now() + after, [this, id, pid, how] {
+    const auto ended = hosts_[id].processes.extract(pid);
+    if (!ended) return;
+    post(id, hosts_[id].life, options_.exec,
+         agent::ProcessExited{ended.mapped().instance, pid, how != "exit 0", how});
+  });
+}
+
 void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
+  if (const auto found = host.processes.find(effect.pid);
+      found != host.processes.end() && found->second.leased) {
+    const bool kill = effect.signal == agent::Signal::Kill;
+    if (!kill && found->second.stubborn) return;
+    return end_process(id, effect.pid, rng_.below(kEndTakes), kill ? "signal 9" : "exit 0");
+  }
   const bool ran = host.processes.erase(effect.pid) > 0;
   post(id, host.life, options_.exec,
        agent::ProcessExited{effect.instance, effect.pid, !ran, ran ? "exit 0" : ""});
@@ -76,9 +100,21 @@ void World::act(HostId id, Host& host, agent::RunCheck& effect) {
        agent::CheckEnded{effect.instance, effect.role, effect.id, result, ""});
 }
 
-// Each ends well, if its agent lives.
+// Each ends well, if its agent lives; one that is called "flaky" three times in four,
+// "fails-on-n2" never there.
 void World::act(HostId id, Host& host, agent::RunHook& effect) {
-  post(id, host.life, options_.exec, agent::HookEnded{effect.instance, effect.id, true, ""});
+  const std::string& program = agent::command_of(effect.spec, effect.hook).front();
+  const bool fails_here = program == "fails-on-" + names_[id];
+  const bool passes = !fails_here && (program != "flaky" || rng_.chance(75));
+  for (auto& [pid, process] : host.processes) {
+    if (process.instance != effect.instance) continue;
+    if (effect.hook == agent::Hook::Demote && passes) process.promoted = false;
+    if (effect.hook != agent::Hook::Promote) continue;
+    check_only(id, process, std::stoull(effect.env.at("MUSTER_FENCING_TOKEN")));
+    process.promoted = true;  // also when it fails: nobody knows how far it came
+  }
+  post(id, host.life, options_.exec,
+       agent::HookEnded{effect.instance, effect.id, passes, passes ? "" : "exit 1"});
 }
 void World::act(HostId /*id*/, Host& /*host*/, agent::EndHook& /*effect*/) {}
 

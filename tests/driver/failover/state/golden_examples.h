@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/command.h"
+#include "tests/driver/failover/state/golden_failover.h"
 
 namespace muster::golden {
 
@@ -29,6 +30,7 @@ class Examples {
     timed_requests();
     partings();
     later_probes();
+    for (CommandBody& body : failover_examples()) add(std::move(body), {}, ann_, 0, 6);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 

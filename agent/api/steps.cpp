@@ -1,0 +1,120 @@
+#include "agent/api/steps.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "agent/api/json.h"
+#include "failover/state/decisions.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kCausesMax = 4;  // of an alert
+
+// Each with the time since the one that it follows from: the last about the same since a workload
+// was changed, else the last of all.
+json timed(const std::vector<const Decision*>& steps) {
+  std::map<std::string, WallTime> last;
+  std::optional<WallTime> newest;
+  json list = json::array();
+  const std::size_t skipped = steps.size() - std::min(steps.size(), kStepsMax);
+  for (std::size_t i = skipped; i < steps.size(); ++i) {
+    const EventRecord& event = steps[i]->event;
+    const auto same = last.find(event.subject);
+    const bool decides = event.kind == "activated" || event.kind == "instance-stopping";
+    const auto since = same == last.end() || decides ? newest : same->second;
+    json step = event_json(event);
+    step["after_ms"] = since ? json((event.at - *since).count()) : json();
+    step["grounds"] = event.subject.starts_with("alert/") ? json::array() : json(steps[i]->grounds);
+    list.push_back(std::move(step));
+    if (event.subject.starts_with("workload/")) last.clear();  // an operator's word
+    last[event.subject] = event.at;
+    newest = event.at;
+  }
+  return list;
+}
+
+// "node/n2" of "instance 7 of web on n2 is ready".
+std::string node_subject(const EventRecord& event) {
+  const std::size_t on = event.text.find(" on ");
+  if (on == std::string::npos) return {};
+  return "node/" + event.text.substr(on + 4, event.text.find(' ', on + 4) - on - 4);
+}
+
+}  // namespace
+
+json workload_steps(const ClusterState& state, const std::string& workload,
+                    const std::string& instance) {
+  const std::vector<Decision> all =
+      failover::decisions_about(state, [&](const EventRecord& event, const std::string& whose) {
+        return whose == workload || event.kind.starts_with("node-") ||
+               event.kind.starts_with("brake-");
+      });
+  std::map<std::string, std::string> nodes;  // of the copies that there are, by their subjects
+  std::map<std::string, const Decision*> suspicions;
+  std::vector<const Decision*> steps;
+  for (const Decision& decision : all) {
+    const EventRecord& event = decision.event;
+    if (event.subject.starts_with("instance/")) {
+      if (event.kind != "committed") nodes[event.subject] = node_subject(event);
+      if (event.kind == "instance-stopped") nodes.erase(event.subject);
+      if (!instance.empty() && event.subject != "instance/" + instance) continue;
+    } else if (event.kind == "node-suspected") {  // told if it comes true
+      suspicions[event.subject] = &decision;
+      continue;
+    } else if (event.kind.starts_with("node-")) {
+      const auto suspicion = suspicions.extract(event.subject);
+      const auto hosts = [&](const auto& copy) { return copy.second == event.subject; };
+      if (std::none_of(nodes.begin(), nodes.end(), hosts)) continue;
+      if (suspicion && event.kind == "node-failed") steps.push_back(suspicion.mapped());
+    } else if (event.kind.starts_with("brake-") && nodes.empty()) {
+      continue;
+    }
+    steps.push_back(&decision);
+  }
+  return timed(steps);
+}
+
+json alert_steps(const ClusterState& state, const std::string& name) {
+  std::set<std::string> about;
+  for (const Decision& decision : state.decisions) {
+    if (decision.event.subject == "alert/" + name)
+      about.insert(decision.grounds.begin(), decision.grounds.end());
+  }
+  const auto key_of = [](const EventRecord& event, const std::string& whose) {
+    return whose.empty() ? event.subject : "workload/" + whose;
+  };
+  const std::vector<Decision> all =
+      failover::decisions_about(state, [&](const EventRecord& event, const std::string& whose) {
+        return event.subject == "alert/" + name || event.kind.starts_with("brake-") ||
+               (about.contains(key_of(event, whose)) && event.kind != "committed");
+      });
+  std::map<std::string, std::deque<const Decision*>> causes;  // not told yet
+  std::vector<const Decision*> steps;
+  for (const Decision& decision : all) {
+    if (decision.event.subject != "alert/" + name) {
+      std::deque<const Decision*>& latest = causes[key_of(decision.event, decision.workload)];
+      latest.push_back(&decision);
+      if (latest.size() > kCausesMax) latest.pop_front();
+      continue;
+    }
+    const bool brake = name.starts_with("Brake");
+    for (const std::string& subject :
+         brake ? std::vector<std::string>{"cluster"} : decision.grounds) {
+      for (const Decision* cause : std::exchange(causes[subject], {})) steps.push_back(cause);
+    }
+    steps.push_back(&decision);
+  }
+  return timed(steps);
+}
+
+}  // namespace muster::agent

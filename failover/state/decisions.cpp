@@ -1,0 +1,45 @@
+#include "failover/state/decisions.h"
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+#include <utility>
+
+namespace muster::failover {
+
+std::string workload_of(const EventRecord& event) {
+  constexpr std::string_view kWorkload = "workload/";
+  constexpr std::string_view kInstance = "instance/";
+  std::string_view name;
+  if (event.subject.starts_with(kWorkload)) {
+    name = std::string_view(event.subject).substr(kWorkload.size());
+  } else if (event.subject.starts_with(kInstance)) {
+    const std::string before = "instance " + event.subject.substr(kInstance.size()) + " of ";
+    if (event.text.starts_with(before)) name = std::string_view(event.text).substr(before.size());
+    name = name.substr(0, name.find(' '));
+  }
+  return valid_name(name) ? std::string(name) : std::string();
+}
+
+std::vector<Decision> decisions_about(
+    const ClusterState& state,
+    const std::function<bool(const EventRecord&, const std::string&)>& wanted) {
+  std::vector<Decision> found;
+  std::set<std::pair<std::uint64_t, std::string_view>> known;
+  for (const Decision& decision : state.decisions) {
+    if (!wanted(decision.event, decision.workload)) continue;
+    found.push_back(decision);
+    known.emplace(decision.event.sequence, decision.event.kind);
+  }
+  for (const EventRecord& event : state.events) {
+    std::string workload = workload_of(event);
+    if (known.contains({event.sequence, event.kind}) || !wanted(event, workload)) continue;
+    found.push_back({event, std::move(workload), {}});
+  }
+  std::stable_sort(found.begin(), found.end(), [](const Decision& a, const Decision& b) {
+    return a.event.sequence < b.event.sequence;
+  });
+  return found;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,24 @@
+// What do the masters remember of why things are as they are?
+//
+// Pure functions of ClusterState::decisions, and of the events of versions that kept none.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/cluster_state.h"
+
+namespace muster::failover {
+
+// Of an event about a workload, or whose text begins with "instance 7 of web on n2"; else empty.
+[[nodiscard]] std::string workload_of(const EventRecord& event);
+
+// Those that are `wanted`, oldest first. It is asked with an event and Decision::workload. Beside
+// events there are the kinds "committed", "alert-firing" and "alert-resolved", which have the
+// sequence of the event before them.
+[[nodiscard]] std::vector<Decision> decisions_about(
+    const ClusterState& state,
+    const std::function<bool(const EventRecord&, const std::string&)>& wanted);
+
+}  // namespace muster::failover

@@ -92,10 +92,17 @@ Status check_bare(const WrittenMatcher& written) {
 
 // Nodes, workloads and clusters are called what valid_name() says.
 Status check_name(const Matcher& matcher) {
-  const bool any = matcher.label == "alertname" || matcher.label == "severity" ||
-                   matcher.label == "zone" || matcher.kind != MatchKind::Equal;
-  if (any || matcher.value.empty() || valid_name(matcher.value)) return {};
-  return wrong("no " + matcher.label + " can be called " + in_quotes(matcher.value));
+  const std::string& value = matcher.value;
+  const bool any =
+      matcher.label == "alertname" || matcher.label == "severity" || matcher.label == "zone";
+  if (any || value.empty()) return {};
+  const std::string none = "no " + matcher.label + " can be called " + in_quotes(value);
+  if (matcher.kind == MatchKind::Equal && !valid_name(value)) return wrong(none);
+  const auto fits = [](char c) { return c == '*' || valid_name(std::string{'a', c, 'a'}); };
+  if (matcher.kind == MatchKind::Like && !std::all_of(value.begin(), value.end(), fits)) {
+    return wrong(none + ": after ~ only * is special; a regular expression follows =~");
+  }
+  return {};
 }
 
 }  // namespace

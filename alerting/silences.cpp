@@ -1,6 +1,7 @@
 #include "alerting/silences.h"
 
 #include <algorithm>
+#include <span>
 
 #include "alerting/rules.h"
 #include "base/problem.h"
@@ -81,17 +82,19 @@ bool matches_the_unlabelled(const SilenceRecord& silence, const WholeMatch& whol
 }
 
 std::string doubt_of(const Matcher& matcher, const WholeMatch& whole_match) {
-  if (matcher.label != "alertname" || negated(matcher.kind)) return {};
-  SilenceRecord silence;
-  silence.matchers = {matcher};
-  const bool known =
-      std::any_of(kAlertNames.begin(), kAlertNames.end(), [&](std::string_view name) {
-        return matches(silence, {{"alertname", std::string(name)}}, whole_match);
-      });
-  if (known) return {};
-  std::string text = "no alert is called " + in_quotes(matcher.value) + ": there are";
-  for (const std::string_view name : kAlertNames) text += " " + std::string(name);
-  return text;
+  const auto unless_among = [&](std::span<const std::string_view> values, const char* words) {
+    std::string text = "no alert " + (words + in_quotes(matcher.value)) + ": there are";
+    for (const std::string_view value : values) {
+      if (matches_one(matcher, {{matcher.label, std::string(value)}}, whole_match))
+        return std::string();
+      text += " " + std::string(value);
+    }
+    return text;
+  };
+  if (negated(matcher.kind)) return {};
+  if (matcher.label == "alertname") return unless_among(kAlertNames, "is called ");
+  if (matcher.label == "severity") return unless_among(kSeverities, "has the severity ");
+  return {};
 }
 
 }  // namespace muster::alerting

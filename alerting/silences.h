@@ -28,8 +28,8 @@ namespace muster::alerting {
                                       const Labels& labels, WallTime now,
                                       const WholeMatch& whole_match = {});
 
-// Why a silence with it alone would silence nothing: it names an alert that there is not. Empty: it
-// does not. For a warning, as a later muster may have that alert.
+// Why a silence with it alone would silence nothing: it names an alert or a severity that there is
+// not. Empty: it does not. For a warning, as a later muster may have them.
 [[nodiscard]] std::string doubt_of(const Matcher& matcher, const WholeMatch& whole_match = {});
 
 // Whether it matches an alert that has none of its labels, and so more than its author may mean:

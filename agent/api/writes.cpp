@@ -119,10 +119,17 @@ Result<Matcher> parse_matcher(const json& from, const alerting::WholeMatch& whol
                                 whole_match);
 }
 
-bool has_regex(const SilenceRecord& silence) {
-  return std::any_of(silence.matchers.begin(), silence.matchers.end(), [](const Matcher& one) {
-    return one.kind == MatchKind::Regex || one.kind == MatchKind::NotRegex;
-  });
+// Alertmanager's rule: all matchers match the empty text, and none says what is left out. Without a
+// regular expression such a silence was always taken.
+bool names_no_alert(const SilenceRecord& silence, const alerting::WholeMatch& whole_match) {
+  const auto has = [&](MatchKind kind) {
+    return std::any_of(silence.matchers.begin(), silence.matchers.end(),
+                       [&](const Matcher& one) { return one.kind == kind; });
+  };
+  const bool leaves_out =
+      has(MatchKind::NotEqual) || has(MatchKind::NotLike) || has(MatchKind::NotRegex);
+  return has(MatchKind::Regex) && !leaves_out &&
+         alerting::matches_the_unlabelled(silence, whole_match);
 }
 
 }  // namespace
@@ -290,8 +297,7 @@ Result<PutSilence> parse_silence(std::string_view body, const std::string& other
     if (!matcher) return tl::unexpected<Error>(matcher.error());
     put.silence.matchers.push_back(std::move(*matcher));
   }
-  // As Alertmanager has it. What has no regular expression was always taken.
-  if (has_regex(put.silence) && alerting::matches_the_unlabelled(put.silence, whole_match)) {
+  if (names_no_alert(put.silence, whole_match)) {
     return fail(Code::InvalidArgument,
                 "body: matchers: they match every alert that has none of their labels as well: add "
                 "one that does not match the empty text; alertname=~\".+\" silences all");

@@ -1,4 +1,5 @@
 """Do silences, as people write them, keep a receiver from hearing what they name, and only that?"""
+import re
 import time
 
 from shared import ClusterCase
@@ -27,6 +28,20 @@ class Silences(ClusterCase):
         time.sleep(1)  # the others' time to come, if they came
         self.assertEqual(self.heard("db", since) + self.heard("webs", since), [])
 
+    def test_all_but_some_can_be_silenced(self):
+        since = time.time()
+        made = self.cluster.muster("silence", "add", 'workload!~"shop.*"')
+        self.assertEqual(made.returncode, 0, made.stderr)
+        name = made.stdout.strip()
+        self.addCleanup(self.cluster.muster, "silence", "end", name)
+        self.assertIn("every alert that has no workload", made.stderr)
+        self.stuck("cache")
+        self.cluster.wait_for(lambda: re.search(f"{name} .*cache", self.cluster.muster("alerts").stdout),
+                              "the one that is silenced", 20)
+        self.stuck("shop-1")
+        self.cluster.wait_for(lambda: self.heard("shop-1", since), "the one that is not silenced", 20)
+        self.assertEqual(self.heard("cache", since), [])
+
     def test_the_end_of_a_silence_lets_what_still_fires_be_heard(self):
         since = time.time()
         name = self.silence("alertname~Workload*", "workload=db")
@@ -43,13 +58,13 @@ class Silences(ClusterCase):
         self.assertIn('alertname==NodeFailed node==n1 zone!~"a|b"', listed)
 
     def test_what_can_match_nothing_is_refused_with_what_there_is(self):
-        for matcher, why in (("instance=n1", "workload"), ("node=db~1", "db~1"),
+        for matcher, why in (("instance=n1", "workload"), ("node=db~1", "db~1"), ("node~n1|n2", "=~"),
                              ("workload!~web.*", "regular expression"), ('node=~"("', "RE2")):
             with self.subTest(matcher=matcher):
                 refused = self.cluster.muster("silence", "add", matcher)
                 self.assertEqual(refused.returncode, 2, refused.stdout)
                 self.assertIn(why, refused.stderr)
-        for matcher in ('workload=~".*"', 'workload!~"web.*"'):
+        for matcher in ('workload=~".*"', 'workload=~"web|"'):
             wide = self.cluster.muster("silence", "add", matcher)
             self.assertEqual(wide.returncode, 1, wide.stdout)
             self.assertIn("every alert that has none of their labels", wide.stderr)
@@ -58,6 +73,9 @@ class Silences(ClusterCase):
         doubted = self.cluster.muster("silence", "add", "NodeDown", "--for", "1s")
         self.assertEqual(doubted.returncode, 0)
         self.assertIn("NodeFailed", doubted.stderr)
+        doubted = self.cluster.muster("silence", "add", "severity=page", "--for", "1s")
+        self.assertEqual(doubted.returncode, 0)
+        self.assertIn("critical warning", doubted.stderr)
         doubted = self.cluster.muster("silence", "add", "workload=", "--for", "1s")
         self.assertEqual(doubted.returncode, 0)
         self.assertIn("every alert that has no workload", doubted.stderr)

@@ -53,6 +53,8 @@ TEST(Matchers, WhatNoAlertCanHaveIsRefused) {
   const std::pair<const char*, const char*> all[] = {
       {"instance=n1", "there are alertname, cluster"},
       {"node=db~1", "no node can be called \"db~1\""},
+      {"node~n1|n2", "a regular expression follows =~"},
+      {"workload~Web*", "no workload can be called \"Web*\""},
       {"node=~\"(\"", "no pattern: ("},
       {"node!~\"(\"", "no pattern: ("},
       {"node=\"n1", "begins with a quote"},
@@ -75,6 +77,17 @@ TEST(Matchers, AnAlertThatThereIsNotIsDoubted) {
         << text;
   }
   for (const char* text : {"NodeFailed", "alertname~Node*", "alertname!=NodeDown", "node=n1"}) {
+    EXPECT_EQ(doubt_of(read(text).value(), kRegex), "") << text;
+  }
+}
+
+TEST(Matchers, ASeverityThatThereIsNotIsDoubted) {
+  for (const char* text : {"severity=page", "severity=Critical", "severity~err*"}) {
+    EXPECT_NE(doubt_of(read(text).value(), kRegex).find("there are critical warning"),
+              std::string::npos)
+        << text;
+  }
+  for (const char* text : {"severity=warning", "severity~crit*", "severity!=page"}) {
     EXPECT_EQ(doubt_of(read(text).value(), kRegex), "") << text;
   }
 }

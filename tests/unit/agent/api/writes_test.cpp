@@ -120,10 +120,26 @@ TEST(ApiWrites, ASilenceMatchesSomethingAndEnds) {
                            R"({"matchers": [{"label": "instance"}], "duration": "2h"})",
                            R"({"matchers": [{"label": "zone"}], "duration": "2h", "ends_ms": 5})",
                            R"({"matchers": [{"label": "zone"}], "ends_ms": 999999})",
-                           R"({"matchers": {"label": "zone"}, "duration": "2h"})",
-                           R"({"matchers": [{"label": "zone", "op": "!~", "value": "\"a\""}],
-                               "duration": "2h"})"}) {
+                           R"({"matchers": {"label": "zone"}, "duration": "2h"})"}) {
     EXPECT_FALSE(parse_silence(body, "made", kNow, kNoPatterns)) << body;
+  }
+}
+
+TEST(ApiWrites, ASilenceMaySayOnlyWhatItLeavesOut) {
+  const auto taken = [](const std::string& matchers) {
+    return parse_silence(
+               R"({"duration": "2h", "matchers": [)" + matchers + "]}", "made", kNow,
+               [](std::string_view, const std::string& pattern) { return pattern == ".*"; })
+        .has_value();
+  };
+  const std::string any = R"({"label": "node", "op": "=~", "value": "\".*\""})";
+  EXPECT_FALSE(taken(any));
+  EXPECT_FALSE(taken(any + R"(, {"label": "zone"})"));
+  for (const char* but : {R"({"label": "zone", "op": "!~", "value": "\"a\""})",
+                          R"({"label": "zone", "op": "!~", "value": "a*"})",
+                          R"({"label": "zone", "op": "!=", "value": "a"})"}) {
+    EXPECT_TRUE(taken(but)) << but;
+    EXPECT_TRUE(taken(any + ", " + but)) << but;
   }
 }
 

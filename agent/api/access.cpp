@@ -79,7 +79,8 @@ ApiResponse user_certificate_list(const ViewRead& read) {
   const MasterView& master = read.master();
   json list = json::array();
   for (const auto& [serial, one] : master.state->user_certificates) {
-    if (one.expires <= read.view.now) continue;
+    if (one.expires <= read.view.now || !master.state->authorities.contains(one.authority))
+      continue;
     list.push_back({{"serial", serial},
                     {"name", one.name},
                     {"role", to_text(one.role)},

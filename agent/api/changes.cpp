@@ -59,7 +59,8 @@ void Changes::observe(const std::shared_ptr<const View>& view) {
   note(Topic::Events, differs(&ClusterState::next_event));
   note(Topic::Leases, differs(&ClusterState::leases));
   note(Topic::Tokens, differs(&ClusterState::tokens));
-  note(Topic::UserCertificates, differs(&ClusterState::user_certificates));
+  note(Topic::UserCertificates,
+       differs(&ClusterState::user_certificates) || differs(&ClusterState::authorities));
   note(Topic::Silences, differs(&ClusterState::silences));
   note(Topic::Masters, differs(&ClusterState::masters) || differs(&ClusterState::coordinator) ||
                            differs(&ClusterState::certificates));

@@ -110,6 +110,7 @@ class Guards(SecuredCase):
             self.say(idle, "GET /v1/self")
             self.assertIn(b"200 OK", idle.recv(65536))
             held = self.held(certificate=certificate)
+            self.assertIn("olga", self.ask("user", "list", status=0).stdout)
             self.ask("ca", "rotate", status=0)
 
             def retired():
@@ -118,6 +119,7 @@ class Guards(SecuredCase):
             self.wait(retired, "the old authority to be retired", 40)
             self.ended(*held)
             self.assertEqual(self.rest(idle).count("HTTP/1.1"), 0)
+        self.assertNotIn("olga", self.ask("user", "list", status=0).stdout)
         with self.assertRaises(OSError):
             with contextlib.closing(self.connect(certificate=certificate)) as again:
                 self.say(again, "GET /v1/self")

@@ -70,31 +70,6 @@ Exit remove(const Target& target, const KeyArguments& from) {
   return say_index(target, client.remove("/v1/kv?prefix=" + percent_encoded(from.key)));
 }
 
-// A page after the other; names alone, or with --output json whole records, a line each.
-Exit list(const Target& target, const KeyArguments& from) {
-  const AgentClient client(target);
-  std::string next;
-  do {
-    std::string path = "/v1/kv?prefix=" + percent_encoded(from.key);
-    if (!target.json()) path += "&keys_only";
-    if (!next.empty()) path += "&from=" + percent_encoded(next);
-    const auto answer = client.get(path);
-    if (!answer) return ended(answer.error());
-    const json body = read_json(*answer);
-    if (!body.is_object() || !body.contains("keys") || !body.contains("next")) {
-      return complain({Code::Internal, "the answer of " + target.address + " holds no keys"},
-                      Exit::Failed);
-    }
-    for (const json& key : body["keys"]) {
-      const bool name = key.is_string();
-      if (name) std::puts(shown(key.get<std::string>()).c_str());
-      if (!name) say_json(write_json(key) + "\n");
-    }
-    next = body["next"].is_string() ? body["next"].get<std::string>() : "";
-  } while (!next.empty());
-  return Exit::Done;
-}
-
 std::string text_of(const json& body, const char* name) {
   const auto found = body.find(name);
   if (found == body.end()) return "";
@@ -143,6 +118,36 @@ Exit watch(const Target& target, const KeyArguments& from) {
                   Exit::Unavailable);
 }
 
+// A page after the other; names alone, or with --output json whole records, a line each.
+Exit list(const Target& target, const KeyArguments& from) {
+  const AgentClient client(target);
+  std::string next;
+  KeyArguments later = from;  // the first page is the oldest: a watch from there misses nothing
+  do {
+    std::string path = "/v1/kv?prefix=" + percent_encoded(from.key);
+    if (!target.json()) path += "&keys_only";
+    if (!next.empty()) path += "&from=" + percent_encoded(next);
+    const auto answer = client.get(path);
+    if (!answer) return ended(answer.error());
+    const json body = read_json(*answer);
+    if (!body.is_object() || !body.contains("keys") || !body.contains("next")) {
+      return complain({Code::Internal, "the answer of " + target.address + " holds no keys"},
+                      Exit::Failed);
+    }
+    if (const json& index = field(body, "index"); !later.index && index.is_number_unsigned()) {
+      later.index = index.get<std::uint64_t>();
+    }
+    for (const json& key : body["keys"]) {
+      const bool name = key.is_string();
+      if (name) std::puts(shown(key.get<std::string>()).c_str());
+      if (!name) say_json(write_json(key) + "\n");
+    }
+    next = body["next"].is_string() ? body["next"].get<std::string>() : "";
+  } while (!next.empty());
+  if (!target.watch) return Exit::Done;
+  return std::fflush(stdout) == 0 ? watch(target, later) : Exit::Failed;
+}
+
 }  // namespace
 
 void add_keys(CLI::App& app, Chosen& chosen) {
@@ -171,9 +176,10 @@ void add_keys(CLI::App& app, Chosen& chosen) {
   key(erase);
   erase->add_flag("--prefix", arguments->below, "every key that begins with it")
       ->excludes(index(erase));
-  add_word(*kv, chosen, "list", "list keys in their order", arguments, list)
-      ->add_option("prefix", arguments->key, "only those that begin with it")
+  CLI::App* listing = add_word(*kv, chosen, "list", "list keys in their order", arguments, list);
+  listing->add_option("prefix", arguments->key, "only those that begin with it")
       ->type_name(kKeyName);
+  add_watch(*listing, chosen);
   CLI::App* follow = add_word(*kv, chosen, "watch",
                               "print changes as they happen, until interrupted", arguments, watch);
   follow->add_option("prefix", arguments->key, "only those of keys that begin with it")

@@ -49,6 +49,13 @@ class Options(ClusterCase):
                              (["alerts"], "WorkloadUnplaceable")):
             self.assertTrue(goes_on(self.begun(*words, "--watch"), shown), words)
 
+    def test_a_listing_of_keys_goes_on_with_what_changed_after_it(self):
+        self.muster("kv", "put", "shelf/first", "1")
+        process = self.begun("kv", "list", "shelf/", "--watch")
+        self.assertTrue(goes_on(process, "shelf/first"))
+        self.muster("kv", "put", "shelf/second", "2")
+        self.assertTrue(goes_on(process, "put  shelf/second  2"))
+
     def index(self, key):
         return json.loads(self.muster("kv", "get", key, "--output", "json"))["modified_index"]
 

@@ -90,6 +90,24 @@ class Commands(unittest.TestCase):
         self.assertIn("no such command: frobnicate", done.stderr)
 
 
+class Packages(unittest.TestCase):
+    def asked_for(self, *arguments):
+        """Which packages a command of ./run looks for. Nothing is installed or built."""
+        script = 'source ./run; missing_packages() { echo "$@" >&2; }; build() { :; }; package() { :; }; main "$@"'
+        return set(subprocess.run(["bash", "-c", script, "bash", *arguments], cwd=ROOT, stdin=subprocess.DEVNULL,
+                                  capture_output=True, text=True, check=True).stderr.split())
+
+    def test_who_builds_on_a_node_gets_no_tools_of_tests(self):
+        tools = {"podman", "prometheus", "prometheus-node-exporter", "nftables"}
+        for command in ("build", "package"):
+            self.assertIn("libraft-dev", self.asked_for(command))
+            self.assertEqual(self.asked_for(command) & tools, set())
+        self.assertLessEqual(tools, self.asked_for("deps"))
+
+    def test_the_shells_are_there_whose_completion_is_tested(self):
+        self.assertLessEqual({"zsh", "fish"}, self.asked_for("deps"))
+
+
 class Layers(unittest.TestCase):
     def test_every_rule_of_the_layer_checker_fires(self):
         done = subprocess.run(["/usr/bin/python3", ROOT / "tests/check_layers.py", "--selftest"],

@@ -360,8 +360,10 @@ class Commands(ClusterCase):
                 path = pathlib.Path(home, file)
                 path.parent.mkdir(exist_ok=True)
                 path.write_text(text + "\n")
+                # Without it fish leaves a program behind that reads every manual page and writes there.
+                pathlib.Path(home, "fish/generated_completions").mkdir(parents=True)
                 environment = self.cluster.environment() | {
-                    "HOME": home, "ZDOTDIR": home, "XDG_CONFIG_HOME": home, "TERM": "xterm",
+                    "HOME": home, "ZDOTDIR": home, "XDG_CONFIG_HOME": home, "XDG_DATA_HOME": home, "TERM": "xterm",
                     "PATH": f"{self.cluster.binary.parent}:{os.environ['PATH']}"}
                 on_terminal([shell, "-i"], environment, prompt="ready> ", typed="muster kv \t\t",
                             until=lambda text: "delete" in text and "watch" in text)

@@ -108,7 +108,9 @@ class Startup(Asleep, ClusterCase):
 
     def test_what_does_not_start_ends_within_the_grace_of_that_probe(self):
         since = self.cluster.last_event()
-        self.apply(command=["/bin/sh", "-c", "trap '' TERM; while :; do sleep 1; done"], stopGracePeriod="1h",
+        once = self.cluster.directory / "deaf-once"  # a later start that is deaf would outlast the test by an hour
+        script = f"test -e {once} || {{ trap '' TERM; touch {once}; }}; while :; do sleep 1; done"
+        self.apply(command=["/bin/sh", "-c", script], stopGracePeriod="1h",
                    startup=shell("exit 1", failureThreshold=2, terminationGracePeriodSeconds=1))
         self.cluster.wait_event("instance-backoff", since, text="startup probe failed: /bin/sh: exit 1")
         self.cluster.wait_for(lambda: self.copy()["restarts"] >= 1, "the restart", 20, 0.02)

@@ -157,7 +157,8 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   status_.pid = event.pid;
   start_time_ = event.start_time;
   status_.restarts += event.restarts;
-  if (event.restarts != 0) post_start_due_ = !spec().post_start.empty();
+  const bool anew = event.restarts != 0 || event.progress != Progress::Up;  // also by hand
+  if (anew) post_start_due_ = !spec().post_start.empty();
   if (!same) save();
   if (std::holds_alternative<Ending>(stage_)) return;
   if (same && event.progress == progress_ && event.restarts == 0) {
@@ -294,6 +295,8 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (!runs() || event.pid != status_.pid) return;
   status_.pid = 0;
   start_time_ = 0;
+  // Else the next agent adopts it until its driver answers. That a process is gone, it sees itself.
+  if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
   drop_checks();
   drop_hook();
   const auto* ending = std::get_if<Ending>(&stage_);
@@ -343,7 +346,8 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
   if (!check || check->asked != event.id) return;
   const CheckResult result = late ? CheckResult::NotMade : event.result;
   if (!late) {
-    check->answer = result == CheckResult::Passed ? "" : event.text;
+    const bool may_warn = check->resolved.kind == ProbeKind::Http;
+    check->answer = result != CheckResult::Passed || may_warn ? event.text : "";
     check->result = result;
   }
   context_.effects.emplace_back(
@@ -373,7 +377,12 @@ std::string Instance::unasked() const {
            std::string((*one)->excuse);
   }
   const bool asked = !liveness_ || liveness_->result != CheckResult::NotMade;
-  return asked ? "" : "liveness unknown: " + liveness_->answer;
+  if (!asked) return "liveness unknown: " + liveness_->answer;
+  for (const std::optional<Check>* one : {&liveness_, &readiness_, &startup_}) {
+    const bool warns = *one && (*one)->result == CheckResult::Passed && !(*one)->answer.empty();
+    if (warns) return (*one)->answer;
+  }
+  return "";
 }
 
 void Instance::tell_checks(Instant now) {

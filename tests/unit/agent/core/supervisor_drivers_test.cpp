@@ -117,6 +117,15 @@ TEST_F(Driven, AnotherMainProcessIsSaved) {
   EXPECT_EQ(only<SaveInstance>()[0].stored.start_time, 102U);
 }
 
+TEST_F(Driven, ThatItHasEndedIsSavedSoThatNoAgentAdoptsIt) {
+  started_as(Progress::Up);
+  ended(100, ProcessExited::Next::Policy);
+  ASSERT_EQ(only<SaveInstance>().size(), 1U);
+  EXPECT_EQ(only<SaveInstance>()[0].stored.start_time, 0U);
+  saved(1);
+  EXPECT_EQ(phase(), Phase::Backoff);
+}
+
 TEST_F(Driven, IsStoppedWithoutAMainProcess) {
   started_as(Progress::Up);
   changed(0, Progress::Restarting);

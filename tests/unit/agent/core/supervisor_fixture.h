@@ -68,7 +68,8 @@ struct SupervisorTest : testing::Test {
   }
   void next() { tick_at(supervisor->deadline()); }
   void check(const RunCheck& asked, CheckResult result) {
-    supervisor->on(CheckEnded{asked.instance, asked.role, asked.id, result, "HTTP 500"}, now);
+    const char* const text = result == CheckResult::Passed ? "" : "HTTP 500";
+    supervisor->on(CheckEnded{asked.instance, asked.role, asked.id, result, text}, now);
     take();
   }
   void check(const RunCheck& asked, bool passed) {

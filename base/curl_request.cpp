@@ -255,7 +255,9 @@ bool CurlRequest::finish(CURLcode code) {
     return false;
   }
   outcome_.reached = true;
-  const bool redirected = outcome_.status >= 300 && outcome_.status < 400;
+  // With the others, such as 300 and 304, a Location is no order to ask there: RFC 9110, 15.4.
+  const int status = outcome_.status;
+  const bool redirected = (status >= 301 && status <= 303) || status == 307 || status == 308;
   return redirected && request_.follow_same_host_redirects && follow();
 }
 

@@ -95,6 +95,22 @@ class BadServers(Asleep, unittest.TestCase):
         for line in (b"GET /there HTTP/1.1\r\n", b"Host: shop.test\r\n", b"Connection: close\r\n"):
             self.assertIn(line, asked[1])
 
+    def test_a_redirect_to_another_host_passes_and_that_is_said(self):
+        for role in ("startup", "liveness", "readiness"):
+            self.apply(role, **{role: self.probe_of(says(MOVED % b"http://other.invalid/"))})
+            self.cluster.wait_for(lambda role=role: "redirected to another host" in self.copy(role)["why"],
+                                  "the warning", 30, 0.05)
+            self.assertEqual(self.copy(role)["phase"], "ready")
+
+    def test_only_a_redirect_is_followed(self):
+        for status, result in ((300, "success"), (304, "success"), (303, "failure"), (308, "failure")):
+            first = MOVED.replace(b"302", b"%d" % status) % b"/there"
+
+            def answers(peer, request, first=first):
+                peer.sendall(OK.replace(b"200", b"500") % 0 if b"/there" in request else first)
+            self.apply(f"says-{status}", readiness=self.probe_of(answers))
+            self.wait_result(result, 1, "readiness", f"says-{status}")
+
     def test_an_agent_without_descriptors_blames_nobody(self):
         self.apply(liveness=self.probe_of(says(OK % 0)))
         self.wait_result("success", 1)

@@ -74,16 +74,35 @@ std::string program_of(const WorkloadSpec& spec) {
   return spec.working_dir + "/" + program;
 }
 
-void add_execution(Properties& out, const WorkloadSpec& spec) {
-  out.other("ExecStartEx", "a(sasas)", [&] {
-    out.note(sd_bus_message_open_container(out.message(), 'a', "(sasas)"));
-    out.note(sd_bus_message_open_container(out.message(), 'r', "sasas"));
-    out.note(sd_bus_message_append(out.message(), "s", program_of(spec).c_str()));
+// systemd writes the unit into a file, and reads that at its next reload. Version 252 then does not
+// know ExecStartEx and calls the unit bad-setting, and of ExecStart it alters what has $ or ;. A
+// unit that nobody can start by hand is better than one that would run another command.
+void add_command(Properties& out, const WorkloadSpec& spec) {
+  const std::string program = program_of(spec);
+  const auto delicate = [](const std::string& word) {
+    return word.find_first_of("$;") != std::string::npos;
+  };
+  const bool ex =
+      delicate(program) || std::any_of(spec.command.begin(), spec.command.end(), delicate);
+  out.other(ex ? "ExecStartEx" : "ExecStart", ex ? "a(sasas)" : "a(sasb)", [&] {
+    out.note(sd_bus_message_open_container(out.message(), 'a', ex ? "(sasas)" : "(sasb)"));
+    out.note(sd_bus_message_open_container(out.message(), 'r', ex ? "sasas" : "sasb"));
+    out.note(sd_bus_message_append(out.message(), "s", program.c_str()));
     out.texts(spec.command);
-    out.texts({"no-env-expand"});
+    if (ex) {
+      out.texts({"no-env-expand"});
+    } else {
+      out.note(sd_bus_message_append(out.message(), "b", 0));  // its failure is not ignored
+    }
     out.note(sd_bus_message_close_container(out.message()));
     out.note(sd_bus_message_close_container(out.message()));
   });
+}
+
+void add_execution(Properties& out, const WorkloadSpec& spec) {
+  add_command(out, spec);
+  // systemd forgets at once what has ended well. A job waits until an agent has seen that.
+  if (spec.restart.when != RestartWhen::Always) out.flag("RemainAfterExit", true);
   if (spec.dynamic_user) {
     out.flag("DynamicUser", true);
   } else {

@@ -38,6 +38,10 @@ Error unwanted() { return {Code::Internal, "it is not wanted any more"}; }
 // What an operator should know of a unit that is up.
 std::string remark_on(const std::string& unit, bool everywhere, const UnitState& state) {
   if (everywhere || !state.file.starts_with("enabled")) return "";
+  if (state.file == "enabled-runtime") {
+    return unit + " is enabled below /run, as by a generator: it may start whenever this node " +
+           "does, also when its copies run elsewhere; its package's own settings end that";
+  }
   return unit + " is enabled: it starts whenever this node does, also when its copies run " +
          "elsewhere; `systemctl disable " + unit + "` ends that";
 }
@@ -157,7 +161,7 @@ void UnitCopies::on_lost() {
   to_review_.clear();
   in_review_.clear();
   for (auto& [unit, copy] : copies_) {  // what came of it is read
-    copy.asked = copy.reading = false;
+    copy.asked = copy.cleared = copy.reading = false;
     copy.job.clear();
   }
 }
@@ -280,9 +284,13 @@ void UnitCopies::say_started(Copies::iterator at) {
 void UnitCopies::judge(Copies::iterator at, bool read_now) {
   Copy& copy = at->second;
   if (copy.order) return;
+  if (copy.command && copy.state.active == "active" && copy.state.sub == "exited") return clear(at);
   const bool unloaded =
       copy.state.active == "inactive" && copy.state.tried_at == 0 && copy.state.job == 0;
-  UnitAccount account = account_of(unloaded && copy.last_end ? *copy.last_end : copy.state);
+  const UnitState& known = unloaded && copy.last_end ? *copy.last_end : copy.state;
+  UnitAccount account = account_of(known);
+  // As for a process. To systemd an end by SIGTERM, SIGINT, SIGHUP or SIGPIPE is a success.
+  if (copy.command && ended_by_signal(known)) account.failed = true;
   if (copy.stopping && copy.state.active == "active") account.progress = Progress::Ending;
   if (!account.progress && !copy.job.empty()) return;  // its start is yet to come
   if (copy.state.active == "active") copy.hindrance.clear();
@@ -314,6 +322,15 @@ void UnitCopies::judge(Copies::iterator at, bool read_now) {
   copy.why = account.why;
   events_.emplace_back(ProcessChanged{copy.instance, pid, 0, copy.progress,
                                       static_cast<std::uint32_t>(more), copy.why});
+}
+
+// A job has ended when what it left behind has, too, and its name is free for the next attempt.
+void UnitCopies::clear(Copies::iterator at) {
+  Copy& copy = at->second;
+  copy.last_end = copy.state;
+  copy.last_end->active = "inactive";
+  copy.last_end->job = 0;
+  if (!std::exchange(copy.cleared, true)) orders_.emplace_back(StopUnit{at->first});
 }
 
 void UnitCopies::end(Copies::iterator at, const UnitAccount& account) {

@@ -89,6 +89,7 @@ class UnitCopies {
     bool stopping = false;
     bool reading = false;  // an answer is to come, which is newer than all that is heard before it
     bool asked = false;    // systemd, to start it or to stop it, on this connection
+    bool cleared = false;  // likewise, to stop a command that has ended and stays active
     std::int64_t pid = 0;  // this and the next two: as last said
     Progress progress = Progress::Up;
     std::string why{};
@@ -105,6 +106,7 @@ class UnitCopies {
   void say_started(Copies::iterator at);
   void end_job(Copies::iterator at, const std::string& result);
   void judge(Copies::iterator at, bool read_now);
+  void clear(Copies::iterator at);
   void end(Copies::iterator at, const UnitAccount& account);
   void forget(Copies::iterator at);
   [[nodiscard]] std::string unit_of(const WorkloadSpec& spec, InstanceId instance) const;

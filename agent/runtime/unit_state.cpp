@@ -62,6 +62,8 @@ UnitAccount account_of(const UnitState& state) {
   return {Progress::Ending, false, Next::Policy, "systemd: " + state.sub};
 }
 
+bool ended_by_signal(const UnitState& state) { return state.exit_code > kExited; }
+
 std::string objection_to(const std::string& unit, const UnitState& state) {
   if (state.load == "loaded") {
     if (state.id != unit) return unit + " is another name of " + state.id + ": set unit to that";

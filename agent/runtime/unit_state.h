@@ -41,6 +41,7 @@ struct UnitAccount {
   std::string why{};  // as in ProcessChanged and ProcessExited
 };
 [[nodiscard]] UnitAccount account_of(const UnitState& state);
+[[nodiscard]] bool ended_by_signal(const UnitState& state);  // its last main process
 
 // Why it cannot be started on this node, until an operator has mended that; empty: it can.
 [[nodiscard]] std::string objection_to(const std::string& unit, const UnitState& state);

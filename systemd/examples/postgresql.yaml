@@ -7,7 +7,7 @@ driver: systemd
 unit: postgresql@15-main.service
 
 # Not started at boot by systemd as well, when its copy runs on another node:
-#   systemctl disable postgresql postgresql@15-main
+#   echo manual >/etc/postgresql/15/main/start.conf && systemctl daemon-reload
 constraints: ["role == database"]
 port: 5432
 

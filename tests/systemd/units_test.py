@@ -178,6 +178,32 @@ class Units(bed.Bed):
         self.unit("once", "once.service")
         self.wait_for("it to be done", lambda: self.copies_of("once", "done"))
 
+    def test_a_job_that_a_signal_ends_has_failed(self):
+        for name, end in (("killed", "kill {pid}"), ("stopped", "systemctl stop muster-bed-stopped-{instance}")):
+            self.command(name, restart={"policy": "on-failure", "initialDelay": "300s"})
+            self.n2(end.format(**self.ready(name)[0]))
+            self.assertEqual(self.reaches(name, "backoff")["why"], "signal 15")
+
+    def test_a_job_that_ends_well_is_done_also_when_no_agent_saw_it(self):
+        job = {"policy": "on-failure", "initialDelay": "100ms"}
+        self.command("brief", ["sh", "-c", "sleep 600 & true"], restart=job)
+        self.assertEqual(self.reaches("brief", "done")["why"], "exit 0")
+        self.command("unseen", ["sh", "-c", "echo ran >>/run/unseen; until test -e /run/end; do sleep 0.05; done"],
+                     restart=job)
+        pid = self.ready("unseen")[0]["pid"]
+        self.n2("agent=$(systemctl show --value --property=MainPID muster); kill -STOP $agent; touch /run/end; "
+                f"while test -d /proc/{pid}; do sleep 0.01; done; kill -9 $agent")
+        self.assertEqual(self.reaches("unseen", "done")["why"], "exit 0")
+        self.assertEqual(self.n2("cat /run/unseen"), "ran\n")
+        self.assertEqual(self.n2("systemctl list-units --no-legend 'muster-bed-brief-*' 'muster-bed-unseen-*'"), "")
+
+    def test_post_start_follows_a_restart_by_hand(self):
+        self.unit("plain", "plain.service", constraints=ON_N2, postStart=["sh", "-c", "echo ran >>/run/post"])
+        self.ready("plain")
+        self.n2("systemctl restart plain")
+        self.wait_for("the second hook", lambda: self.n2("cat /run/post") == "ran\nran\n")
+        self.assertEqual(self.ready("plain")[0]["restarts"], 0)
+
     def test_each_end_has_its_reason(self):
         ends = {"brief_job": "exit 0", "needy": "a unit that it requires has failed", "choosy": "a condition",
                 "asserting": "an assertion", "silent": "watchdog, signal 9", "late": "timeout, signal 15",
@@ -257,6 +283,18 @@ class Units(bed.Bed):
         self.n2("systemctl daemon-reload")
         wanted = {"CPUQuotaPerSecUSec": "260ms", "Delegate": "yes"}
         self.assertEqual(self.show("n2", unit, *wanted), wanted)
+
+    def test_a_command_keeps_its_arguments_through_a_reload(self):
+        for name, words in (("usual", ["%n", "", "a\\b", "'", '"', "*", "a\nb", "\u00e4"]),
+                            ("delicate", ["$HOME", "${HOME}", "$$", ";"])):
+            command = ["sh", "-c", "sleep infinity & wait", *words]
+            self.command(name, command)
+            copy, = self.ready(name)
+            unit = f"muster-bed-{name}-{copy['instance']}"
+            self.n2("systemctl daemon-reload")
+            self.n2(f"systemctl restart {unit}" + " || true" * (name == "delicate"))
+            found = self.n2(f"cat /proc/{self.show('n2', unit, 'MainPID')['MainPID']}/cmdline")
+            self.assertEqual(found.split("\0")[:-1], command)
 
     def test_the_output_of_an_ordinary_user_is_shown(self):
         self.n2("useradd --uid 1500 anna")

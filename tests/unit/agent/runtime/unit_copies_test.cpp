@@ -219,6 +219,29 @@ TEST_F(UnitCopiesTest, HowACommandEndedIsKnownThoughSystemdForgetsIt) {
   EXPECT_TRUE(orders.empty());
 }
 
+TEST_F(UnitCopiesTest, AJobThatStaysActiveIsStoppedAndItsEndOutlastsTheConnection) {
+  running("");
+  UnitState well = state_of(kCommand, "active", "exited");
+  well.exit_code = 1;
+  signalled(kCommand, well);
+  EXPECT_EQ(ordered<StopUnit>().size(), 1U);
+  EXPECT_TRUE(events.empty());
+  signalled(kCommand, well);
+  EXPECT_TRUE(orders.empty());
+  copies.on_lost();
+  copies.on_connected();
+  read(kCommand, well);
+  EXPECT_EQ(ordered<StopUnit>().size(), 1U) << "the order may have been lost";
+  copies.on_lost();
+  copies.on_connected();
+  UnitState none;
+  none.active = "inactive";
+  read(kCommand, none);
+  ASSERT_EQ(told<ProcessExited>().size(), 1U);
+  EXPECT_EQ(told<ProcessExited>()[0].how, "exit 0");
+  EXPECT_FALSE(told<ProcessExited>()[0].failed);
+}
+
 TEST_F(UnitCopiesTest, AStartThatComesToNothingIsAnEnd) {
   start(kUnit);
   read(kUnit, state_of(kUnit, "inactive", "dead"));
@@ -424,6 +447,17 @@ TEST_F(UnitCopiesTest, AnEnabledUnitIsRemarkedOnUnlessItIsWantedEverywhere) {
   state.id = "agent.service";
   read("agent.service", state);
   EXPECT_TRUE(told<ProcessChanged>().empty());
+}
+
+TEST_F(UnitCopiesTest, NobodyIsToldToDisableWhatAGeneratorEnables) {
+  UnitState state = state_of(kUnit, "active", "running", 100);
+  state.file = "enabled-runtime";
+  start(kUnit);
+  read(kUnit, state);
+  ASSERT_EQ(told<ProcessChanged>().size(), 1U);
+  const std::string why = told<ProcessChanged>()[0].why;
+  EXPECT_NE(why.find("generator"), std::string::npos);
+  EXPECT_EQ(why.find("systemctl disable"), std::string::npos);
 }
 
 }  // namespace

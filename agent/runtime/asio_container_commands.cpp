@@ -19,6 +19,8 @@ namespace {
 constexpr const char* kMarkVariable = "MUSTER_EXEC_ID";
 constexpr int kSweepsMax = 3;  // what is found may start more meanwhile
 
+std::uint64_t last_command = 0;  // of all that run commands: marks are made of it
+
 std::vector<workloads::ProcStat> marked_in(const std::string& group, const std::string& mark) {
   std::vector<workloads::ProcStat> found;
   for (const std::int64_t pid :
@@ -38,9 +40,9 @@ using health::CheckResult;
 
 std::uint64_t AsioContainerCommands::run(const std::string& container, std::string group,
                                          const RunCheck& order, Done done) {
-  const std::uint64_t id = ++last_;
-  if (commands_.size() >= kMax) {
-    done(CheckResult::NotMade, std::to_string(kMax) + " programs run in containers already");
+  const std::uint64_t id = ++last_command;
+  if (commands_.size() >= at_once_) {
+    done(CheckResult::NotMade, std::to_string(at_once_) + " programs run in containers already");
     return id;
   }
   const std::string mark = container + "/" + std::to_string(id);

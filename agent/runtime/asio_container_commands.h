@@ -22,9 +22,9 @@ namespace muster::agent {
 class AsioContainerCommands {
  public:
   using Done = std::function<void(health::CheckResult, std::string text)>;
-  static constexpr std::size_t kMax = 64;  // at once
 
-  explicit AsioContainerCommands(AsioPodman& podman) : podman_(podman) {}
+  explicit AsioContainerCommands(AsioPodman& podman, std::size_t at_once = 64)
+      : podman_(podman), at_once_(at_once) {}
 
   // Runs order.probe.command as the container's user, with its environment. By its exit status it
   // passed or failed; it failed also when it took longer than order.timeout, and is killed then
@@ -53,7 +53,7 @@ class AsioContainerCommands {
   void tell(std::uint64_t id, health::CheckResult result, std::string text);
 
   AsioPodman& podman_;
-  std::uint64_t last_ = 0;
+  const std::size_t at_once_;
   std::map<std::uint64_t, Command> commands_;  // an entry gone: nobody waits for it
   std::optional<asio::thread_pool> sweeping_;  // reading /proc may block
 };

@@ -261,7 +261,9 @@ void AsioContainers::on_how(Copy& copy, const PodmanAnswer& answer) {
   const auto exit =
       copy.end ? workloads::exit_of_stranger(copy.end->native_handle()) : std::nullopt;
   const bool said = found && found->has_ended();
-  if (!said && !exit && answer.status != 404 && copy.looks < kLooksMax) {
+  // After a crash of its node podman holds a container for one that was never started.
+  const bool forgotten = answer.status == 404 || (found && found->status == "created");
+  if (!said && !exit && !forgotten && copy.looks < kLooksMax) {
     // conmon is about to write it down, or nobody answers for podman now.
     const Duration wait =
         std::min<Duration>(kAskAgain * (1 << std::min(copy.looks, 10)), kAskAgainMax);

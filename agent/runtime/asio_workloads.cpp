@@ -27,6 +27,7 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, H
       processes_(io, around, happened_),
       units_(io, around, processes_, happened_),
       containers_(io, around, processes_, happened_),
+      container_hooks_(containers_.podman(), kHooksMax),
       podman_(around.podman) {}
 
 CopyDriver* AsioWorkloads::driver_of(const WorkloadSpec& spec) const {
@@ -53,15 +54,14 @@ void AsioWorkloads::act(WatchProcess& effect) {
 }
 
 AsioWorkloads::EndProgram AsioWorkloads::run_beside(const RunCheck& order, PosixExecProber& host,
+                                                    AsioContainerCommands& inside,
                                                     const PosixExecProber::Done& done) {
   if (order.spec.driver != "podman") {
     return [&host, id = host.check(order, done)] { host.cancel(id); };
   }
   const std::string container = containers_.name_of(order.instance, order.spec.name);
   const std::string group = containers_.group_of(order.instance);
-  return [this, id = container_commands_.run(container, group, order, done)] {
-    container_commands_.cancel(id);
-  };
+  return [&inside, id = inside.run(container, group, order, done)] { inside.cancel(id); };
 }
 
 void AsioWorkloads::act(RunCheck& effect) {
@@ -75,7 +75,7 @@ void AsioWorkloads::act(RunCheck& effect) {
     const auto tell_all = [tell](health::CheckResult result, const std::string& text) {
       tell(result, (result == health::CheckResult::NotMade ? "not asked: " : "") + text);
     };
-    run_beside(effect, exec_prober_, tell_all);
+    run_beside(effect, exec_prober_, container_probes_, tell_all);
     return;
   }
   ProbeSpec probe = effect.probe;
@@ -101,7 +101,7 @@ void AsioWorkloads::act(RunHook& effect) {
       happened_(event);
     });
   };
-  running_hooks_[key] = run_beside(order, hooks_, tell);
+  running_hooks_[key] = run_beside(order, hooks_, container_hooks_, tell);
 }
 
 void AsioWorkloads::act(EndHook& effect) {

@@ -46,7 +46,7 @@ class AsioWorkloads {
  private:
   using EndProgram = std::function<void()>;
   // Runs a program beside its copy: in its container, where it is one. Returns what ends it.
-  EndProgram run_beside(const RunCheck& order, PosixExecProber& host,
+  EndProgram run_beside(const RunCheck& order, PosixExecProber& host, AsioContainerCommands& inside,
                         const PosixExecProber::Done& done);
   void look_for_podman(const NodeInfo& self);
   // Null: the masters know a driver that this agent does not.
@@ -62,9 +62,10 @@ class AsioWorkloads {
   AsioProcesses processes_;
   AsioUnits units_;
   AsioContainers containers_;
-  AsioContainerCommands container_commands_{containers_.podman()};
-  const std::string podman_;  // its socket; empty: it is not used
-  int without_podman_ = 0;    // looks in a row that did not find it
+  AsioContainerCommands container_probes_{containers_.podman()};
+  AsioContainerCommands container_hooks_;  // apart, as those of processes
+  const std::string podman_;               // its socket; empty: it is not used
+  int without_podman_ = 0;                 // looks in a row that did not find it
   const std::map<std::string, CopyDriver*> drivers_{
       {"process", &processes_}, {"systemd", &units_}, {"podman", &containers_}};
 };

@@ -105,6 +105,30 @@ class Containers(unittest.TestCase):
         self.wait_phase("done", "exit 3", timeout=30)
         self.cluster.wait_for(lambda: not self.podmans["n2"].containers, "it to be removed")
 
+    def test_what_waits_for_its_restart_is_not_adopted(self):
+        self.apply(command=["sh", "-c", "exit 3"], restart={"initialDelay": "300s"})
+        self.wait_phase("backoff", "exit 3")
+        self.apply(name="later")  # what the agent saves, it saves in order
+        self.wait_phase("ready", name="later")
+        self.cluster.kill_agent("n2")
+        self.cluster.start("n2").wait_whole(30, workloads=False)
+        self.cluster.wait_for(lambda: self.copy().get("restarts") == 1, "its next start", 30, 0.05)
+        self.wait_phase("backoff", "exit 3")
+
+    def test_nobody_waits_for_the_end_of_one_that_podman_holds_for_new(self):
+        self.apply(restart={"initialDelay": "300s"})
+        self.wait_phase("ready")
+        podman = self.podmans["n2"]
+        container, = podman.running()
+        self.cluster.kill_agent("n2")
+        container.kill(signal.SIGKILL)
+        self.cluster.wait_for(lambda: container.status == "exited", "it to end")
+        container.status = "created"  # as after a power cut
+        asked = len(podman.asked)
+        self.cluster.start("n2")
+        self.cluster.wait_for(lambda: container.id not in podman.containers, "it to be removed", 60)
+        self.assertLess(podman.asked[asked:].count(("GET", f"/containers/{container.order['name']}/json")), 3)
+
     def test_the_reason_of_each_death_is_told_and_nothing_is_left_over(self):
         self.apply(command=["sh", "-c", "exit 3"], restart={"initialDelay": "30s"})
         self.wait_phase("backoff", "exit 3")
@@ -239,6 +263,14 @@ class Containers(unittest.TestCase):
         self.assertEqual(commands, [f"{tell}{told}.start", f"{tell}{told}.stop"])
         for end in ("start", "stop"):
             self.assertEqual(told.with_suffix(f".{end}").read_text(), f"blue {instance}\n")
+
+    def test_probes_that_take_their_time_leave_room_for_hooks(self):
+        podman = self.podmans["n2"]
+        slow = {"exec": {"command": ["sleep", "600"]}, "timeoutSeconds": 600}
+        self.apply(name="slow", replicas=32, liveness=slow, readiness=slow, stopGracePeriod="1s")
+        self.cluster.wait_for(lambda: len(podman.execs) == 64, "all that may run at once", 90)
+        self.apply(postStart=["true"])
+        self.wait_phase("ready", timeout=30)
 
     def test_the_example_runs(self):
         for podman in self.podmans.values():

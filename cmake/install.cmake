@@ -40,12 +40,16 @@ install(FILES systemd/muster.sysusers DESTINATION lib/sysusers.d RENAME muster.c
 install(FILES systemd/muster.tmpfiles DESTINATION lib/tmpfiles.d RENAME muster.conf)
 install(FILES systemd/muster.service systemd/muster-launcher.socket systemd/muster-launcher@.service
         systemd/system-muster.slice DESTINATION lib/systemd/system)
+install(CODE "set(data \"${CMAKE_INSTALL_DATADIR}\")")
 install(CODE [[  # the prefix is known only now
   get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}" ABSOLUTE)
-  foreach(name muster muster-launcher@)
-    set(unit "$ENV{DESTDIR}${prefix}/lib/systemd/system/${name}.service")
+  get_filename_component(data "${data}" ABSOLUTE BASE_DIR "${prefix}")
+  set(units "${prefix}/lib/systemd/system")
+  foreach(unit "${units}/muster.service" "${units}/muster-launcher.socket" "${units}/muster-launcher@.service"
+          "${units}/system-muster.slice" "${data}/muster/monitoring-only.conf")
+    set(unit "$ENV{DESTDIR}${unit}")
     file(READ "${unit}" text)
-    string(REPLACE "/usr/" "${prefix}/" text "${text}")
+    string(REGEX REPLACE "/usr/((bin|share|share/doc)/muster)" "${prefix}/\\1" text "${text}")
     file(WRITE "${unit}" "${text}")
   endforeach()
 ]])

@@ -64,6 +64,8 @@ class Files(unittest.TestCase):
             unit = (prefix / "lib/systemd/system/muster.service").read_text()
             self.assertIn(f"ExecStart={prefix}/bin/muster agent", unit)
             self.assertNotIn("/usr/bin/muster", unit)
+            self.assertIn("\nReadWritePaths=-/usr/local\n", unit)  # the machine's, not a place of muster's
+            self.assertIn(f" {prefix}/share/muster/", (prefix / "share/muster/monitoring-only.conf").read_text())
             page = (prefix / "share/man/man1/muster.1").read_text().replace("\\-", "-")
             options = re.findall(r"--[a-z-]+", run(prefix / "bin/muster", "join", "--help"))
             self.assertIn("--advertise", options)
@@ -166,7 +168,7 @@ class Package(Supplied):
 
         self.shell("n1", "dpkg --unpack /newer.deb")  # and there it was interrupted
         self.assertEqual(self.copy(), work)
-        self.shell("n1", "dpkg --configure --pending")
+        self.assertNotIn("version of before", self.shell("n1", "dpkg --configure --pending 2>&1"))
         self.assertNotEqual(self.installed(), before)
         second = self.agent()
         self.assertNotEqual(second, first)
@@ -184,7 +186,7 @@ class Package(Supplied):
         self.shell("n1", "systemctl start muster")
         work = self.copy()
 
-        self.shell("n1", "apt-get remove -y muster")
+        self.assertNotIn("runs on", self.shell("n1", "apt-get remove -y muster 2>&1"))
         self.assertFalse(self.runs("n1", work))
         self.assertIn("node.key", self.shell("n1", "ls /var/lib/muster/identity"))
         self.shell("n1", "apt-get purge -y muster")
@@ -236,15 +238,18 @@ class Package(Supplied):
             """, "sh", self.directory, script, timeout=300)
 
     def test_a_container_needs_no_systemd_that_runs(self):
-        self.assertRegex(self.contained(f"""
+        said = self.contained(f"""
             muster init --name n3 --cluster alone --advertise 127.0.0.1
             muster agent --config /etc/muster/muster.yaml &
             until muster masters; do kill -0 $!; sleep 0.1; done
             echo '{WORK}' | muster apply --wait -f -
             dpkg --install /newer.deb
             muster workloads -o json
+            dpkg --remove muster
             kill -INT $!; wait $!
-            apt-get purge -y muster; test ! -e /var/lib/muster"""), '"phase": ?"ready"')
+            apt-get purge -y muster; test ! -e /var/lib/muster""")
+        self.assertRegex(said, r'(?s)process \d+, still runs the version of before.*"phase": ?"ready"'
+                               r".*process \d+, runs on with its workloads")
 
     def test_a_purge_empties_a_disk_for_the_data_and_spares_what_is_mounted_below(self):
         said = self.contained("""

@@ -13,7 +13,7 @@ namespace muster::agent {
 namespace {
 
 // Until others are ready for all that runs here. With the time that a workload has to end and
-// kLeavePatience it is less than the 90 s after which systemd ends the agent.
+// kLeavePatience it bounds a stop: systemd waits for as long as the agent leaves.
 constexpr Duration kMovePatience = std::chrono::seconds(45);
 constexpr Duration kAlonePatience = std::chrono::seconds(3);  // a new coordinator is elected
 // The masters agree on a word, unless one is too old for it.

@@ -10,6 +10,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/asio_workloads.h"
+#include "agent/runtime/sd_notify.h"
 #include "agent/runtime/spdlog_journal.h"
 
 namespace muster::agent {
@@ -34,6 +35,7 @@ class LeftBehind {
 
   void end() {
     const Duration longest = supervisor_.stop_all(control_now()) - control_now() + kKillPatience;
+    tell_systemd(more_time(longest + kKillPatience));
     carry_out();
     io_.run_for(longest);
   }

@@ -8,10 +8,15 @@
 #include "agent/runtime/sd_notify.h"
 
 namespace muster::agent {
+namespace {
+
+constexpr Duration kProlongEvery = std::chrono::seconds(5);
+
+}  // namespace
 
 class AsioNotify::Impl {
  public:
-  explicit Impl(asio::io_context& io) : timer_(io) {}
+  explicit Impl(asio::io_context& io) : timer_(io), prolonging_(io) {}
 
   void begin(Duration at_most) {
     if (!heard_) return;
@@ -35,6 +40,15 @@ class AsioNotify::Impl {
     tell_systemd("STATUS=" + line);
   }
 
+  void prolong() {
+    if (!heard_) return;
+    tell_systemd(more_time(3 * kProlongEvery));
+    prolonging_.expires_after(kProlongEvery);
+    prolonging_.async_wait([this](const asio::error_code& error) {
+      if (!error) prolong();
+    });
+  }
+
   void stopping() const {
     if (heard_) tell_systemd("STOPPING=1");
   }
@@ -52,6 +66,7 @@ class AsioNotify::Impl {
   const bool heard_ = systemd_listens();
   const Duration feed_every_ = watchdog_interval() / 2;
   asio::steady_timer timer_;  // until ready() is due, then until the watchdog is
+  asio::steady_timer prolonging_;
   std::string status_;
   bool ready_ = false;
 };
@@ -63,6 +78,7 @@ void AsioNotify::begin(Duration at_most) { impl_->begin(at_most); }
 bool AsioNotify::awaited() const { return impl_->awaited(); }
 void AsioNotify::ready() { impl_->ready(); }
 void AsioNotify::status(const std::string& line) { impl_->status(line); }
+void AsioNotify::prolong() { impl_->prolong(); }
 void AsioNotify::stopping() { impl_->stopping(); }
 
 }  // namespace muster::agent

@@ -28,6 +28,9 @@ class AsioNotify {
   void ready();
   // What `systemctl status` shows. One line. Said when it is another one than before.
   void status(const std::string& line);
+  // From now on systemd's time for a stop does not run out while the loop turns: whoever calls it
+  // has a deadline of their own.
+  void prolong();
   void stopping();
 
  private:

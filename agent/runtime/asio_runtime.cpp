@@ -11,6 +11,7 @@
 #include "agent/runtime/asio_wiring.h"
 #include "agent/runtime/posix_held_signals.h"
 #include "agent/runtime/posix_urgency.h"
+#include "agent/runtime/sd_notify.h"
 #include "agent/runtime/service_status.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "base/wire/protobuf_codec.h"
@@ -23,6 +24,8 @@ constexpr auto kPublishRest = std::chrono::seconds(1);
 constexpr auto kChores = std::chrono::seconds(5);
 // Whoever waits for this agent to start waits no longer for a coordinator to take it: boots do.
 constexpr auto kSettleMax = std::chrono::seconds(3);
+// By this word ExecStopPost= of systemd/muster.service knows that nothing remains to be ended.
+constexpr const char* kLeftStatus = "left";
 
 }  // namespace
 
@@ -153,6 +156,7 @@ void Runtime::await_signal() {
       say(Level::Info, "stopping; workloads run on");
       return io_.stop();
     }
+    notify_.prolong();
     happened(LeaveRequested{});
     await_signal();
   });
@@ -218,6 +222,7 @@ void Runtime::act(Measured& effect) {
 void Runtime::act(Halt& effect) {
   exit_code_ = effect.exit_code;
   say(effect.exit_code == 0 ? Level::Info : Level::Error, effect.why);
+  if (effect.exit_code == 0 && leaving_) notify_.status(kLeftStatus);
   io_.stop();
 }
 
@@ -263,7 +268,10 @@ int end_early(const Config& config, int signal) {
   }
   say(Level::Info, "stopping before it has started: ending the workloads that run here");
   const Status ended = end_left_behind(config);
-  if (ended) return 0;
+  if (ended) {
+    tell_systemd(std::string("STATUS=") + kLeftStatus);
+    return 0;
+  }
   say(Level::Error, "workloads may run on: " + ended.error().text);
   return exit_code(ended.error());
 }

@@ -150,8 +150,7 @@ Status await_one(const std::string& key, const std::string& ip) {
       "this machine has no address " + ip + " (" + key + "), only " + own_text();
   const std::string waits = missing + ": waiting for it";
   say(Level::Warning, waits);
-  const std::chrono::microseconds extended = kAddressPatience + kStartPatience;
-  tell_systemd("STATUS=" + waits + "\nEXTEND_TIMEOUT_USEC=" + std::to_string(extended.count()));
+  tell_systemd("STATUS=" + waits + "\n" + more_time(kAddressPatience + kStartPatience));
   if (await_address(ip, kAddressPatience)) return {};
   if (held_end() != 0) return fail(Code::Unavailable, missing + ": told to end before it came");
   return fail(Code::Unavailable,

@@ -16,6 +16,11 @@ void tell_systemd(const std::string& lines) {
   static_cast<void>(sd_notify(0, lines.c_str()));
 }
 
+std::string more_time(Duration wanted) {
+  return "EXTEND_TIMEOUT_USEC=" +
+         std::to_string(std::chrono::ceil<std::chrono::microseconds>(wanted).count());
+}
+
 Duration watchdog_interval() {
   std::uint64_t interval_us = 0;
   if (sd_watchdog_enabled(0, &interval_us) <= 0) return Duration::zero();

@@ -102,7 +102,7 @@ class Bed(Nodes):
 
     def copies(self):
         """Node and process id of each copy that is ready."""
-        workload, = json.loads(self.muster("workloads", "-o", "json"))["workloads"]
+        workload = json.loads(self.muster("workloads", "work", "-o", "json"))
         return [(copy["node"], copy["pid"]) for copy in workload["instances"] if copy["phase"] == "ready"]
 
     def lone_copy(self):

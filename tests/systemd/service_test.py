@@ -28,6 +28,23 @@ class Service(bed.Bed):
         events = json.loads(self.muster("events", "-o", "json"))["events"]
         return [event["text"] for event in events if event["kind"] == kind]
 
+    def shell(self, node, script):
+        return self.bed("sh", node, "timeout", "60", "sh", "-ec", script)
+
+    def add_to_unit(self, node, lines):
+        """To [Service], until the test ends."""
+        place = "/run/systemd/system/muster.service.d"
+        self.addCleanup(self.shell, node, f"rm -r {place}; systemctl daemon-reload; systemctl start muster")
+        self.shell(node, f"mkdir {place}; echo '[Service]\n{lines}' >{place}/test.conf; systemctl daemon-reload")
+
+    def place(self, name, script="true", **keys):
+        """One more workload, on n3 until the test ends. Its process id, which is in /run/NAME once `script` has run."""
+        self.addCleanup(self.muster, "stop", name)
+        command = ["/bin/sh", "-ec", f"{script}; echo $$ >/run/{name}; exec sleep 1d"]
+        self.muster("apply", "--wait", "-f", "-", input=json.dumps(
+            {"name": name, "command": command, "constraints": ["node == n3"], **keys}))
+        return int(self.wait_for("its script", lambda: self.shell("n3", f"cat /run/{name} || true")))
+
     def test_who_restarts_the_service_keeps_its_work(self):
         before = node, _ = self.lone_copy()
         self.bed("sh", node, "systemctl", "restart", "muster")
@@ -93,6 +110,60 @@ class Service(bed.Bed):
             until systemctl show --value --property StatusText muster | grep -q 'waiting for it'; do sleep 0.05; done
             systemctl stop muster""")
         self.assertFalse(self.runs(node, pid))
+
+    def test_a_stop_that_overtakes_a_restart_ends_the_work(self):
+        node, pid = self.lone_copy()
+        self.add_to_unit(node, "RestartKillSignal=SIGCONT")  # the restart's signal comes when the stop is there
+        self.shell(node, """
+            systemctl restart --no-block muster
+            until systemctl show --value --property SubState muster | grep -qx stop-sigterm; do sleep 0.05; done
+            systemctl stop --no-block muster
+            systemctl kill --kill-whom=main --signal=USR1 muster
+            systemctl stop muster""")
+        self.assertFalse(self.runs(node, pid))
+
+    def test_an_agent_that_dies_while_it_is_stopped_leaves_no_work(self):
+        self.addCleanup(self.shell, "n3", "systemctl start muster")
+        pid = self.place("tough", "trap '' TERM", stopGracePeriod="1h", preStop=["sh", "-c", """
+            if [ -e /run/asked ]; then kill -KILL $(cat /run/tough); fi; touch /run/asked"""])
+        self.shell("n3", """
+            systemctl stop --no-block muster
+            until [ -e /run/asked ]; do sleep 0.05; done
+            systemctl kill --kill-whom=main --signal=KILL muster
+            systemctl stop muster""")
+        self.assertFalse(self.runs("n3", pid))
+
+    def test_a_stop_waits_for_a_grace_that_is_longer_than_the_units_time(self):
+        self.add_to_unit("n3", "TimeoutStopSec=3")
+        pid = self.place("slow", "trap '' TERM", stopGracePeriod="7s")
+        agent = self.shell("n3", "systemctl show --value --property MainPID muster").strip()
+        self.shell("n3", "systemctl stop muster")
+        self.assertFalse(self.runs("n3", pid))
+        self.assertEqual(self.shell("n3", "systemctl show --value --property Result muster"), "success\n")
+        said = self.shell("n3", "journalctl --sync; journalctl --output=short --identifier=muster --lines=1")
+        self.assertIn(f"muster[{agent}]: left the cluster", said)  # no other agent was needed
+
+    def test_workloads_start_after_many_starts_that_failed(self):
+        self.shell("n3", """
+            mv /etc/muster/muster.yaml /root/away
+            for _ in 1 2 3 4 5 6 7 8 9 10; do systemctl restart muster || true; done
+            mv /root/away /etc/muster/muster.yaml; systemctl start muster""")
+        socket = self.shell("n3", "systemctl show muster-launcher.socket").splitlines()
+        self.assertIn("ActiveState=active", socket)
+        self.assertIn("TriggerLimitIntervalUSec=0", socket)  # nor do launchers that fail close it
+        self.assertTrue(self.runs("n3", self.place("later")))
+
+    def test_hooks_run_when_the_machine_goes_to_another_target(self):
+        self.addCleanup(self.shell, "n3", "systemctl isolate multi-user.target")
+        self.place("last", preStop=["touch", "/run/hooked"])
+        self.shell("n3", """
+            printf '[Unit]\\nAllowIsolate=yes\\nRequires=sysinit.target\\n' >/run/systemd/system/bare.target
+            systemctl isolate bare.target
+            while systemctl list-jobs | grep -q muster; do sleep 0.05; done
+            test -e /run/hooked""")
+
+    def test_the_network_outlasts_the_agent_where_nobody_waits_for_it_to_be_online(self):
+        self.assertIn("network.target", self.shell("n3", "systemctl show --value --property After muster").split())
 
     def test_a_start_that_takes_too_long_costs_no_work(self):
         node, pid = self.lone_copy()

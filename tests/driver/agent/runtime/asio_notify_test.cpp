@@ -74,6 +74,12 @@ TEST_F(Notify, AStartIsOverInTimeAndThenTheWatchdogIsFed) {
   EXPECT_EQ(words, (Words{"READY=1", "WATCHDOG=1", "WATCHDOG=1", "WATCHDOG=1"}));
 }
 
+TEST_F(Notify, WhoTakesLongToStopAsksForTimeAgainAndAgain) {
+  notify->prolong();
+  ASSERT_EQ(io.run_one(), 1U);
+  EXPECT_EQ(heard(), Words(2, "EXTEND_TIMEOUT_USEC=15000000"));
+}
+
 TEST_F(Notify, NothingIsSaidWhereNobodyAsked) {
   ::unsetenv("NOTIFY_SOCKET");
   notify.emplace(io);

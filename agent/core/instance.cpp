@@ -163,7 +163,8 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   status_.pid = event.pid;
   start_time_ = event.start_time;
   status_.restarts += event.restarts;
-  if (event.restarts != 0) post_start_due_ = !spec().post_start.empty();
+  const bool anew = event.restarts != 0 || event.progress != Progress::Up;  // also by hand
+  if (anew) post_start_due_ = !spec().post_start.empty();
   if (event.restarts != 0 || event.progress == Progress::Restarting) step_back();
   if (!same) save();
   if (std::holds_alternative<Ending>(stage_)) return;
@@ -251,6 +252,8 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (!runs() || event.pid != status_.pid) return;
   status_.pid = 0;
   start_time_ = 0;
+  // Else the next agent adopts it until its driver answers. That a process is gone, it sees itself.
+  if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
   drop_checks();
   drop_hook();
   step_back();

@@ -102,7 +102,8 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
   if (!check || check->asked != event.id) return;
   const CheckResult result = late ? CheckResult::NotMade : event.result;
   if (!late) {
-    check->answer = result == CheckResult::Passed ? "" : event.text;
+    const bool may_warn = check->resolved.kind == ProbeKind::Http;
+    check->answer = result != CheckResult::Passed || may_warn ? event.text : "";
     check->result = result;
   }
   context_.effects.emplace_back(
@@ -132,7 +133,12 @@ std::string Instance::unasked() const {
            std::string((*one)->excuse);
   }
   const bool asked = !liveness_ || liveness_->result != CheckResult::NotMade;
-  return asked ? "" : "liveness unknown: " + liveness_->answer;
+  if (!asked) return "liveness unknown: " + liveness_->answer;
+  for (const std::optional<Check>* one : {&liveness_, &readiness_, &startup_}) {
+    const bool warns = *one && (*one)->result == CheckResult::Passed && !(*one)->answer.empty();
+    if (warns) return (*one)->answer;
+  }
+  return "";
 }
 
 void Instance::tell_checks(Instant now) {

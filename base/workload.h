@@ -56,7 +56,7 @@ struct RestartSpec {
 
 struct Resources {
   std::uint32_t cpu_millis = 0;    // thousandths of a core
-  std::uint64_t memory_bytes = 0;  // reserved by placement; the process driver does not enforce it
+  std::uint64_t memory_bytes = 0;  // reserved by placement; Limits are what is enforced
   auto operator<=>(const Resources&) const = default;
 };
 

@@ -16,9 +16,10 @@ CREATE TABLE instances(
 constexpr const char* kCluster = R"(;
 CREATE TABLE cluster(one INTEGER PRIMARY KEY, id TEXT NOT NULL))";
 
-// The column `restarts` has StoredInstance::post_start_due, too, above the 32 bits that are all
+// The column `restarts` has the flags of StoredInstance, too, above the 32 bits that are all
 // that agents of the first release read of it: so one can go back to them.
 constexpr std::uint64_t kPostStartDue = std::uint64_t{1} << 32;
+constexpr std::uint64_t kStarted = std::uint64_t{1} << 33;
 
 // A flipped bit in a process id would have a stranger adopted, so every column is covered.
 std::uint64_t checksum(std::uint64_t id, std::int64_t pid, std::uint64_t start_time,
@@ -74,6 +75,7 @@ Result<std::vector<StoredInstance>> SqliteInstances::load() {
     instance.start_time = read->uint64(2);
     instance.restarts = static_cast<std::uint32_t>(read->uint64(3));
     instance.post_start_due = (read->uint64(3) & kPostStartDue) != 0;
+    instance.started = (read->uint64(3) & kStarted) != 0;
     const std::string boot = read->bytes(4);
     const std::string bytes = read->bytes(6);
     const bool sound = read->uint64(5) == checksum(id, instance.pid, instance.start_time,
@@ -105,8 +107,9 @@ Status SqliteInstances::save(const StoredInstance& instance) {
   const InstanceId id = instance.assignment.instance;
   CHECK(id != 0);
   const std::string bytes = encode(instance.assignment);
-  const std::uint64_t restarts =
-      instance.restarts | (instance.post_start_due ? kPostStartDue : std::uint64_t{0});
+  const std::uint64_t restarts = instance.restarts |
+                                 (instance.post_start_due ? kPostStartDue : std::uint64_t{0}) |
+                                 (instance.started ? kStarted : std::uint64_t{0});
   return save_.bind(1, id)
       .bind(2, instance.pid)
       .bind(3, instance.start_time)

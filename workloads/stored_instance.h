@@ -14,6 +14,7 @@ struct StoredInstance {
   std::uint64_t start_time = 0;  // clock ticks after boot: field 22 of /proc/PID/stat
   std::uint32_t restarts = 0;
   bool post_start_due = false;  // it runs, and its postStart has not ended well yet
+  bool started = false;         // it has passed its startup probe
   bool operator==(const StoredInstance&) const = default;
 };
 

@@ -75,7 +75,7 @@ Exit why_node(const Target& target, const std::string& name) {
 std::string step_text(const json& step) {
   char after[32] = "";
   if (const std::int64_t ms = number(step, "after_ms"); field(step, "after_ms").is_number()) {
-    std::snprintf(after, sizeof after, "+%.3f s", static_cast<double>(ms) / 1000);
+    std::snprintf(after, sizeof after, "%+.3f s", static_cast<double>(ms) / 1000);
   }
   char line[96];
   std::snprintf(line, sizeof line, "%s  %10s  ", shown_time(text(step, "at")).c_str(), after);

@@ -44,6 +44,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   context_.effects.emplace_back(
       WatchProcess{status_.instance, status_.pid, start_time_, assignment_.spec});
   post_start_due_ = running.post_start_due;
+  started_ = running.started;
   if (post_start_due_) {  // the agent before died meanwhile
     follow(Progress::Up, "", now);
   } else {
@@ -103,6 +104,7 @@ void Instance::save() {
   save_retry_at_ = kNever;
   workloads::StoredInstance stored{assignment_, status_.pid, start_time_, status_.restarts,
                                    post_start_due_};
+  stored.started = started_;
   stored.assignment.active =
       status_.standing ==
       Standing::Active;  // what the next agent must know of a process that it finds
@@ -165,6 +167,7 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   status_.restarts += event.restarts;
   const bool anew = event.restarts != 0 || event.progress != Progress::Up;  // also by hand
   if (anew) post_start_due_ = !spec().post_start.empty();
+  if (anew) started_ = false;
   if (event.restarts != 0 || event.progress == Progress::Restarting) step_back();
   if (!same) save();
   if (std::holds_alternative<Ending>(stage_)) return;
@@ -252,6 +255,7 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (!runs() || event.pid != status_.pid) return;
   status_.pid = 0;
   start_time_ = 0;
+  started_ = false;
   // Else the next agent adopts it until its driver answers. That a process is gone, it sees itself.
   if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
   drop_checks();

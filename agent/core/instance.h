@@ -179,7 +179,7 @@ class Instance {
     std::uint64_t running = 0;  // the last check started, by the probe's count
     std::uint64_t asked = 0;    // ... and by this instance's
     Instant asked_at{};
-    std::string answer{};  // the last one that was no pass, for people; empty: it passed
+    std::string answer{};  // the last one, for people; empty: it passed, without a warning
     health::CheckResult result = health::CheckResult::Passed;  // the last one
     std::string_view excuse{};  // why its failure does not count; empty: it does
   };
@@ -260,6 +260,7 @@ class Instance {
   std::optional<RunningHook> hook_;
   std::uint64_t last_hook_ = 0;
   bool post_start_due_ = false;  // of its present process, and it has not ended well yet
+  bool started_ = false;         // its present process has passed its startup probe
   std::string unasked_;          // as status_.why says it
   Instant tell_at_ = kNever;     // something has changed and waits to be told
   Instant tell_not_before_{};

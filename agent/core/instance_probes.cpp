@@ -79,7 +79,7 @@ void Instance::make_checks(Instant now, bool adopted) {
   tell_not_before_ = now + kTellFirst;
   const std::optional<ProbeSpec>& startup = assignment_.spec.startup;
   // What runs for longer than a start may take has started: else it would have been ended.
-  if (startup && (!adopted || now - started_at_ <= longest_start(*startup))) {
+  if (startup && (!adopted || (!started_ && now - started_at_ <= longest_start(*startup)))) {
     return make_check(*startup, ProbeRole::Startup, started_at_);
   }
   begin_checks(now, adopted);
@@ -194,6 +194,8 @@ void Instance::on_verdict(ProbeRole role, bool passing, const std::string& answe
   }
   if (!passing) return doom(role, answer, now);
   if (role != ProbeRole::Startup || !std::holds_alternative<Up>(stage_)) return;
+  started_ = true;
+  save();
   begin_checks(now, false);
   if (!readiness_) enter(Up{}, Phase::Ready, "", now);
 }

@@ -51,6 +51,7 @@ TEST_F(Instances, AreFoundAgainAfterARestart) {
 TEST_F(Instances, WhatIsStillToRunAfterAStartIsWhereAgentsOfTheFirstReleaseDoNotLook) {
   StoredInstance one = instance(1, "web");
   one.post_start_due = true;
+  one.started = true;
   {
     SqliteInstances instances = open();
     ASSERT_TRUE(instances.save(one));

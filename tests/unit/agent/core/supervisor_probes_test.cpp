@@ -112,6 +112,18 @@ TEST_F(SupervisorTest, WhatRunsForLongerThanAStartMayTakeHasStarted) {
   }
 }
 
+TEST_F(SupervisorTest, TheNextAgentDoesNotAskAgainWhetherAYoungCopyHasStarted) {
+  rpc::Assignment item = run(1);
+  item.spec.startup = probe(30);
+  running(item);
+  EXPECT_FALSE(only<SaveInstance>().at(0).stored.started);
+  next();
+  check(only<RunCheck>().at(0), true);
+  begin({RecoveredInstance{only<SaveInstance>().at(0).stored, true, 2s}});
+  EXPECT_EQ(phase(), Phase::Ready);
+  EXPECT_EQ(supervisor->deadline(), kNever);
+}
+
 TEST_F(SupervisorTest, AStartWhoseChecksOutlastTheirPeriodGoesOnUnderTheNextAgent) {
   rpc::Assignment item = run(1);
   item.spec.startup = probe(10);

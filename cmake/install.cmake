@@ -23,7 +23,8 @@ install(FILES ${said}/muster.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vend
 file(GLOB pages CONFIGURE_DEPENDS docs/*.md)
 install(FILES README.md ${pages} docs/membership-scale.svg docs/openapi.yaml systemd/muster.yaml
         systemd/examples/web.yaml systemd/examples/postgresql.yaml systemd/examples/template.yaml
-        systemd/examples/service.yaml systemd/examples/container.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR})
+        systemd/examples/service.yaml systemd/examples/container.yaml systemd/examples/postgresql-group.yaml
+        systemd/examples/postgresql-member.sh DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(CODE "set(manual \"${CMAKE_INSTALL_DOCDIR}\")")
 install(CODE [[  # all lies in one directory now
   get_filename_component(manual "${manual}" ABSOLUTE BASE_DIR "${CMAKE_INSTALL_PREFIX}")

@@ -46,6 +46,8 @@ class Api(Described, ClusterCase):
                 self.check("GET", "/v1/history", node=node, query="?series=load1,cpu_busy&since=5m")
                 self.check("GET", "/v1/why/node/{name}", node=node, name="n1")
                 self.check("GET", "/v1/why/node/{name}", node=node, name="n99", status=404)
+                self.check("GET", "/v1/why/alert/{name}", node=node, name="NodeFailed")
+                self.check("GET", "/v1/why/alert/{name}", node=node, name="None", status=404)
                 self.check("GET", "/v1/why/workload/{name}", node=node, name="web")
                 self.check("GET", "/v1/why/instance/{instance}", node=node, instance=instance)
                 self.check("GET", "/v1/why/workload/{name}", node=node, name="none", status=404)

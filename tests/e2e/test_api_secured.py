@@ -174,6 +174,7 @@ class SecuredApi(Described, SecuredCase):
                   "web to speak")
         self.check("GET", "/v1/workloads")
         self.check("GET", "/v1/why/workload/{name}", name="web")
+        self.check("GET", "/v1/why/alert/{name}", name="NodeFailed")
         self.check("GET", "/v1/why/instance/{instance}", instance=str(copy["instance"]))
         self.check("POST", "/v1/workloads/{name}/restart", name="web")
         self.check("DELETE", "/v1/workloads/{name}", name="web")

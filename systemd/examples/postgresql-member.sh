@@ -1,0 +1,96 @@
+#!/bin/sh
+# One member of a group of three PostgreSQL servers: the command and the hooks of postgresql-group.yaml.
+#
+#   postgresql-member.sh init NETWORK   once, as postgres, on one node: makes the data, and trusts NETWORK
+#   postgresql-member.sh run | promote | demote | check | follows | stop
+#
+# A commit waits for one standby, so it is on two of the three. Who is promoted first sees one other member, and
+# takes from it what it lacks: any two members have every commit.
+set -eu
+PATH=${PGBIN:-/usr/lib/postgresql/15/bin}:$PATH
+export PGDATA="${PGDATA:-/var/lib/postgresql/group}" PGCONNECT_TIMEOUT=2 PGDATABASE=postgres
+ACTIVE=${MUSTER_FLOATING_ADDRESS:-}
+HERE=${MUSTER_ADDRESS:-}
+
+ask() { psql -XAtq -h "$1" -c "$2"; }
+is_primary() { [ "$(ask "$1" 'select pg_is_in_recovery()' 2>/dev/null)" = f ]; }
+source_at() { echo "host=$1 application_name=$MUSTER_NODE connect_timeout=2"; }
+
+# How far a server is, as a text that sorts so: its timeline and its place in the log.
+position() {
+  psql -XAtq -F ' ' -d "host=$1 replication=1" -c IDENTIFY_SYSTEM 2>/dev/null | tr / ' ' | {
+    read -r _ timeline high low _ && printf '%08x%08x%08x\n' "$timeline" "0x$high" "0x$low"
+  }
+}
+is_behind() { [ "$1" != "$2" ] && [ "$(printf '%s\n' "$1" "$2" | LC_ALL=C sort | head -n 1)" = "$1" ]; }
+
+init() {
+  initdb --data-checksums --auth-local=peer >/dev/null
+  printf 'host %s postgres %s trust\n' all "$1" replication "$1" >>"$PGDATA/pg_hba.conf"
+  touch "$PGDATA/first"
+}
+
+clone() {
+  until is_primary "$ACTIVE"; do sleep 0.2; done
+  rm -rf "$PGDATA.new"
+  pg_basebackup --checkpoint=fast -h "$ACTIVE" -D "$PGDATA.new"
+  mv -T "$PGDATA.new" "$PGDATA"
+}
+
+# Takes back what it wrote that the active member does not have. Not of a standby that crashed: that has to
+# recover first, and `follows` then has it ended in order.
+rewind() {
+  is_primary "$ACTIVE" || return 0
+  [ ! -e "$PGDATA/standby.signal" ] || LC_ALL=C pg_controldata | grep -q 'state: *shut down' || return 0
+  ask "$ACTIVE" checkpoint # until then pg_rewind does not see the new timeline
+  pg_rewind --target-pgdata="$PGDATA" --source-server="host=$ACTIVE"
+}
+
+# Whatever it was, it begins as a standby.
+run() {
+  rm -f "$PGDATA/postmaster.pid" # muster has ended all of the one before
+  if [ -e "$PGDATA/PG_VERSION" ]; then rewind; else clone; fi
+  touch "$PGDATA/standby.signal"
+  sed -i '/^primary_conninfo/d' "$PGDATA/postgresql.auto.conf"
+  echo "primary_conninfo = '$(source_at "$ACTIVE")'" >>"$PGDATA/postgresql.auto.conf"
+  exec postgres -c listen_addresses='*' -c unix_socket_directories="$PGDATA" -c wal_keep_size=1GB \
+    -c synchronous_standby_names='ANY 1 (*)' -c wal_retrieve_retry_interval=100ms -c wal_receiver_status_interval=1s
+}
+
+catch_up() {
+  seen=
+  until [ -n "$seen" ]; do
+    for member in $MUSTER_MEMBERS; do
+      theirs=$(position "$member") || continue
+      seen=yes
+      is_behind "$(position "$HERE")" "$theirs" || continue
+      echo "$member is ahead"
+      ask "$HERE" "alter system set primary_conninfo = '$(source_at "$member")'"
+      pg_ctl reload
+      while is_behind "$(position "$HERE")" "$theirs"; do sleep 0.05; done
+    done
+    [ -n "$seen" ] || { echo "no other member answers" && sleep 0.2; }
+  done
+}
+
+promote() {
+  if is_primary "$HERE"; then return; fi
+  [ -e "$PGDATA/first" ] || catch_up
+  rm -f "$PGDATA/first"
+  pg_ctl promote --wait
+}
+
+follows() {
+  if is_primary "$HERE" || ! is_primary "$ACTIVE" || ! pg_isready --quiet -h "$HERE"; then return; fi
+  [ "$(ask "$HERE" 'select status from pg_stat_wal_receiver')" = streaming ]
+}
+
+case ${1:-} in
+  init) init "${2:?which network may connect? For example 10.0.0.0/24}" ;;
+  run | promote | follows) "$1" ;;
+  # A primary is made a standby by its next start. Not `fast`, which waits for standbys that its address left.
+  demote) pg_ctl stop --mode=immediate ;;
+  stop) pg_ctl stop --mode=fast ;;
+  check) pg_isready --quiet -h "$HERE" ;;
+  *) echo "usage: $0 init NETWORK | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;
+esac

@@ -1,0 +1,108 @@
+"""Does a group have one active member, by its hooks, whatever happens to that one or to them?"""
+import json
+import pathlib
+import shutil
+import tempfile
+
+from shared import ClusterCase
+
+# $1: the directory that all members share; $2: which hook. A file NODE.HOOK says what it does instead of passing.
+HOOK = """
+[ "$2" = check ] || echo "$2 $MUSTER_NODE $MUSTER_FENCING_TOKEN $MUSTER_ROLE $MUSTER_MEMBERS" >>"$1/told"
+[ ! -e "$1/$MUSTER_NODE.$2" ] || . "$1/$MUSTER_NODE.$2"
+"""
+
+
+class Groups(ClusterCase):
+    def setUp(self):
+        super().setUp()
+        self.shared = pathlib.Path(tempfile.mkdtemp(prefix="muster-group-"))
+        self.addCleanup(shutil.rmtree, self.shared)
+        (self.shared / "told").touch()
+
+    def apply(self, **group):
+        hooks = {name: ["/bin/sh", "-c", HOOK, "hook", str(self.shared), name]
+                 for name in ("promote", "demote", "check")}
+        self.cluster.apply(json.dumps({
+            "name": "db", "command": ["/bin/sleep", "infinity"], "constraints": ["role == worker"], "lease": "4s",
+            "restart": {"initialDelay": "100ms", "maxDelay": "200ms"},
+            "group": {"standbys": 1, "prefer": "n5", "timeout": "3s", **hooks, **group}}))
+
+    def told(self):
+        return [line.split() for line in (self.shared / "told").read_text().splitlines()]
+
+    def wait_active(self, node):
+        def standings():
+            return {one["node"]: one["standing"] for one in self.cluster.instances("db")}
+        self.cluster.wait_for(lambda: [name for name, it in standings().items() if it == "active"] == [node],
+                              f"{node} to be active", 30, 0.02)
+
+    def wait_standby(self, node):
+        self.cluster.wait_for(lambda: any((one["node"], one["phase"], one["standing"]) == (node, "ready", "standby")
+                                          for one in self.cluster.instances("db")), f"a standby on {node}", 30, 0.02)
+
+    def test_it_fails_over_and_goes_back_only_when_asked(self):
+        cluster = self.cluster
+        self.apply()
+        self.wait_active("n5")
+        self.wait_standby("n4")
+        cluster.kill_node("n5")
+        self.wait_active("n4")
+        cluster.start("n5")
+        self.wait_standby("n5")
+        self.wait_active("n4")
+        pids = {process.node: process.group for process in cluster.processes("db")}
+        self.apply(failback=True)
+        self.wait_active("n5")
+        self.assertEqual({process.node: process.group for process in cluster.processes("db")}, pids)
+        told = self.told()
+        self.assertEqual([line[:2] for line in told],
+                         [["promote", "n5"], ["promote", "n4"], ["demote", "n4"], ["promote", "n5"]])
+        tokens = [int(line[2]) for line in told if line[0] == "promote"]
+        self.assertEqual(tokens, sorted(set(tokens)))
+        self.assertEqual([line[3] for line in told], ["standby", "standby", "active", "standby"])
+        self.assertEqual(told[-1][4:], [cluster.nodes["n4"].address])
+
+        why = cluster.muster("why", "workload", "db").stdout
+        for step in (" n5 failed: ", "on n4 is to be the active one: instance ", " is lost with its node",
+                     "a quorum of the masters has committed that", "n5 is preferred, and well again"):
+            self.assertIn(step, why)
+        self.assertIn("decided: instance", cluster.nodes[cluster.coordinator()].log.read_text())
+        cluster.wait_for(lambda: "GroupFailedOver fires: " in cluster.muster("why", "alert", "GroupFailedOver").stdout,
+                         "the alert to be on record", 10, 0.1)
+        self.assertEqual(cluster.muster("why", "alert", "Nothing").returncode, 3)
+
+    def test_a_member_that_fails_its_check_is_demoted(self):
+        self.apply()
+        self.wait_active("n5")
+        self.wait_standby("n4")
+        (self.shared / "n5.check").write_text('[ "$MUSTER_ROLE" != active ]\n')
+        self.wait_active("n4")
+        self.assertEqual([line[:2] for line in self.told()], [["promote", "n5"], ["demote", "n5"], ["promote", "n4"]])
+
+    def test_after_a_hook_that_hangs_floods_or_is_missing_the_next_candidate_is_tried(self):
+        cluster = self.cluster
+        for instead, said in (("exec yes", "promote failed: "), ("exec /no/such/hook", "not found")):
+            with self.subTest(instead):
+                (self.shared / "n5.promote").write_text(instead + "\n")
+                since = cluster.last_event()
+                self.apply(timeout="1s")
+                cluster.wait_event("member-unfit", since, text=said, timeout=20)
+                self.wait_active("n4")
+                self.wait_standby("n5")
+                cluster.remove("db")
+
+    def test_a_member_that_cannot_be_demoted_is_ended_before_the_next_is_promoted(self):
+        cluster = self.cluster
+        self.apply()
+        self.wait_active("n5")
+        self.wait_standby("n4")
+        before = cluster.processes("db", "n5")[0].group
+        (self.shared / "n5.demote").write_text("exit 3\n")
+        (self.shared / "n4.promote").write_text(f"! grep -qs '^State:.[RS]' /proc/{before}/status\n")
+        since = cluster.last_event()
+        self.assertEqual(cluster.muster("group", "switch", "db", "n4").returncode, 0)
+        self.wait_active("n4")
+        self.assertEqual([event for event in cluster.events(since) if event["kind"] == "member-unfit"], [])
+        self.wait_standby("n5")
+        self.assertNotEqual(cluster.processes("db", "n5")[0].group, before)

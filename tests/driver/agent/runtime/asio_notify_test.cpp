@@ -76,8 +76,12 @@ TEST_F(Notify, AStartIsOverInTimeAndThenTheWatchdogIsFed) {
 
 TEST_F(Notify, WhoTakesLongToStopAsksForTimeAgainAndAgain) {
   notify->prolong();
-  ASSERT_EQ(io.run_one(), 1U);
-  EXPECT_EQ(heard(), Words(2, "EXTEND_TIMEOUT_USEC=15000000"));
+  Words words = heard();
+  while (words.size() < 2) {
+    ASSERT_EQ(io.run_one(), 1U);
+    for (const std::string& word : heard()) words.push_back(word);
+  }
+  EXPECT_EQ(words, Words(2, "EXTEND_TIMEOUT_USEC=15000000"));
 }
 
 TEST_F(Notify, NothingIsSaidWhereNobodyAsked) {

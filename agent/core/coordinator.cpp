@@ -313,8 +313,8 @@ void Coordinator::add_cut_offs(Batch& batch, Instant now) {
   std::vector<CommandBody> changes;
   std::map<NodeName, Instant> unheard;
   for (const auto& [node, record] : batch.scratch().nodes) {
-    if (record.state != NodeState::Alive || node == self_) continue;
-    if (registered.contains(node)) {
+    if (record.state != NodeState::Alive) continue;
+    if (registered.contains(node) || node == self_) {  // it may have been under another coordinator
       if (record.cut_off) changes.emplace_back(NodeCutOff{node, false});
       continue;
     }

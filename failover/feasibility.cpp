@@ -44,14 +44,28 @@ std::optional<std::string> cannot_run(const NodeInfo& node, const WorkloadSpec& 
 std::optional<std::string> why_closed(const NodeRecord& node) {
   if (node.state != NodeState::Alive) return "it is " + std::string(to_text(node.state));
   if (node.leaves()) return "it is leaving";
+  if (node.maintenance != Maintenance::None) {
+    return "it is " + std::string(to_text(node.maintenance));
+  }
   if (!node.info.takes_workloads) return "it takes no workloads";
   if (node.cut_off) return "its agent is not registered with the coordinator";
   return std::nullopt;
 }
 
+bool meets(const NodeInfo& node, const Constraint& constraint) {
+  return (label_of(node, constraint.label) == constraint.value) == constraint.equal;
+}
+
 const Constraint* unmet_constraint(const NodeInfo& node, const WorkloadSpec& spec) {
   for (const Constraint& one : spec.constraints) {
-    if ((label_of(node, one.label) == one.value) != one.equal) return &one;
+    if (!meets(node, one)) return &one;
+  }
+  return nullptr;
+}
+
+const std::string* missing_volume(const NodeInfo& node, const WorkloadSpec& spec) {
+  for (const std::string& name : spec.host_volumes) {
+    if (!node.volumes.contains(name)) return &name;
   }
   return nullptr;
 }
@@ -69,6 +83,9 @@ std::optional<std::string> why_unsuited(const NodeInfo& node, const WorkloadSpec
   if (const Constraint* unmet = unmet_constraint(node, spec)) {
     return "constraint " + to_text(*unmet) + " is not met: it is \"" +
            std::string(label_of(node, unmet->label)) + "\"";
+  }
+  if (const std::string* volume = missing_volume(node, spec)) {
+    return "it does not have the volume " + *volume;
   }
   return std::nullopt;
 }

@@ -13,15 +13,18 @@ namespace muster::failover {
 // Why it gets no new copy of any workload now.
 [[nodiscard]] std::optional<std::string> why_closed(const NodeRecord& node);
 
-// Why never one of this: user, version, driver, limits, constraints.
+// Why never one of this: user, version, driver, limits, constraints, volumes.
 [[nodiscard]] std::optional<std::string> why_unsuited(const NodeInfo& node,
                                                       const WorkloadSpec& spec);
 
-// The first; null: all are met.
-[[nodiscard]] const Constraint* unmet_constraint(const NodeInfo& node, const WorkloadSpec& spec);
+[[nodiscard]] bool meets(const NodeInfo& node, const Constraint& constraint);
 
-// Whether a node is alive and may have a copy when there is room. One that is leaving or cut off
-// counts: a copy that runs there is wanted still.
+// The first; null: there is none.
+[[nodiscard]] const Constraint* unmet_constraint(const NodeInfo& node, const WorkloadSpec& spec);
+[[nodiscard]] const std::string* missing_volume(const NodeInfo& node, const WorkloadSpec& spec);
+
+// Whether a node is alive and may have a copy when there is room. One that is leaving, maintained
+// or cut off counts: a copy that runs there is wanted still.
 [[nodiscard]] bool ever_fits(const NodeRecord& node, const WorkloadSpec& spec);
 
 }  // namespace muster::failover

@@ -10,40 +10,11 @@
 namespace muster::failover {
 namespace {
 
+constexpr InstanceId kFirstPromised = InstanceId{1} << 63;  // numbers of copies that are to come
+
 std::uint64_t per_mille(std::uint64_t part, std::uint64_t whole) {
   return whole == 0 ? 0 : part * 1000 / whole;
 }
-
-// How the copies of a workload are spread.
-class Spread {
- public:
-  using Neighbours = std::pair<std::uint32_t, std::uint32_t>;  // in a node's zone, and on it
-
-  void add(const NodeInfo& node) {
-    ++in_zone_[node.zone];
-    ++on_node_[node.name];
-  }
-  [[nodiscard]] Neighbours around(const NodeInfo& node) const {
-    return {count(in_zone_, node.zone), count(on_node_, node.name)};
-  }
-  // No node of these zones has fewer.
-  [[nodiscard]] Neighbours fewest(const std::set<std::string_view>& zones) const {
-    std::uint32_t least = UINT32_MAX;
-    for (auto zone = zones.begin(); zone != zones.end() && least > 0; ++zone) {
-      least = std::min(least, count(in_zone_, *zone));
-    }
-    return {least, 0};
-  }
-
- private:
-  using Counts = std::map<std::string_view, std::uint32_t>;
-  static std::uint32_t count(const Counts& counts, std::string_view name) {
-    const auto found = counts.find(name);
-    return found == counts.end() ? 0 : found->second;
-  }
-  Counts in_zone_;
-  Counts on_node_;
-};
 
 // Which of a node's copies is the unit that `spec` names; null: none.
 const Placement* unit_owner(const ClusterState& state, const Placements& copies,
@@ -64,6 +35,19 @@ const Placement* port_owner(const Placements& copies, std::uint16_t port) {
   return found == copies.end() ? nullptr : *found;
 }
 
+const Placement* copy_of(const Placements& copies, std::string_view workload) {
+  const auto found = std::find_if(copies.begin(), copies.end(), [&](const Placement* copy) {
+    return copy->workload == workload;
+  });
+  return found == copies.end() ? nullptr : *found;
+}
+
+std::string holder_text(const Placement& copy) {
+  return (copy.instance >= kFirstPromised ? "the next copy"
+                                          : "instance " + std::to_string(copy.instance)) +
+         " of " + copy.workload;
+}
+
 }  // namespace
 
 Occupancy::Occupancy(const ClusterState& state)
@@ -72,7 +56,20 @@ Occupancy::Occupancy(const ClusterState& state)
   for (const auto& [id, copy] : state.placements) {
     if (Load* load = load_with(copy)) hold(*load, copy);
   }
-  for (const auto& [name, load] : loads_) offer(load);
+  for (auto& [name, load] : loads_) {
+    load.open = !why_closed(*load.node);
+    if (load.open) zones_.insert(load.node->info.zone);
+    if (!load.open) closed_.push_back(&load);
+    offer(load);
+  }
+  for (const auto& [name, record] : state.workloads) {
+    if (record.spec.priority != 0) priorities_.emplace(name, record.spec.priority);
+    if (record.unmanaged) unmanaged_.insert(name);
+    for (const std::string& other : record.spec.anti_affinity) {
+      apart_[name].insert(other);
+      apart_[other].insert(name);
+    }
+  }
 }
 
 Occupancy::Rank Occupancy::rank_of(const Load& load) {
@@ -95,10 +92,14 @@ void Occupancy::hold(Load& load, const Placement& copy) {
   load.copies.insert(place_in(load.copies, copy), &copy);
 }
 
+void Occupancy::release(Load& load, const Placement& copy) {
+  load.cpu_millis -= copy.resources.cpu_millis;
+  load.memory_bytes -= copy.resources.memory_bytes;
+  load.copies.erase(place_in(load.copies, copy));
+}
+
 void Occupancy::offer(const Load& load) {
-  if (why_closed(*load.node)) return;
-  open_.emplace(rank_of(load), &load);
-  zones_.insert(load.node->info.zone);
+  if (load.open) open_.emplace(rank_of(load), &load);
 }
 
 void Occupancy::add(const Placement& copy) {
@@ -115,35 +116,73 @@ void Occupancy::remove(const Placement& copy) {
   Load* const load = load_with(copy);
   if (load == nullptr) return;
   open_.erase(rank_of(*load));
-  load->cpu_millis -= copy.resources.cpu_millis;
-  load->memory_bytes -= copy.resources.memory_bytes;
-  load->copies.erase(place_in(load->copies, copy));
+  release(*load, copy);
   offer(*load);
+}
+
+void Occupancy::promise(const WorkloadSpec& spec, const NodeName& node) {
+  Placement& copy = promised_.emplace_back();
+  copy.instance = kFirstPromised + promised_.size();
+  copy.workload = spec.name;
+  copy.revision = 0;  // no former one: spec_of() gives the wanted spec
+  copy.port = spec.port;
+  copy.resources = spec.resources;
+  Load& load = loads_.at(node);
+  open_.erase(rank_of(load));
+  hold(load, copy);
+  offer(load);
+}
+
+const Placement* Occupancy::bad_neighbour(const Load& load, const WorkloadSpec& spec) const {
+  const auto apart = apart_.find(spec.name);
+  if (apart == apart_.end()) return nullptr;
+  for (const Placement* copy : load.copies) {
+    if (apart->second.contains(copy->workload)) return copy;
+  }
+  return nullptr;
+}
+
+Occupancy::Obstacle Occupancy::obstacle(const Load& load, const WorkloadSpec& spec) const {
+  using Kind = Obstacle::Kind;
+  if (const Placement* owner = unit_owner(state_, load.copies, spec)) return {Kind::Unit, owner};
+  if (const Placement* owner = port_owner(load.copies, spec.port)) return {Kind::Port, owner};
+  if (const Placement* member = spec.group ? copy_of(load.copies, spec.name) : nullptr) {
+    return {Kind::Member, member};
+  }
+  if (const Placement* other = bad_neighbour(load, spec)) return {Kind::Neighbour, other};
+  const Resources& capacity = load.node->info.capacity;
+  if (load.cpu_millis + spec.resources.cpu_millis > capacity.cpu_millis) return {Kind::Cpu};
+  if (spec.resources.memory_bytes > capacity.memory_bytes ||
+      load.memory_bytes > capacity.memory_bytes - spec.resources.memory_bytes) {
+    return {Kind::Memory};
+  }
+  return {};
 }
 
 std::optional<std::string> Occupancy::why_no_room(const Load& load,
                                                   const WorkloadSpec& spec) const {
-  const auto named = [](const Placement& copy) {
-    return std::to_string(copy.instance) + " of " + copy.workload;
-  };
-  if (const Placement* owner = unit_owner(state_, load.copies, spec)) {
-    return spec.unit + " is instance " + named(*owner) +
-           " there: only of a template, such as web@.service, a node runs several";
-  }
-  if (const Placement* owner = port_owner(load.copies, spec.port)) {
-    return "port " + std::to_string(spec.port) + " is taken by instance " + named(*owner);
-  }
   const Resources& capacity = load.node->info.capacity;
-  if (load.cpu_millis + spec.resources.cpu_millis > capacity.cpu_millis) {
-    return "cpu: " + std::to_string(spec.resources.cpu_millis) + "m wanted, " +
-           std::to_string(load.cpu_millis) + "m of " + std::to_string(capacity.cpu_millis) +
-           "m are reserved";
-  }
-  if (spec.resources.memory_bytes > capacity.memory_bytes ||
-      load.memory_bytes > capacity.memory_bytes - spec.resources.memory_bytes) {
-    return "memory: " + std::to_string(spec.resources.memory_bytes >> 20) + " MiB wanted, " +
-           std::to_string(load.memory_bytes >> 20) + " of " +
-           std::to_string(capacity.memory_bytes >> 20) + " MiB are reserved";
+  const Obstacle found = obstacle(load, spec);
+  const std::string holder = found.copy == nullptr ? "" : holder_text(*found.copy);
+  switch (found.kind) {
+    case Obstacle::Kind::None: break;
+    case Obstacle::Kind::Unit:
+      return spec.unit + " is " + holder +
+             " there: only of a template, such as web@.service, a node runs several";
+    case Obstacle::Kind::Port:
+      return "port " + std::to_string(spec.port) + " is taken by " + holder;
+    case Obstacle::Kind::Member:
+      return holder + " is there, and the members of a group share no node";
+    case Obstacle::Kind::Neighbour:
+      return holder + " is there, and antiAffinity keeps the two apart";
+    case Obstacle::Kind::Cpu:
+      return "cpu: " + std::to_string(spec.resources.cpu_millis) + "m wanted, " +
+             std::to_string(load.cpu_millis) + "m of " + std::to_string(capacity.cpu_millis) +
+             "m are reserved";
+    case Obstacle::Kind::Memory:
+      return "memory: " + std::to_string(spec.resources.memory_bytes >> 20) + " MiB wanted, " +
+             std::to_string(load.memory_bytes >> 20) + " of " +
+             std::to_string(capacity.memory_bytes >> 20) + " MiB are reserved";
   }
   return std::nullopt;
 }
@@ -161,44 +200,6 @@ std::vector<Rejection> Occupancy::rejections(const WorkloadSpec& spec) const {
     if (auto why = why_not(node, spec)) all.push_back({name, std::move(*why)});
   }
   return all;
-}
-
-Choice Occupancy::choose(const WorkloadSpec& spec, const std::vector<NodeName>& given_up_on,
-                         std::string_view gone) const {
-  // Copies of the present revision count first: they are the ones that a roll-out leaves.
-  Spread present;
-  Spread all;
-  const auto record = state_.workloads.find(spec.name);
-  for (const Placement* copy : copies_of(spec.name)) {
-    const auto load = loads_.find(copy->node);
-    if (copy->lost || copy->node == gone || load == loads_.end()) continue;
-    all.add(load->second.node->info);
-    if (record == state_.workloads.end() || copy->revision == record->second.revision) {
-      present.add(load->second.node->info);
-    }
-  }
-  // What counts before the rank, in whose order nodes come: of equals the first is the best.
-  using Score = std::tuple<std::ptrdiff_t, Spread::Neighbours, Spread::Neighbours>;
-  const Score ideal{0, present.fewest(zones_), all.fewest(zones_)};
-  Score best;
-  const Load* chosen = nullptr;
-  for (const auto& [rank, load] : open_) {
-    const NodeInfo& node = load->node->info;
-    if (node.name == gone || unmet_constraint(node, spec) != nullptr) continue;  // without words
-    const Score score{std::count(given_up_on.begin(), given_up_on.end(), node.name),
-                      present.around(node), all.around(node)};
-    if (chosen != nullptr && best <= score) continue;
-    if (why_unsuited(node, spec) || why_no_room(*load, spec)) continue;
-    best = score;
-    chosen = load;
-    if (best == ideal) break;
-  }
-  if (chosen == nullptr) return {};
-  const NodeInfo& node = chosen->node->info;
-  const auto [in_zone, on_node] = present.around(node);
-  return {node.name, std::to_string(in_zone) + " copies in zone \"" + node.zone + "\", " +
-                         std::to_string(on_node) + " on " + node.name + ", " +
-                         std::to_string(std::get<0>(rank_of(*chosen)) / 10) + " % reserved"};
 }
 
 }  // namespace muster::failover

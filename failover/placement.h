@@ -1,8 +1,10 @@
 // What shall run where?
 //
-// Pure functions of the cluster's state. Order of the rules for one copy: constraints, then what is
-// free on the node (port, cpu, memory), then spread: fewest copies in the zone, fewest on the node,
-// lowest load, name. Every node that is not taken has a reason. failover/occupancy.h chooses.
+// Pure functions of the cluster's state. Order of the rules for one copy: constraints and volumes,
+// then what is free on the node (anti-affinity, port, cpu, memory), then its record of failures,
+// affinity, and spread: fewest copies in the zone, fewest on the node, lowest load, name; with
+// binpack the highest load. Every node that is not taken has a reason. failover/occupancy.h
+// chooses.
 #pragma once
 
 #include <map>
@@ -37,12 +39,19 @@ struct Circumstances {
 
 // What brings `state` towards what its workloads want. No commands: nothing is to be done now.
 // Rules:
-// - a copy that is missing (its node failed, replicas raised) is placed at once;
+// - workloads of a higher priority come first, and end copies of a lower one where no node has
+// room;
+// - a copy that is missing (its node failed, replicas raised) is placed at once, unless it waits
+// for
+//   another workload, or base/brakes.h holds it back;
 // - a copy that its node has given up is moved to another, as often as its spec allows;
 // - a copy too many is stopped only while the wanted number is ready without it: of one that was
-//   replaced while its node was away and its replacement the former, which has the lower token;
-// - a copy on a node that is leaving ends when others are ready without it, or when no node can
-//   take it;
+//   replaced while its node was away and its replacement the one that OnReturn does not keep;
+// - a copy on a node that is vacated ends when others are ready without it; when no node can take
+//   it, at once on a node that leaves, and at the deadline of a drain;
+// - the successor of an exclusive copy is placed without waiting for anything: its lease does that;
+// - the active copy ends last, when another has taken over (failover/actives.h);
+// - a workload that is not managed is left alone;
 // - a changed spec is rolled out copy by copy, the new one ready before an old one is stopped,
 //   unless only the old one's port is in the way; on every node: node by node, old copy first;
 // - a copy on a node that is gone for good, or that ended, is forgotten.

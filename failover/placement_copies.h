@@ -1,0 +1,55 @@
+// What may happen to each copy of a workload?
+//
+// Pure functions; internal to failover/placement_*.cpp.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "base/cluster_state.h"
+#include "failover/copies_by.h"
+
+namespace muster::failover {
+
+[[nodiscard]] inline bool done(const Placement& copy) { return copy.status.phase == Phase::Done; }
+[[nodiscard]] inline bool succeeded(const Placement& copy) {
+  return done(copy) && !copy.status.failed;
+}
+[[nodiscard]] bool going_nowhere(const Placement& copy);
+
+// The few nodes that are alive and not as usual.
+struct Unusual {
+  std::set<NodeName> vacated;
+  std::set<NodeName> cut_off;
+  // A copy that cannot renew its lease is as good as lost.
+  [[nodiscard]] bool has_lost(const Placement& copy) const {
+    return copy.lost || (copy.leased() && cut_off.contains(copy.node));
+  }
+};
+
+// Copies of one workload. Pointers into the state.
+struct Copies {
+  Placements current;             // of the wanted revision
+  Placements old;                 // of an earlier one, or on a node that is vacated
+  Placements stopping;            // still on their way out, and their node can say when they are
+  Placements moving;              // given up where they were, to be placed elsewhere
+  Placements lost;                // and not done, nor told to stop
+  std::set<InstanceId> replaced;  // whose work others have taken over
+  [[nodiscard]] static std::uint32_t ready(const Placements& copies);
+  // Copies of the wanted revision that have shown that it works.
+  [[nodiscard]] std::uint32_t proven() const;
+};
+[[nodiscard]] Copies sorted(const Placements& placed, const WorkloadRecord& record,
+                            const Unusual& nodes);
+
+// Which of `among` is given up first: the active one last; one that cannot run, then one of
+// `yielding`, then one that is not ready, then the youngest. Pre: there is one.
+[[nodiscard]] const Placement* given_up_first(const Placements& among,
+                                              const std::set<InstanceId>& yielding);
+
+[[nodiscard]] std::string instance_text(const Placement& copy);  // "instance 7 on n2"
+// "instance 7 on n2 is starting", with what its probe or its agent says of it.
+[[nodiscard]] std::string how_it_is(const Placement& copy);
+
+}  // namespace muster::failover

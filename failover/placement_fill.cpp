@@ -1,0 +1,233 @@
+// The part of Planning that places the copies which are missing, and makes room for them.
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/ladder.h"
+#include "failover/placement_planning.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr std::uint32_t kGroundsSince = 6;  // version whose PlaceInstance has them
+
+Placements on_their_way_out(const Copies& copies) {
+  Placements both = copies.stopping;
+  both.insert(both.end(), copies.old.begin(), copies.old.end());
+  return both;
+}
+
+std::string needs_room_of(const Placement& copy) {
+  return "the next copy needs the room of one that ends: " + instance_text(copy) + " is ending";
+}
+
+}  // namespace
+
+// During a roll-out at most one new copy at a time is not ready.
+void Planning::fill(const WorkloadRecord& record) {
+  const WorkloadSpec& spec = record.spec;
+  for (std::size_t promised = 0;;) {  // copies whose room is being cleared
+    const Copies& copies = copies_of(record);
+    const std::size_t there = copies.current.size() + promised;
+    if (there >= spec.replicas) return placeable(spec.name);
+    Held held = held_back(record, copies);
+    if (there + held.copies >= spec.replicas) return hold(record, std::move(held.why));
+    const bool rolls = std::any_of(copies.old.begin(), copies.old.end(), [&](const auto* old) {
+      return old->revision != record.revision;
+    });
+    if (rolls && promised != 0) return placeable(spec.name);
+    if (rolls && copies.proven() < there) return watch(record);
+    const Placement* replaces = unreplaced(record, copies);
+    std::string why = why_not_yet(spec);
+    if (why.empty() && replaces != nullptr) why = why_no_move(*replaces);
+    if (!why.empty()) return hold(record, std::move(why));
+    const Step step =
+        spec.exclusive ? add_exclusive(record, replaces) : add_copy(record, replaces, rolls);
+    if (step == Step::Taken) continue;
+    if (step == Step::Waits) return placeable(spec.name);
+    if (preempt(record)) {
+      ++promised;
+      continue;
+    }
+    std::vector<std::string> reasons;
+    for (const Rejection& r : occupancy_.rejections(spec)) {
+      reasons.push_back(r.node + ": " + r.reason);
+    }
+    return unplaceable(record, std::move(reasons));
+  }
+}
+
+// It is not the lack of room any more that keeps a copy back, if it ever was.
+void Planning::hold(const WorkloadRecord& record, std::string why) {
+  wait(record, std::move(why));
+  const std::string& name = record.spec.name;
+  if (state_.unplaceable.contains(name) && !occupancy_.choose(record.spec).node.empty()) {
+    placeable(name);
+  }
+}
+
+// The copy that the next placement stands in for: one that was given up where it was, else the
+// oldest not yet replaced of those that are lost or whose node is vacated; null: none.
+const Placement* Planning::unreplaced(const WorkloadRecord& record, const Copies& copies) {
+  for (const Placement* copy : copies.moving) {
+    if (why_not_replaced(record, *copy).empty()) return copy;
+  }
+  if (copies.lost.empty() && copies.old.empty()) return nullptr;
+  const Placements& all = occupancy_.copies_of(record.spec.name);
+  const bool missing = copies.current.size() + copies.old.size() < record.spec.replicas;
+  std::set<InstanceId> taken;
+  for (const Placement* copy : all) taken.insert(copy->replaces);
+  for (const Placement* copy : all) {
+    if (copy->wanted == Wanted::Stop || done(*copy) || taken.contains(copy->instance)) continue;
+    if (nodes_.has_lost(*copy) ? missing && why_not_replaced(record, *copy).empty()
+                               : nodes_.vacated.contains(copy->node)) {
+      return copy;
+    }
+  }
+  return nullptr;
+}
+
+Errand Planning::errand_for(const WorkloadRecord& record, const Copies& copies,
+                            const Placement* replaces) const {
+  Errand errand;
+  errand.with_grounds = beside_.version >= kGroundsSince;
+  if (replaces != nullptr && replaces->revision == record.revision) {
+    errand.given_up_on = replaces->given_up_on;
+    if (given_up(record, *replaces) == GivenUp::There) errand.given_up_on.push_back(replaces->node);
+  }
+  const Placements before = record.spec.exclusive ? on_their_way_out(copies) : Placements();
+  if (!before.empty()) {
+    errand.last = before.back()->node;
+  } else if (const auto ended = ended_on_.find(record.spec.name); ended != ended_on_.end()) {
+    errand.last = ended->second;
+  }
+  return errand;
+}
+
+void Planning::place(const WorkloadRecord& record, Choice choice, const Placement* replaces) {
+  PlaceInstance command{record.spec.name, record.revision, std::move(choice.node), 0,
+                        std::move(choice.reason)};
+  std::vector<InstanceId> changes;
+  if (replaces != nullptr) {
+    const std::string instance = "instance " + std::to_string(replaces->instance);
+    if (given_up(record, *replaces) == GivenUp::There) {
+      command.reason += "; " + instance + " was given up on " + replaces->node + ", move " +
+                        std::to_string(replaces->given_up_on.size() + 1) + " of " +
+                        std::to_string(moves_of(record.spec));
+    } else {
+      command.reason += "; replaces " + instance;
+    }
+    command.replaces = replaces->instance;
+    changes.push_back(replaces->instance);
+    if (moves_) ++*moves_;
+  }
+  if (record.spec.exclusive) changes = all_of(record);
+  // The scratch state has no use for the grounds.
+  if (decide(std::move(command), std::move(changes))) {
+    std::get<PlaceInstance>(out_.commands.back()).grounds = std::move(choice.grounds);
+  }
+}
+
+Planning::Step Planning::add_copy(const WorkloadRecord& record, const Placement* replaces,
+                                  bool rolls) {
+  const Copies& copies = copies_of(record);
+  if (const Placement* member = on_preferred(record, copies)) {
+    make_room(record, *member);
+    return Step::Waits;
+  }
+  Choice choice = occupancy_.choose_for(record.spec, errand_for(record, copies, replaces));
+  if (!choice.node.empty()) {
+    place(record, std::move(choice), replaces);
+    return Step::Taken;
+  }
+  // What is on its way out may leave the room that is wanted: nobody need be told.
+  if (!copies.stopping.empty() && !choose_without(record, copies.stopping).node.empty()) {
+    wait(record, needs_room_of(*copies.stopping.front()));
+    return Step::Waits;
+  }
+  // One old copy ends if that lets a new one be placed: it holds the port or the memory.
+  for (Placements old = rolls ? copies.old : Placements(); !old.empty();) {
+    const Placement* victim = given_up_first(old, copies.replaced);
+    std::erase(old, victim);
+    if (choose_without(record, {victim}).node.empty()) continue;
+    make_room(record, *victim);
+    return Step::Waits;
+  }
+  return Step::NoRoom;
+}
+
+// The lease keeps the successor from running beside an exclusive copy, but not beside one of a
+// revision that had none.
+Planning::Step Planning::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
+  const Placements before = on_their_way_out(copies_of(record));
+  Choice choice = choose_without(record, before, errand_for(record, copies_of(record), replaces));
+  if (choice.node.empty()) return Step::NoRoom;
+  const bool room = !occupancy_.why_not(before_.nodes.at(choice.node), record.spec);
+  bool waits = false;
+  for (const Placement* copy : before) {
+    if (done(*copy)) continue;
+    if (!copy->exclusive) {
+      if (copy->wanted == Wanted::Run) {
+        stop(*copy, "revision " + std::to_string(record.revision) + " is exclusive");
+      }
+      if (nodes_.cut_off.contains(copy->node)) continue;
+      wait(record, "the exclusive copy starts when " + instance_text(*copy) + " has ended");
+      waits = true;
+    } else if (!room && copy->node == choice.node) {
+      make_room(record, *copy);
+      waits = true;
+    }
+  }
+  if (waits) return Step::Waits;
+  place(record, std::move(choice), replaces);
+  return Step::Taken;
+}
+
+Choice Planning::choose_without(const WorkloadRecord& record, const Placements& copies,
+                                const Errand& errand) {
+  for (const Placement* copy : copies) occupancy_.remove(*copy);
+  Choice choice = occupancy_.choose_for(record.spec, errand);
+  for (const Placement* copy : copies) occupancy_.add(*copy);
+  return choice;
+}
+
+// The member that the last copy of a roll-out waits for, or the group would lose its preferred
+// node; null: none.
+const Placement* Planning::on_preferred(const WorkloadRecord& record, const Copies& copies) {
+  const std::optional<GroupSpec>& group = record.spec.group;
+  if (!group || copies.current.size() + 1 != record.spec.replicas) return nullptr;
+  for (const Placement* copy : on_their_way_out(copies)) {
+    if (copy->node != group->prefer || done(*copy)) continue;
+    if (choose_without(record, {copy}).node == group->prefer) return copy;
+  }
+  return nullptr;
+}
+
+// An active copy that is the only one has nobody to hand over to.
+void Planning::make_room(const WorkloadRecord& record, const Placement& copy) {
+  if (copy.wanted == Wanted::Run) {
+    const Copies& copies = copies_of(record);
+    const bool alone = copies.current.empty() && copies.old.size() == 1;
+    std::string why = alone ? "" : why_spared(record, copies, copy);
+    if (!why.empty()) return wait(record, std::move(why));
+    stop(copy, "makes room for revision " + std::to_string(record.revision));
+  }
+  wait(record, needs_room_of(copy));
+}
+
+// The room is promised in every plan until it is free, so that no victim gets a part of it back.
+bool Planning::preempt(const WorkloadRecord& record, std::string_view only) {
+  const WorkloadSpec& spec = record.spec;
+  if (spec.priority == 0) return false;
+  const std::optional<Eviction> eviction = occupancy_.eviction_for(spec, only);
+  if (!eviction) return false;
+  for (const Placement* victim : eviction->victims) {
+    stop(*victim, "makes room for " + spec.name + ", which has the higher priority " +
+                      std::to_string(spec.priority));
+  }
+  occupancy_.promise(spec, eviction->node);
+  wait(record, "the next copy needs the room of copies that end on " + eviction->node);
+  return true;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,107 @@
+// The part of Planning that says why a copy is not placed, or not stopped, although it could be.
+#include <algorithm>
+#include <utility>
+
+#include "base/quantity.h"
+#include "failover/placement_planning.h"
+
+namespace muster::failover {
+
+// Lost copies stay on record when they are replaced: no more count than are missing.
+Planning::Held Planning::held_back(const WorkloadRecord& record, const Copies& copies) {
+  Held held;
+  const auto count = [&](const Placement& copy) {
+    std::string why = why_not_replaced(record, copy);
+    if (why.empty()) return;
+    ++held.copies;
+    held.why = std::move(why);
+  };
+  const std::size_t there = copies.current.size() + copies.old.size() + copies.moving.size();
+  for (const Placement* copy : copies.lost) {
+    if (there + held.copies >= record.spec.replicas) break;
+    if (!copies.replaced.contains(copy->instance)) count(*copy);
+  }
+  for (const Placement* copy : copies.moving) count(*copy);
+  return held;
+}
+
+// `copy` has failed, or is lost.
+std::string Planning::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
+  if (nodes_.has_lost(copy) && !done(copy) && braking_.holds(copy.node)) return braking_.why;
+  const Brakes& brakes = beside_.brakes;
+  const WallTime until = flapping_until(record.setbacks, brakes, at_);
+  if (until <= at_) return "";
+  look_again(until);
+  return "its flap budget of " + std::to_string(brakes.flaps) + " within " +
+         duration_text(brakes.flaps_within) +
+         " is spent: it is not moved until that time is over, or `muster acknowledge workload " +
+         record.spec.name + "`";
+}
+
+// What a wrong clock dated ahead does not count. A node that leaves would not wait.
+std::string Planning::why_no_move(const Placement& replaced) {
+  constexpr std::chrono::minutes kMinute{1};
+  const std::uint32_t most = beside_.brakes.moves_per_minute;
+  if (most == 0) return "";
+  if (!moves_) {
+    moves_ = 0;
+    first_move_ = at_;
+    for (const auto& [id, copy] : before_.placements) {
+      if (copy.replaces == 0 || copy.placed_at > at_ || copy.placed_at <= at_ - kMinute) continue;
+      ++*moves_;
+      first_move_ = std::min(first_move_, copy.placed_at);
+    }
+  }
+  const auto node = before_.nodes.find(replaced.node);
+  if (*moves_ < most || (node != before_.nodes.end() && node->second.leaves())) return "";
+  look_again(first_move_ + kMinute);
+  return instance_text(replaced) +
+         " waits for its turn to be moved: failover.moves_per_minute is " + std::to_string(most);
+}
+
+// A job that only runs has not done what others wait for.
+bool Planning::serves(const WorkloadRecord& record) const {
+  const bool job = record.spec.restart.when != RestartWhen::Always;
+  bool any = false;
+  for (const Placement* copy : occupancy_.copies_of(record.spec.name)) {
+    if (copy->wanted == Wanted::Stop || (nodes_.has_lost(*copy) && !done(*copy))) continue;
+    if (job) {
+      if (copy->revision != record.revision || !succeeded(*copy)) return false;
+      any = true;
+    } else if (copy->status.phase == Phase::Ready || succeeded(*copy)) {
+      if (!has_active(record.spec)) return true;
+      if (copy->active && copy->status.standing == Standing::Active) return true;
+    }
+  }
+  return any;
+}
+
+std::string Planning::why_not_yet(const WorkloadSpec& spec) {
+  for (const std::string& name : spec.after) {
+    const auto other = before_.workloads.find(name);
+    const bool known = other != before_.workloads.end();
+    if (known && serves(other->second)) continue;
+    stuck_ = stuck_ || !known || state_.unplaceable.contains(name);
+    const char* how = !known                                                   ? "is not applied"
+                      : other->second.spec.restart.when != RestartWhen::Always ? "has not succeeded"
+                      : has_active(other->second.spec) ? "has no active copy"
+                                                       : "has no ready copy";
+    return "it starts after " + name + ", which " + how;
+  }
+  return "";
+}
+
+// Until the next one is active, the one before may be needed again.
+std::string Planning::why_spared(const WorkloadRecord& record, const Copies& copies,
+                                 const Placement& copy) {
+  const WorkloadSpec& spec = record.spec;
+  if (!has_active(spec) || (spec.replicas == 0 && !spec.on_every_node)) return "";
+  if (copy.active) return instance_text(copy) + " is the active one until a standby takes over";
+  const bool turns = std::any_of(copies.current.begin(), copies.current.end(), [](const auto* one) {
+    return one->active && one->status.standing != Standing::Active;
+  });
+  if (!turns || going_nowhere(copy)) return "";
+  return instance_text(copy) + " goes on until another is active";
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,103 @@
+// How does one plan come about? Workload by workload, each decision applied to a scratch state.
+//
+// Core; internal to failover/placement_*.cpp. The rules are those of failover/placement.h.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "failover/occupancy.h"
+#include "failover/placement.h"
+#include "failover/placement_brake.h"
+#include "failover/placement_copies.h"
+
+namespace muster::failover {
+
+class Planning {
+ public:
+  // Pre: `beside` outlives it.
+  Planning(ClusterState state, WallTime at, const Circumstances& beside);
+  [[nodiscard]] Plan run();  // once
+
+ private:
+  // placement_plan.cpp
+  void plan_for(const WorkloadRecord& record);
+  // `changes`: the copies on record that the command is about. False: it does not fit the state.
+  bool decide(CommandBody body, std::vector<InstanceId> changes = {});
+  [[nodiscard]] std::vector<InstanceId> all_of(const WorkloadRecord& record) const;
+  void stop(const Placement& copy, std::string why);
+  // Why a workload is not as wanted yet: the first reason counts.
+  void wait(const WorkloadRecord& record, std::string why);
+  void look_again(WallTime at);
+  // Of the workload in hand, until the next decision.
+  const Copies& copies_of(const WorkloadRecord& record);
+  void watch(const WorkloadRecord& record);
+  void forget_ended();
+  void unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons);
+  void placeable(const std::string& name);
+  // Returns why no copy is active, for people; empty: one is.
+  [[nodiscard]] std::string activate(const WorkloadRecord& record);
+
+  // placement_holds.cpp: reasons are for people, and empty when nothing is held back.
+  struct Held {
+    std::size_t copies = 0;  // of those that are missing
+    std::string why{};
+  };
+  [[nodiscard]] Held held_back(const WorkloadRecord& record, const Copies& copies);
+  [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record, const Placement& copy);
+  [[nodiscard]] std::string why_no_move(const Placement& replaced);
+  [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec);  // WorkloadSpec::after
+  [[nodiscard]] bool serves(const WorkloadRecord& record) const;
+  [[nodiscard]] static std::string why_spared(const WorkloadRecord& record, const Copies& copies,
+                                              const Placement& copy);
+
+  // placement_fill.cpp
+  enum class Step { Taken, Waits, NoRoom };
+  void fill(const WorkloadRecord& record);
+  void hold(const WorkloadRecord& record, std::string why);
+  [[nodiscard]] const Placement* unreplaced(const WorkloadRecord& record, const Copies& copies);
+  [[nodiscard]] Errand errand_for(const WorkloadRecord& record, const Copies& copies,
+                                  const Placement* replaces) const;
+  void place(const WorkloadRecord& record, Choice choice, const Placement* replaces);
+  [[nodiscard]] Step add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls);
+  [[nodiscard]] Step add_exclusive(const WorkloadRecord& record, const Placement* replaces);
+  [[nodiscard]] Choice choose_without(const WorkloadRecord& record, const Placements& copies,
+                                      const Errand& errand = {});
+  [[nodiscard]] const Placement* on_preferred(const WorkloadRecord& record, const Copies& copies);
+  void make_room(const WorkloadRecord& record, const Placement& copy);
+  [[nodiscard]] bool preempt(const WorkloadRecord& record, std::string_view only = {});
+
+  // placement_trim.cpp
+  void vacate(const WorkloadRecord& record);
+  void roll(const WorkloadRecord& record);
+  void trim(const WorkloadRecord& record);
+  [[nodiscard]] std::set<InstanceId> yielding(const WorkloadRecord& record, const Copies& copies);
+  [[nodiscard]] bool keeps_original(const WorkloadSpec& spec, const Placement& original,
+                                    const Placement& replacement);
+
+  // placement_every_node.cpp
+  void cover_nodes(const WorkloadRecord& record);
+  [[nodiscard]] std::string why_kept(const WorkloadRecord& record, const Copies& all,
+                                     const Placement& old);
+
+  const ClusterState before_;  // keeps what is pointed to when state_ gets maps of its own
+  ClusterState state_;
+  Occupancy occupancy_;
+  WallTime at_;
+  const Circumstances& beside_;
+  Unusual nodes_;
+  Braking braking_;
+  std::map<std::string, NodeName> ended_on_;  // of workloads with a lease: the last that ended now
+  // Of the last minute, and when the oldest was; counted when the first is to be made.
+  std::optional<std::size_t> moves_;
+  WallTime first_move_{};
+  Plan out_;
+  // Of the workload in hand:
+  std::optional<Copies> copies_;
+  bool stuck_ = false;  // a copy is missing, and nothing that is under way will bring it
+};
+
+}  // namespace muster::failover

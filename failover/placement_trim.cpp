@@ -1,0 +1,132 @@
+// The part of Planning that stops copies: of vacated nodes, of earlier revisions, and those too
+// many.
+#include <algorithm>
+#include <utility>
+
+#include "failover/placement_planning.h"
+
+namespace muster::failover {
+namespace {
+
+std::string copies_text(std::size_t count) {
+  return std::to_string(count) + (count == 1 ? " copy" : " copies");
+}
+
+// The phase of a copy begins anew with its agent, and its process does not.
+WallTime runs_since(const Placement& copy) {
+  return copy.status.restarts == 0 ? copy.placed_at : std::max(copy.placed_at, copy.status.at);
+}
+
+}  // namespace
+
+// Stops what cannot wait for its replacement any longer.
+void Planning::vacate(const WorkloadRecord& record) {
+  if (nodes_.vacated.empty()) return;
+  Placements there;
+  for (const Placement* copy : occupancy_.copies_of(record.spec.name)) {
+    const bool runs = copy->wanted == Wanted::Run && !copy->lost && !done(*copy);
+    if (runs && nodes_.vacated.contains(copy->node)) there.push_back(copy);
+  }
+  std::stable_partition(there.begin(), there.end(), [](const auto* copy) { return !copy->active; });
+  for (const Placement* copy : there) {
+    const NodeRecord& node = before_.nodes.at(copy->node);
+    const bool drains = node.maintenance == Maintenance::Draining;
+    if (node.leaves() && stuck_) {
+      stop(*copy, copy->node + " is leaving, and no other node can take it");
+    } else if (drains && at_ >= node.drain_by) {
+      stop(*copy, copy->node + " is draining, and its deadline has come");
+    } else if (drains) {
+      look_again(node.drain_by);
+      if (!stuck_ || !state_.unplaceable.contains(record.spec.name)) continue;
+      out_.waits[record.spec.name] = "no other node can take " + instance_text(*copy) +
+                                     ": it stays until the deadline of the drain";
+    }
+  }
+}
+
+// Stops old copies that the wanted number can do without.
+void Planning::roll(const WorkloadRecord& record) {
+  for (;;) {
+    const Copies& copies = copies_of(record);
+    if (copies.old.empty()) return;
+    const Placement* victim = given_up_first(copies.old, copies.replaced);
+    const std::uint32_t ready = copies.proven() + Copies::ready(copies.old) -
+                                (victim->status.phase == Phase::Ready ? 1U : 0U);
+    const bool enough = ready >= record.spec.replicas;
+    const bool useless = (going_nowhere(*victim) || done(*victim)) && !copies.current.empty();
+    const bool moves = nodes_.vacated.contains(victim->node);
+    const std::string how = !moves                                    ? ""
+                            : before_.nodes.at(victim->node).leaves() ? "leaving"
+                                                                      : "draining";
+    if (!enough && !useless) {
+      const std::string whose = moves ? " on nodes that are " + how : " of an earlier revision";
+      return wait(record, copies_text(copies.old.size()) + whose + " go on until " +
+                              std::to_string(record.spec.replicas) + " are ready without them");
+    }
+    if (std::string why = why_spared(record, copies, *victim); !why.empty()) {
+      return wait(record, std::move(why));
+    }
+    stop(*victim, moves ? victim->node + " is " + how
+                        : "revision " + std::to_string(record.revision) + " has replaced it");
+  }
+}
+
+// Stops copies beyond the wanted number, never one that is needed to have that many ready.
+void Planning::trim(const WorkloadRecord& record) {
+  const std::uint32_t wanted = record.spec.replicas;
+  const auto surplus = [&] { return "more copies than the wanted " + std::to_string(wanted); };
+  while (copies_of(record).current.size() >= wanted && !copies_of(record).moving.empty()) {
+    stop(*copies_of(record).moving.front(), surplus());
+  }
+  if (copies_of(record).current.size() <= wanted) return;
+  const std::set<InstanceId> first = yielding(record, copies_of(record));
+  const OnReturn rule = record.spec.on_return;
+  for (;;) {
+    const Copies& copies = copies_of(record);
+    if (copies.current.size() <= wanted) return;
+    const Placement* victim = given_up_first(copies.current, first);
+    const bool counts = victim->status.phase == Phase::Ready || succeeded(*victim);
+    const std::uint32_t ready = copies.proven() - (counts ? 1U : 0U);
+    if (ready < wanted && !going_nowhere(*victim)) return watch(record);
+    const bool ruled = rule != OnReturn::KeepReplacement && first.contains(victim->instance);
+    stop(*victim, surplus() + (ruled ? ", and onReturn is " + std::string(to_text(rule)) : ""));
+  }
+}
+
+// Of each copy that is back and the one that took its place, at whatever remove: the one not kept.
+std::set<InstanceId> Planning::yielding(const WorkloadRecord& record, const Copies& copies) {
+  std::map<InstanceId, const Placement*> current;
+  for (const Placement* copy : copies.current) current.emplace(copy->instance, copy);
+  std::set<InstanceId> ids;
+  if (record.spec.on_return == OnReturn::KeepReplacement) ids = copies.replaced;
+  for (const Placement* copy : copies.current) {
+    InstanceId id = copy->replaces;
+    while (!current.contains(id) && state_.placements.contains(id)) {
+      id = state_.placements.at(id).replaces;
+    }
+    const auto original = current.find(id);
+    if (original == current.end()) continue;
+    ids.insert(keeps_original(record.spec, *original->second, *copy) ? copy->instance : id);
+  }
+  return ids;
+}
+
+// Of equals the replacement stays: it has the higher fencing token.
+bool Planning::keeps_original(const WorkloadSpec& spec, const Placement& original,
+                              const Placement& replacement) {
+  switch (spec.on_return) {
+    case OnReturn::KeepReplacement: return false;
+    case OnReturn::KeepOriginal: return true;
+    case OnReturn::LongestRunning: return runs_since(original) < runs_since(replacement);
+    case OnReturn::BestScore: break;
+  }
+  if (!before_.nodes.contains(original.node) || !before_.nodes.contains(replacement.node)) {
+    return false;  // a job that has ended, on a node that is forgotten
+  }
+  for (const Placement* copy : {&original, &replacement}) occupancy_.remove(*copy);
+  const bool better = occupancy_.is_better(spec, original.node, replacement.node);
+  for (const Placement* copy : {&original, &replacement}) occupancy_.add(*copy);
+  return better;
+}
+
+}  // namespace muster::failover

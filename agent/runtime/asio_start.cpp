@@ -225,6 +225,12 @@ Result<Prepared> prepare(const Config& config) {
   auto here = circumstances(config);
   if (!here) return tl::unexpected(here.error());
   prepared.options = node_options(config, *here);
+  prepared.options.info.volumes = present_volumes(config);
+  for (const auto& [name, directory] : config.node.volumes) {
+    if (prepared.options.info.volumes.contains(name)) continue;
+    say(Level::Warning, "node.volumes." + name + ": " + directory +
+                            " is no directory, so this node does not offer that volume");
+  }
   if (Status own = load_identity(config, prepared); !own) {
     return tl::unexpected<Error>(own.error());
   }

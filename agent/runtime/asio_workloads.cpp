@@ -30,6 +30,7 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, H
       fencers_(io, around, happened_),
       addresses_(io, happened_),
       container_hooks_(containers_.podman(), kHooksMax),
+      volumes_(around.volumes),
       podman_(around.podman) {}
 
 CopyDriver* AsioWorkloads::driver_of(const WorkloadSpec& spec) const {
@@ -37,9 +38,27 @@ CopyDriver* AsioWorkloads::driver_of(const WorkloadSpec& spec) const {
   return found == drivers_.end() ? nullptr : found->second;
 }
 
+const std::string* AsioWorkloads::add_volumes(const WorkloadSpec& spec,
+                                              std::map<std::string, std::string>& env) const {
+  for (const std::string& name : spec.host_volumes) {
+    const auto volume = volumes_.find(name);
+    if (volume == volumes_.end()) return &name;
+    std::string variable = "MUSTER_VOLUME_";
+    for (const char c : name) {
+      variable += c == '-' || c == '.' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+    }
+    env[variable] = volume->second;
+  }
+  return nullptr;
+}
+
 void AsioWorkloads::act(StartProcess& effect) {
-  if (CopyDriver* driver = driver_of(effect.spec)) return driver->start(effect);
-  Error error{Code::InvalidArgument, "this agent has no driver " + in_quotes(effect.spec.driver)};
+  const std::string* missing = add_volumes(effect.spec, effect.env);
+  CopyDriver* driver = driver_of(effect.spec);
+  if (driver != nullptr && missing == nullptr) return driver->start(effect);
+  Error error{Code::InvalidArgument,
+              missing != nullptr ? "this node does not have the volume " + *missing + " any more"
+                                 : "this agent has no driver " + in_quotes(effect.spec.driver)};
   asio::post(io_, [this, event = ProcessNotStarted{effect.instance, effect.attempt,
                                                    std::move(error)}] { happened_(event); });
 }
@@ -77,6 +96,7 @@ void AsioWorkloads::act(RunCheck& effect) {
     const auto tell_all = [tell](health::CheckResult result, const std::string& text) {
       tell(result, (result == health::CheckResult::NotMade ? "not asked: " : "") + text);
     };
+    add_volumes(effect.spec, effect.env);
     run_beside(effect, exec_prober_, container_probes_, tell_all);
     return;
   }
@@ -94,6 +114,7 @@ void AsioWorkloads::act(RunHook& effect) {
   order.probe.command = command_of(effect.spec, effect.hook);
   order.spec = std::move(effect.spec);
   order.env = std::move(effect.env);
+  add_volumes(order.spec, order.env);
   const std::pair key{effect.instance, effect.id};
   const auto tell = [this, key](health::CheckResult result, std::string text) {
     const bool passed = result == health::CheckResult::Passed;

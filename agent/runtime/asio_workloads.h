@@ -55,6 +55,9 @@ class AsioWorkloads {
   EndProgram run_beside(const RunCheck& order, PosixExecProber& host, AsioContainerCommands& inside,
                         const PosixExecProber::Done& done);
   void look_for_podman(const NodeInfo& self);
+  // Adds MUSTER_VOLUME_*. Returns a volume that this node does not have; null: none.
+  const std::string* add_volumes(const WorkloadSpec& spec,
+                                 std::map<std::string, std::string>& env) const;
   // Null: the masters know a driver that this agent does not.
   [[nodiscard]] CopyDriver* driver_of(const WorkloadSpec& spec) const;
 
@@ -72,8 +75,9 @@ class AsioWorkloads {
   AsioAddresses addresses_;
   AsioContainerCommands container_probes_{containers_.podman()};
   AsioContainerCommands container_hooks_;  // apart, as those of processes
-  const std::string podman_;               // its socket; empty: it is not used
-  int without_podman_ = 0;                 // looks in a row that did not find it
+  const std::map<std::string, std::string> volumes_;
+  const std::string podman_;  // its socket; empty: it is not used
+  int without_podman_ = 0;    // looks in a row that did not find it
   const std::map<std::string, CopyDriver*> drivers_{
       {"process", &processes_}, {"systemd", &units_}, {"podman", &containers_}};
 };

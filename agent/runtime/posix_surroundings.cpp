@@ -81,6 +81,15 @@ std::shared_ptr<workloads::Launcher> launcher_for(const std::string& agent_id) {
 
 }  // namespace
 
+std::map<std::string, std::string> present_volumes(const Config& config) {
+  std::map<std::string, std::string> volumes = config.node.volumes;
+  std::erase_if(volumes, [](const auto& volume) {
+    std::error_code error;
+    return !fs::is_directory(volume.second, error);
+  });
+  return volumes;
+}
+
 Surroundings surroundings(const Config& config) {
   Surroundings made;
   made.cluster = config.cluster;
@@ -93,6 +102,7 @@ Surroundings surroundings(const Config& config) {
   made.launcher = launcher_for(made.agent_id);
   made.seclusion = seclusion(config);
   made.as_root = config.allow_root_workloads;
+  made.volumes = present_volumes(config);
   made.outputs = {config.data_dir + "/logs", config.logs.max_bytes,
                   static_cast<int>(config.logs.keep)};
   // Root in a container of root's podman is the node's.

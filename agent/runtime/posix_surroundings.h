@@ -33,10 +33,14 @@ struct Surroundings {
   bool as_root = true;  // workloads may be root
   workloads::RelayOptions outputs;
   workloads::OutputLimits ended_outputs;
-  std::string podman;  // its socket; empty: no container runs here
+  std::string podman;                          // its socket; empty: no container runs here
+  std::map<std::string, std::string> volumes;  // present_volumes()
   std::string data_dir;
   std::string watchdog;  // a device; empty: none is used
 };
+
+// Those of node.volumes whose directory is there.
+[[nodiscard]] std::map<std::string, std::string> present_volumes(const Config& config);
 
 // Of the agent with this configuration. Pre: data_dir exists.
 [[nodiscard]] Surroundings surroundings(const Config& config);

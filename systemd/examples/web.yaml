@@ -53,6 +53,41 @@ labels:
 # Every one must hold. Labels are those of the nodes, with "node" and "zone"; == or !=.
 # Default: none. Example:
 #constraints: ["zone != lab", "disk == ssd"]
+# Wishes: of the nodes that can take a copy, one that meets the most. "workload == db" is met by a node
+# that has a copy of db. Default: none. Example:
+#affinity: ["workload == cache"]
+# Workloads with which it never shares a node; may name itself. Default: none. Example:
+#antiAffinity: [batch]
+# Names of node.volumes in muster.yaml: it runs only where they are, and finds the directory in
+# MUSTER_VOLUME_PAGES. Default: none. Example:
+#hostVolumes: [pages]
+# spread: over zones and nodes. binpack: onto the fullest node that has room.
+#strategy: spread
+# 0 to 1000. When no node has room, copies of a lower priority end for it.
+#priority: 0
+# No copy is placed until these are ready; a job, until it has succeeded. Default: none. Example:
+#after: [db]
+# Which stays when a node is back with a copy that was replaced: keep-replacement, keep-original,
+# best-score or longest-running.
+#onReturn: keep-replacement
+
+# True: at most one copy runs, whatever fails; replicas is then 1 (docs/FAILOVER.md).
+#exclusive: false
+# An address that the node of one ready copy has. Default: none. Example:
+#floatingAddress:
+  #ip: 192.0.2.50/24
+  #interface: eth0
+# With exclusive, floatingAddress or group: for so long one renewal lets a copy run, or be the active one.
+#lease: 2s
+# A service with state is a group, instead of replicas and readiness: one active member, and standbys.
+#   group:
+#     standbys: 1
+#     promote: [/usr/bin/db, promote]    makes a standby the active member
+#     demote: [/usr/bin/db, demote]      the reverse
+#     check: [/usr/bin/db, ping]         is this member well?
+#     timeout: 30s                       of each of the three
+#     prefer: node-1                     whose member goes first; default: none
+#     failback: false                    true: it is made active again when it is well again
 
 # When it ends: policy is always, on-failure or never; the wait doubles from initialDelay to maxDelay
 # and starts over after it has run for twice maxDelay.
@@ -65,6 +100,7 @@ restart:
   #attempts: 5
   #interval: 10m
   #moves: 2
+# The last three in other words, instead of them: reschedule: {after: 5, within: 10m, max: 2}
 
 # Has it started? Until it has, the other two are not asked. If it has not after failureThreshold checks, it is
 # restarted. Default: it has when its process runs. Example:

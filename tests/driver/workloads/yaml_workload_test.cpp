@@ -82,6 +82,11 @@ TEST(YamlWorkload, TheSettingsThatTheExampleLeavesOutAreTheDefaults) {
   EXPECT_EQ(spec.liveness->failure_threshold, probe.failure_threshold);
   EXPECT_EQ(spec.liveness->port, spec.port);
   EXPECT_EQ(spec.constraints.size(), 2U);
+  EXPECT_EQ(spec.strategy, defaults.strategy);
+  EXPECT_EQ(spec.priority, defaults.priority);
+  EXPECT_EQ(spec.on_return, defaults.on_return);
+  EXPECT_EQ(spec.exclusive, defaults.exclusive);
+  EXPECT_EQ(spec.lease, kLeaseUsual);
 }
 
 TEST(YamlWorkload, ReadsEveryKeyOfSeveralDocuments) {

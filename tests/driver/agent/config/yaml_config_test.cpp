@@ -51,7 +51,7 @@ TEST(YamlConfig, TheExampleNamesEveryKey) {
 constexpr const char* kOtherwise =
     "cluster: east\n"
     "node: {name: n2, zone: b, labels: {disk: ssd}, address: 127.0.0.2, return_within: 1m, "
-    "busy_percent: 50}\n"
+    "busy_percent: 50, volumes: {pages: /v}}\n"
     "data_dir: /tmp/m\n"
     "listen: {address: 0.0.0.0, gossip_port: 1, rpc_port: 2, http_port: 3}\n"
     "join: [\"127.0.0.9:4\"]\n"
@@ -68,6 +68,9 @@ constexpr const char* kOtherwise =
     "consensus: {election_timeout: 1s, heartbeat_interval: 200ms}\n"
     "alerts: {receivers: [{name: ops, url: \"http://h/x\", headers: {A: b}}], group_wait: 1s,\n"
     "  group_interval: 2s, repeat_interval: 3s}\n"
+    "failover: {brake_percent: 50, brake_nodes: 4, brake_within: 2m, moves_per_minute: 5,\n"
+    "  flaps: 6, flaps_within: 7m, coordinator_address: {ip: 192.0.2.10/24, interface: eth9},\n"
+    "  watchdog: /w}\n"
     "snapshots: {interval: 2h, keep: 2, dir: /s, passphrase_file: /p}\n"
     "metrics: {listen: \"127.0.0.1:9100\", web_config: /w, procfs: /p, sysfs: /s, rootfs: /r,\n"
     "  enable: [systemd], disable: [arp], deadline: 2s, compat: \"1.5\", arp: {device_include: "
@@ -107,7 +110,8 @@ TEST(YamlConfig, AReloadTakesOrNamesEveryKeyThatHasChanged) {
       return other.starts_with(key + ".");
     });
     const bool other = std::find(kOthers.begin(), kOthers.end(), key) != kOthers.end();
-    EXPECT_TRUE(is_section || other || named.contains(key)) << key;
+    const bool whole = named.contains(key.substr(0, key.rfind('.')));  // such as an address
+    EXPECT_TRUE(is_section || other || whole || named.contains(key)) << key;
   }
 }
 
@@ -140,6 +144,7 @@ TEST(YamlConfig, TheExampleShowsTheDefaults) {
   EXPECT_EQ(config->logs.keep_ended, defaults.logs.keep_ended);
   EXPECT_EQ(config->logs.max_ended_bytes, defaults.logs.max_ended_bytes);
   EXPECT_EQ(config->history, defaults.history);
+  EXPECT_EQ(config->failover.brakes, defaults.failover.brakes);
   EXPECT_EQ(config->log.level, defaults.log.level);
   EXPECT_EQ(config->log.format, defaults.log.format);
   EXPECT_EQ(config->leave_on_terminate, defaults.leave_on_terminate);

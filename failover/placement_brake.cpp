@@ -46,9 +46,9 @@ Toll toll_of(const ClusterState& state, WallTime at, const Circumstances& beside
       if (counts && !node.parting && beside.suspected.contains(name)) ++toll.suspected;
       continue;
     }
-    const bool recent =
-        node.since > released && node.since > at - within && node.since < at + within;
-    const bool braked = brake && (node.since >= brake->since || first.contains(name));
+    const bool past = node.since < at + within;
+    const bool recent = past && node.since > released && node.since > at - within;
+    const bool braked = brake && ((past && node.since >= brake->since) || first.contains(name));
     if (node.state == NodeState::Left || !(recent || braked)) {
       toll.older.insert(name);
     } else if (counts) {

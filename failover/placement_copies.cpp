@@ -35,7 +35,7 @@ Copies sorted(const Placements& placed, const WorkloadRecord& record, const Unus
     }
     if (runs && copy->replaces != 0) copies.replaced.insert(copy->replaces);
     if (!runs) {
-      if (!nodes.cut_off.contains(copy->node)) copies.stopping.push_back(copy);
+      if (done(*copy) || !nodes.cut_off.contains(copy->node)) copies.stopping.push_back(copy);
     } else if (given_up(record, *copy) == GivenUp::There) {
       copies.moving.push_back(copy);
     } else if (copy->revision == record.revision &&

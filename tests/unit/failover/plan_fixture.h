@@ -1,0 +1,132 @@
+// How do the tests of exclusive copies, groups, drains, priorities and brakes plan?
+//
+// With nodes that know every key, and a clock that moves only when it is told to.
+#pragma once
+
+#include "tests/unit/failover/state/state_fixture.h"
+
+namespace muster::failover {
+
+struct PlanTest : StateTest {
+  using Names = std::vector<NodeName>;
+  using Ids = std::vector<InstanceId>;
+
+  void now(CommandBody body) {
+    Command command{std::move(body), wall, {}};
+    command.version = kStateVersion;
+    const Result<Outcome> outcome = apply(state, ++index, command);
+    ASSERT_TRUE(outcome) << outcome.error().text;
+  }
+  static NodeInfo info(const NodeName& name, std::uint32_t cpu_millis = 4000) {
+    NodeInfo made;
+    made.name = name;
+    made.capacity = {cpu_millis, 1U << 20};
+    made.state_version = kStateVersion;
+    return made;
+  }
+  void up(const NodeName& name, std::uint32_t cpu_millis = 4000) {
+    now(NodeUp{info(name, cpu_millis)});
+  }
+  void nodes(int count, std::uint32_t cpu_millis = 4000) {
+    for (int i = 1; i <= count; ++i) up("n" + std::to_string(i), cpu_millis);
+  }
+  void fails(const NodeName& name) { now(NodeFailed{name, ""}); }
+  void returns(const NodeName& name) {  // with all that it ran
+    now(NodeUp{state.nodes.at(name).info});
+    const ClusterState before = state;
+    for (const auto& [id, copy] : before.placements) {
+      if (copy.node == name) now(KeepInstance{id});
+    }
+  }
+  void drain(const NodeName& name) { now(MaintainNode{name, Maintenance::Draining, 5min}); }
+
+  // Plans once and applies the decisions.
+  const Plan& turn() {
+    last = plan(state, wall, beside);
+    for (const CommandBody& body : last.commands) now(body);
+    return last;
+  }
+  template <class T>
+  std::vector<T> decided() {
+    return only<T>(turn().commands);
+  }
+  Ids stopped() {
+    Ids ids;
+    for (const StopInstance& stop : decided<StopInstance>()) ids.push_back(stop.instance);
+    return ids;
+  }
+  bool rests() { return turn().commands.empty(); }
+
+  void is(InstanceId id, Phase phase, Standing standing = Standing::Standby) {
+    InstanceStatus status = state.placements.at(id).status;
+    status.phase = phase;
+    status.standing = standing;
+    now(ReportInstances{{status}});
+  }
+  // Every agent that can be reached does what it is told.
+  void obey() {
+    const ClusterState before = state;
+    for (const auto& [id, copy] : before.placements) {
+      if (copy.lost || before.nodes.at(copy.node).cut_off) continue;
+      if (copy.status.phase == Phase::Done) continue;
+      const bool runs = copy.wanted == Wanted::Run;
+      is(id, runs ? Phase::Ready : Phase::Stopped,
+         runs && copy.active ? Standing::Active : Standing::Standby);
+    }
+  }
+  // Plans and obeys until nothing is left to decide. Returns what was stopped, in its order.
+  Ids finish() {
+    Ids ids;
+    for (int round = 0; round < 100; ++round) {
+      obey();
+      const InstanceId serving = active();
+      for (const InstanceId id : stopped()) {
+        EXPECT_NE(id, serving) << "the active copy is stopped";
+        ids.push_back(id);
+      }
+      if (last.commands.empty()) return ids;
+    }
+    ADD_FAILURE() << "the plan never comes to rest";
+    return ids;
+  }
+  void run(const WorkloadSpec& wanted) {
+    now(PutWorkload{wanted});
+    finish();
+  }
+
+  [[nodiscard]] Names where(const std::string& workload) const {
+    Names names;
+    for (const InstanceId id : copies(workload)) names.push_back(state.placements.at(id).node);
+    std::sort(names.begin(), names.end());
+    return names;
+  }
+  [[nodiscard]] InstanceId active() const {  // 0: none
+    for (const auto& [id, copy] : state.placements) {
+      if (copy.active) return id;
+    }
+    return 0;
+  }
+  [[nodiscard]] testing::AssertionResult waits(const std::string& workload,
+                                               const std::string& words) const {
+    const auto why = last.waits.find(workload);
+    if (why == last.waits.end()) return testing::AssertionFailure() << "it does not wait";
+    if (why->second.find(words) != std::string::npos) return testing::AssertionSuccess();
+    return testing::AssertionFailure() << "it waits: " << why->second;
+  }
+
+  static WorkloadSpec exclusive(const std::string& name) {
+    WorkloadSpec made = spec(name, 1);
+    made.exclusive = true;
+    return made;
+  }
+  static WorkloadSpec group(const std::string& name, std::uint32_t standbys = 1) {
+    WorkloadSpec made = spec(name, standbys + 1);
+    made.group.emplace().standbys = standbys;
+    return made;
+  }
+
+  Circumstances beside;
+  Plan last;
+};
+
+}  // namespace muster::failover

@@ -201,6 +201,13 @@ void Node::learn_cluster(const std::string& id, Instant now) {
   session_.set_cluster_id(id);
   swim_.belong_to(gossip::cluster_number(id), now);
   emit(SaveClusterId{id});
+  // Those who named their cluster before this master knew its own were left out until now.
+  if (!master_) return;
+  for (const health::Member& member : swim_.members()) {
+    if (member.meta().cluster_id != gossip::cluster_number(id)) continue;
+    const std::string evidence = "so it was when " + options_.info.name + " joined";
+    master_->on_sighting(member.name(), {member.state, evidence, member.meta().rpc});
+  }
 }
 
 // Whoever restarts while the masters of its configuration are down finds the others.

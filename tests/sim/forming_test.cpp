@@ -292,5 +292,17 @@ TEST_F(Forming, AMasterThatLostItsLogDoesNotTakePartAndSaysHowItMay) {
   EXPECT_NE(halted.find("muster masters remove n2"), std::string::npos) << halted;
 }
 
+TEST(LateMaster, KnowsWhoWasThereBeforeItWhenItLeads) {
+  World world(WorldOptions{}, 1);
+  for (const char* name : {"n1", "n2", "n4", "n5"}) world.start(name);
+  world.run_for(10s);
+  world.start("n3");
+  ASSERT_TRUE(world.run_until([&] { return world.disagreement().empty(); }, 15s));
+  world.change_masters("n1", rpc::MasterChange::Transfer, "n3");
+  ASSERT_TRUE(world.run_until([&] { return world.coordinator() == "n3"; }, 5s));
+  world.run_for(15s);
+  EXPECT_EQ(world.disagreement(), "");
+}
+
 }  // namespace
 }  // namespace muster::sim

@@ -116,7 +116,8 @@ Status write_file(const std::string& path, std::string_view text,
   const Descriptor file(
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file.good()) return failure("write", path);
-  if (owner && ::fchown(file.get(), owner->st_uid, owner->st_gid) != 0) {
+  // The service may give no file away, and is the one who reads it.
+  if (owner && ::fchown(file.get(), owner->st_uid, owner->st_gid) != 0 && errno != EPERM) {
     return failure("keep the owner of", path);
   }
   if (!write_all(file.get(), text) || ::fsync(file.get()) != 0) return failure("write", path);

@@ -185,6 +185,7 @@ set(fuzz_libraries agent_core health identity)
 set(collectors_libraries collector_core)
 set(history_libraries collector_core base)
 set(history_drivers ${PROJECT_SOURCE_DIR}/collector/sqlite_history.cpp)
+set(neighbours_libraries workloads_core)
 set(systemd_libraries collector_core)
 set(web_config_drivers ${PROJECT_SOURCE_DIR}/agent/config/posix_file_stamp.cpp
                        ${PROJECT_SOURCE_DIR}/agent/config/yaml_web_config.cpp)

@@ -245,7 +245,8 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   const bool six = address.ip.six;
   const AddressCompany company = company_of(address, present);
   const PresentAddress* const there = company.itself;
-  if (there != nullptr && !there->floats) return fail(Code::Conflict, what + ": it is its own");
+  if (there != nullptr && !there->floats)
+    return fail(Code::Conflict, what + ": it has it for good");
   int error = 0;
   // The first of an IPv4 network is the source. The node's own may have come back after it.
   const bool leads = there != nullptr && !six && !there->secondary && company.joined;
@@ -268,7 +269,7 @@ Status put_address(const Interface& interface, const IpPrefix& address,
                             netlink_attribute(IFA_FLAGS, netlink_bytes(flags)) +
                             netlink_attribute(IFA_RT_PRIORITY, netlink_bytes(kFloatingMetric)));
   if (six && (error == EACCES || error == EOPNOTSUPP)) {
-    return fail(Code::Internal, what + ": IPv6 is switched off there");
+    return fail(Code::Conflict, what + ": IPv6 is switched off there");
   }
   if (error == 0 && six && !company.covered && address.length < 128 && interface.up) {
     error = put_floating_route(interface.index, address, std::max(lifetime, company.longest));

@@ -103,7 +103,9 @@ Status replace(const std::string& path, int directory, const KeyringFile& ring,
   const Descriptor file(::mkostemp(name.data(), O_CLOEXEC));  // 0600
   if (!file.good()) return failure("write", path);
   Leftover leftover(name);
-  if (before != nullptr && ::fchown(file.get(), before->user, before->group) != 0) {
+  // The service may give no file away, and is the one who reads it.
+  if (before != nullptr && ::fchown(file.get(), before->user, before->group) != 0 &&
+      errno != EPERM) {
     return failure("keep the owner of", path);
   }
   const bool wrote = write_all(file.get(), text) && ::fsync(file.get()) == 0;

@@ -1,0 +1,239 @@
+"""Where can an address float? On a Lan: a cluster whose nodes are network namespaces on one bridge.
+
+The thread that makes a Lan moves into a namespace of its own, with the bridge, and is back after close(). So
+the machine's own network sees nothing of it. It takes root.
+"""
+import collections
+import ctypes
+import json
+import os
+import signal
+import socket
+import struct
+import subprocess
+import threading
+import time
+
+import cluster as harness
+
+NETWORK, NETWORK6, BRIDGE = "10.80.0.", "fd80::", "lan0"
+OWN, OWN6 = f"{NETWORK}254", f"{NETWORK6}254"  # of the bridge, where tests are the client
+CLONE_NEWNET = 0x40000000
+LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def present_namespace():
+    return os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+
+
+def enter(namespace):
+    if LIBC.setns(namespace, CLONE_NEWNET) != 0:
+        raise harness.Broken(f"setns: {os.strerror(ctypes.get_errno())}")
+
+
+def new_namespace():
+    """A descriptor that holds it; None: this process may make none."""
+    before = present_namespace()
+    try:
+        if LIBC.unshare(CLONE_NEWNET) != 0:
+            return None
+        made = present_namespace()
+        enter(before)
+        return made
+    finally:
+        os.close(before)
+
+
+def possible():
+    tried = new_namespace()
+    if tried is not None:
+        os.close(tried)
+    return tried is not None
+
+
+class Host:
+    """A network namespace; with a number, its eth0 is on the bridge. Without one it is the bridge's."""
+
+    def __init__(self, number=None):
+        self.namespace = new_namespace()
+        if self.namespace is None:
+            raise harness.Broken("no network namespace can be made: that takes root")
+        self.path = f"/proc/{os.getpid()}/fd/{self.namespace}"
+        self.inside = ["nsenter", f"--net={self.path}", "--"]
+        self.ip("link set lo up")
+        if number is not None:
+            self.address, self.address6 = f"{NETWORK}{number}", f"{NETWORK6}{number}"
+            self.mac, self.port = f"02:00:00:00:00:{number:02x}", f"port{number}"
+
+    def ip(self, *commands):
+        done = subprocess.run([*self.inside, "ip", "-json", "-batch", "-"], input="\n".join(commands) + "\n",
+                              capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise harness.Broken(f"ip {'; '.join(commands)}: {done.stderr.strip()}")
+        return json.loads(done.stdout or "[]")
+
+    def addresses(self):
+        return {one["local"]: one for link in self.ip("address show") for one in link["addr_info"]}
+
+    def pids(self):
+        """Of all that was started in it."""
+        def inside(pid):
+            try:
+                return os.stat(f"/proc/{pid}/ns/net").st_ino == os.fstat(self.namespace).st_ino
+            except OSError:
+                return False
+        return list(filter(inside, harness.pids()))
+
+
+class Lan(harness.Cluster):
+    """`settings`: more lines for every muster.yaml."""
+
+    def __init__(self, masters=3, workers=2, settings="", label="lan"):
+        self.switch, self.outside, self.hosts = Host(), present_namespace(), {}
+        enter(self.switch.namespace)
+        super().__init__(masters=masters, workers=workers, label=label)
+        self.switch.ip(f"link add {BRIDGE} address 02:00:00:00:00:fe type bridge forward_delay 0 mcast_snooping 0",
+                       f"link set {BRIDGE} up", f"address add {OWN}/24 dev {BRIDGE}",
+                       f"address add {OWN6}/64 dev {BRIDGE} nodad")
+        for node in self.nodes.values():
+            node.address = self.add_host(node.name).address
+        for node in self.nodes.values():
+            node.config.write_text("insecure: true\n" + self.config_text(node) + settings)
+
+    def add_host(self, name):
+        host = self.hosts[name] = Host(len(self.hosts) + 1)
+        self.switch.ip(f"link add {host.port} type veth peer name eth0 address {host.mac} netns {host.path}",
+                       f"link set {host.port} master {BRIDGE} up")
+        host.ip("link set eth0 up", f"address add {host.address}/24 dev eth0",
+                f"address add {host.address6}/64 dev eth0 nodad")
+        return host
+
+    def command(self, node):
+        return [*self.hosts[node.name].inside, *super().command(node)]
+
+    def name_of(self, mac):
+        return next(name for name, host in self.hosts.items() if host.mac == mac)
+
+    def cut(self, name):
+        """Pulls a host's cable; returns the moment before, as kill_node() does."""
+        port = struct.pack("16sH22x", self.hosts[name].port.encode(), 0)
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
+            at = time.monotonic(), time.time()
+            if LIBC.ioctl(any_socket.fileno(), 0x8914, port) != 0:  # SIOCSIFFLAGS: `ip` would take its time
+                raise harness.Broken(f"cannot cut {name}: {os.strerror(ctypes.get_errno())}")
+        return at
+
+    def plug(self, name):
+        self.switch.ip(f"link set {self.hosts[name].port} up")
+        self.hosts[name].ip("neighbour flush dev eth0")  # what it has asked for in vain, it would not for a second
+
+    def kill_node(self, *names):
+        """Also what is no workload, such as a second fencer. The hosts' kernels go on."""
+        doomed = [pid for name in names for pid in self.hosts[name].pids()]
+        nodes = [self.nodes[name] for name in names if name in self.nodes]
+        for node in nodes:
+            node.wanted = False
+        at = time.monotonic(), time.time()
+        for number in (signal.SIGSTOP, signal.SIGKILL):  # none acts on the end of another
+            for pid in doomed:
+                harness.send(pid, number)
+        for node in nodes:
+            if node.agent:
+                node.agent.wait()
+        for pid in [pid for name in names for pid in self.hosts[name].pids()]:
+            harness.send(pid, signal.SIGKILL)
+        return at
+
+    def close(self):
+        if self not in harness.Cluster.opened:
+            return
+        try:
+            for node in self.nodes.values():
+                if node.alive():
+                    node.agent.send_signal(signal.SIGCONT)
+            super().close()
+            self.kill_node(*self.hosts)
+        finally:
+            enter(self.outside)
+            for namespace in (self.outside, self.switch.namespace, *(host.namespace for host in self.hosts.values())):
+                os.close(namespace)
+
+
+Round = collections.namedtuple("Round", "at macs")
+
+
+class Asker:
+    """Asks all hosts of a Lan who has an address, every 10 ms, by ARP or neighbour solicitation."""
+
+    def __init__(self, ip):
+        self.ip, self.six = ip, ":" in ip
+        self.rounds = []
+        self.ended = threading.Event()
+        self.thread = threading.Thread(target=self.ask, daemon=True)
+        own = bytes.fromhex("0200000000fe")
+        if self.six:
+            self.packed = socket.inet_pton(socket.AF_INET6, ip)
+            self.socket = socket.socket(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6)
+            self.socket.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, 255)
+            self.socket.bind((OWN6, 0))
+            group = socket.inet_pton(socket.AF_INET6, "ff02::1:ff00:0")[:13] + self.packed[13:]
+            self.to = (socket.inet_ntop(socket.AF_INET6, group), 0, 0, socket.if_nametoindex(BRIDGE))
+            self.question = b"\x87" + bytes(7) + self.packed + b"\1\1" + own
+        else:
+            self.packed = socket.inet_aton(ip)
+            self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 0)
+            self.socket.bind((BRIDGE, 0x0806))
+            self.to = (BRIDGE, 0x0806, 0, 0, b"\xff" * 6)
+            self.question = bytes.fromhex("0001080006040001") + own + socket.inet_aton(OWN) + bytes(6) + self.packed
+        self.socket.setblocking(False)
+
+    def answers(self):
+        """MACs of those who have answered; announcements are no answers."""
+        while True:
+            try:
+                packet = self.socket.recv(200)
+            except BlockingIOError:
+                return
+            if self.six and packet[0] == 136 and packet[4] & 0x40 and packet[8:26] == self.packed + b"\2\1":
+                yield packet[26:32].hex(":")
+            if not self.six and packet[7] == 2 and packet[14:18] == self.packed != packet[24:28]:
+                yield packet[8:14].hex(":")
+
+    def ask(self):
+        while not self.ended.is_set():
+            at = time.monotonic()
+            self.socket.sendto(self.question, self.to)
+            harness.pause(0.01)
+            self.rounds.append(Round(at, frozenset(self.answers())))
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ended.set()
+        self.thread.join()
+        self.socket.close()
+
+    def holder(self):
+        """The MAC of the one host that answers now, or None."""
+        macs = self.rounds[-1].macs if self.rounds else ()
+        return min(macs) if len(macs) == 1 else None
+
+    def holders(self):
+        """Who has answered, in turn; two at once are one entry."""
+        found = []
+        for one in list(self.rounds):
+            if one.macs and found[-1:] != [one.macs]:
+                found.append(one.macs)
+        return ["+".join(sorted(macs)) for macs in found]
+
+    def doubled(self):
+        return sum(len(one.macs) > 1 for one in list(self.rounds))
+
+    def unanswered(self):
+        """The longest time between two answers with a question in between that had none."""
+        rounds = list(self.rounds)
+        answered = [number for number, one in enumerate(rounds) if one.macs]
+        return max((rounds[after].at - rounds[before].at for before, after in zip(answered, answered[1:])
+                    if after > before + 1), default=0.0)

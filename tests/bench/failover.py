@@ -1,19 +1,80 @@
-"""How long until a replacement runs when a node dies? By the harness's clock, from outside.
+"""How long until work and addresses are elsewhere when a node fails? By the harness's clock, from outside.
+
+Three masters and three workers, each in a network namespace, at their defaults but for the brakes, which so many
+failures in a row would engage. What befalls a node:
+
+    killed   all its processes; its kernel goes on        frozen   SIGSTOP to its agent alone
+    cut      its cable is pulled                          drained  muster node drain
+    dead     cut and killed, as without power
 
 started: the replacement's process exists. ready: it answers GET /readyz on its port with 200.
+A new row is a function (figures, trials, say) in MODES.
 """
+import collections
+import functools
+import itertools
+import pathlib
+import random
+import signal
+import sys
 import time
 
 import cluster as harness
+import lan
+import vrrp
 
 LIMIT = 20.0
+SETTINGS = "failover: {flaps: 0, brake_percent: 100}\n"
+ON_WORKERS = ["role == worker"]
+Copy = collections.namedtuple("Copy", "start stop node file")  # as stamps.py writes them
 
 
-def prepare(cluster):
-    cluster.apply(cluster.spec("web", replicas=3, port=8080))
-    cluster.wait_whole(30)
+def bed():
+    return lan.Lan(masters=3, workers=3, settings=SETTINGS, label="bench")
 
 
+def befall(cluster, fault, *names):
+    """Returns the moment, by time.monotonic()."""
+    if fault == "killed":
+        return cluster.kill_node(*names)[0]
+    name, = names
+    at = cluster.cut(name)[0] if fault in ("cut", "dead") else time.monotonic()
+    if fault == "dead":
+        cluster.kill_node(name)
+    elif fault == "frozen":
+        cluster.nodes[name].agent.send_signal(signal.SIGSTOP)
+    elif fault == "drained":
+        cluster.muster("node", "drain", name, check=True)
+    return at
+
+
+def power(cluster, fault, name):
+    """Gives a host its cable back; one that was dead has forgotten what it was given."""
+    if fault == "dead":
+        host = cluster.hosts[name]
+        for ip in host.addresses():
+            if ip.startswith(lan.NETWORK) and ip != host.address:
+                host.ip(f"address flush dev eth0 to {ip}/32")
+    if fault in ("cut", "dead"):
+        cluster.plug(name)
+
+
+def recover(cluster, fault, *names):
+    for name in names:
+        power(cluster, fault, name)
+        if fault == "frozen":
+            cluster.nodes[name].agent.send_signal(signal.SIGCONT)
+        elif fault == "drained":
+            cluster.muster("node", "uncordon", name, check=True)
+    cluster.start().wait_whole(30)
+
+
+def any_moment(period):
+    """So that faults do not keep step with probes, renewals or advertisements."""
+    harness.pause(random.uniform(0, period))
+
+
+# --- replicated work ---------------------------------------------------------------------------------------------
 def watch(cluster, known, wanted, started_at):
     """Waits for `wanted` new processes of web; (started, ready) of the last, in seconds."""
     started, ready, found = None, None, {}
@@ -46,47 +107,117 @@ def answers(cluster, process):
         return False
 
 
-def trial(cluster, victims):
-    lost = sum(process.node in victims for process in cluster.processes("web"))
-    known = harness.pids()
-    at, _ = cluster.kill_node(*victims)
-    started, ready = watch(cluster, known, lost, at)
-    cluster.start(*victims)
-    cluster.wait_whole(30)
-    return started, ready
+def replicated(fault, name, aims, figures, trials, say, with_coordinator=False):
+    """Two copies on three workers, of which one fails."""
+    with bed() if fault != "killed" or lan.possible() else on_loopback() as cluster:
+        cluster.start().wait_whole(30)
+        cluster.apply(cluster.spec("web", replicas=2, port=8080, constraints=ON_WORKERS))
+        cluster.wait_whole(30)
+        for number in range(trials):
+            victims = [random.choice(cluster.processes("web")).node]
+            if with_coordinator:
+                victims.append(cluster.coordinator())
+            any_moment(0.2)
+            known = harness.pids()
+            started, ready = watch(cluster, known, 1, befall(cluster, fault, *victims))
+            figures.add(f"{name}_to_started", "s", started)
+            figures.add(f"{name}_to_ready", "s", ready, **aims)
+            say(f"{name} {number + 1}/{trials}: {'+'.join(victims)} started {started:.3f} ready {ready:.3f}")
+            recover(cluster, fault, *victims)
 
 
-def holders(cluster, masters):
-    """Nodes that run web and do not coordinate: masters, or those that are none."""
-    coordinator = cluster.coordinator()
-    running = sorted({process.node for process in cluster.processes("web")})
-    return [name for name in running
-            if name != coordinator and cluster.nodes[name].master == masters]
+def on_loopback():
+    """Without root."""
+    cluster = harness.Cluster(masters=3, workers=3, label="bench")
+    for node in cluster.nodes.values():
+        node.config.write_text(cluster.config_text(node) + SETTINGS)
+    return cluster
 
 
-def worker_with_web(cluster):
-    """A worker that runs a copy. When only masters do, one of them loses its own first."""
-    while not holders(cluster, masters=False):
-        trial(cluster, holders(cluster, masters=True)[:1])
-    return holders(cluster, masters=False)[0]
+# --- exclusive work ----------------------------------------------------------------------------------------------
+def stamped(directory):
+    """All copies that there were, the first one first."""
+    return sorted(Copy(*map(float, times), file.name.partition("-")[0], file)
+                  for file in directory.iterdir() if (times := file.read_text().split()))
+
+
+def exclusive(figures, trials, say):
+    with bed() as cluster:
+        directory = cluster.directory / "stamps"
+        directory.mkdir()
+        command = [sys.executable, "-IS", str(pathlib.Path(__file__).resolve().with_name("stamps.py")), str(directory)]
+        cluster.start().wait_whole(30)
+        cluster.apply(cluster.spec("only", replicas=1, exclusive=True, command=command, constraints=ON_WORKERS,
+                                   port=None, readiness=None, liveness=None))
+        cluster.wait_whole(30).wait_for(lambda: stamped(directory), "the first stamp")
+        for number, fault in itertools.product(range(trials), ("killed", "cut", "frozen")):
+            *ended, before = stamped(directory)
+            for copy in ended:
+                copy.file.unlink()
+            any_moment(0.2)
+            at = befall(cluster, fault, before.node) + time.clock_gettime(time.CLOCK_BOOTTIME) - time.monotonic()
+            moved = cluster.wait_for(lambda: stamped(directory)[1].start - at, "the next copy", LIMIT, 0.05)
+            recover(cluster, fault, before.node)
+            copies = stamped(directory)
+            apart = [later.start - earlier.stop for earlier, later in itertools.combinations(copies, 2)]
+            figures.add(f"exclusive_{fault}_to_started", "s", moved, p99=3.5)
+            figures.add("exclusive_from_stop_to_start", "s", min(apart))
+            figures.add("exclusive_overlaps", "copies", sum(gap <= 0 for gap in apart), max=0)
+            say(f"exclusive {fault} {number + 1}/{trials}: {before.node} moved {moved:.3f} apart {min(apart):.3f}")
+
+
+# --- addresses ---------------------------------------------------------------------------------------------------
+def address_trial(cluster, ip, strike, mend):
+    """(seconds without an answer, questions that two hosts answered), until the former holder is back."""
+    with lan.Asker(ip) as asker:
+        before = cluster.wait_for(asker.holder, f"an answer for {ip}", LIMIT)
+        strike(cluster.name_of(before))
+        cluster.wait_for(lambda: asker.holder() not in (None, before), f"another host to answer for {ip}", LIMIT, 0.02)
+        mend(cluster.name_of(before))
+    return asker.unanswered(), asker.doubled()
+
+
+def address(figures, trials, say):
+    """Of two copies, one has it; so it is with keepalived, whose turn comes after each of muster's."""
+    ip = f"{lan.NETWORK}50"
+    with bed() as cluster:
+        cluster.start().wait_whole(30)
+        cluster.apply(cluster.spec("web", replicas=2, port=8080, constraints=ON_WORKERS,
+                                   floatingAddress={"ip": f"{ip}/24", "interface": "eth0"}))
+        peer = vrrp.Keepalived(cluster.wait_whole(30))
+
+        def strike_peer(fault, name):
+            return peer.drain(name) if fault == "drained" else befall(cluster, fault, name)
+
+        def mend_peer(fault, name):
+            power(cluster, fault, name)
+            peer.restore(name, fault)
+        systems = (("address", ip, 0.2, functools.partial(befall, cluster), functools.partial(recover, cluster)),
+                   ("keepalived", peer.address, 1.0, strike_peer, mend_peer))
+        for number, fault in itertools.product(range(trials), ("cut", "dead", "drained")):
+            for name, its, period, strike, mend in systems:
+                any_moment(period)
+                gap, doubled = address_trial(cluster, its, functools.partial(strike, fault),
+                                             functools.partial(mend, fault))
+                ours = name == "address"
+                figures.add(f"{name}_{fault}_unanswered", "s", gap,
+                            **({"p99": 1.2 if fault == "drained" else 3.0} if ours else {}))
+                figures.add(f"{name}_answered_by_two", "times", doubled, **({"max": 0} if ours else {}))
+                say(f"{name} {fault} {number + 1}/{trials}: unanswered {gap:.3f} answered by two {doubled}")
+
+
+MODES = {
+    "killed": functools.partial(replicated, "killed", "worker_killed", {"median": 1.0, "p99": 1.5}),
+    "cut": functools.partial(replicated, "cut", "worker_cut", {"median": 1.3, "p99": 2.0}),
+    "frozen": functools.partial(replicated, "frozen", "worker_frozen", {"median": 1.3, "p99": 2.0}),
+    "coordinator": functools.partial(replicated, "killed", "coordinator_and_worker_killed", {"p99": 2.0},
+                                     with_coordinator=True),
+    "exclusive": exclusive,
+    "address": address,
+}
 
 
 def run(figures, trials, say):
-    with harness.Cluster(label="bench") as cluster:
-        cluster.start().wait_whole(30)
-        prepare(cluster)
-        for number in range(trials):
-            victim = worker_with_web(cluster)
-            started, ready = trial(cluster, [victim])
-            figures.add("worker_killed_to_started", "s", started, median=1.2, p99=2.5)
-            figures.add("worker_killed_to_ready", "s", ready)
-            say(f"worker {number + 1}/{trials}: {victim} started {started:.3f} ready {ready:.3f}")
-        for number in range(trials):
-            coordinator = cluster.coordinator()
-            victim = worker_with_web(cluster)
-            started, ready = trial(cluster, [coordinator, victim])
-            name = "coordinator_and_worker_killed_to_"
-            figures.add(name + "started", "s", started, median=2.0, p99=4.0)
-            figures.add(name + "ready", "s", ready)
-            say(f"both {number + 1}/{trials}: {coordinator}+{victim} started {started:.3f} "
-                f"ready {ready:.3f}")
+    """What `./run bench` without a name measures of it."""
+    for mode in ("killed", "coordinator"):
+        MODES[mode](figures, trials, say)

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Measures what muster promises. Without a name: failover, coordinator, idle and adoption.
+"""Measures what muster promises. Without a name: a part of failover, coordinator, idle and adoption.
 
-By name only: membership measures against serf, in 45 minutes; masters against etcd, in 25; metrics
-against node_exporter, in 5; health probes, restarts, units and an upgrade, in 6.
+By name only: failover measures work and addresses that move, against keepalived, as root, in 40 minutes;
+membership against serf, in 45; masters against etcd, in 25; metrics against node_exporter, in 5; health
+probes, restarts, units and an upgrade, in 6.
 """
 import argparse
 import importlib
@@ -13,6 +14,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "e2e")]
 
 import cluster as harness  # noqa: E402
+import failover  # noqa: E402
 import health  # noqa: E402
 import masters  # noqa: E402
 import membership  # noqa: E402
@@ -20,7 +22,8 @@ import metrics  # noqa: E402
 from figures import Figures  # noqa: E402
 
 NAMES = ("failover", "coordinator", "idle", "adoption")
-MODES = {"health": health.MODES, "membership": membership.MODES, "masters": masters.MODES, "metrics": metrics.MODES}
+MODES = {"failover": failover.MODES, "health": health.MODES, "membership": membership.MODES, "masters": masters.MODES,
+         "metrics": metrics.MODES}
 
 
 def say(text):
@@ -43,9 +46,9 @@ def listed(convert, allowed, what):
 def parse_options():
     parser = argparse.ArgumentParser(prog="./run bench", description=__doc__)
     parser.add_argument("--binaries", help="where muster and muster-hello lie")
-    parser.add_argument("name", nargs="?", choices=(*NAMES, *MODES))
-    parser.add_argument("--trials", type=int, help="default: 20; membership, masters: as each mode needs; "
-                        "metrics: scrapes of each, 500")
+    parser.add_argument("name", nargs="?", choices=list(dict.fromkeys((*NAMES, *MODES))))
+    parser.add_argument("--trials", type=int, help="default: 20; failover: 50; membership, masters: as each mode "
+                        "needs; metrics: scrapes of each, 500")
     parser.add_argument("--json", metavar="FILE", help="also write the figures there")
     parser.add_argument("--nodes", type=listed(int, lambda n: 3 <= n <= 200, "numbers of 3 to 200"),
                         help="membership: how many agents, such as 5,16")
@@ -75,13 +78,14 @@ def measure(options):
     if options.name == "metrics":
         return metrics.measure(say, options.trials, options.only)
     figures = Figures()
-    if options.name == "health":
-        parts = [health.MODES[mode] for mode in options.only or health.MODES]
+    if options.name in ("failover", "health"):
+        modes = MODES[options.name]
+        parts = [modes[mode] for mode in options.only or modes]
     else:
         parts = [importlib.import_module(name).run for name in ([options.name] if options.name else NAMES)]
     try:
         for part in parts:
-            part(figures, options.trials or 20, say)
+            part(figures, options.trials or (50 if options.name == "failover" else 20), say)
     except (harness.Failure, harness.Broken) as problem:
         return figures, problem
     return figures, None

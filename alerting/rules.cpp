@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ladder.h"
+#include "base/quantity.h"
 
 namespace muster::alerting {
 namespace {
@@ -27,14 +28,27 @@ std::string joined(const std::vector<std::string>& lines) {
   return text;
 }
 
+// BrakeEngaged stands for it: it had failed when the brake engaged, or has since.
+bool behind_brake(const ClusterState& state, const NodeName& name, const NodeRecord& node) {
+  if (!state.brake || node.state != NodeState::Failed) return false;
+  const std::vector<NodeName>& nodes = state.brake->nodes;
+  return node.since >= state.brake->since ||
+         std::find(nodes.begin(), nodes.end(), name) != nodes.end();
+}
+
 class Evaluation {
  public:
   Evaluation(const ClusterState& state, WallTime now, const RuleOptions& options)
       : state_(state), now_(now), options_(options) {}
 
+  void brake_engaged();
   void coordinator_changed();
+  void group_failed_over();
+  void no_active_copy();
   void node_failed();
+  void node_flapping();
   void workload_failing();
+  void workload_flapping();
   void workload_given_up();
   void workload_unplaceable();
   [[nodiscard]] std::vector<Alert> take() { return std::move(alerts_); }
@@ -47,6 +61,10 @@ class Evaluation {
   using Troubles = std::map<std::string, std::vector<Trouble>>;  // by workload
   [[nodiscard]] std::optional<Trouble> trouble_of(const Placement& placement) const;
   [[nodiscard]] WallTime unplaceable_since(const std::string& workload) const;
+  [[nodiscard]] bool flaps(const std::vector<Setback>& setbacks) const {
+    return flapping_until(setbacks, options_.brakes, now_) > now_;
+  }
+  [[nodiscard]] std::string budget_text() const;
   Alert& add(std::string name, std::string severity, WallTime since, std::string summary,
              std::string description);
   void add_each(const char* name, const char* severity, const Troubles& troubles, const char* what,
@@ -67,6 +85,20 @@ Alert& Evaluation::add(std::string name, std::string severity, WallTime since, s
   alert.annotations = {{"summary", std::move(summary)}, {"description", std::move(description)}};
   alert.starts_at = since;
   return alerts_.emplace_back(std::move(alert));
+}
+
+void Evaluation::brake_engaged() {
+  if (!state_.brake) return;
+  std::vector<std::string> failed;
+  for (const auto& [name, node] : state_.nodes) {
+    if (behind_brake(state_, name, node)) failed.push_back(name);
+  }
+  add("BrakeEngaged", "critical", state_.brake->since,
+      std::to_string(failed.size()) + " of " + std::to_string(state_.nodes.size()) +
+          " nodes failed at once: their work is not moved",
+      "failed: " + joined(failed) +
+          "; the fault may be in the network, and their copies may still run; if the nodes are "
+          "dead, `muster brake release` has their work moved");
 }
 
 // The one before, from "n2 is coordinator in term 7, after n1 (why)"; empty when the event names
@@ -102,6 +134,105 @@ void Evaluation::coordinator_changed() {
   }
 }
 
+void Evaluation::group_failed_over() {
+  for (const auto& [name, record] : state_.workloads) {
+    std::vector<std::string> failovers;  // newest first
+    WallTime since{};
+    for (auto one = record.setbacks.rbegin(); one != record.setbacks.rend(); ++one) {
+      if (!one->what.starts_with("failed over")) continue;
+      failovers.push_back(one->what);
+      since = one->at;
+    }
+    if (failovers.empty()) continue;
+    Alert& alert = add("GroupFailedOver", "warning", since, "workload " + name + " failed over",
+                       joined(failovers) + "; look after the member that failed, then `muster " +
+                           "acknowledge workload " + name + "`");
+    alert.labels["workload"] = name;
+  }
+}
+
+// "db" of an event whose text begins with "instance 7 of db on n2"; empty: it has no such words.
+std::string workload_named_in(const EventRecord& event) {
+  constexpr std::string_view kMark = " of ";
+  const std::size_t mark = event.text.find(kMark);
+  if (mark == std::string::npos) return {};
+  const std::size_t begin = mark + kMark.size();
+  return event.text.substr(begin, event.text.find(' ', begin) - begin);
+}
+
+// By workload: the first change of a member since one was active last. Promotions that fail one
+// after the other are one time without.
+std::map<std::string, WallTime> first_turns(const ClusterState& state) {
+  std::map<std::string, WallTime> turns;
+  for (const EventRecord& event : state.events) {
+    if (event.kind == "member-active") {
+      turns.erase(workload_named_in(event));
+    } else if (event.kind == "activated" || event.kind.starts_with("member-")) {
+      turns.emplace(workload_named_in(event), event.at);
+    }
+  }
+  return turns;
+}
+
+void Evaluation::no_active_copy() {
+  std::map<std::string, WallTime> without;  // since when; 0: the events say
+  for (const auto& [name, record] : state_.workloads) {
+    if (has_active(record.spec) && record.spec.replicas > 0 && !record.unmanaged) without[name];
+  }
+  if (without.empty()) return;
+  for (const auto& [id, copy] : state_.placements) {
+    const auto node = state_.nodes.find(copy.node);
+    const auto entry = without.find(copy.workload);
+    if (node == state_.nodes.end() || entry == without.end()) continue;
+    if (copy.status.standing != Standing::Active) continue;
+    if (!copy.lost && !node->second.cut_off) {
+      without.erase(entry);
+    } else if (copy.lost && copy.active) {
+      entry->second = node->second.since;
+    }
+  }
+  if (without.empty()) return;
+  const std::map<std::string, WallTime> turns = first_turns(state_);
+  for (auto [name, since] : without) {
+    const auto turn = turns.find(name);
+    if (since == WallTime{} && turn != turns.end()) since = turn->second;
+    since = after(std::max(since, state_.workloads.at(name).applied_at), options_.inactive_for);
+    if (now_ < since) continue;
+    Alert& alert = add("NoActiveCopy", "critical", since, "no copy of " + name + " is active",
+                       "none has been for " + duration_text(options_.inactive_for) +
+                           " or more; `muster workloads " + name + "` says what each waits for");
+    alert.labels["workload"] = name;
+  }
+}
+
+std::string Evaluation::budget_text() const {
+  return std::to_string(options_.brakes.flaps) + " times within " +
+         duration_text(options_.brakes.flaps_within);
+}
+
+void Evaluation::node_flapping() {
+  for (const auto& [name, node] : state_.nodes) {
+    if (!flaps(node.setbacks)) continue;
+    Alert& alert =
+        add("NodeFlapping", "warning", node.setbacks.back().at, "node " + name + " flaps",
+            "it has failed " + budget_text() + ": nothing new is placed there until " +
+                "that is past, or `muster acknowledge node " + name + "`");
+    alert.labels["node"] = name;
+    if (!node.info.zone.empty()) alert.labels["zone"] = node.info.zone;
+  }
+}
+
+void Evaluation::workload_flapping() {
+  for (const auto& [name, record] : state_.workloads) {
+    if (!flaps(record.setbacks)) continue;
+    Alert& alert = add(
+        "WorkloadFlapping", "critical", record.setbacks.back().at, "workload " + name + " flaps",
+        "failures have moved it " + budget_text() + ": the next one does not, until that is " +
+            "past, or `muster acknowledge workload " + name + "`");
+    alert.labels["workload"] = name;
+  }
+}
+
 void Evaluation::node_failed() {
   for (const auto& [name, node] : state_.nodes) {
     if (node.state != NodeState::Failed) continue;
@@ -117,6 +248,10 @@ void Evaluation::node_failed() {
     alert.labels["node"] = name;
     // To Alertmanager a label without a value is no label at all.
     if (!node.info.zone.empty()) alert.labels["zone"] = node.info.zone;
+    // One that was told stays, muted: its end would say that the node is back.
+    if (behind_brake(state_, name, node) && !state_.alerts.contains(fingerprint(alert.labels))) {
+      alerts_.pop_back();
+    }
   }
 }
 
@@ -233,12 +368,32 @@ void Evaluation::workload_unplaceable() {
 
 std::vector<Alert> evaluate(const ClusterState& state, WallTime now, const RuleOptions& options) {
   Evaluation evaluation(state, now, options);
+  evaluation.brake_engaged();
   evaluation.coordinator_changed();
+  evaluation.group_failed_over();
+  evaluation.no_active_copy();
   evaluation.node_failed();
+  evaluation.node_flapping();
   evaluation.workload_failing();
+  evaluation.workload_flapping();
   evaluation.workload_given_up();
   evaluation.workload_unplaceable();
-  return evaluation.take();
+  std::vector<Alert> alerts = evaluation.take();
+  for (Alert& alert : alerts) alert.muted = !muted_by(state, alert.labels).empty();
+  return alerts;
+}
+
+std::string_view muted_by(const ClusterState& state, const Labels& labels) {
+  const auto value = [&](const char* label) {
+    const auto found = labels.find(label);
+    return found == labels.end() ? std::string() : found->second;
+  };
+  const std::string name = value("alertname");
+  if (name == "QuorumLost") return {};  // its node is the one that tells
+  const auto node = state.nodes.find(value(name == "CoordinatorChanged" ? "from" : "node"));
+  if (node == state.nodes.end()) return {};
+  if (node->second.maintenance != Maintenance::None) return "maintenance";
+  return name == "NodeFailed" && behind_brake(state, node->first, node->second) ? "brake" : "";
 }
 
 Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since) {

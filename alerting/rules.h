@@ -17,9 +17,10 @@
 namespace muster::alerting {
 
 // Every alert, its severities, and every label that an alert may have.
-inline constexpr std::array<std::string_view, 6> kAlertNames{
-    "CoordinatorChanged", "NodeFailed",      "QuorumLost",
-    "WorkloadFailing",    "WorkloadGivenUp", "WorkloadUnplaceable"};
+inline constexpr std::array<std::string_view, 11> kAlertNames{
+    "BrakeEngaged",     "CoordinatorChanged", "GroupFailedOver",    "NoActiveCopy",
+    "NodeFailed",       "NodeFlapping",       "QuorumLost",         "WorkloadFailing",
+    "WorkloadFlapping", "WorkloadGivenUp",    "WorkloadUnplaceable"};
 inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warning"};
 inline constexpr std::array<std::string_view, 8> kAlertLabels{
     "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
@@ -33,18 +34,28 @@ struct RuleOptions {
   Duration settled_after = std::chrono::seconds(60);
   Duration coordinator_changed_for = std::chrono::seconds(60);  // then that alert resolves
   Brakes brakes{};
+  Duration inactive_for = std::chrono::seconds(15);  // no copy is active, before it is an alert
 };
 
 // Everything that fires now, ordered by alertname, then by what it is about:
+//   BrakeEngaged        so many nodes have failed that their work is not moved
 //   CoordinatorChanged  for a while after an election that changed the coordinator
-//   NodeFailed          a node's state is Failed
+//   GroupFailedOver     a failure made another copy the active one, and nobody has acknowledged it
+//   NoActiveCopy        for a while no copy is active of a workload that has_active()
+//   NodeFailed          a node's state is Failed, and BrakeEngaged does not stand for it
+//   NodeFlapping        its flap budget is spent
 //   WorkloadFailing     a copy crash-loops, was refused by its node, does not get ready, was moved
 //                       for that and is not settled yet, or is a job that failed for good
+//   WorkloadFlapping    its flap budget is spent
 //   WorkloadGivenUp     a copy failed as often as it may, and nobody tries it again
 //   WorkloadUnplaceable a copy finds no node
 // Time alone makes some of them begin and end: call it on every change and once a second.
 [[nodiscard]] std::vector<Alert> evaluate(const ClusterState& state, WallTime now,
                                           const RuleOptions& options);
+
+// Why evaluate() marks the alert with these labels as muted: "maintenance" of the node that it is
+// about, or "brake" for a NodeFailed that was told before the brake engaged. Empty: it does not.
+[[nodiscard]] std::string_view muted_by(const ClusterState& state, const Labels& labels);
 
 // What a master says of itself when it cannot reach a quorum; there is no ClusterState to trust.
 // `master` is the node's name.

@@ -73,7 +73,7 @@ std::string silenced_by(const std::map<std::string, SilenceRecord>& silences, co
 void mute(std::vector<Alert>& alerts, const std::map<std::string, SilenceRecord>& silences,
           WallTime now, const WholeMatch& whole_match) {
   for (Alert& alert : alerts) {
-    alert.muted = !silenced_by(silences, alert.labels, now, whole_match).empty();
+    alert.muted = alert.muted || !silenced_by(silences, alert.labels, now, whole_match).empty();
   }
 }
 

@@ -37,7 +37,7 @@ namespace muster::alerting {
 [[nodiscard]] bool matches_the_unlabelled(const SilenceRecord& silence,
                                           const WholeMatch& whole_match = {});
 
-// Marks those that are silenced: Pipeline::set_active() tells nobody of them.
+// Marks those that are silenced as well: Pipeline::set_active() tells nobody of them.
 void mute(std::vector<Alert>& alerts, const std::map<std::string, SilenceRecord>& silences,
           WallTime now, const WholeMatch& whole_match = {});
 

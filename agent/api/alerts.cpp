@@ -18,6 +18,7 @@ ApiResponse alert_list(const ViewRead& read) {
   const ClusterState& state = read.state();
   alerting::RuleOptions options;
   options.cluster = view.cluster;
+  options.brakes = view.master->brakes;
   std::vector<alerting::Alert> firing = alerting::evaluate(state, view.now, options);
   if (view.master->quorum_lost && view.master->leaderless_since) {
     firing.push_back(
@@ -25,8 +26,9 @@ ApiResponse alert_list(const ViewRead& read) {
   }
   json list = json::array();
   for (const alerting::Alert& alert : firing) {
-    const std::string silence =
+    std::string silence =
         alerting::silenced_by(state.silences, alert.labels, view.now, view.master->whole_match);
+    if (silence.empty()) silence = alerting::muted_by(state, alert.labels);
     list.push_back({{"labels", alert.labels},
                     {"annotations", alert.annotations},
                     {"fingerprint", alerting::fingerprint(alert.labels)},

@@ -11,6 +11,7 @@
 #include "agent/api/routes.h"
 #include "agent/api/workloads.h"
 #include "base/problem.h"
+#include "base/quantity.h"
 #include "workloads/node_limits.h"
 
 namespace muster::agent {
@@ -60,6 +61,27 @@ void add_master_status(const MasterView& master, json& out) {
   });
   out["workloads_total"] = state.workloads.size();
   out["workloads_ready"] = workloads_ready(state);
+  out["brake_engaged"] = state.brake.has_value();
+}
+
+// Nobody ends its exclusive copies while its agent is frozen or dead. An older agent has none.
+bool lacks_fencer(const NodeInfo& info) {
+  constexpr std::uint32_t kFencersSince = 6;
+  return info.takes_workloads && info.state_version >= kFencersSince &&
+         std::none_of(info.fencers.begin(), info.fencers.end(),
+                      [](const std::string& one) { return one == "systemd" || one == "keeper"; });
+}
+
+// A master knows it of all that are alive, another agent of itself.
+json unfenced_nodes(const View& view) {
+  json names = json::array();
+  if (lacks_fencer(view.self)) names.push_back(view.self.name);
+  if (!view.master) return names;
+  for (const auto& [name, node] : view.master->state->nodes) {
+    const bool other = name != view.self.name && node.state == NodeState::Alive;
+    if (other && lacks_fencer(node.info)) names.push_back(name);
+  }
+  return names;
 }
 
 // Of clusters that are called as this one, and heard lately: others are no riddle.
@@ -123,6 +145,11 @@ json node_json(const NodeRecord& record, const ClusterState& state) {
           {"parting", !record.parting   ? json(nullptr)
                       : record.leaves() ? json("leaving")
                                         : json("restarting")},
+          {"maintenance", to_text(record.maintenance)},
+          {"drain_by", time_json(record.drain_by)},
+          {"fencers", info.fencers},
+          {"volumes", labels_json(info.volumes)},
+          {"setbacks", setbacks_json(record.setbacks)},
           {"instances", instances}};
 }
 
@@ -158,10 +185,11 @@ ApiResponse agent_status(const ViewRead& read) {
            {"outsiders", outsiders(view)},
            {"lease_remaining_ms", view.lease_remaining_ms},
            {"state_failing", view.state_failing},
+           {"unfenced_nodes", unfenced_nodes(view)},
            {"members", member_counts(view)}};
   for (const char* key :
        {"role", "term", "index", "commit_index", "quorum", "stale", "disk_failing", "nodes_total",
-        "nodes_alive", "workloads_total", "workloads_ready"}) {
+        "nodes_alive", "workloads_total", "workloads_ready", "brake_engaged"}) {
     out[key] = nullptr;  // what only masters know
   }
   if (view.master) add_master_status(*view.master, out);
@@ -195,6 +223,26 @@ ApiResponse node_list(const ViewRead& read) {
     list.push_back(node_json(record, *master.state));
   }
   return listing("nodes", std::move(list), master);
+}
+
+ApiResponse brake_status(const ViewRead& read) {
+  const MasterView& master = read.master();
+  const Brake brake = master.state->brake.value_or(Brake{});
+  const Brakes& set = master.brakes;
+  const json body{{"engaged", master.state->brake.has_value()},
+                  {"since", time_json(brake.since)},
+                  {"since_ms", brake.since.time_since_epoch().count()},
+                  {"nodes", brake.nodes},
+                  {"released", time_json(master.state->brake_released)},
+                  {"settings",
+                   {{"brake_percent", set.percent},
+                    {"brake_nodes", set.nodes},
+                    {"brake_within", duration_text(set.within)},
+                    {"moves_per_minute", set.moves_per_minute},
+                    {"flaps", set.flaps},
+                    {"flaps_within", duration_text(set.flaps_within)}}},
+                  {"stale", !master.has_leader}};
+  return ok_json(body);
 }
 
 // With `since` the oldest after it, so that a reader who goes on at `next` misses none; without it

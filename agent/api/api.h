@@ -28,6 +28,7 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse agent_status(const ViewRead& read);
 [[nodiscard]] ApiResponse member_list(const ViewRead& read);
 [[nodiscard]] ApiResponse node_list(const ViewRead& read);
+[[nodiscard]] ApiResponse brake_status(const ViewRead& read);
 [[nodiscard]] ApiResponse event_list(const ViewRead& read);
 [[nodiscard]] ApiResponse scrape_targets(const ViewRead& read);
 

@@ -25,6 +25,12 @@ ApiResponse none_called(const char* what, const std::string& name) {
       Error{Code::NotFound, "no " + std::string(what) + " is called " + in_quotes(name)});
 }
 
+// A command about the workload or the node that the path names.
+ApiResponse propose_about(const char* what, Request& request, CommandBody command) {
+  if (!valid_name(request.name)) return none_called(what, request.name);
+  return propose_only(request, std::move(command));
+}
+
 std::string workloads_of(const std::vector<CommandBody>& writes) {
   std::string text;
   for (const CommandBody& write : writes) {
@@ -110,6 +116,51 @@ ApiResponse forget_node(Request& request) {
 
 ApiResponse revoke_node(Request& request) {
   return propose_only(request, RevokeNode{request.name});
+}
+
+// --- maintenance and brakes ---
+ApiResponse drain_node(Request& request) {
+  const auto deadline = parse_drain(request.body);
+  if (!deadline) return problem(deadline.error());
+  return propose_about("node", request,
+                       MaintainNode{request.name, Maintenance::Draining, *deadline});
+}
+
+ApiResponse cordon_node(Request& request) {
+  return propose_about("node", request, MaintainNode{request.name, Maintenance::Cordoned});
+}
+
+ApiResponse uncordon_node(Request& request) {
+  return propose_about("node", request, MaintainNode{request.name, Maintenance::None});
+}
+
+ApiResponse acknowledge_node(Request& request) {
+  return propose_about("node", request, Acknowledge{"", request.name});
+}
+
+ApiResponse unmanage_workload(Request& request) {
+  return propose_about("workload", request, ManageWorkload{request.name, false});
+}
+
+ApiResponse manage_workload(Request& request) {
+  return propose_about("workload", request, ManageWorkload{request.name, true});
+}
+
+ApiResponse acknowledge_workload(Request& request) {
+  return propose_about("workload", request, Acknowledge{request.name, ""});
+}
+
+ApiResponse switch_over(Request& request) {
+  auto node = parse_switch(request.body);
+  if (!node) return problem(node.error());
+  request.subject = "node " + *node;
+  return propose_about("workload", request, SwitchOver{request.name, std::move(*node)});
+}
+
+ApiResponse release_brake(Request& request) {
+  auto comment = parse_release(request.body);
+  if (!comment) return problem(comment.error());
+  return propose_only(request, ReleaseBrake{std::move(*comment)});
 }
 
 // --- keys and leases ---

@@ -14,6 +14,16 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse forget_node(Request& request);
 [[nodiscard]] ApiResponse revoke_node(Request& request);
 
+[[nodiscard]] ApiResponse drain_node(Request& request);
+[[nodiscard]] ApiResponse cordon_node(Request& request);
+[[nodiscard]] ApiResponse uncordon_node(Request& request);
+[[nodiscard]] ApiResponse acknowledge_node(Request& request);
+[[nodiscard]] ApiResponse unmanage_workload(Request& request);
+[[nodiscard]] ApiResponse manage_workload(Request& request);
+[[nodiscard]] ApiResponse acknowledge_workload(Request& request);
+[[nodiscard]] ApiResponse switch_over(Request& request);
+[[nodiscard]] ApiResponse release_brake(Request& request);
+
 [[nodiscard]] ApiResponse put_key(Request& request);
 [[nodiscard]] ApiResponse delete_key(Request& request);
 [[nodiscard]] ApiResponse delete_keys(Request& request);  // all with a prefix

@@ -25,6 +25,12 @@ json event_json(const EventRecord& event) {
           {"text", event.text}};
 }
 
+json setbacks_json(const std::vector<Setback>& setbacks) {
+  json list = json::array();
+  for (const Setback& one : setbacks) list.push_back({{"at", rfc3339(one.at)}, {"what", one.what}});
+  return list;
+}
+
 ApiResponse indexed(ApiResponse response, const ClusterState& state) {
   return std::move(response).with(kIndexHeader, std::to_string(state.index));
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -18,7 +19,8 @@ namespace muster::agent {
 // null for the moment that means none.
 [[nodiscard]] nlohmann::json time_json(WallTime at);
 [[nodiscard]] nlohmann::json event_json(const EventRecord& event);
-// The same with the index of the state that it is from.
+[[nodiscard]] nlohmann::json setbacks_json(const std::vector<Setback>& setbacks);
+// With the index of the state that it is from.
 [[nodiscard]] ApiResponse indexed(ApiResponse response, const ClusterState& state);
 // {NAME: [...], "stale", "index"}.
 [[nodiscard]] ApiResponse listing(const char* name, nlohmann::json list, const MasterView& master);

@@ -11,6 +11,7 @@
 #include "agent/api/masters.h"
 #include "agent/api/operations.h"
 #include "agent/api/own_reads.h"
+#include "agent/api/plans.h"
 #include "agent/api/query.h"
 #include "agent/api/why.h"
 #include "agent/api/workloads.h"
@@ -49,6 +50,14 @@ constexpr std::array kRoutes{
     Route{"DELETE", "/v1/nodes/{name}", Source::Change, kAdmin, "", FromAgent{forget_node}},
     Route{"POST", "/v1/nodes/{name}/revoke", Source::Change, kAdmin, "", FromAgent{revoke_node},
           kSmall},
+    Route{"POST", "/v1/nodes/{name}/drain", Source::Change, kOperator, "", FromAgent{drain_node},
+          kSmall},
+    Route{"POST", "/v1/nodes/{name}/cordon", Source::Change, kOperator, "", FromAgent{cordon_node},
+          kSmall},
+    Route{"POST", "/v1/nodes/{name}/uncordon", Source::Change, kOperator, "",
+          FromAgent{uncordon_node}, kSmall},
+    Route{"POST", "/v1/nodes/{name}/acknowledge", Source::Change, kOperator, "",
+          FromAgent{acknowledge_node}, kSmall},
     Route{"GET", "/v1/workloads", Source::Cluster, kViewer, kListing,
           FromView{workload_list, Topic::Workloads}},
     Route{"POST", "/v1/workloads", Source::Change, kOperator, "", FromAgent{put_workloads}, kSpecs},
@@ -58,6 +67,21 @@ constexpr std::array kRoutes{
           FromAgent{stop_workload}},
     Route{"POST", "/v1/workloads/{name}/restart", Source::Change, kOperator, "",
           FromAgent{restart_workload}, kSmall},
+    Route{"POST", "/v1/workloads/{name}/unmanage", Source::Change, kOperator, "",
+          FromAgent{unmanage_workload}, kSmall},
+    Route{"POST", "/v1/workloads/{name}/manage", Source::Change, kOperator, "",
+          FromAgent{manage_workload}, kSmall},
+    Route{"POST", "/v1/workloads/{name}/acknowledge", Source::Change, kOperator, "",
+          FromAgent{acknowledge_workload}, kSmall},
+    Route{"POST", "/v1/workloads/{name}/switch", Source::Change, kOperator, "",
+          FromAgent{switch_over}, kSmall},
+    Route{"GET", "/v1/brake", Source::Cluster, kViewer, "stale", FromView{brake_status}},
+    Route{"POST", "/v1/brake/release", Source::Change, kOperator, "", FromAgent{release_brake},
+          kSmall},
+    Route{"GET", kPlanPath, Source::Operation, kViewer, "node_fails,zone_fails,drain,deadline",
+          FromAgent{plan_event}},
+    Route{"POST", kPlanPath, Source::Operation, kOperator, "", FromAgent{plan_workloads},
+          kPlanFileBytesMax},
     Route{"GET", "/v1/logs", Source::Agent, kViewer, "", FromAgent{kept_logs}},
     Route{"GET", "/v1/logs/{instance}", Source::Agent, kViewer, "lines,since,after,json",
           FromAgent{one_log}},

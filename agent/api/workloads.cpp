@@ -12,6 +12,7 @@
 #include "base/problem.h"
 #include "failover/copies_by.h"
 #include "failover/placement.h"
+#include "failover/reconcile.h"
 #include "failover/state/decisions.h"
 #include "workloads/workload_json.h"
 
@@ -40,6 +41,25 @@ Copies count_copies(const Placements& placed) {
   return copies;
 }
 
+// The one that it has now, as far as the masters know; null: none.
+json floating_address_json(const Placement& copy, const ClusterState& state) {
+  const auto record = state.workloads.find(copy.workload);
+  if (record == state.workloads.end() || copy.lost) return nullptr;
+  const auto& address = failover::spec_of(record->second, copy.revision).floating_address;
+  const Phase phase = copy.status.phase;
+  const bool has = copy.exclusive ? phase == Phase::Running || phase == Phase::Ready
+                                  : copy.status.standing == Standing::Active;
+  return address && has ? json(address->ip) : json();
+}
+
+// Where the copy is that is active as it shall be; null: nowhere.
+json active_node_json(const Placements& placed) {
+  for (const Placement* copy : placed) {
+    if (copy->active && !copy->lost && copy->status.standing == Standing::Active) return copy->node;
+  }
+  return nullptr;
+}
+
 json instance_json(const Placement& placement, const ClusterState& state) {
   const auto node = state.nodes.find(placement.node);
   return {{"instance", placement.instance},
@@ -63,6 +83,10 @@ json instance_json(const Placement& placement, const ClusterState& state) {
           {"next_start", time_json(placement.status.next_start)},
           {"probe", placement.status.probe},
           {"reason", placement.reason},
+          {"exclusive", placement.exclusive},
+          {"active", placement.active},
+          {"standing", to_text(placement.status.standing)},
+          {"floating_address", floating_address_json(placement, state)},
           {"replaces", placement.replaces}};
 }
 
@@ -96,6 +120,10 @@ json workload_json(const MasterView& master, const WorkloadRecord& record,
           {"unplaceable",
            unplaceable == state.unplaceable.end() ? json::array() : json(unplaceable->second)},
           {"waiting", waiting_json(master, spec.name)},
+          {"unmanaged", record.unmanaged},
+          {"setbacks", setbacks_json(record.setbacks)},
+          {"has_active", has_active(spec)},
+          {"active_node", active_node_json(placed)},
           {"instances", instances_json(state, placed)}};
 }
 
@@ -115,6 +143,10 @@ json stopped_json(const ClusterState& state, const std::string& name, const Plac
           {"port", 0},
           {"unplaceable", json::array()},
           {"waiting", nullptr},
+          {"unmanaged", false},
+          {"setbacks", json::array()},
+          {"has_active", false},
+          {"active_node", nullptr},
           {"instances", instances_json(state, placed)}};
 }
 

@@ -21,6 +21,7 @@ constexpr std::uint32_t kUsesMax = 10'000;
 constexpr Duration kTokenTtlMax = std::chrono::hours(24 * 365 * 10);
 constexpr Duration kJoinTtlUsual = std::chrono::hours(1);
 constexpr Duration kJoinTtlMax = std::chrono::hours(24 * 30);
+constexpr Duration kDrainDeadlineMax = std::chrono::hours(24 * 30);
 constexpr Duration kSilenceMax = std::chrono::hours(24 * 365);
 
 tl::unexpected<Error> wrong(const std::string& key, const std::string& expected) {
@@ -314,6 +315,28 @@ Result<NodeName> parse_master(std::string_view body, bool may_be_empty) {
   if (!name) return tl::unexpected<Error>(name.error());
   if (!valid_name(*name)) return wrong("name", "a node's name, found " + in_quotes(*name));
   return std::move(*name);
+}
+
+Result<Duration> parse_drain(std::string_view body) {
+  if (body.empty()) return kDrainUsual;
+  const auto fields = Fields::parse(body, {"deadline"});
+  if (!fields) return tl::unexpected<Error>(fields.error());
+  return fields->duration("deadline", kDrainUsual, kDrainDeadlineMax);
+}
+
+Result<NodeName> parse_switch(std::string_view body) {
+  const auto fields = Fields::parse(body, {"node"});
+  if (!fields) return tl::unexpected<Error>(fields.error());
+  auto name = fields->text("node", true, 63);
+  if (name && !valid_name(*name)) return wrong("node", "a node's name, found " + in_quotes(*name));
+  return name;
+}
+
+Result<std::string> parse_release(std::string_view body) {
+  if (body.empty()) return std::string();
+  const auto fields = Fields::parse(body, {"comment"});
+  if (!fields) return tl::unexpected<Error>(fields.error());
+  return fields->text("comment", false, kCommentBytesMax);
 }
 
 }  // namespace muster::agent

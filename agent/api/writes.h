@@ -49,4 +49,12 @@ namespace muster::agent {
 // {"name": "n4"}; an empty body where `may_be_empty` is no name.
 [[nodiscard]] Result<NodeName> parse_master(std::string_view body, bool may_be_empty);
 
+inline constexpr Duration kDrainUsual = std::chrono::hours(1);
+// {"deadline": "5m"}; without it, or without a body, kDrainUsual.
+[[nodiscard]] Result<Duration> parse_drain(std::string_view body);
+// {"node": "n2"}
+[[nodiscard]] Result<NodeName> parse_switch(std::string_view body);
+// The text of {"comment"}; without it, or without a body, none.
+[[nodiscard]] Result<std::string> parse_release(std::string_view body);
+
 }  // namespace muster::agent

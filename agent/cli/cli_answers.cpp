@@ -156,6 +156,14 @@ std::vector<json> objects(const json& object, const char* key) {
   return list;
 }
 
+std::string words_in(const json& object, const char* key, const char* between) {
+  std::string words;
+  for (const json& one : field(object, key)) {
+    if (one.is_string()) words += (words.empty() ? "" : between) + shown(one.get<std::string>());
+  }
+  return words;
+}
+
 std::string age(const json& object, const char* key) {
   return age_text(number(object, key), now_ms());
 }

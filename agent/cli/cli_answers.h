@@ -30,6 +30,9 @@ namespace muster::agent {
 [[nodiscard]] bool yes(const nlohmann::json& object, const char* key);             // else false
 // The objects of a list.
 [[nodiscard]] std::vector<nlohmann::json> objects(const nlohmann::json& object, const char* key);
+// The texts of a list: "n1, n2".
+[[nodiscard]] std::string words_in(const nlohmann::json& object, const char* key,
+                                   const char* between = ", ");
 // How long ago a moment in milliseconds was: "3s".
 [[nodiscard]] std::string age(const nlohmann::json& object, const char* key);
 

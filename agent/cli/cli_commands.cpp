@@ -63,6 +63,8 @@ void add_commands(CLI::App& app, Chosen& chosen) {
   add_reload(app, chosen);
   add_alerts(app, chosen);
   add_nodes(app, chosen);
+  add_maintenance(app, chosen);
+  add_plan(app, chosen);
   add_keyring(app, chosen);
   add_top(app, chosen);
   add_history(app, chosen);

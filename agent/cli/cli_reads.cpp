@@ -1,4 +1,5 @@
 // muster status, members, nodes: how an operator sees a cluster.
+#include <chrono>
 #include <cstdio>
 #include <functional>
 #include <map>
@@ -15,6 +16,7 @@
 #include "agent/cli/cli_output.h"
 #include "agent/cli/text_table.h"
 #include "base/ids.h"
+#include "base/json_text.h"
 #include "base/problem.h"
 
 namespace muster::agent {
@@ -24,7 +26,15 @@ using nlohmann::json;
 
 std::string or_dash(const std::string& value) { return value.empty() ? "-" : value; }
 
-std::string status_text(const json& body) {
+// An agent that is no master does not know; the status does not wait long for the coordinator.
+bool brake_is_engaged(const Target& target, const json& status) {
+  if (yes(status, "master") || !yes(status, "registered")) return yes(status, "brake_engaged");
+  const auto answer =
+      AgentClient(target).download("/v1/brake", std::size_t{1} << 20, std::chrono::seconds(1));
+  return answer && yes(read_json(*answer), "engaged");
+}
+
+std::string status_text(const Target& target, const json& body) {
   std::string out;
   const auto line = [&](const std::string& name, const std::string& value) {
     out += name + std::string(14 - name.size(), ' ') + value + "\n";
@@ -53,6 +63,13 @@ std::string status_text(const json& body) {
   line("members", digits(members, "alive") + " alive, " + digits(members, "suspect") +
                       " suspect, " + digits(members, "failed") + " failed, " +
                       digits(members, "left") + " left");
+  if (brake_is_engaged(target, body)) {
+    line("BRAKE", "engaged: the work of failed nodes is not moved; see \"muster brake\"");
+  }
+  if (const std::string nodes = words_in(body, "unfenced_nodes"); !nodes.empty()) {
+    line("NO FENCER",
+         "on " + nodes + ": exclusive copies there outlive an agent that hangs or dies");
+  }
   if (yes(body, "state_failing")) line("DISK", "this agent cannot write: it starts nothing new");
   if (yes(body, "disk_failing")) line("DISK", "the consensus log cannot be written");
   for (const json& one : objects(body, "outsiders")) {
@@ -118,22 +135,43 @@ std::string unkept_limits_text(const json& body) {
   return lines;
 }
 
+std::string maintenance_text(const json& node) {
+  const std::string mode = text(node, "maintenance");
+  if (mode == "draining") return "draining by " + moment(node, "drain_by");
+  return mode == "none" ? "-" : or_dash(mode);
+}
+
+std::string volumes_text(const json& node) {
+  const json& volumes = field(node, "volumes");
+  if (!volumes.is_object()) return "-";
+  std::string names;
+  for (const auto& [name, path] : volumes.items())
+    names += (names.empty() ? "" : ",") + shown(name);
+  return or_dash(names);
+}
+
 std::string nodes_text(const json& body) {
-  TextTable table({"NAME", "STATE", "FOR", "ROLE", "ZONE", "COPIES", "CPU", "MiB", "HTTP"});
+  TextTable table({"NAME", "STATE", "FOR", "ROLE", "ZONE", "COPIES", "CPU", "MiB", "HTTP",
+                   "FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE"});
   for (const json& one : field(body, "nodes")) {
+    const std::size_t failures = objects(one, "setbacks").size();
     table.add({text(one, "name"), node_state(one), age(one, "since_ms"),
                yes(one, "master") ? "master" : "worker", or_dash(text(one, "zone")),
                yes(one, "takes_workloads") ? digits(one, "instances") : "none taken",
-               cores_text(one), memory_text(one), or_dash(text(one, "http"))});
+               cores_text(one), memory_text(one), or_dash(text(one, "http")),
+               or_dash(words_in(one, "fencers", ",")), volumes_text(one),
+               failures == 0 ? "-" : std::to_string(failures), maintenance_text(one)});
   }
+  table.drop_unused({"FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE"});
   return stale_line(body) + table.text() + unkept_limits_text(body);
 }
 
 }  // namespace
 
 void add_reads(CLI::App& app, Chosen& chosen) {
-  add_word(app, chosen, "status", "how this agent and its cluster are",
-           [](const Target& target) { return show(target, "/v1/status", status_text); });
+  add_word(app, chosen, "status", "how this agent and its cluster are", [](const Target& target) {
+    return show(target, "/v1/status", [&](const json& body) { return status_text(target, body); });
+  });
   add_watch(
       *add_word(app, chosen, "members", "who takes part, as this agent sees it",
                 [](const Target& target) { return show(target, "/v1/members", members_text); }),

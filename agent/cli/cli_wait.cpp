@@ -22,6 +22,7 @@ using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kLookEvery = std::chrono::milliseconds(250);
+constexpr auto kDrainOverrun = std::chrono::minutes(5);  // for what is stopped at the deadline
 constexpr auto kRemarksWithin = std::chrono::seconds(2);
 
 bool is_settled(const json& workload) {
@@ -36,7 +37,8 @@ bool is_settled(const json& workload) {
     if (!current) return false;  // it is still to go
     good += phase == "ready" || phase == "done" ? 1 : 0;
   }
-  return good >= number(workload, "wanted");
+  const bool lacks_active = yes(workload, "has_active") && text(workload, "active_node").empty();
+  return good >= number(workload, "wanted") && (!lacks_active || good == 0);
 }
 
 // What a copy that is not ready says, and why one finds no node.
@@ -63,7 +65,98 @@ void tell_remarks(const std::map<std::string, json>& workloads) {
   }
 }
 
+// The coordinator, if it is this node and another master could take its place.
+bool must_hand_over(const json& nodes, const std::string& node, const std::string& coordinator) {
+  const std::vector<json> all = objects(nodes, "nodes");
+  return coordinator == node && std::any_of(all.begin(), all.end(), [&](const json& one) {
+           return yes(one, "master") && yes(one, "registered") &&
+                  text(one, "maintenance") != "draining" && field(one, "parting").is_null();
+         });
+}
+
 }  // namespace
+
+struct DrainWait::Look {
+  bool draining = false;
+  std::string open;    // what is waited for, a line each
+  std::string failed;  // what no waiting mends, likewise
+
+  void add(const json& workload, const std::string& node, std::set<std::string>& moved) {
+    const std::string name = text(workload, "name");
+    bool there = false;
+    for (const json& copy : objects(workload, "instances")) {
+      const std::string phase = phase_of(copy);
+      const bool over = phase == "lost" || phase == "done" || phase == "failed";
+      there = there || (text(copy, "node") == node && !over);
+    }
+    if (there && !yes(workload, "on_every_node")) moved.insert(name);
+    if (there && yes(workload, "unmanaged")) {
+      failed += name + " is not managed, and stays on " + node + "\n";
+    } else if (there) {
+      const std::string reasons = reasons_of(workload);
+      open += name + " is still on " + node + "\n" +
+              (field(workload, "unplaceable").empty() ? "" : reasons);
+    } else if (!moved.contains(name) || is_settled(workload)) {
+      return;
+    } else if (!field(workload, "unplaceable").empty()) {
+      failed += reasons_of(workload);
+    } else if (const std::string failure = failure_of(workload); !failure.empty()) {
+      failed += failure + "\n";
+    } else {
+      open += standing_of(workload) + "\n";
+    }
+  }
+};
+
+Result<DrainWait::Look> DrainWait::look() {
+  std::map<std::string, json> said;
+  for (const std::string what : {"nodes", "workloads", "masters"}) {
+    const auto answer = AgentClient(target_).get("/v1/" + what);
+    if (!answer) return tl::unexpected<Error>(answer.error());
+    said[what] = read_json(*answer);
+    if (yes(said[what], "stale")) return fail(Code::Unavailable, "no quorum: nothing is moved");
+  }
+  Look seen;
+  for (const json& one : objects(said["nodes"], "nodes")) {
+    if (text(one, "name") == node_) seen.draining = text(one, "maintenance") == "draining";
+  }
+  for (const json& one : objects(said["workloads"], "workloads")) seen.add(one, node_, moved_);
+  if (must_hand_over(said["nodes"], node_, text(said["masters"], "coordinator"))) {
+    seen.open += node_ + " is still the coordinator\n";
+  }
+  return seen;
+}
+
+void DrainWait::note_workloads() {
+  [[maybe_unused]] const auto seen = look();  // who does not answer refuses the drain, too
+}
+
+Exit DrainWait::until_drained(Duration deadline) {
+  const auto end = Clock::now() + deadline + kDrainOverrun;
+  std::string told;
+  while (std::fflush(stdout) == 0) {  // else nobody reads any more
+    const auto seen = look();
+    const bool late = Clock::now() >= end;
+    if (!seen) {  // an election ends
+      const Exit exit = exit_of(seen.error().code);
+      if (exit != Exit::Unavailable || late) return complain(seen.error(), exit);
+    } else if (!seen->draining) {
+      return complain({Code::Conflict, "the drain of " + node_ + " was called off"}, Exit::Failed);
+    } else if (seen->open.empty() && seen->failed.empty()) {
+      if (!target_.json()) std::printf("%s is drained\n", node_.c_str());
+      return Exit::Done;
+    } else if (seen->open.empty() || late) {
+      std::string why = seen->open + seen->failed;
+      why.pop_back();
+      return complain({Code::Conflict, "not all work of " + node_ + " is ready elsewhere:\n" + why},
+                      Exit::Failed);
+    } else if (std::exchange(told, seen->open) != seen->open && !target_.json()) {
+      std::fputs(told.c_str(), stdout);
+    }
+    std::this_thread::sleep_for(kLookEvery);
+  }
+  return Exit::Failed;
+}
 
 void warn_of_enabled_units(const Target& target, const std::vector<std::string>& names) {
   const AgentClient client(target);

@@ -1,9 +1,11 @@
-// When is a change of workloads finished, and did it go well?
+// When is a change of workloads, or a drain, finished, and did it go well?
 //
 // A driver (stdout, an agent's API).
 #pragma once
 
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/cli/cli_client.h"
@@ -12,13 +14,34 @@
 namespace muster::agent {
 
 // Prints how each of these workloads stands, whenever that changes, until all copies are ready at
-// the newest revision (or, of a job, have ended well) and older ones are gone. Failed: a copy
-// cannot run or has failed for good, or `patience` is over; the reason was said.
+// the newest revision (or, of a job, have ended well), older ones are gone, and one is active
+// where one is to be. Failed: a copy cannot run or has failed for good, or `patience` is over; the
+// reason was said.
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
                         Duration patience);
 
 // Of these workloads of units, just applied: warns of each unit that is enabled. Only the nodes of
 // its copies know that, for whose word it waits two seconds at most.
 void warn_of_enabled_units(const Target& target, const std::vector<std::string>& names);
+
+class DrainWait {
+ public:
+  DrainWait(Target target, std::string node) : target_(std::move(target)), node_(std::move(node)) {}
+
+  // Before the drain is ordered: an exclusive copy may be gone before the first look.
+  void note_workloads();
+  // Prints what is left on the node whenever that changes, until nothing is, what was there is
+  // ready elsewhere, and the node does not coordinate unless no other can. Failed: something stays
+  // or has found no other node, or the drain was called off; the reason was said.
+  Exit until_drained(Duration deadline);
+
+ private:
+  struct Look;
+  [[nodiscard]] Result<Look> look();
+
+  Target target_;
+  std::string node_;
+  std::set<std::string> moved_;  // workloads that had a copy there
+};
 
 }  // namespace muster::agent

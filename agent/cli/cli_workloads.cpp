@@ -27,7 +27,12 @@ std::string places_of(const json& workload) {
   for (const json& one : field(workload, "instances")) {
     const std::string phase = phase_of(one);
     places += (places.empty() ? "" : " ") + text(one, "node");
-    if (phase != "ready") places += "(" + phase + ")";
+    if (phase != "ready") {
+      places += "(" + phase + ")";
+    } else if (const std::string standing = text(one, "standing");
+               !standing.empty() && standing != "standby") {
+      places += "(" + standing + ")";
+    }
   }
   return or_dash(places);
 }
@@ -36,22 +41,42 @@ std::string port_text(const json& object) {
   return number(object, "port") == 0 ? "-" : digits(object, "port");
 }
 
+std::string failovers_text(const json& workload) {
+  const std::size_t count = objects(workload, "setbacks").size();
+  return count == 0 ? "-" : std::to_string(count);
+}
+
+std::string unmanaged_line(const json& workload) {
+  if (!yes(workload, "unmanaged")) return "";
+  return text(workload, "name") + " is not managed: neither probed, restarted nor moved\n";
+}
+
+// What a copy is beside the others of its workload.
+std::string standing_text(const json& workload, const json& copy) {
+  if (yes(copy, "exclusive")) return "exclusive";
+  if (!yes(workload, "has_active") || yes(copy, "lost")) return "-";
+  const std::string standing = text(copy, "standing");
+  return standing == "standby" && yes(copy, "active") ? "chosen" : standing;
+}
+
 std::string workloads_text(const json& body) {
-  TextTable table({"NAME", "READY", "REVISION", "PORT", "NODES"});
+  TextTable table({"NAME", "READY", "REVISION", "PORT", "FAILOVERS", "NODES"});
   std::string remarks;
   for (const json& one : field(body, "workloads")) {
     table.add({text(one, "name"), digits(one, "ready") + "/" + digits(one, "wanted"),
-               digits(one, "revision"), port_text(one), places_of(one)});
+               digits(one, "revision"), port_text(one), failovers_text(one), places_of(one)});
     const std::string progress = progress_of(one);
     if (!progress.empty()) remarks += text(one, "name") + ": " + progress + "\n";
-    remarks += reasons_of(one);
+    remarks += unmanaged_line(one) + reasons_of(one);
   }
+  table.drop_unused({"FAILOVERS"});
   return stale_line(body) + table.text() + remarks;
 }
 
 std::string workload_text(const json& body) {
   const std::string progress = progress_of(body);
-  std::vector<std::string> head{"INSTANCE", "NODE", "PHASE", "FOR", "PID", "RESTARTS", "WHY"};
+  std::vector<std::string> head{"INSTANCE", "NODE",     "PHASE",   "FOR", "PID",
+                                "RESTARTS", "STANDING", "ADDRESS", "WHY"};
   if (!progress.empty()) head.insert(head.end() - 1, "REVISION");
   TextTable table(head);
   for (const json& one : field(body, "instances")) {
@@ -61,11 +86,19 @@ std::string workload_text(const json& body) {
                                  age(one, "at_ms"),
                                  number(one, "pid") == 0 ? "-" : digits(one, "pid"),
                                  digits(one, "restarts"),
+                                 standing_text(body, one),
+                                 or_dash(text(one, "floating_address")),
                                  why_of(one)};
     if (!progress.empty()) row.insert(row.end() - 1, digits(one, "revision"));
     table.add(std::move(row));
   }
-  return stale_line(body) + standing_of(body) + "\n" + table.text() + reasons_of(body);
+  table.drop_unused({"STANDING", "ADDRESS"});
+  std::string out = stale_line(body) + standing_of(body) + "\n" + table.text() +
+                    unmanaged_line(body) + reasons_of(body);
+  for (const json& one : objects(body, "setbacks")) {
+    out += "not acknowledged: " + moment(one, "at") + " " + text(one, "what") + "\n";
+  }
+  return out;
 }
 
 Exit show_workloads(const Target& target, const std::string& name) {
@@ -143,8 +176,12 @@ std::string failure_of(const json& workload) {
 std::string standing_of(const json& workload) {
   if (number(workload, "revision") == 0) return text(workload, "name") + ": stopped";
   const std::string progress = progress_of(workload);
+  const std::string node = text(workload, "active_node");
+  const std::string active = !yes(workload, "has_active") ? ""
+                             : node.empty()               ? "none active, "
+                                                          : "active on " + node + ", ";
   return text(workload, "name") + ": " + digits(workload, "ready") + " of " +
-         digits(workload, "wanted") + " ready, " +
+         digits(workload, "wanted") + " ready, " + active +
          (progress.empty() ? "revision " + digits(workload, "revision") : progress);
 }
 

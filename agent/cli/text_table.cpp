@@ -29,6 +29,21 @@ void TextTable::add(std::vector<std::string> cells) {
   rows_.push_back(std::move(cells));
 }
 
+void TextTable::drop_unused(const std::vector<std::string_view>& heads) {
+  for (std::size_t column = widths_.size(); column-- > 0;) {
+    if (std::find(heads.begin(), heads.end(), rows_.front()[column]) == heads.end()) continue;
+    const bool used = std::any_of(rows_.begin() + 1, rows_.end(), [&](const auto& row) {
+      return column < row.size() && row[column] != "-";
+    });
+    if (used) continue;
+    const auto at = static_cast<std::ptrdiff_t>(column);
+    widths_.erase(widths_.begin() + at);
+    for (std::vector<std::string>& row : rows_) {
+      if (column < row.size()) row.erase(row.begin() + at);
+    }
+  }
+}
+
 std::string TextTable::text() const {
   std::string out;
   for (const auto& row : rows_) {

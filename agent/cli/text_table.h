@@ -17,6 +17,8 @@ class TextTable {
   explicit TextTable(std::vector<std::string> head);
   // A row with fewer cells than the head ends early. Pre: not more.
   void add(std::vector<std::string> cells);
+  // Takes those of these columns away that have nothing but "-" below their head.
+  void drop_unused(const std::vector<std::string_view>& heads);
   [[nodiscard]] std::string text() const;
 
  private:

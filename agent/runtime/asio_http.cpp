@@ -8,6 +8,7 @@
 
 #include "agent/api/access.h"
 #include "agent/api/api.h"
+#include "agent/api/plans.h"
 #include "agent/core/credentials.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_logs.h"
@@ -50,11 +51,15 @@ bool leaves_loopback_out(const Address& listen) {
 
 AsioHttp::AsioHttp(Behind behind)
     : behind_(std::move(behind)),
-      held_reads_(behind_.io, [this](StreamId stream, rpc::ReadReply reply) {
-        SendFrame frame{stream, std::move(reply)};
-        behind_.network.act(frame);
-        behind_.network.flush();
-      }) {}
+      held_reads_(behind_.io, [this](StreamId stream,
+                                     rpc::ReadReply answer) { reply(stream, std::move(answer)); }),
+      plans_(behind_.io, behind_.config) {}
+
+void AsioHttp::reply(StreamId stream, rpc::ReadReply answer) {
+  SendFrame frame{stream, std::move(answer)};
+  behind_.network.act(frame);
+  behind_.network.flush();
+}
 
 Status AsioHttp::open() {
   if (Status status = open_server(); !status) return status;
@@ -95,6 +100,16 @@ void AsioHttp::act(ReadDone& effect) {
 
 void AsioHttp::act(AnswerRead& effect) {
   const auto view = behind_.views.read();
+  if (effect.read.path == kPlanPath) {
+    return plans_.answer(std::move(effect.read.query), view,
+                         [this, stream = effect.stream, id = effect.read.id,
+                          request = effect.request](ApiResponse answer) {
+                           if (stream != 0)
+                             return reply(stream, {id, answer.status, packed(answer)});
+                           if (auto waiting = reads_.extract(request))
+                             waiting.mapped()(ReadAnswer(std::move(answer)));
+                         });
+  }
   if (effect.stream != 0) return held_reads_.answer(effect.stream, effect.read, view);
   if (auto waiting = reads_.extract(effect.request)) waiting.mapped()(ReadAnswer(view));
 }

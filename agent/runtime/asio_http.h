@@ -26,6 +26,7 @@
 #include "agent/runtime/asio_identity.h"
 #include "agent/runtime/asio_metrics.h"
 #include "agent/runtime/asio_network.h"
+#include "agent/runtime/asio_plans.h"
 #include "agent/runtime/posix_audit.h"
 #include "base/published.h"
 #include "collector/prometheus_exposition.h"
@@ -67,6 +68,7 @@ class AsioHttp {
   Status open_server();
   Status open_door();
   HttpPorts http_ports();
+  void reply(StreamId stream, rpc::ReadReply answer);
   void offer_changes(HttpPorts& ports);
   void start_task(TaskRequest request, Done<ApiResponse> done);
   [[nodiscard]] std::shared_ptr<const ClusterState> who_may_ask() const;
@@ -79,6 +81,7 @@ class AsioHttp {
   std::unique_ptr<AsioTlsFront> front_;    // null: there is no identity
   std::unique_ptr<AsioMetricsDoor> door_;  // null: metrics.listen is not set
   AsioHeldReads held_reads_;
+  AsioPlans plans_;
   std::map<std::uint64_t, Done<Outcome>> writes_;
   std::map<std::uint64_t, Done<ReadAnswer>> reads_;
   std::uint64_t last_request_ = 0;

@@ -54,6 +54,30 @@ void measure_state(collector::Instruments& to, const MasterView& master) {
   to.set("muster_alerts_firing", {}, static_cast<double>(state.alerts.size()));
 }
 
+void measure_failover(collector::Instruments& to, const ClusterState& state) {
+  std::map<std::string, double> actives;
+  Series unmanaged;
+  for (const auto& [name, record] : state.workloads) {
+    if (has_active(record.spec) && record.spec.replicas > 0) actives[name] = 0;
+    if (record.unmanaged) unmanaged.push_back({{{"workload", name}}, 1});
+  }
+  for (const auto& [id, copy] : state.placements) {
+    if (copy.lost || copy.status.standing != Standing::Active) continue;
+    if (const auto found = actives.find(copy.workload); found != actives.end()) found->second = 1;
+  }
+  Series active;
+  for (const auto& [name, one] : actives) active.push_back({{{"workload", name}}, one});
+  Series maintained;
+  for (const auto& [name, node] : state.nodes) {
+    if (node.maintenance == Maintenance::None) continue;
+    maintained.push_back({{{"member", name}, {"mode", std::string(to_text(node.maintenance))}}, 1});
+  }
+  to.replace("muster_workload_active", active);
+  to.replace("muster_workload_unmanaged", unmanaged);
+  to.replace("muster_node_maintenance", maintained);
+  to.set("muster_brake_engaged", {}, state.brake ? 1 : 0);
+}
+
 // What `muster masters` shows; the lag and the contact of others only the coordinator knows.
 void measure_masters(collector::Instruments& to, const View& view) {
   const MasterView& master = *view.master;
@@ -145,7 +169,9 @@ void Measures::forget_mastery() {
         "muster_raft_has_leader", "muster_raft_last_index", "muster_master_vote",
         "muster_master_lag_entries", "muster_master_last_contact_seconds",
         "muster_master_certificate_expiry_timestamp_seconds", "muster_nodes",
-        "muster_workload_instances", "muster_workload_wanted", "muster_alerts_firing"}) {
+        "muster_workload_instances", "muster_workload_wanted", "muster_alerts_firing",
+        "muster_workload_active", "muster_workload_unmanaged", "muster_node_maintenance",
+        "muster_brake_engaged"}) {
     to_.replace(name, {});
   }
 }
@@ -186,6 +212,7 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   to_.set("muster_raft_has_leader", {}, view.master->has_leader ? 1 : 0);
   measure_masters(to_, view);
   measure_state(to_, *view.master);
+  measure_failover(to_, *view.master->state);
 }
 
 }  // namespace muster::agent

@@ -72,8 +72,11 @@ TEST(Silences, MuteFromTheirStartUntilTheirEnd) {
   mute(alerts, silences, kNow);
   EXPECT_TRUE(alerts[0].muted);
   EXPECT_FALSE(alerts[1].muted);
+  alerts[0].muted = false;
+  alerts[1].muted = true;  // by the rules
   mute(alerts, silences, kNow + hours(1));
   EXPECT_FALSE(alerts[0].muted);
+  EXPECT_TRUE(alerts[1].muted);
 }
 
 }  // namespace

@@ -1,0 +1,128 @@
+#include "agent/api/plans.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "agent/api/json.h"
+#include "agent/api/writes.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+// Of steps and of reasons, each: an answer has to fit into one frame.
+constexpr std::size_t kForecastLinesMax = 20'000;
+
+json seconds_json(Duration time) {
+  return static_cast<double>(std::chrono::ceil<std::chrono::milliseconds>(time).count()) / 1000;
+}
+
+json foreseen_json(const failover::ForeseenStep& step) {
+  const bool places = step.action == failover::Action::Place;
+  return {{"action", to_text(step.action)},
+          {"workload", step.workload},
+          {"instance", step.instance},
+          {"node", step.node},
+          {"reason", step.reason},
+          {"at_seconds", seconds_json(step.at)},
+          {"ready_seconds", step.ready ? seconds_json(*step.ready) : json()},
+          {"timed_by", places ? json(step.measured ? "copies" : "probes") : json()}};
+}
+
+json forecast_json(const failover::Forecast& forecast, const ClusterState& before) {
+  json steps = json::array();
+  Duration last{0};
+  for (const failover::ForeseenStep& step : forecast.steps) {
+    last = std::max(last, step.ready.value_or(step.at));
+    if (steps.size() < kForecastLinesMax) steps.push_back(foreseen_json(step));
+  }
+  json unplaceable = json::array();
+  std::size_t room = kForecastLinesMax;
+  for (const auto& [workload, all] : forecast.unplaceable) {
+    std::vector<std::string> reasons = all;
+    reasons.resize(std::min(reasons.size(), std::max<std::size_t>(room, 1)));
+    room -= std::min(room, reasons.size());
+    unplaceable.push_back({{"workload", workload},
+                           {"reasons", reasons},
+                           {"already", before.unplaceable.contains(workload)}});
+  }
+  json waiting = json::array();
+  for (const auto& [workload, why] : forecast.waits) {
+    if (forecast.unplaceable.contains(workload)) continue;
+    waiting.push_back({{"workload", workload}, {"why", why}});
+  }
+  return {{"failed", forecast.failed},
+          {"steps", std::move(steps)},
+          {"unplaceable", std::move(unplaceable)},
+          {"waiting", std::move(waiting)},
+          {"brake", forecast.brake},
+          {"quorum_lost", forecast.quorum_lost},
+          {"new_coordinator", forecast.new_coordinator},
+          {"seconds", seconds_json(last)},
+          {"complete", forecast.complete && forecast.steps.size() <= kForecastLinesMax},
+          {"index", before.index}};
+}
+
+}  // namespace
+
+Result<failover::Supposition> supposition_of(const Query& query) {
+  std::size_t events = 0;
+  for (const char* name : {"node_fails", "zone_fails", "drain"}) {
+    if (!query.has(name)) continue;
+    if (query.text(name).empty()) {
+      return fail(Code::InvalidArgument, std::string(name) + ": expected a name");
+    }
+    ++events;
+  }
+  if (events != 1) {
+    return fail(Code::InvalidArgument, "expected one of node_fails, zone_fails and drain");
+  }
+  failover::Supposition supposed;
+  supposed.zone = query.text("zone_fails");
+  supposed.drain = query.text("drain");
+  const std::string names = query.text("node_fails");
+  for (std::size_t at = 0; !names.empty() && at <= names.size();) {
+    const std::size_t end = std::min(names.find(',', at), names.size());
+    supposed.fail.insert(names.substr(at, end - at));
+    at = end + 1;
+  }
+  if (query.has("deadline") && supposed.drain.empty()) {
+    return fail(Code::InvalidArgument, "deadline: only a drain has one");
+  }
+  const auto deadline = query.duration("deadline", kDrainUsual, Duration::max());
+  if (!deadline) return tl::unexpected<Error>(deadline.error());
+  supposed.deadline = *deadline;
+  return supposed;
+}
+
+ApiResponse plan_event(Request& request) {
+  if (const auto supposed = supposition_of(request.query); !supposed) {
+    return problem(supposed.error());
+  }
+  return request.read({std::string(kPlanPath), std::string(request.raw_query()), request.caller});
+}
+
+ApiResponse plan_workloads(Request& request) {
+  if (const auto writes = request.workloads(); !writes) return problem(writes.error());
+  return request.read(
+      {std::string(kPlanPath), std::string(kPlanOfFile) + request.body, request.caller});
+}
+
+ApiResponse forecast_response(const View& view, const failover::Supposition& supposed,
+                              failover::Premises premises) {
+  const ClusterState& state = *view.master->state;
+  premises.beside.brakes = view.master->brakes;
+  for (const ServerView& server : view.master->servers) {
+    if (server.voter) premises.voters.insert(server.name);
+    const auto node = state.nodes.find(server.name);
+    if (node == state.nodes.end()) continue;
+    premises.beside.version = std::min(premises.beside.version, node->second.info.state_version);
+  }
+  const auto forecast = failover::what_if(state, view.now, supposed, premises);
+  return forecast ? ok_json(forecast_json(*forecast, state)) : problem(forecast.error());
+}
+
+}  // namespace muster::agent

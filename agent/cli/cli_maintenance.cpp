@@ -1,0 +1,107 @@
+// muster unmanage, manage, brake, acknowledge, group: where an operator overrules the coordinator.
+#include <memory>
+#include <string>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_groups.h"
+#include "base/ids.h"
+#include "base/json_text.h"
+#include "base/problem.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+struct OrderArguments {
+  std::string name;
+  std::string node;
+  std::string comment;
+};
+
+// `what`: "workload" or "node".
+Exit give_order(const Target& target, const std::string& what, const std::string& name,
+                const std::string& verb, const std::string& body = "") {
+  if (!valid_name(name)) {
+    return complain({Code::NotFound, "no " + what + " is called " + in_quotes(name)},
+                    Exit::NotFound);
+  }
+  return say_results(target,
+                     AgentClient(target).post("/v1/" + what + "s/" + name + "/" + verb, body));
+}
+
+std::string brake_text(const json& body) {
+  std::string out = stale_line(body);
+  if (yes(body, "engaged")) {
+    out += "ENGAGED for " + age(body, "since_ms") + ", since " + words_in(body, "nodes") +
+           " failed: the work of failed nodes is not moved\n"
+           "It lifts when they are back; \"muster brake release\" has their work moved now.\n";
+  } else {
+    out += "not engaged\n";
+  }
+  const json& set = field(body, "settings");
+  const auto limit = [&](const char* key, const std::string& unit) {
+    return number(set, key) == 0 ? std::string("no limit") : digits(set, key) + unit;
+  };
+  out += "engages  " +
+         (number(set, "brake_percent") >= 100
+              ? std::string("never")
+              : "when more than " + digits(set, "brake_percent") + " % of the nodes, and " +
+                    digits(set, "brake_nodes") + " at least, fail within " +
+                    text(set, "brake_within")) +
+         "\n";
+  out += "moves    " + limit("moves_per_minute", " a minute") + "\n";
+  return out + "flaps    " +
+         limit("flaps", " of a workload or a node within " + text(set, "flaps_within")) + "\n";
+}
+
+void add_brake(CLI::App& app, Chosen& chosen, const std::shared_ptr<OrderArguments>& typed) {
+  CLI::App* brake =
+      add_word(app, chosen, "brake", "whether so many nodes have failed that nothing is moved",
+               [](const Target& target) { return show(target, "/v1/brake", brake_text); });
+  add_word(*brake, chosen, "release", "have the work of the failed nodes moved",
+           [typed](const Target& target) {
+             const std::string body = write_json(json{{"comment", typed->comment}});
+             return say_results(target, AgentClient(target).post("/v1/brake/release", body));
+           })
+      ->add_option("--comment", typed->comment, "why, for the events")
+      ->type_name("TEXT");
+}
+
+}  // namespace
+
+void add_maintenance(CLI::App& app, Chosen& chosen) {
+  const auto typed = std::make_shared<OrderArguments>();
+  const auto on_one = [&](CLI::App& to, const char* name, const char* help, const std::string& what,
+                          const std::string& verb) {
+    add_word(to, chosen, name, help,
+             [typed, what, verb](const Target& target) {
+               return give_order(target, what, typed->name, verb);
+             })
+        ->add_option("name", typed->name, "the " + what)
+        ->type_name(what == "node" ? kNodeName : kWorkloadName)
+        ->required();
+  };
+  on_one(app, "unmanage", "leave a workload's copies alone: neither probed, restarted nor moved",
+         "workload", "unmanage");
+  on_one(app, "manage", "look after a workload again", "workload", "manage");
+  add_brake(app, chosen, typed);
+  CLI::App* acknowledge =
+      add_group(app, "acknowledge", "forget failures: their alerts end, the flap budget is whole");
+  on_one(*acknowledge, "workload", "its failovers", "workload", "acknowledge");
+  on_one(*acknowledge, "node", "its failures", "node", "acknowledge");
+  CLI::App* group = add_group(app, "group", "workloads of which one copy is the active one");
+  CLI::App* over = add_word(*group, chosen, "switch", "make the standby on a node the active one",
+                            [typed](const Target& target) {
+                              return give_order(target, "workload", typed->name, "switch",
+                                                write_json(json{{"node", typed->node}}));
+                            });
+  over->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
+  over->add_option("node", typed->node, "where the standby is")->type_name(kNodeName)->required();
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,145 @@
+// muster plan: what would happen if.
+#include <array>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_output.h"
+#include "agent/cli/text_table.h"
+#include "base/json_text.h"
+#include "base/quantity.h"
+#include "workloads/yaml_workload.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+struct WhatIfArguments {
+  std::vector<std::string> nodes;
+  std::string zone;
+  std::string drain;
+  std::string deadline;
+  std::string file;
+};
+
+std::string foreseen_time(const json& object, const char* key) {
+  const json& value = field(object, key);
+  if (!value.is_number()) return "-";
+  std::array<char, 32> out{};
+  std::snprintf(out.data(), out.size(), "%.1fs", value.get<double>());
+  return out.data();
+}
+
+std::string foreseen_steps(const json& body) {
+  const std::vector<json> steps = objects(body, "steps");
+  if (steps.empty()) return "no copy would be placed or stopped\n";
+  TextTable table({"AT", "STEP", "WORKLOAD", "INSTANCE", "NODE", "READY", "WHY"});
+  bool guessed = false;
+  for (const json& step : steps) {
+    const bool by_probes = text(step, "timed_by") == "probes";
+    guessed = guessed || by_probes;
+    table.add({foreseen_time(step, "at_seconds"), text(step, "action"), text(step, "workload"),
+               digits(step, "instance"), text(step, "node"),
+               foreseen_time(step, "ready_seconds") + (by_probes ? "*" : ""),
+               text(step, "reason")});
+  }
+  return table.text() + (guessed ? "* by its probes: no copy of it tells how long it takes\n" : "");
+}
+
+std::string forecast_text(const json& body) {
+  std::string out;
+  if (const std::string failed = words_in(body, "failed"); !failed.empty()) {
+    out += "failing: " + failed + "\n";
+  }
+  if (yes(body, "quorum_lost")) {
+    out += "NO QUORUM would be left: nothing is moved, and whatever needs a lease ends\n";
+  }
+  if (yes(body, "brake")) {
+    out += "THE BRAKE would be engaged: the work of failed nodes is not moved\n";
+  }
+  if (yes(body, "new_coordinator")) out += "another master would be the coordinator\n";
+  out += foreseen_steps(body);
+  for (const json& one : objects(body, "unplaceable")) {
+    const std::string head =
+        text(one, "workload") + (yes(one, "already") ? " would still" : " would") + " not fit: ";
+    for (const json& reason : field(one, "reasons")) {
+      if (reason.is_string()) out += head + shown(reason.get<std::string>()) + "\n";
+    }
+  }
+  for (const json& one : objects(body, "waiting")) {
+    out += text(one, "workload") + " would wait: " + text(one, "why") + "\n";
+  }
+  if (!yes(body, "complete")) out += "INCOMPLETE: more would follow than was worked out\n";
+  return out;
+}
+
+// Checks the file here first, so that a mistake is named by its file, line and column.
+Exit what_if_applied(const Target& target, const std::string& file) {
+  auto yaml = read_input(file);
+  if (!yaml) return complain(yaml.error(), Exit::BadConfiguration);
+  const auto specs = workloads::parse_workloads(*yaml, input_name(file));
+  if (!specs) return complain(specs.error(), Exit::BadConfiguration);
+  const auto answer = AgentClient(target).post("/v1/plan", std::move(*yaml));
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
+  const json body = read_json(*answer);
+  if (target.json() || !body.is_object()) return say_json(*answer);
+  std::fputs(forecast_text(body).c_str(), stdout);
+  return Exit::Done;
+}
+
+Exit ask_what_if(const Target& target, const WhatIfArguments& typed) {
+  if (!typed.file.empty()) return what_if_applied(target, typed.file);
+  std::string query;
+  for (const std::string& node : typed.nodes) {
+    query += (query.empty() ? "node_fails=" : ",") + percent_encoded(node);
+  }
+  if (!typed.zone.empty()) query = "zone_fails=" + percent_encoded(typed.zone);
+  if (!typed.drain.empty()) query = "drain=" + percent_encoded(typed.drain);
+  if (query.empty()) {
+    return complain({Code::InvalidArgument,
+                     "muster plan needs one of --node-fails, --zone-fails, --drain and --apply"},
+                    Exit::Usage);
+  }
+  if (!typed.deadline.empty()) {
+    if (const auto time = parse_duration(typed.deadline); !time) {
+      return complain({Code::InvalidArgument, "--deadline: " + time.error().text}, Exit::Usage);
+    }
+    query += "&deadline=" + percent_encoded(typed.deadline);
+  }
+  return show(target, "/v1/plan?" + query, forecast_text);
+}
+
+}  // namespace
+
+void add_plan(CLI::App& app, Chosen& chosen) {
+  const auto typed = std::make_shared<WhatIfArguments>();
+  CLI::App* plan =
+      add_word(app, chosen, "plan", "what would happen if; it changes nothing", typed, ask_what_if);
+  CLI::Option* nodes =
+      plan->add_option("--node-fails", typed->nodes, "this node dies; again for more at once")
+          ->type_name(kNodeName)
+          ->allow_extra_args(false);
+  CLI::Option* zone = plan->add_option("--zone-fails", typed->zone, "all nodes of this zone die")
+                          ->type_name("ZONE")
+                          ->excludes(nodes);
+  CLI::Option* drained = plan->add_option("--drain", typed->drain, "this node is drained")
+                             ->type_name(kNodeName)
+                             ->excludes(nodes, zone);
+  plan->add_option("--deadline", typed->deadline, "of that drain; else 1h")
+      ->type_name("DURATION")
+      ->needs(drained);
+  plan->add_option("--apply", typed->file, "these workloads are applied; - is standard input")
+      ->type_name("FILE")
+      ->excludes(nodes, zone, drained);
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,71 @@
+#include "agent/runtime/asio_plans.h"
+
+#include <chrono>
+#include <exception>
+#include <utility>
+
+#include <asio/post.hpp>
+
+#include "agent/api/api.h"
+#include "agent/api/plans.h"
+#include "agent/config/yaml_api.h"
+#include "health/membership/suspicion.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr int kOpenPlansMax = 4;
+constexpr auto kPlanTime = std::chrono::seconds(3);  // an agent waits 5 s for the coordinator
+
+Result<failover::Supposition> supposition_in(std::string_view query) {
+  if (!query.starts_with(kPlanOfFile)) return Query::parse(query).and_then(supposition_of);
+  auto writes = parse_writes(query.substr(kPlanOfFile.size()));
+  if (!writes) return tl::unexpected<Error>(writes.error());
+  failover::Supposition supposed;
+  for (CommandBody& write : *writes) {
+    supposed.apply.push_back(std::move(std::get<PutWorkload>(write).spec));
+  }
+  return supposed;
+}
+
+ApiResponse work_out(std::string_view query, const View& view, const failover::Premises& premises) {
+  try {
+    const auto supposed = supposition_in(query);
+    return supposed ? forecast_response(view, *supposed, premises) : problem(supposed.error());
+  } catch (const std::exception& error) {  // out of memory: a question must not end the agent
+    return problem(500, "internal error", error.what());
+  }
+}
+
+}  // namespace
+
+void AsioPlans::answer(std::string query, std::shared_ptr<const View> view,
+                       std::function<void(ApiResponse)> done) {
+  if (!view->master) return done(no_coordinator(*view));
+  if (open_ >= kOpenPlansMax) {
+    return done(
+        problem(503, "busy", "the coordinator works at other plans", "try again in a second")
+            .with("Retry-After", "1"));
+  }
+  const health::SwimOptions& swim = config_.membership.swim;
+  failover::Premises premises;
+  premises.detection =
+      swim.probe_interval +
+      health::suspicion_min(swim.suspicion_mult, view->members->size(), swim.probe_interval);
+  premises.election = config_.consensus.election_timeout;
+  premises.enough = [this, until = std::chrono::steady_clock::now() + kPlanTime] {
+    return ending_ || std::chrono::steady_clock::now() >= until;
+  };
+  ++open_;
+  if (!thread_) thread_.emplace(1);
+  asio::post(*thread_, [this, query = std::move(query), view = std::move(view),
+                        premises = std::move(premises), done = std::move(done)]() mutable {
+    asio::post(
+        io_, [this, response = work_out(query, *view, premises), done = std::move(done)]() mutable {
+          --open_;
+          done(std::move(response));
+        });
+  });
+}
+
+}  // namespace muster::agent

@@ -215,7 +215,7 @@ void Evaluation::node_flapping() {
     if (!flaps(node.setbacks)) continue;
     Alert& alert =
         add("NodeFlapping", "warning", node.setbacks.back().at, "node " + name + " flaps",
-            "it has failed " + budget_text() + ": nothing new is placed there until " +
+            "it has failed " + budget_text() + ": it is the last choice for copies until " +
                 "that is past, or `muster acknowledge node " + name + "`");
     alert.labels["node"] = name;
     if (!node.info.zone.empty()) alert.labels["zone"] = node.info.zone;

@@ -83,13 +83,15 @@ struct DrainWait::Look {
 
   void add(const json& workload, const std::string& node, std::set<std::string>& moved) {
     const std::string name = text(workload, "name");
+    const bool stays = yes(workload, "on_every_node");  // its copy, but not as the active one
     bool there = false;
     for (const json& copy : objects(workload, "instances")) {
       const std::string phase = phase_of(copy);
       const bool over = phase == "lost" || phase == "done" || phase == "failed";
-      there = there || (text(copy, "node") == node && !over);
+      const bool goes = !stays || text(copy, "standing") != "standby";
+      there = there || (text(copy, "node") == node && !over && goes);
     }
-    if (there && !yes(workload, "on_every_node")) moved.insert(name);
+    if (there && !stays) moved.insert(name);
     if (there && yes(workload, "unmanaged")) {
       failed += name + " is not managed, and stays on " + node + "\n";
     } else if (there) {

@@ -41,9 +41,12 @@ class Api(Described, ClusterCase):
                              "/v1/self", "/v1/members", "/v1/nodes", "/v1/workloads", "/v1/events",
                              "/v1/sd/prometheus", "/v1/kv", "/v1/leases", "/v1/tokens",
                              "/v1/silences", "/v1/alerts", "/v1/logs", "/v1/masters", "/v1/keyring", "/v1/rotations",
-                             "/v1/users/certificates", "/v1/history/series"):
+                             "/v1/users/certificates", "/v1/history/series", "/v1/brake"):
                     self.check("GET", path, node=node)
                 self.check("GET", "/v1/history", node=node, query="?series=load1,cpu_busy&since=5m")
+                self.check("GET", "/v1/plan", node=node, query=f"?node_fails={runner}")
+                self.check("GET", "/v1/plan", node=node, query=f"?drain={runner}&deadline=5m")
+                self.check("POST", "/v1/plan", self.cluster.spec(replicas=6), node=node)
                 self.check("GET", "/v1/why/node/{name}", node=node, name="n1")
                 self.check("GET", "/v1/why/node/{name}", node=node, name="n99", status=404)
                 self.check("GET", "/v1/why/alert/{name}", node=node, name="NodeFailed")
@@ -103,6 +106,16 @@ class Api(Described, ClusterCase):
                 ("POST", "/v1/masters", json.dumps({"name": "n4"}), "", {}, 400),
                 ("POST", "/v1/masters", json.dumps({"name": "n1"}), "", {}, 409),
                 ("DELETE", "/v1/masters/{name}", None, "", {"name": "n4"}, 404),
+                ("POST", "/v1/nodes/{name}/drain", json.dumps({"deadline": 5}), "", {"name": "n4"}, 400),
+                ("POST", "/v1/nodes/{name}/cordon", None, "", {"name": "n99"}, 404),
+                ("POST", "/v1/workloads/{name}/switch", "{}", "", {"name": "db"}, 400),
+                ("POST", "/v1/brake/release", json.dumps({"comment": "a\nb"}), "", {}, 400),
+                ("POST", "/v1/brake/release", None, "", {}, 409),
+                ("GET", "/v1/plan", None, "?drain=n4&zone_fails=a", {}, 400),
+                ("GET", "/v1/plan", None, "?node_fails=n4&deadline=1m", {}, 400),
+                ("GET", "/v1/plan", None, "?apply=x", {}, 400),
+                ("GET", "/v1/plan", None, "?node_fails=n4,", {}, 404),
+                ("POST", "/v1/plan", "name: a\ncomand: [x]\n", "", {}, 400),
                 ("POST", "/v1/join", "{}", "", {}, 503),
                 ("POST", "/v1/ca/rotate", None, "", {}, 503),
                 ("POST", "/v1/nodes/{name}/revoke", None, "", {"name": "n1"}, 409),

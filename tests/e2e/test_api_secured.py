@@ -28,6 +28,7 @@ class SecuredApi(Described, SecuredCase):
         # A node that says nothing is waited for only until it has failed: 4 s instead of 0.6.
         with open(cls.directory / f"{name}.yaml", "a", encoding="utf-8") as file:
             file.write("membership:\n  suspicion_mult: 20\n")
+            file.write("failover: {brake_percent: 1, brake_nodes: 1}\n")  # one death engages it
 
     def setUp(self):
         self.admin = (self.directory / "n1" / "identity" / "admin.token").read_text().strip()
@@ -135,6 +136,7 @@ class SecuredApi(Described, SecuredCase):
     def test_every_operation_succeeds_as_described(self):
         self.listings()
         self.workloads()
+        self.maintenance()
         self.keys_and_leases()
         self.streams()
         self.tokens()
@@ -152,7 +154,7 @@ class SecuredApi(Described, SecuredCase):
                 plain = "{" not in template and template not in (
                     "/v1/watch", "/v1/events/stream", "/v1/snapshot")
                 if method == "GET" and plain:
-                    query = "?series=load1" if template == "/v1/history" else ""
+                    query = {"/v1/history": "?series=load1", "/v1/plan": "?node_fails=n4"}.get(template, "")
                     self.check("GET", template, node=node, query=query)
             self.check("GET", "/v1/why/node/{name}", node=node, name="n4")
         leader = self.coordinator()
@@ -179,6 +181,25 @@ class SecuredApi(Described, SecuredCase):
         self.check("POST", "/v1/workloads/{name}/restart", name="web")
         self.check("DELETE", "/v1/workloads/{name}", name="web")
         self.wait(lambda: self.body("GET", "/v1/workloads")["workloads"] == [], "web to be gone")
+
+    def maintenance(self):
+        group = "name: db\ncommand: [/bin/sleep, '60']\nlease: 8s\ngroup: {standbys: 1}\n"
+        self.check("POST", "/v1/plan", group, node="n4")
+        self.check("POST", "/v1/workloads", group)
+
+        def standby():
+            db = self.body("GET", "/v1/workloads/{name}", name="db")
+            return db["ready"] == 2 and db["active_node"] and next(
+                one["node"] for one in db["instances"] if not one["active"])
+        self.check("POST", "/v1/workloads/{name}/switch", {"node": self.wait(standby, "a standby")}, name="db")
+        for verb in ("unmanage", "manage", "acknowledge"):
+            self.check("POST", "/v1/workloads/{name}/" + verb, name="db", node="n4")
+        self.check("DELETE", "/v1/workloads/{name}", name="db")
+        self.check("POST", "/v1/nodes/{name}/drain", {"deadline": "5m"}, name="n4")
+        self.check("GET", "/v1/nodes")
+        for verb in ("drain", "cordon", "uncordon", "acknowledge"):
+            self.check("POST", "/v1/nodes/{name}/" + verb, name="n4", node="n4")
+        self.wait(lambda: self.body("GET", "/v1/workloads")["workloads"] == [], "db to be gone")
 
     def keys_and_leases(self):
         at = self.check("PUT", "/v1/kv/{key...}", "1", key="api/a").headers["ETag"]
@@ -304,6 +325,8 @@ class SecuredApi(Described, SecuredCase):
         agent.kill()
         agent.wait()
         self.wait(lambda: state() == "failed", "n4 to be given up")
+        self.wait(lambda: self.body("GET", "/v1/brake")["engaged"], "the brake")
+        self.check("POST", "/v1/brake/release", {"comment": "it is dead"})
         self.check("DELETE", "/v1/nodes/{name}", name="n4")
         self.assertIsNone(state())
 

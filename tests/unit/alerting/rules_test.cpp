@@ -64,6 +64,56 @@ TEST_F(RulesTest, AFailedNodeIsCriticalSinceItFailed) {
   EXPECT_FALSE(now()[0].labels.contains("zone"));
 }
 
+TEST_F(RulesTest, TheBrakeStandsForItsNodesAndLaterOnesAndEndsNothingThatWasTold) {
+  const auto fails = [&](const char* name, WallTime when) {
+    state.nodes[name].state = NodeState::Failed;
+    state.nodes[name].since = when;
+  };
+  fails("n1", kNow - hours(1));
+  fails("n2", kNow - seconds(9));
+  state.alerts[fingerprint(now().at(1).labels)];
+  fails("n3", kNow - seconds(5));
+  fails("n4", kNow);
+  state.brake = Brake{kNow - seconds(5), {"n2", "n3"}};
+  const auto alerts = now();
+  ASSERT_EQ(alerts.size(), 3U);
+  EXPECT_TRUE(alerts[0].annotations.at("description").starts_with("failed: n2; n3; n4;"));
+  EXPECT_EQ(alerts[1].labels.at("node"), "n1");
+  EXPECT_FALSE(alerts[1].muted);
+  EXPECT_EQ(muted_by(state, alerts[2].labels), "brake");
+  EXPECT_TRUE(alerts[2].muted);
+}
+
+TEST_F(RulesTest, MaintenanceMutesWhatIsAboutItsNodeAndNoLostQuorum) {
+  state.nodes["n1"].state = NodeState::Failed;
+  state.nodes["n1"].maintenance = Maintenance::Cordoned;
+  EXPECT_TRUE(now().at(0).muted);
+  EXPECT_EQ(muted_by(state, quorum_lost("lab", "n1", kNow).labels), "");
+}
+
+TEST_F(RulesTest, TheTimeWithoutAnActiveCopyCountsFromTheLastOneWhateverIsTriedSince) {
+  state.workloads["db"].spec.group.emplace();
+  state.nodes["n1"].since = kNow - seconds(5);
+  const auto turn = [&](const char* kind, WallTime when) {
+    state.events.push_back(
+        {state.next_event++, when, kind, "instance/1", "instance 1 of db on n1"});
+  };
+  Placement& copy = place(1, "db", Phase::Ready, kNow - hours(1));
+  copy.active = true;
+  copy.status.standing = Standing::Active;
+  turn("activated", kNow - hours(1));
+  turn("member-active", kNow - hours(1));
+  EXPECT_TRUE(now().empty());
+  copy.lost = true;
+  EXPECT_TRUE(at(kNow + seconds(9)).empty());
+  EXPECT_EQ(at(kNow + seconds(10)).at(0).labels.at("alertname"), "NoActiveCopy");
+  copy.active = false;
+  turn("activated", kNow);
+  turn("member-unfit", kNow + seconds(14));
+  EXPECT_TRUE(at(kNow + seconds(14)).empty());
+  EXPECT_EQ(at(kNow + seconds(15)).at(0).starts_at, kNow + seconds(15));
+}
+
 TEST_F(RulesTest, ACrashLoopIsOneAlertUntilItHasSettled) {
   Placement& placement = place(1, "web", Phase::Backoff, kNow);
   placement.status.restarts = 2;
@@ -153,6 +203,11 @@ TEST_F(RulesTest, EveryAlertAndLabelIsAmongThoseThatAreListed) {
   state.workloads["mail"].spec.restart.attempts = 3;
   place(2, "mail", Phase::Done, kNow).status.failed = true;
   elected("n2", "n2 is coordinator in term 7, after n1 (why)", kNow);
+  options.brakes.flaps = 1;
+  state.brake = Brake{kNow, {"n9"}};
+  state.nodes["n1"].setbacks = {{kNow, "it failed"}};
+  state.workloads["pg"].spec.group.emplace();
+  state.workloads["pg"].setbacks = {{kNow, "failed over to n2: it ended"}};
   std::vector<Alert> all = now();
   all.push_back(quorum_lost("lab", "n1", kNow));
   std::set<std::string_view> names;

@@ -5,6 +5,7 @@
 
 #include "base/problem.h"
 #include "failover/lease.h"
+#include "failover/reconcile.h"
 #include "failover/state/commands.h"
 
 namespace muster::failover {
@@ -40,6 +41,8 @@ std::map<std::string, Duration> measured_starts(const ClusterState& state) {
     const bool waited = copy.exclusive && copy.replaces != 0;  // for the lease of the one before
     if (status.phase != Phase::Ready || status.restarts != 0 || waited) continue;
     const auto first = first_ready.find("instance/" + std::to_string(id));
+    if (first == first_ready.end() && status.why == kAdopted)
+      continue;  // `at` is its agent's start
     const Duration took = (first == first_ready.end() ? status.at : first->second) - copy.placed_at;
     if (took >= Duration{0} && took <= kLongestStart) times[copy.workload].push_back(took);
   }
@@ -293,6 +296,8 @@ class Rehearsal {
       if (found == state().placements.end()) continue;
       const Placement& copy = found->second;
       if (copy.wanted == Wanted::Stop && answer != Answer::Ended) continue;
+      const auto node = state().nodes.find(copy.node);
+      if (node == state().nodes.end() || node->second.cut_off) continue;  // nobody hears it
       InstanceStatus& status = said.try_emplace(id, copy.status).first->second;
       if (answer == Answer::Ready || answer == Answer::Ended) {
         status.phase = answer == Answer::Ready ? Phase::Ready : Phase::Stopped;

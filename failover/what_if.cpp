@@ -20,6 +20,9 @@ constexpr Duration kLongestStart = std::chrono::minutes(10);
 // What time alone brings about is waited for so long, beyond a drain's deadline.
 constexpr Duration kForecastHorizon = std::chrono::hours(1);
 
+// Nothing ends a call of plan(), which takes as long as it has copies to place.
+constexpr std::size_t kSupposedCopiesMax = 10'000;
+
 // The first check finds nobody there yet.
 Duration start_by_probes(const WorkloadSpec& spec) {
   Duration time{0};
@@ -63,7 +66,14 @@ class Rehearsal {
 
   Status suppose(const Supposition& supposed) {
     if (Status known = choose_failed(supposed); !known) return known;
+    std::size_t copies = 0;
     for (const WorkloadSpec& spec : supposed.apply) {
+      copies += wanted_copies(state(), spec);
+      if (copies > kSupposedCopiesMax) {
+        return fail(Code::InvalidArgument, "a plan takes workloads of " +
+                                               std::to_string(kSupposedCopiesMax) +
+                                               " copies at most: ask for a part of them");
+      }
       const auto before = state().workloads.find(spec.name);
       const bool same_start = before != state().workloads.end() &&
                               start_by_probes(before->second.spec) == start_by_probes(spec);
@@ -99,6 +109,8 @@ class Rehearsal {
 
   [[nodiscard]] const ClusterState& state() const { return out_.state; }
   [[nodiscard]] WallTime wall() const { return began_ + std::chrono::ceil<milliseconds>(clock_); }
+
+  [[nodiscard]] bool enough() const { return premises_.enough && premises_.enough(); }
 
   Result<Outcome> carry_out(CommandBody body) {
     Command command{std::move(body), wall(), {}};
@@ -218,11 +230,14 @@ class Rehearsal {
 
   void take_turns() {
     for (std::size_t round = 0; round < premises_.rounds_max; ++round) {
-      if (round > 0 && premises_.enough && premises_.enough()) break;
       Plan next = plan(state(), wall(), premises_.beside);
       out_.waits = std::move(next.waits);
       bool decided = false;
-      for (const CommandBody& command : next.commands) decided = decide(command) || decided;
+      for (const CommandBody& command : next.commands) {
+        if (enough()) break;
+        decided = decide(command) || decided;
+      }
+      if (enough()) break;
       if (decided) continue;
       Duration then = Duration::max();
       if (next.again > wall() && next.again - began_ <= horizon_) then = next.again - began_;

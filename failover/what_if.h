@@ -36,7 +36,7 @@ struct Premises {
   Duration detection = std::chrono::milliseconds(800);  // from a node's death to the verdict
   Duration election = std::chrono::milliseconds(450);   // from a coordinator's death to the next
   std::size_t rounds_max = 2000;                        // calls of plan()
-  std::function<bool()> enough{};  // asked between two rounds; true ends it. May be left out
+  std::function<bool()> enough{};  // asked between two steps; true ends it. May be left out
 };
 
 enum class Action {
@@ -72,8 +72,8 @@ struct Forecast {
   ClusterState state;    // at the end
 };
 
-// NotFound: there is no such node or zone. Else it fails as apply() does with the drain or one of
-// the workloads.
+// NotFound: there is no such node or zone. InvalidArgument: workloads of more than 10,000 copies.
+// Else it fails as apply() does with the drain or one of the workloads.
 [[nodiscard]] Result<Forecast> what_if(ClusterState state, WallTime now,
                                        const Supposition& supposed, const Premises& premises = {});
 

@@ -28,7 +28,13 @@ Result<failover::Supposition> supposition_in(std::string_view query) {
   return supposed;
 }
 
+ApiResponse busy_with_plans() {
+  return problem(503, "busy", "the coordinator works at other plans", "try again in a second")
+      .with("Retry-After", "1");
+}
+
 ApiResponse work_out(std::string_view query, const View& view, const failover::Premises& premises) {
+  if (premises.enough()) return busy_with_plans();  // its time went while it waited
   try {
     const auto supposed = supposition_in(query);
     return supposed ? forecast_response(view, *supposed, premises) : problem(supposed.error());
@@ -42,11 +48,7 @@ ApiResponse work_out(std::string_view query, const View& view, const failover::P
 void AsioPlans::answer(std::string query, std::shared_ptr<const View> view,
                        std::function<void(ApiResponse)> done) {
   if (!view->master) return done(no_coordinator(*view));
-  if (open_ >= kOpenPlansMax) {
-    return done(
-        problem(503, "busy", "the coordinator works at other plans", "try again in a second")
-            .with("Retry-After", "1"));
-  }
+  if (open_ >= kOpenPlansMax) return done(busy_with_plans());
   const health::SwimOptions& swim = config_.membership.swim;
   failover::Premises premises;
   premises.detection =

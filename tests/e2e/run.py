@@ -23,6 +23,7 @@ FILES = ("run_script_test", "test_bad_input", "test_web_config", "test_workloads
          "test_commands", "test_restarts", "test_ladder", "test_forgotten", "test_released",
          "test_processes", "test_limits", "test_containers", "test_podman", "test_failover", "test_alerts", "test_probes",
          "test_busy", "test_kernels", "test_silences", "test_metrics", "test_hung_mount",
+         "test_maintenance", "test_brake",
          "test_side_by_side", "test_dashboards", "test_later", "test_history", "test_why",
          "test_quorum", "test_full_disk", "test_bad_servers",
          "test_keyring", "test_masters", "test_api", "test_api_secured", "test_kv", "test_secured",

@@ -17,10 +17,10 @@ class OperatorCase(ClusterCase):
         self.assertEqual(done.returncode, status, f"{words}: {done.stdout}{done.stderr}")
         return done.stdout + done.stderr
 
-    def maintain(self, verb, node, *more, **how):
-        self.addCleanup(self.cluster.wait_for, lambda: self.cluster.muster("node", "uncordon", node).returncode == 0,
-                        f"{node} to be uncordoned", 20, 0.1)
-        return self.muster("node", verb, node, *more, **how)
+    def maintain(self, verb, name, *more, **how):
+        self.addCleanup(self.cluster.wait_for, lambda: self.cluster.muster("node", "uncordon", name).returncode == 0,
+                        f"{name} to be uncordoned", 20, 0.1)
+        return self.muster("node", verb, name, *more, **how)
 
     def apply(self, name, **keys):
         file = self.cluster.directory / f"{name}.yaml"
@@ -251,12 +251,14 @@ class WhatIf(OperatorCase):
                                           resources={"memory": "900GiB"}))
         foreseen = self.plan("--apply", file, node="n5")
         self.assertEqual([action for action, name, _ in self.steps(foreseen, "place", "stop") if name == "web"],
-                         ["place", "stop", "place", "stop"])
+                         ["place", "place", "stop", "stop"])
         self.assertEqual([(one["ready_seconds"], one["timed_by"]) for one in foreseen["steps"]
                           if one["workload"] == "slow"], [(32, "probes")])
         said = self.muster("plan", "--apply", file)
         self.assertRegex(said, r"huge would not fit: n1: .*memory")
         self.assertIn("32.0s*", said)
         self.assertEqual({name: one["revision"] for name, one in self.cluster.workloads().items()}, {"web": 1})
+        file.write_text("---\n".join(self.cluster.spec(f"w{number}", replicas=1000) for number in range(11)))
+        self.assertIn("10000 copies at most", self.muster("plan", "--apply", file, status=1))
         file.write_text(self.cluster.spec("web") + "# " + 70_000 * "x" + "\n")
         self.assertIn("at most 61440 bytes", self.muster("plan", "--apply", file, status=1))

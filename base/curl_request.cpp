@@ -9,6 +9,9 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/hosts.h"
+#include "base/ip_address.h"
+#include "base/posix_route.h"
 #include "base/version.h"
 
 namespace muster {
@@ -34,7 +37,7 @@ std::string host_of(const char* url) {
   std::string text(host.get());
   std::transform(text.begin(), text.end(), text.begin(),
                  [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return text;
+  return plain_host(text);
 }
 
 bool has_scheme(const std::string& url, std::string_view scheme) {
@@ -212,8 +215,10 @@ int CurlRequest::on_socket(void* self, curl_socket_t /*made*/, curlsocktype /*pu
 
 bool CurlRequest::no_room(int error) const {
   if (error != EADDRNOTAVAIL) return error == ENOBUFS || error == ENOMEM;
-  // No port is free. But so it is said, too, of a name's address of IPv6 where that is off.
-  return host_of(request_.url.c_str()).find_first_not_of("0123456789.") == std::string::npos;
+  // No port is free. But so it is said, too, of an address of IPv6 where that is off: a name may
+  // have one.
+  const auto ip = parse_ip(host_of(request_.url.c_str()));
+  return ip && (!ip->six || has_route_to(*ip));
 }
 
 bool CurlRequest::good() const {

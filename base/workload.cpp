@@ -1,5 +1,9 @@
 #include "base/workload.h"
 
+#include <algorithm>
+
+#include "base/hosts.h"
+
 namespace muster {
 namespace {
 
@@ -9,6 +13,14 @@ constexpr std::uint32_t kWithFailover = 6;
 
 bool is_new(const std::optional<ProbeSpec>& probe) {
   return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0});
+}
+
+// An older agent would leave such a port unpublished.
+bool names_ipv6(const WorkloadSpec& spec) {
+  const auto probed = [](const std::optional<ProbeSpec>& one) { return one && is_ipv6(one->host); };
+  return probed(spec.startup) || probed(spec.liveness) || probed(spec.readiness) ||
+         std::any_of(spec.ports.begin(), spec.ports.end(),
+                     [](const std::string& port) { return port.starts_with('['); });
 }
 
 }  // namespace
@@ -24,6 +36,7 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
       !affinity.empty() || !anti_affinity.empty() || !host_volumes.empty() || !after.empty()) {
     return kWithFailover;
   }
+  if (names_ipv6(spec)) return kWithFailover;
   const auto& [when, initial, cap, attempts, interval, moves] = restart;
   const bool drivers = driver != "process" || attempts != 0 || interval != Duration{0} ||
                        moves != 0 || startup || is_new(liveness) || is_new(readiness) ||

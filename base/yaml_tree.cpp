@@ -13,6 +13,8 @@
 #include <yaml-cpp/parser.h>
 
 #include "base/brackets.h"
+#include "base/hosts.h"
+#include "base/ip_address.h"
 #include "base/metered_text.h"
 
 namespace muster {
@@ -277,6 +279,26 @@ std::optional<YamlTree::Odd> look_alike(std::string_view line) {
   return std::nullopt;
 }
 
+// To YAML [fd00::1] is a list, and fd00:: a key.
+std::optional<YamlTree::Odd> bare_ipv6(std::string_view line) {
+  constexpr std::string_view kOfAddress = "0123456789abcdefABCDEF:.";
+  constexpr std::size_t kNone = std::string_view::npos;
+  for (std::size_t at = line.find_first_of(kOfAddress), end = 0; at != kNone;
+       at = line.find_first_of(kOfAddress, end)) {
+    end = std::min(line.find_first_not_of(kOfAddress, at), line.size());
+    const std::string_view word = line.substr(at, end - at);
+    if (at < 2 || !is_ipv6(word) || !parse_ip(word)) continue;
+    const bool listed = line[at - 1] == '[' && line.substr(end).starts_with(']');
+    if (!listed && !word.ends_with(':')) continue;
+    const std::size_t begin = listed ? at - 1 : at;
+    const std::size_t sign = line.find_last_not_of(' ', begin - 1);
+    if (sign == kNone || std::string_view(":-,[").find(line[sign]) == kNone) continue;
+    const bool in_brackets = !listed && line[sign] == '[';  // and those in quotes
+    if (!in_brackets) return odd_at(begin, "an address of IPv6, which YAML takes in quotes", false);
+  }
+  return std::nullopt;
+}
+
 std::map<int, YamlTree::Odd> odd_lines(std::string_view text) {
   constexpr std::size_t kOddMax = 1000;
   std::map<int, YamlTree::Odd> odd;
@@ -290,6 +312,7 @@ std::map<int, YamlTree::Odd> odd_lines(std::string_view text) {
     line = line.substr(0, line.find(" #"));
     const std::size_t tab = line.substr(0, first).find('\t');
     std::optional<YamlTree::Odd> found = look_alike(line);
+    if (!found) found = bare_ipv6(line);
     if (tab != std::string_view::npos) {
       found = odd_at(tab, "a tab, where YAML takes only blanks", false);
     } else if (line.starts_with("```")) {

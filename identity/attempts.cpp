@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/hosts.h"
 
 namespace muster::identity {
 namespace {
@@ -19,7 +20,7 @@ Duration take(Instant& full, Instant now, unsigned burst, Duration refill) {
 }  // namespace
 
 Duration Attempts::wait(const std::string& address, Instant now) {
-  const auto found = by_address_.find(address);
+  const auto found = by_address_.find(client_of(address));
   if (found == by_address_.end()) return Duration{0};
   Instant full = found->second.full;
   const Duration wait = take(full, now, options_.burst, options_.refill);
@@ -29,15 +30,16 @@ Duration Attempts::wait(const std::string& address, Instant now) {
 
 Attempts::Failure Attempts::failed(const std::string& address, Instant now) {
   ++failures_;
-  auto found = by_address_.find(address);
+  const std::string client = client_of(address);
+  auto found = by_address_.find(client);
   if (found == by_address_.end()) {
     make_room();
-    found = by_address_.emplace(address, Bucket{}).first;
+    found = by_address_.emplace(client, Bucket{}).first;
   } else {
     by_use_.erase(found->second.used);
   }
   found->second.used = ++uses_;
-  by_use_.emplace(uses_, address);
+  by_use_.emplace(uses_, client);
   const Duration wait = take(found->second.full, now, options_.burst, options_.refill);
   if (wait > Duration{0}) {  // and nothing is taken from the others
     ++suppressed_;

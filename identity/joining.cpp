@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hosts.h"
+#include "base/ip_address.h"
 #include "base/problem.h"
 #include "identity/clock.h"
 #include "identity/token.h"
@@ -43,7 +45,7 @@ std::vector<std::string> hosts_of(const ClusterState& state, const NodeName& nod
     const bool taken = std::find(hosts.begin(), hosts.end(), host) != hosts.end();
     if (host.empty() || host.size() > 63 || taken || of_another(state, node, host)) continue;
     if (state.nodes.contains(host) || state.certificates.contains(host)) continue;
-    hosts.push_back(host);
+    add_host(hosts, host);
   }
   return hosts;
 }
@@ -54,6 +56,11 @@ bool reads_as_address(std::string_view name) {
   const bool hex = last.starts_with("0x");
   if (hex) last.remove_prefix(2);
   return last.find_first_not_of(hex ? "0123456789abcdef" : "0123456789") == std::string_view::npos;
+}
+
+// IPv6 in the one spelling by which a neighbour's address is known.
+bool is_address(const std::string& host) {
+  return is_ipv6(host) ? parse_ip(host) && plain_host(host) == host : reads_as_address(host);
 }
 
 SignOrder order_of(const ClusterState& state, const AuthorityRecord& authority,
@@ -172,9 +179,8 @@ Result<Issue> admit_renewal(const ClusterState& state, const PeerIdentity& peer,
   }
   const auto node = state.nodes.find(peer.name);
   const bool registered = node != state.nodes.end() && node->second.info.rpc.host == asked.host;
-  const std::vector<std::string> hosts = registered && reads_as_address(asked.host)
-                                             ? std::vector{asked.host}
-                                             : std::vector<std::string>{};
+  const std::vector<std::string> hosts =
+      registered && is_address(asked.host) ? std::vector{asked.host} : std::vector<std::string>{};
   const NodeRole role = known->second.role;
   return Issue{order_of(state, *authority, asked.request, {issuer.cluster, peer.name, role}, hosts,
                         issuer, now),

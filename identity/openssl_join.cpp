@@ -125,6 +125,7 @@ Result<std::string> post_pinned(const PinnedPost& post) {
   SSL_CTX_set_cert_verify_callback(context.get(), verify, &expected);
   const auto socket = dial(post.to, post.from, kConnectPatience);
   if (!socket) {
+    if (socket.error().code == Code::InvalidArgument) return tl::unexpected<Error>(socket.error());
     return fail(Code::Unavailable, "no master answers HTTPS at " + post.to.text() + ": " +
                                        socket.error().text + ": " + kWhomToAsk);
   }

@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/hosts.h"
+
 namespace muster::identity {
 namespace {
 
@@ -55,11 +57,16 @@ Result<int> dial(const Address& to, const std::string& own, Duration patience) {
   const Addresses all = look_up(to.host, std::to_string(to.port), 0);
   if (all == nullptr) return fail(Code::Unavailable, to.host + " is no host that is known here");
   int error = 0;
+  const int kind = own.empty() ? AF_UNSPEC : is_ipv6(own) ? AF_INET6 : AF_INET;
   for (const std::string& from : {own, std::string()}) {
     for (const addrinfo* one = all.get(); one != nullptr; one = one->ai_next) {
+      if (kind != AF_UNSPEC && one->ai_family != kind) continue;
       const int made =
           socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, one->ai_protocol);
-      if (made < 0) continue;
+      if (made < 0) {
+        error = errno;
+        continue;
+      }
       error = bind_to(made, one->ai_family, from);
       if (error == 0) error = connect_to(made, *one, patience);
       if (error == 0) return made;
@@ -67,7 +74,12 @@ Result<int> dial(const Address& to, const std::string& own, Duration patience) {
     }
     if (own.empty()) break;
   }
-  return fail(Code::Unavailable, std::strerror(error));
+  if (error != 0) return fail(Code::Unavailable, std::strerror(error));
+  return fail(Code::InvalidArgument,
+              to.host + " has no address of " + (kind == AF_INET6 ? "IPv6" : "IPv4") + ", as " +
+                  own +
+                  " is: a certificate is for the address that the master sees, so name a master by "
+                  "one of that kind");
 }
 
 }  // namespace muster::identity

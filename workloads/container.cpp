@@ -8,6 +8,9 @@
 #include <tuple>
 #include <utility>
 
+#include "base/hosts.h"
+#include "base/ip_address.h"
+
 namespace muster::workloads {
 namespace {
 
@@ -34,13 +37,6 @@ std::optional<T> number(std::string_view text) {
   return value;
 }
 
-bool numeric_ipv4(std::string_view text) {
-  const auto parts = split(text, '.');
-  return parts.size() == 4 && std::all_of(parts.begin(), parts.end(), [](std::string_view part) {
-           return part.size() <= 3 && number<std::uint8_t>(part).has_value();
-         });
-}
-
 bool absolute(std::string_view path) {
   return path.starts_with('/') && path.size() <= kTextBytesMax && one_line_text(path);
 }
@@ -64,7 +60,7 @@ Result<PublishedPort> parse_published_port(std::string_view text) {
     return fail(Code::InvalidArgument,
                 in_quotes(text) +
                     " is not a published port: write \"8080:80\", the node's and the container's, "
-                    "\"127.0.0.1:8080:80\" or \"8080:80/udp\"");
+                    "\"127.0.0.1:8080:80\", \"[::1]:8080:80\" or \"8080:80/udp\"");
   };
   PublishedPort port;
   std::string_view rest = text;
@@ -74,12 +70,18 @@ Result<PublishedPort> parse_published_port(std::string_view text) {
     port.udp = protocol == "udp";
     rest = rest.substr(0, slash);
   }
-  std::vector<std::string_view> parts = split(rest, ':');
-  if (parts.size() == 3) {
-    if (!numeric_ipv4(parts.front())) return refuse();
-    port.address = parts.front();
-    parts.erase(parts.begin());
+  const std::size_t last = rest.rfind(':');
+  if (last != rest.find(':')) {  // an address comes first
+    const std::string_view address = rest.substr(0, rest.rfind(':', last - 1));
+    if (address.starts_with('[') || address.find("::") != std::string_view::npos) {
+      const std::string why = brackets_problem(rest.substr(0, last));
+      if (!why.empty()) return fail(Code::InvalidArgument, in_quotes(text) + " " + why);
+    }
+    port.address = plain_host(address);
+    if (!parse_ip(port.address) || is_ipv6(address) != address.starts_with('[')) return refuse();
+    rest.remove_prefix(address.size() + 1);
   }
+  const std::vector<std::string_view> parts = split(rest, ':');
   if (parts.size() != 2) return refuse();
   port.node = number<std::uint16_t>(parts[0]).value_or(0);
   port.container = number<std::uint16_t>(parts[1]).value_or(0);

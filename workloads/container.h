@@ -15,13 +15,13 @@
 namespace muster::workloads {
 
 struct PublishedPort {
-  std::string address;     // of the node, numeric IPv4; empty: every one
+  std::string address;     // of the node, numeric and plain; empty: every one
   std::uint16_t node = 0;  // the port there
   std::uint16_t container = 0;
   bool udp = false;
   bool operator==(const PublishedPort&) const = default;
 };
-// "8080:80", "127.0.0.1:8080:80", "8080:80/udp". InvalidArgument says what to write.
+// "8080:80", "127.0.0.1:8080:80", "[::1]:8080:80", "8080:80/udp". The error says what to write.
 [[nodiscard]] Result<PublishedPort> parse_published_port(std::string_view text);
 
 struct Volume {

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/hosts.h"
 #include "base/ids.h"
 #include "base/quantity.h"
 #include "workloads/container.h"
@@ -315,8 +316,10 @@ class Check {
     if (spec.port == 0 && spec_.port == 0) {
       add(path + ".port", "is missing, and the workload has no port either: set one of them");
     }
-    if (!spec.host.empty() && !valid_host(spec.host)) {
-      add(path + ".host", in_quotes(spec.host) + " is not a host name or numeric IPv4 address");
+    if (const std::string why = ipv6_problem(spec.host); !why.empty()) {
+      add(path + ".host", in_quotes(spec.host) + " " + why);
+    } else if (!spec.host.empty() && !valid_host(spec.host)) {
+      add(path + ".host", in_quotes(spec.host) + " is not a host name or numeric address");
     }
   }
 
@@ -402,6 +405,7 @@ bool valid_label_value(std::string_view value) {
 }
 
 bool valid_host(std::string_view host) {
+  if (is_ipv6(host)) return ipv6_problem(host).empty();
   return host.size() <= kHostBytesMax && alphanumeric_ends(host) && only(host, ".-");
 }
 

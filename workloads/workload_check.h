@@ -40,7 +40,7 @@ inline constexpr std::size_t kHeadersMax = 32;
 [[nodiscard]] bool valid_label_key(std::string_view key);
 // 1..256 bytes of text on one line, no blank at either end.
 [[nodiscard]] bool valid_label_value(std::string_view value);
-// A numeric IPv4 address or a host name: 1..253 of [A-Za-z0-9.-], first and last alphanumeric.
+// A numeric address or a host name: 1..253 of [A-Za-z0-9.-], first and last alphanumeric.
 [[nodiscard]] bool valid_host(std::string_view host);
 // An HTTP header that cannot break out of its line: RFC 9110 token, and text without line ends.
 [[nodiscard]] bool valid_header(std::string_view name, std::string_view value);

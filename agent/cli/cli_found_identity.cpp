@@ -10,6 +10,7 @@
 
 #include "agent/config/identity_config.h"
 #include "agent/net/posix_clock.h"
+#include "base/hosts.h"
 #include "base/key_value.h"
 #include "identity/clock.h"
 #include "identity/joining.h"
@@ -36,10 +37,7 @@ void record(ClusterState& state, const NodeName& self, CertificateRecord now, Wa
 
 std::vector<std::string> hosts_of(const Config& config) {
   std::vector<std::string> hosts = identity::own_hosts(config.node.name);
-  const std::string advertised = config.advertised_host();
-  if (std::find(hosts.begin(), hosts.end(), advertised) == hosts.end()) {
-    hosts.push_back(advertised);
-  }
+  add_host(hosts, config.advertised_host());
   return hosts;
 }
 

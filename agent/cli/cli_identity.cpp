@@ -15,7 +15,8 @@
 #include "agent/cli/cli_init.h"
 #include "agent/cli/cli_output.h"
 #include "agent/cli/text_table.h"
-#include "agent/runtime/posix_address.h"
+#include "base/hosts.h"
+#include "base/ip_address.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 
@@ -119,15 +120,22 @@ void add_tokens(CLI::App& app, Chosen& chosen) {
 // Looked at before a master is asked, who would take a use of the token.
 void add_advertise(CLI::App& to, std::string& address) {
   const CLI::Validator is_address(
-      [](const std::string& text) {
-        if (is_ipv4(text) && text != "0.0.0.0") return std::string();
-        return in_quotes(text) + " is not an IPv4 address of this machine: write one without a " +
-               "port, such as 10.0.0.2";
+      [](std::string& text) {
+        const std::string host = plain_host(text);
+        if (const std::string why = ipv6_problem(host); !why.empty()) {
+          return in_quotes(text) + " " + why;
+        }
+        if (!parse_ip(host) || is_everywhere(host)) {
+          return in_quotes(text) + " is not an address of this machine: write one without a " +
+                 "port, such as 10.0.0.2 or fd00::2";
+        }
+        text = host;
+        return std::string();
       },
       "");
-  to.add_option("--advertise", address, "IPv4 address to listen on and be reached at")
+  to.add_option("--advertise", address, "IPv4 or IPv6 address to listen on and be reached at")
       ->required()
-      ->check(is_address);
+      ->transform(is_address);
 }
 
 void add_init(CLI::App& app, Chosen& chosen) {

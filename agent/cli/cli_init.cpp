@@ -10,6 +10,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/posix_address.h"
 #include "agent/runtime/posix_own_identity.h"
+#include "base/hosts.h"
 #include "health/membership/keyring_file.h"
 #include "identity/joining.h"
 #include "identity/openssl_authority.h"
@@ -40,7 +41,7 @@ Result<std::map<std::string, std::string>> first_identity(const InitArguments& f
   order.request = made->request;
   order.name = {from.cluster, from.name, NodeRole::Master};
   order.hosts = identity::own_hosts(from.name);
-  if (from.advertise != "127.0.0.1") order.hosts.push_back(from.advertise);
+  add_host(order.hosts, from.advertise);
   order.now = now;
   const auto certificate = identity::sign(order);
   if (!certificate) return tl::unexpected<Error>(certificate.error());

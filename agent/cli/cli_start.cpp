@@ -19,6 +19,7 @@
 #include "agent/runtime/node_options.h"
 #include "agent/runtime/sd_journal.h"
 #include "agent/runtime/spdlog_journal.h"
+#include "base/hosts.h"
 #include "base/version.h"
 #include "workloads/yaml_workload.h"
 
@@ -76,7 +77,7 @@ Config dev_config(const AgentArguments& arguments) {
   config.leave_on_terminate = true;
   config.alerts.receivers.clear();
   set_roots(config.metrics, arguments);
-  if (!arguments.address.empty()) config.listen.address = arguments.address;
+  if (!arguments.address.empty()) config.listen.address = plain_host(arguments.address);
   if (arguments.gossip_port != 0) config.listen.gossip_port = arguments.gossip_port;
   if (arguments.rpc_port != 0) config.listen.rpc_port = arguments.rpc_port;
   if (arguments.http_port != 0) config.listen.http_port = arguments.http_port;

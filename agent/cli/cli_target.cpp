@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agent/config/yaml_config.h"
+#include "base/hosts.h"
 #include "base/ids.h"
 
 namespace muster::agent {
@@ -85,8 +86,7 @@ bool listens(const std::string& address) {
 
 // Where the agent that this file starts is reached on its own machine.
 std::string address_here(const Config& config) {
-  const bool everywhere = config.listen.address == "0.0.0.0";
-  return Address{everywhere ? "127.0.0.1" : config.listen.address, config.listen.http_port}.text();
+  return Address{reached_here(config.listen.address), config.listen.http_port}.text();
 }
 
 void look_into_config(Target& target) {
@@ -122,9 +122,9 @@ Status resolve(Target& target) {
   if (target.plain) address.erase(0, 7);
   if (target.https) address.erase(0, 8);
   if (address.ends_with('/')) address.pop_back();
-  if (const auto parsed = parse_address(address); !parsed) {
-    return fail(Code::InvalidArgument, "--address: " + parsed.error().text);
-  }
+  const auto parsed = parse_address(address);
+  if (!parsed) return fail(Code::InvalidArgument, "--address: " + parsed.error().text);
+  if (address.starts_with('[')) address = parsed->text();
   look_into_config(target);
   return {};
 }

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <set>
 #include <utility>
 
 #include "agent/config/failover_config.h"
 #include "agent/config/membership_settings.h"
+#include "base/hosts.h"
+#include "base/ip_address.h"
 #include "base/quantity.h"
 #include "health/membership/swim_profile.h"
 #include "workloads/workload_check.h"
@@ -25,27 +26,23 @@ constexpr std::size_t kReceiversMax = 16;
 constexpr std::size_t kUrlBytesMax = 2048;
 constexpr std::size_t kSocketBytesMax = 107;  // unix(7)
 constexpr std::size_t kPathBytesMax = 1024;
-constexpr std::string_view kAnyHost = "0.0.0.0";
 constexpr std::uint32_t kCpuMillisMax = 1'000'000'000;             // parse_cpu()'s own
 constexpr std::uint64_t kMemoryBytesMax = std::uint64_t{1} << 50;  // 1 PiB
 
-bool numeric_ipv4(std::string_view text) {
-  int numbers = 0;
-  const char* at = text.data();
-  const char* const end = text.data() + text.size();
-  while (true) {
-    unsigned value = 0;
-    const auto [next, error] = std::from_chars(at, end, value);
-    const bool leading_zero = next - at > 1 && *at == '0';
-    if (error != std::errc{} || value > 255 || leading_zero) return false;
-    if (++numbers == 4) return next == end;
-    if (next == end || *next != '.') return false;
-    at = next + 1;
-  }
+bool on_loopback(const std::string& address) { return parse_ip(address) && is_loopback(address); }
+
+// Whoever listens at `wide` is at `host`, too.
+bool covers(const std::string& wide, const std::string& host) {
+  return wide == host || wide == "::" || (wide == "0.0.0.0" && !is_ipv6(host));
 }
 
-bool on_loopback(const std::string& address) {
-  return numeric_ipv4(address) && is_loopback(address);
+// What is wrong with an address of IPv6 in it. A zone may be there: it is this node's own.
+std::string url_problem(std::string_view behind_scheme) {
+  std::string_view at = behind_scheme.substr(0, behind_scheme.find_first_of("/?#"));
+  at.remove_prefix(at.rfind('@') + 1);  // npos + 1 is 0
+  const bool zoned = at.starts_with('[') && at.find('%') < at.find(']') && at.find(']') < at.size();
+  const std::string why = zoned ? "" : brackets_problem(at);
+  return why.empty() ? why : in_quotes(at) + " " + why;
 }
 
 class Check {
@@ -94,8 +91,15 @@ class Check {
     if (!valid_host(value.host) || value.port == 0) {
       add(std::move(path), in_quotes(value.text()) +
                                " is not an address: write host:port, with a host name or a numeric "
-                               "IPv4 address and a port from 1 to 65535");
+                               "address and a port from 1 to 65535");
     }
+  }
+  // False: it is none, and that is said.
+  bool numeric(std::string path, const std::string& host, const std::string& example) {
+    std::string why = ipv6_problem(host);
+    if (why.empty() && !parse_ip(host)) why = "is not a numeric address, such as " + example;
+    if (!why.empty()) add(std::move(path), in_quotes(host) + " " + why);
+    return why.empty();
   }
   void absolute_path(std::string path, const std::string& value) {
     if (value.starts_with('/') && value.size() <= kPathBytesMax && one_line_text(value)) return;
@@ -166,17 +170,16 @@ class Check {
   void door() {
     const Address& at = config_.metrics.listen;
     if (at.host.empty()) return;
-    if (!numeric_ipv4(at.host)) {
-      add("metrics.listen", in_quotes(at.host) + " is not a numeric IPv4 address, such as 0.0.0.0");
-    } else if (config_.door_must_prove() && config_.metrics.web_config.empty()) {
+    if (numeric("metrics.listen", at.host, "0.0.0.0 or [::]") && config_.door_must_prove() &&
+        config_.metrics.web_config.empty()) {
       add("metrics.listen", at.host +
                                 " can be reached from outside and nobody has to prove who they "
                                 "are: write a metrics.web_config with basic_auth_users, or listen "
                                 "on 127.0.0.1");
     }
     const ListenConfig& own = config_.listen;
-    const bool same_host = at.host == own.address || own.address == kAnyHost || at.host == kAnyHost;
-    const bool meets_loopback = config_.secured() && at.host == "127.0.0.1";  // HTTPS is there, too
+    const bool same_host = covers(at.host, own.address) || covers(own.address, at.host);
+    const bool meets_loopback = config_.secured() && covers(at.host, "127.0.0.1");  // HTTPS, too
     for (const auto& [path, port] : ports_of(own)) {
       const bool shared = same_host || (meets_loopback && port == own.http_port);
       if (shared && at.port == port) {
@@ -185,28 +188,34 @@ class Check {
     }
   }
 
+  void advertised() {
+    const std::string& host = config_.node.address;
+    const std::string& own = config_.listen.address;
+    if (host.empty()) {
+      if (!is_everywhere(own)) return;
+      add("node.address", "is missing: others cannot connect to " + own + ", the listen.address");
+    } else if (const std::string why = ipv6_problem(host); !why.empty()) {
+      add("node.address", in_quotes(host) + " " + why);
+    } else if (!valid_host(host) || is_everywhere(host)) {
+      add("node.address",
+          in_quotes(host) + " is not a host name or numeric address that others can connect to");
+    } else if (parse_ip(host) && own != "::" && is_ipv6(host) != is_ipv6(own)) {
+      add("node.address", host + " is of another kind than " + own +
+                              ", the listen.address: write \"::\" there for IPv4 and IPv6");
+    }
+  }
+
   void listen() {
     const ListenConfig& listen = config_.listen;
-    if (!numeric_ipv4(listen.address)) {
-      add("listen.address", in_quotes(listen.address) +
-                                " is not a numeric IPv4 address, such as "
-                                "127.0.0.1");
-    } else if (!on_loopback(listen.address) && !config_.insecure && !config_.secured()) {
+    const bool listens = numeric("listen.address", listen.address, "127.0.0.1 or ::1");
+    if (listens && !on_loopback(listen.address) && !config_.insecure && !config_.secured()) {
       add("listen.address",
           listen.address +
               " can be reached from outside and nobody has to prove who they are: make a secured "
               "cluster (`muster init`, `muster join`: identity.dir), listen on 127.0.0.1, or pass "
               "--insecure (insecure: true) on a network that you trust");
     }
-    if (listen.address == kAnyHost && config_.node.address.empty()) {
-      add("node.address", "is missing: others cannot connect to 0.0.0.0, the listen.address");
-    }
-    const std::string& advertised = config_.node.address;
-    if (!advertised.empty() && (!valid_host(advertised) || advertised == kAnyHost)) {
-      add("node.address", in_quotes(advertised) +
-                              " is not a host name or numeric IPv4 address that others can connect "
-                              "to");
-    }
+    if (listens) advertised();
     const auto ports = ports_of(listen);
     for (std::size_t i = 0; i < ports.size(); ++i) {
       const auto& [path, port] = ports[i];
@@ -362,6 +371,8 @@ class Check {
     if (scheme == 0 || url.size() == scheme || url[scheme] == '/' || url.size() > kUrlBytesMax ||
         !one_line_text(url) || url.find(' ') != std::string::npos) {
       add(path + ".url", in_quotes(url) + " is not a URL that begins with http:// or https://");
+    } else if (std::string why = url_problem(url.substr(scheme)); !why.empty()) {
+      add(path + ".url", std::move(why));
     }
     if (receiver.headers.size() > workloads::kHeadersMax) {
       add(path + ".headers", "more than " + std::to_string(workloads::kHeadersMax));

@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "base/hosts.h"
+
 namespace muster::agent {
 namespace {
 
@@ -21,6 +23,11 @@ std::string yaml_text(std::string_view value) {
   return text + "\"";
 }
 
+// To YAML [fd00::1] is a list, and fd00:: a key.
+std::string yaml_address(const std::string& host, const std::string& text) {
+  return is_ipv6(host) ? yaml_text(text) : text;
+}
+
 }  // namespace
 
 std::string identity_dir(const std::string& data_dir) { return data_dir + "/identity"; }
@@ -31,12 +38,14 @@ std::string config_text(const NewNode& node) {
   if (node.role == NodeRole::Master) text += "role: master\n";
   text += "node:\n  name: " + yaml_text(node.name) + "\n";
   text += "data_dir: " + yaml_text(node.data_dir) + "\n";
-  text += "listen:\n  address: " + node.address + "\n";
+  text += "listen:\n  address: " + yaml_address(node.address, node.address) + "\n";
   text += "identity:\n  dir: " + yaml_text(identity_dir(node.data_dir)) + "\n";
   text += "gossip:\n  keyring: " + yaml_text(identity_dir(node.data_dir) + "/keyring") + "\n";
   if (!node.join.empty()) {
     text += "join:\n";
-    for (const Address& address : node.join) text += "  - " + address.text() + "\n";
+    for (const Address& address : node.join) {
+      text += "  - " + yaml_address(address.host, address.text()) + "\n";
+    }
   }
   text += "masters:\n";
   for (const auto& [name, rpc] : node.masters) {

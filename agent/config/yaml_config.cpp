@@ -7,6 +7,7 @@
 
 #include "agent/config/membership_settings.h"
 #include "agent/config/yaml_metrics.h"
+#include "base/hosts.h"
 #include "base/yaml_reader.h"
 #include "health/membership/swim_profile.h"
 #include "workloads/workload_check.h"
@@ -38,6 +39,10 @@ void read_name(const YamlNode& from, NodeName& out) {
   if (from.read(out)) out = lower_case(out);
 }
 
+void read_host(const YamlNode& from, std::string& out) {
+  if (from.read(out)) out = plain_host(out);
+}
+
 void read_texts(const YamlNode& from, std::size_t max, std::map<std::string, std::string>& out) {
   for (const auto& [name, value] : from.entries(max)) value.read(out[name]);
 }
@@ -50,7 +55,7 @@ void read_node(const YamlNode& from, NodeConfig& out) {
   read_name(from.key("name"), out.name);
   from.key("zone").read(out.zone);
   read_texts(from.key("labels"), workloads::kLabelsMax, out.labels);
-  from.key("address").read(out.address);
+  read_host(from.key("address"), out.address);
   from.key("return_within").read_duration(out.return_within);
   from.key("busy_percent").read_number<std::uint32_t>(out.busy_percent, 0, 100);
   read_texts(from.key("volumes"), workloads::kLabelsMax, out.volumes);
@@ -58,7 +63,7 @@ void read_node(const YamlNode& from, NodeConfig& out) {
 
 void read_listen(const YamlNode& from, ListenConfig& out) {
   constexpr std::uint16_t kPortMin = 1;
-  from.key("address").read(out.address);
+  read_host(from.key("address"), out.address);
   from.key("gossip_port").read_number(out.gossip_port, kPortMin, kPortMax);
   from.key("rpc_port").read_number(out.rpc_port, kPortMin, kPortMax);
   from.key("http_port").read_number(out.http_port, kPortMin, kPortMax);

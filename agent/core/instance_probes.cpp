@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/core/instance.h"
+#include "base/hosts.h"
 #include "base/overloaded.h"
 #include "workloads/container.h"
 
@@ -20,11 +21,13 @@ Duration longest_start(const ProbeSpec& startup) {
 
 // Where a copy takes connections on this port: a container may do so on one address only.
 std::string served_at(const WorkloadSpec& spec, std::uint16_t port, const std::string& node) {
+  std::string found = node;
   for (const workloads::PublishedPort& one : workloads::published_ports(spec)) {
-    const bool everywhere = one.address.empty() || one.address == "0.0.0.0";
-    if (one.node == port && !one.udp && !everywhere) return one.address;
+    if (one.node != port || one.udp || one.address.empty()) continue;
+    if (!is_everywhere(one.address)) return one.address;
+    if (is_ipv6(one.address) != is_ipv6(node)) found = is_ipv6(node) ? "127.0.0.1" : "::1";
   }
-  return node;
+  return found;
 }
 
 // group.check stands for one.

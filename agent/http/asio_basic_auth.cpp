@@ -7,6 +7,7 @@
 
 #include "agent/http/crypt_password.h"
 #include "agent/net/posix_clock.h"
+#include "base/hosts.h"
 #include "identity/openssl_authority.h"
 
 namespace muster::agent {
@@ -91,11 +92,11 @@ void AsioBasicAuth::ask(const std::shared_ptr<const WebConfig>& config,
 void AsioBasicAuth::check(const std::string& hash, const BasicCredentials& shown, bool known,
                           const std::string& digest, const Address& from,
                           const std::shared_ptr<Standing>& standing, Done done) {
-  const auto own = under_way_.find(from.host);
+  const auto own = under_way_.find(client_of(from.host));
   if (waiting_ == kChecksMax || (own != under_way_.end() && own->second == kChecksOfAddressMax)) {
     return done(Verdict::Busy, std::chrono::seconds(1));
   }
-  ++under_way_[from.host];
+  ++under_way_[client_of(from.host)];
   ++waiting_;
   asio::post(worker_, [this, hash, password = shown.password, known, digest, from, standing,
                        done = std::move(done), alive = alive_]() mutable {
@@ -113,7 +114,7 @@ void AsioBasicAuth::checked(const Address& from, const std::string& digest, bool
                             const Done& done) {
   ++checked_;
   --waiting_;
-  const auto own = under_way_.find(from.host);
+  const auto own = under_way_.find(client_of(from.host));
   if (--own->second == 0) under_way_.erase(own);
   if (fits) {
     proved_.remember(digest);

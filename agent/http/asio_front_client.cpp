@@ -6,6 +6,7 @@
 #include "agent/api/api.h"
 #include "agent/http/asio_tls_front.h"
 #include "agent/net/posix_clock.h"
+#include "base/hosts.h"
 
 namespace muster::agent {
 namespace {
@@ -123,7 +124,7 @@ void FrontClient::gather() {
   patience(house_.options.turn_patience);
   waits_for_turn_ = true;
   house_.upstream.acquire(
-      this, request_.done() ? "" : client_->peer().host,
+      this, request_.done() ? "" : client_of(client_->peer().host),
       [self = shared_from_this()](const ConnectionPtr& upstream) { self->on_upstream(upstream); });
 }
 

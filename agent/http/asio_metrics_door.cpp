@@ -17,6 +17,7 @@
 #include "agent/http/plain_http.h"
 #include "agent/net/asio_connection.h"
 #include "agent/net/posix_clock.h"
+#include "base/asio_sockets.h"
 #include "identity/openssl_server_tls.h"
 
 namespace muster::agent {
@@ -102,10 +103,7 @@ class AsioMetricsDoor::Impl {
     });
   }
 
-  [[nodiscard]] Address address() const {
-    const tcp::endpoint at = acceptor_.local_endpoint();
-    return {at.address().to_string(), at.port()};
-  }
+  [[nodiscard]] Address address() const { return plain_address(acceptor_.local_endpoint()); }
   [[nodiscard]] const std::string& text() const { return text_; }
   [[nodiscard]] std::size_t passwords_checked() const { return auth_->checked(); }
   [[nodiscard]] bool shows_passwords() const { return shows_passwords_; }
@@ -118,11 +116,7 @@ class AsioMetricsDoor::Impl {
     if (error) {
       return fail(Code::InvalidArgument, "metrics.listen: " + at + " is not a numeric address");
     }
-    const tcp::endpoint endpoint(ip, options_.listen.port);
-    acceptor_.open(endpoint.protocol(), error);
-    if (!error) acceptor_.set_option(tcp::acceptor::reuse_address(true), error);
-    if (!error) acceptor_.bind(endpoint, error);
-    if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
+    error = listen_at(acceptor_, tcp::endpoint(ip, options_.listen.port));
     if (!error) return {};
     const std::string next = error == asio::error::address_in_use
                                  ? "; does an exporter run there? Stop it or set another "

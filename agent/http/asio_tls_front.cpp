@@ -15,6 +15,7 @@
 #include "agent/http/plain_http.h"
 #include "agent/net/asio_connection.h"
 #include "agent/net/posix_clock.h"
+#include "base/asio_sockets.h"
 #include "base/problem.h"
 #include "identity/openssl_tls.h"
 
@@ -47,7 +48,7 @@ class AsioTlsFront::Impl {
         acceptor_(io_),
         also_(io_),
         sweep_timer_(io_),
-        handshakes_(std::make_unique<AsioHandshakes>(io_)),
+        handshakes_(tls_ != nullptr ? std::make_unique<AsioHandshakes>(io_) : nullptr),
         upstream_(io_, options_.server, options_.connections),
         scratch_(kScratchBytes),
         house_{options_, upstream_, scratch_,
@@ -94,21 +95,16 @@ class AsioTlsFront::Impl {
 
  private:
   static Address address_of(const tcp::acceptor& acceptor) {
-    const tcp::endpoint at = acceptor.local_endpoint();
-    return {at.address().to_string(), at.port()};
+    return plain_address(acceptor.local_endpoint());
   }
 
-  static Status listen_on(tcp::acceptor& acceptor, const Address& address) {
+  Status listen_on(tcp::acceptor& acceptor, const Address& address) {
     const auto at = endpoint_of(address);
     if (!at) return tl::unexpected<Error>(at.error());
-    asio::error_code error;
-    acceptor.open(at->protocol(), error);
-    if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
-    if (!error) acceptor.bind(*at, error);
-    if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
+    const asio::error_code error = listen_at(acceptor, *at);
     if (!error) return {};
-    return fail(Code::Unavailable, "cannot serve HTTPS on " + address.text() + ": " +
-                                       error.message() +
+    const std::string what = tls_ != nullptr ? "cannot serve HTTPS on " : "cannot serve HTTP on ";
+    return fail(Code::Unavailable, what + address.text() + ": " + error.message() +
                                        "; is another agent running there? Stop it or set another "
                                        "listen.http_port");
   }
@@ -132,6 +128,10 @@ class AsioTlsFront::Impl {
       return;
     }
     set_options(connection->socket);
+    if (tls_ == nullptr) {
+      connection->channel.emplace(connection->socket.native_handle());
+      return serve(connection, from);
+    }
     connection->channel.emplace(connection->socket.native_handle(),
                                 tls_->begin(identity::TlsEnd::HttpServer));
     handshakes_->begin(connection, [this, connection, from](const auto& refused) {
@@ -147,13 +147,14 @@ class AsioTlsFront::Impl {
   void serve(const ConnectionPtr& connection, const Address& from) {
     std::vector<std::pair<std::string, std::string>> claims{{"X-Muster-Front", options_.secret},
                                                             {"X-Muster-Peer-Address", from.host}};
-    if (const auto user = identity::user_of(connection->channel->tls())) {
+    const ssl_st* const session = connection->channel->tls();
+    if (const auto user = session != nullptr ? identity::user_of(session) : std::nullopt) {
       if (!one_line_text(user->name) || !one_line_text(user->cluster)) {
         on_dropped_({"tls_wrong_kind", "a certificate with a name that no field can carry", from});
         return connection->shut();
       }
       // Its handshake may have begun before another authority came to be trusted.
-      if (!tls_->trusts(connection->channel->tls())) return connection->shut();
+      if (!tls_->trusts(session)) return connection->shut();
       claims.emplace_back("X-Muster-Peer-Name", user->name);
       claims.emplace_back("X-Muster-Peer-Role", to_text(user->role));
       claims.emplace_back("X-Muster-Peer-Serial", user->serial);
@@ -170,7 +171,7 @@ class AsioTlsFront::Impl {
     const Instant now = control_now();
     upstream_.close_idle(now);
     const auto clients = clients_;  // ending takes them out of it
-    const std::uint64_t generation = tls_->generation();
+    const std::uint64_t generation = tls_ != nullptr ? tls_->generation() : trusted_;
     const bool other_authorities = std::exchange(trusted_, generation) != generation;
     for (const auto& [key, client] : clients) {
       if (other_authorities && !tls_->trusts(client->tls())) {

@@ -5,6 +5,8 @@
 // speak TLS 1.3 itself, with a secret that proves that it came through here and with who sent it.
 // Heads are parsed strictly and written anew (agent/net/http_head.h). Requests of many clients take
 // turns on few connections, so that a client that only keeps its connection holds no thread.
+//
+// That server knows no IPv6 either: a plain agent that listens there has a front without TLS.
 #pragma once
 
 #include <cstdint>
@@ -42,7 +44,8 @@ class AsioTlsFront {
 
   static constexpr std::size_t kClientsMax = 2048;
 
-  // Listens at once. Fails when the address cannot be bound, naming it and the way out.
+  // Listens at once. Fails when the address cannot be bound, naming it and the way out. Without
+  // `tls` it speaks plain HTTP.
   [[nodiscard]] static Result<std::unique_ptr<AsioTlsFront>> open(
       FrontOptions options, std::shared_ptr<const identity::OpensslTls> tls, OnDropped on_dropped);
   // Ends every connection and joins its threads.

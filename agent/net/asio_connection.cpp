@@ -5,6 +5,8 @@
 
 #include <asio/post.hpp>
 
+#include "base/asio_sockets.h"
+
 namespace muster::agent {
 
 using asio::ip::tcp;
@@ -82,7 +84,7 @@ void Connection::await(Channel::Outcome wanted, std::function<void(const asio::e
 Address Connection::peer() const {
   asio::error_code error;
   const tcp::endpoint at = socket.remote_endpoint(error);
-  return error ? Address{} : Address{at.address().to_string(), at.port()};
+  return error ? Address{} : plain_address(at);
 }
 
 // --- handshakes ---

@@ -13,6 +13,7 @@
 
 #include "agent/net/asio_connection.h"
 #include "agent/net/frame_head.h"
+#include "base/asio_sockets.h"
 #include "base/wire/protobuf_codec.h"
 #include "identity/openssl_tls.h"
 
@@ -77,11 +78,7 @@ class AsioRpc::Impl {
       return fail(Code::InvalidArgument, "cannot listen for RPC on " + address.text() +
                                              ": not a numeric address; set listen.address");
     }
-    const tcp::endpoint endpoint(ip, address.port);
-    acceptor_->open(endpoint.protocol(), error);
-    if (!error) acceptor_->set_option(tcp::acceptor::reuse_address(true), error);
-    if (!error) acceptor_->bind(endpoint, error);
-    if (!error) acceptor_->listen(asio::socket_base::max_listen_connections, error);
+    error = listen_at(*acceptor_, tcp::endpoint(ip, address.port));
     if (error) {
       return fail(Code::Unavailable, "cannot listen for RPC on " + address.text() + ": " +
                                          error.message() +
@@ -97,7 +94,7 @@ class AsioRpc::Impl {
     streams_[id] = stream;
     asio::error_code error;
     const auto ip = asio::ip::make_address(to.host, error);
-    if (!error) return connect_to(id, stream, tcp::endpoint(ip, to.port));
+    if (!error) return connect_to(id, stream, {ip});
     auto resolver = std::make_shared<tcp::resolver>(io_);
     resolver->async_resolve(to.host, std::to_string(to.port),
                             [this, id, stream, resolver](const asio::error_code& failed,
@@ -106,7 +103,7 @@ class AsioRpc::Impl {
                               if (failed || all.empty()) {
                                 return end(id, "cannot resolve: " + failed.message());
                               }
-                              connect_to(id, stream, all.begin()->endpoint());
+                              connect_to(id, stream, each_kind_of(all));
                             });
   }
 
@@ -160,10 +157,7 @@ class AsioRpc::Impl {
 
   [[nodiscard]] std::size_t streams() const { return streams_.size(); }
   [[nodiscard]] Traffic traffic() const { return traffic_; }
-  [[nodiscard]] Address address() const {
-    const tcp::endpoint at = acceptor_->local_endpoint();
-    return {at.address().to_string(), at.port()};
-  }
+  [[nodiscard]] Address address() const { return plain_address(acceptor_->local_endpoint()); }
 
  private:
   // Asks the stream first: what the loop still has for one may come when all of this has gone.
@@ -178,9 +172,9 @@ class AsioRpc::Impl {
   }
 
   // --- becoming a stream ---
-  void connect_to(StreamId id, const StreamPtr& stream, const tcp::endpoint& to) {
-    stream->socket.async_connect(to, [this, id, stream](const asio::error_code& error) {
-      if (!is_current(id, stream)) return;
+  void connect_to(StreamId id, const StreamPtr& stream, const EachKind& to) {
+    auto wanted = [this, id, stream] { return is_current(id, stream); };
+    auto connected = [this, id, stream](const asio::error_code& error) {
       if (error == asio::error::connection_refused && handlers_.on_nobody_listens) {
         handlers_.on_nobody_listens(id);
       }
@@ -200,7 +194,8 @@ class AsioRpc::Impl {
         drop(stream, "tls_wrong_kind", peer.error().text);
         end(id, peer.error().text);
       });
-    });
+    };
+    connect_either(stream->socket, to, stream->at.port, std::move(wanted), std::move(connected));
   }
 
   void opened(StreamId id, const StreamPtr& stream, const Peer& peer) {

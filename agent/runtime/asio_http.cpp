@@ -13,6 +13,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_logs.h"
 #include "agent/runtime/spdlog_journal.h"
+#include "base/hosts.h"
 #include "identity/join_json.h"
 #include "identity/openssl_authority.h"
 #include "identity/openssl_certificate.h"
@@ -42,9 +43,7 @@ Result<NewSecret> new_secret(const ClusterState& state, const TokenRecord& token
 
 // Commands on this node ask there, unless they are told otherwise.
 bool leaves_loopback_out(const Address& listen) {
-  asio::error_code error;
-  const auto ip = asio::ip::make_address(listen.host, error);
-  return !error && !ip.is_loopback() && !ip.is_unspecified();
+  return !is_loopback(listen.host) && !is_everywhere(listen.host);
 }
 
 }  // namespace
@@ -273,14 +272,16 @@ Status AsioHttp::open_server() {
   audit_ = std::move(*audit);
   const Address listen{behind_.config.listen.address, behind_.config.listen.http_port};
   CivetwebServer::Options options;
-  if (tls) options.front = identity::sha256(identity::random_bytes(32));
-  auto server = CivetwebServer::open(tls ? Address{"127.0.0.1", 0} : listen, http_ports(), options);
+  const bool fronted = tls || is_ipv6(listen.host);
+  if (fronted) options.front = identity::sha256(identity::random_bytes(32));
+  auto server =
+      CivetwebServer::open(fronted ? Address{"127.0.0.1", 0} : listen, http_ports(), options);
   if (!server) return tl::unexpected<Error>(server.error());
   server_ = std::move(*server);
-  if (!tls) return {};
+  if (!fronted) return {};
   FrontOptions front;
   front.listen = listen;
-  if (leaves_loopback_out(listen)) front.also = Address{"127.0.0.1", listen.port};
+  if (tls && leaves_loopback_out(listen)) front.also = Address{"127.0.0.1", listen.port};
   front.server = server_->address();
   front.connections = CivetwebServer::kThreads;
   front.secret = options.front;

@@ -78,7 +78,7 @@ class AsioHttp {
   Behind behind_;
   std::unique_ptr<PosixAudit> audit_;
   std::unique_ptr<CivetwebServer> server_;
-  std::unique_ptr<AsioTlsFront> front_;    // null: there is no identity
+  std::unique_ptr<AsioTlsFront> front_;    // null: plain, and IPv4
   std::unique_ptr<AsioMetricsDoor> door_;  // null: metrics.listen is not set
   AsioHeldReads held_reads_;
   AsioPlans plans_;

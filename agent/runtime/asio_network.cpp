@@ -50,7 +50,8 @@ Status AsioNetwork::open_gossip(const ListenConfig& listen,
          happened_(ended_ping(sequence, answer));
        },
        [this](const Address& to) { happened_(GossipUnreachable{to}); },
-       [this](health::GossipDrop reason, const Address& from) { dropped(reason, from); }},
+       [this](health::GossipDrop reason, const Address& from) { dropped(reason, from); },
+       [this](const Address& to, const std::string& why) { out_of_reach(to, why); }},
       std::move(sealer));
   if (!gossip) return tl::unexpected(gossip.error());
   gossip_ = std::move(*gossip);
@@ -118,6 +119,12 @@ void AsioNetwork::dropped(health::GossipDrop reason, const Address& from) {
   instruments_.count("muster_gossip_dropped_total", {{"reason", std::string(to_text(reason))}});
   const auto line = drop_notices_.dropped(reason, from, control_now());
   if (line) say(Level::Warning, *line);
+}
+
+void AsioNetwork::out_of_reach(const Address& to, const std::string& why) {
+  if (control_now() < reach_unsaid_until_) return;
+  reach_unsaid_until_ = control_now() + DropNotices::kPause;
+  say(Level::Warning, "gossip cannot be sent to " + to.text() + ": " + why);
 }
 
 void AsioNetwork::say_dropped(std::string_view port, const std::string& reason,

@@ -64,6 +64,7 @@ class AsioNetwork {
   Status open_gossip(const ListenConfig& listen, std::shared_ptr<health::OpensslSealer> sealer);
   Status open_rpc(const ListenConfig& listen, std::shared_ptr<identity::OpensslTls> tls);
   void dropped(health::GossipDrop reason, const Address& from);
+  void out_of_reach(const Address& to, const std::string& why);
 
   asio::io_context& io_;
   collector::Instruments& instruments_;
@@ -71,6 +72,7 @@ class AsioNetwork {
   PacketCounters sent_{instruments_, "sent"};
   PacketCounters received_{instruments_, "received"};
   DropNotices drop_notices_;
+  Instant reach_unsaid_until_{};
   std::unique_ptr<health::AsioGossip> gossip_;
   std::unique_ptr<AsioRpc> rpc_;
   std::atomic<std::size_t> streams_{0};

@@ -18,6 +18,7 @@
 #include "agent/runtime/posix_masters.h"
 #include "agent/runtime/sd_notify.h"
 #include "agent/runtime/spdlog_journal.h"
+#include "base/hosts.h"
 #include "base/sdbus_systemd.h"
 #include "collector/host.h"
 #include "failover/consensus/sqlite_log_store.h"
@@ -133,9 +134,9 @@ constexpr auto kStartPatience = std::chrono::seconds(60);
 
 // Those that this machine has, for people. Load balancers have thousands, and systemd takes no
 // message of more than 4096 bytes.
-std::string own_text() {
+std::string own_text(std::vector<std::string> own, bool with_ipv6) {
   constexpr std::size_t kNamed = 10;
-  const std::vector<std::string> own = own_addresses();
+  if (!with_ipv6) std::erase_if(own, is_ipv6);
   std::string text;
   for (std::size_t at = 0; at < std::min(own.size(), kNamed); ++at) {
     text += (at == 0 ? "" : ", ") + own[at];
@@ -146,8 +147,14 @@ std::string own_text() {
 
 Status await_one(const std::string& key, const std::string& ip) {
   if (ip.empty() || has_address(ip)) return {};
-  const std::string missing =
-      "this machine has no address " + ip + " (" + key + "), only " + own_text();
+  const std::vector<std::string> own = own_addresses();
+  const bool tentative = is_ipv6(ip) && std::find(own.begin(), own.end(), ip) != own.end();
+  if (!tentative && !systemd_listens()) return {};  // whoever started it is told at once
+  const std::string missing = tentative ? "the address " + ip + " (" + key +
+                                              ") is tentative, as long as its link is down " +
+                                              "or another host may have it"
+                                        : "this machine has no address " + ip + " (" + key +
+                                              "), only " + own_text(own, is_ipv6(ip));
   const std::string waits = missing + ": waiting for it";
   say(Level::Warning, waits);
   tell_systemd("STATUS=" + waits + "\n" + more_time(kAddressPatience + kStartPatience));
@@ -193,7 +200,6 @@ Status find_workloads(const Config& config, Prepared& prepared) {
 }  // namespace
 
 Status await_addresses(const Config& config) {
-  if (!systemd_listens()) return {};
   const Status own = await_one("listen.address", config.listen.address);
   return own ? await_one("metrics.listen", config.metrics.listen.host) : own;
 }

@@ -35,7 +35,8 @@ struct Prepared {
 // Where systemd started this agent, a network that comes later than it is waited for, and systemd
 // and the log are told. Fails when an address that `config` listens on is not this machine's after
 // a minute and a half; elsewhere at once, when the port is opened. Ends early when this agent is to
-// end (agent/runtime/posix_held_signals.h), which is a failure, too.
+// end (agent/runtime/posix_held_signals.h), which is a failure, too. A tentative one is always
+// waited for.
 [[nodiscard]] Status await_addresses(const Config& config);
 
 // Makes and locks the data directory, opens and checks what is stored in it, finds the workloads

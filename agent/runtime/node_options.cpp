@@ -2,7 +2,9 @@
 
 #include <vector>
 
+#include "base/hosts.h"
 #include "base/version.h"
+#include "health/membership/gossip_frame.h"
 #include "health/membership/seal_format.h"
 #include "health/membership/swim_profile.h"
 
@@ -59,6 +61,11 @@ NodeOptions node_options(const Config& config, const Circumstances& here) {
   options.master.gather = true;
   options.join = config.seeds();
   options.swim = config.membership.swim;
+  // Routers do not cut up what is too long for IPv6: 1,280 bytes pass everywhere, with its head and
+  // that of UDP.
+  if (is_ipv6(config.listen.address)) {
+    options.swim.datagram_bytes_max = 1280 - 40 - 8 - health::kGossipHeadBytes;
+  }
   // What the core fills is what leaves: the seal comes on top of it.
   if (!config.gossip.keyring.empty()) {
     options.swim.datagram_bytes_max -= health::kSealOverheadBytes;

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstring>
+#include <optional>
 
-#include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
@@ -14,6 +15,7 @@
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/posix_held_signals.h"
+#include "base/ip_address.h"
 #include "base/posix_file.h"
 
 namespace muster::agent {
@@ -27,26 +29,48 @@ Descriptor address_changes() {
   Descriptor changes(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
   sockaddr_nl whose{};
   whose.nl_family = AF_NETLINK;
-  whose.nl_groups = RTMGRP_IPV4_IFADDR;
+  whose.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
   const auto* const at = reinterpret_cast<const sockaddr*>(&whose);
   if (!changes.good() || ::bind(changes.get(), at, sizeof whose) != 0) return Descriptor();
   return changes;
 }
 
-}  // namespace
-
-bool is_ipv4(const std::string& text) {
-  in_addr numeric{};
-  return ::inet_pton(AF_INET, text.c_str(), &numeric) == 1;
-}
-
-bool has_address(const std::string& ip) {
-  sockaddr_in at{};
-  at.sin_family = AF_INET;
-  if (::inet_pton(AF_INET, ip.c_str(), &at.sin_addr) != 1) return true;
-  const Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+template <class At>
+bool can_bind(int family, const At& at) {
+  const Descriptor socket(::socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   const auto* const address = reinterpret_cast<const sockaddr*>(&at);
   return ::bind(socket.get(), address, sizeof at) == 0 || errno != EADDRNOTAVAIL;
+}
+
+std::optional<IpAddress> ip_of(const sockaddr& at) {
+  IpAddress ip;
+  if (at.sa_family == AF_INET) {
+    std::memcpy(ip.bytes.data(), &reinterpret_cast<const sockaddr_in&>(at).sin_addr, ip.size());
+    return ip;
+  }
+  if (at.sa_family != AF_INET6) return std::nullopt;
+  const auto& six = reinterpret_cast<const sockaddr_in6&>(at);
+  if (six.sin6_scope_id != 0) return std::nullopt;
+  ip.six = true;
+  std::memcpy(ip.bytes.data(), &six.sin6_addr, ip.size());
+  return ip;
+}
+
+}  // namespace
+
+bool has_address(const std::string& ip) {
+  const auto numeric = parse_ip(ip);
+  if (!numeric) return true;
+  if (numeric->six) {
+    sockaddr_in6 at{};
+    at.sin6_family = AF_INET6;
+    std::memcpy(&at.sin6_addr, numeric->bytes.data(), sizeof at.sin6_addr);
+    return can_bind(AF_INET6, at);
+  }
+  sockaddr_in at{};
+  at.sin_family = AF_INET;
+  std::memcpy(&at.sin_addr, numeric->bytes.data(), sizeof at.sin_addr);
+  return can_bind(AF_INET, at);
 }
 
 std::vector<std::string> own_addresses() {
@@ -54,11 +78,8 @@ std::vector<std::string> own_addresses() {
   ifaddrs* first = nullptr;
   if (::getifaddrs(&first) != 0) return found;
   for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
-    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET) continue;
-    const auto* const address = reinterpret_cast<const sockaddr_in*>(one->ifa_addr);
-    std::array<char, INET_ADDRSTRLEN> text{};
-    ::inet_ntop(AF_INET, &address->sin_addr, text.data(), text.size());
-    found.emplace_back(text.data());
+    if (one->ifa_addr == nullptr) continue;
+    if (const auto ip = ip_of(*one->ifa_addr)) found.push_back(ip->text());
   }
   ::freeifaddrs(first);
   return found;

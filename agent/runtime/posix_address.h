@@ -10,11 +10,10 @@
 
 namespace muster::agent {
 
-// A numeric IPv4 address, without a port.
-[[nodiscard]] bool is_ipv4(const std::string& text);
-// Whether one can listen there. True of what is no numeric IPv4 address: who listens says so.
+// Whether one can listen there. True of what is no numeric address: who listens says so.
 [[nodiscard]] bool has_address(const std::string& ip);
-// Those that it has, in the order of its interfaces.
+// Those that it has, in the order of its interfaces, but link-local ones of IPv6. Among them are
+// tentative ones, where one cannot listen: the kernel still looks whether another host has them.
 [[nodiscard]] std::vector<std::string> own_addresses();
 // Blocks until it has this one. False: it did not get it in time, or this agent is to end
 // (held_end() of agent/runtime/posix_held_signals.h).

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/hosts.h"
 #include "base/ids.h"
 #include "base/posix_file.h"
 
@@ -64,8 +65,7 @@ workloads::Seclusion seclusion(const Config& config) {
 
 // As `muster --address` takes it, and from this machine.
 std::string http_address(const Config& config) {
-  const bool everywhere = config.listen.address == "0.0.0.0";
-  const Address here{everywhere ? "127.0.0.1" : config.listen.address, config.listen.http_port};
+  const Address here{reached_here(config.listen.address), config.listen.http_port};
   return (config.secured() ? "https://" : "") + here.text();
 }
 

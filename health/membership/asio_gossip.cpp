@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,11 +16,13 @@
 #include <asio/steady_timer.hpp>
 #include <asio/write.hpp>
 
+#include "base/asio_sockets.h"
 #include "base/wire/protobuf_codec.h"
 #include "health/membership/asio_names.h"
 #include "health/membership/gossip_frame.h"
 #include "health/membership/openssl_sealer.h"
 #include "health/membership/posix_icmp_errors.h"
+#include "health/membership/protobuf_bodies.h"
 #include "health/membership/seal_format.h"
 
 namespace muster::health {
@@ -33,25 +34,6 @@ using Failure = asio::error_code;
 
 constexpr std::size_t kChunkBytes = std::size_t{64} << 10;
 constexpr Duration kPause = std::chrono::milliseconds(50);  // after an error of a socket of ours
-
-// Its layout is that of the first version, whoever sends it.
-std::string body_of(const gossip::Sync& sync) {
-  return with_head(kGossipMark, gossip::kProtocolMin, encode(sync));
-}
-std::string body_of(char mark, const gossip::Packet& packet) {
-  return with_head(mark, packet.version, encode(packet));
-}
-
-Result<gossip::Packet> packet_of(std::string_view body) {
-  Result<gossip::Packet> packet = decode_packet(body.substr(kGossipHeadBytes));
-  if (packet) packet->version = version_of(body);
-  return packet;
-}
-
-template <class Endpoint>
-Address address_of(const Endpoint& endpoint) {
-  return {endpoint.address().to_string(), endpoint.port()};
-}
 
 }  // namespace
 
@@ -94,6 +76,7 @@ struct AsioGossip::Impl : std::enable_shared_from_this<AsioGossip::Impl> {
   asio::steady_timer datagram_pause;
   asio::steady_timer accept_pause;
   std::array<char, kGossipDatagramMax + 1> buffer{};  // one more shows that there was more
+  asio::ip::address own;                              // that both sockets are bound to
   udp::endpoint source;
   std::map<std::uint64_t, ExchangePtr> accepted;  // by exchange
   std::map<std::uint64_t, ExchangePtr> started;   // tables, by the core's id
@@ -108,12 +91,13 @@ struct AsioGossip::Impl : std::enable_shared_from_this<AsioGossip::Impl> {
   void receive();
   void on_datagram(const Failure& failure, std::size_t bytes);
   void take_datagram(std::string_view bytes, const Address& from);
-  void transmit(const asio::ip::address& address, std::uint16_t port, const std::string& bytes);
+  Failure transmit(const udp::endpoint& to, const std::string& bytes);
+  void explain(const Address& to, const asio::ip::address& at, const Failure& failure);
 
   void accept();
   void on_accept(tcp::socket socket);
   void start(const ExchangePtr& exchange, Duration within);
-  void connect(const ExchangePtr& exchange, const tcp::endpoint& endpoint);
+  void connect(const ExchangePtr& exchange, const EachKind& to);
   void arm(const ExchangePtr& exchange, Duration within);
   void take_unreachable();
   std::map<std::uint64_t, ExchangePtr>& home_of(const Exchange& exchange);
@@ -129,22 +113,17 @@ struct AsioGossip::Impl : std::enable_shared_from_this<AsioGossip::Impl> {
 
 Failure AsioGossip::Impl::bind_both(const asio::ip::address& address, std::uint16_t port,
                                     const char*& what) {
-  Failure failure;
   const udp::endpoint at(address, port);
+  own = address;
   what = "UDP";
-  datagrams.open(at.protocol(), failure);
+  Failure failure = open_for_both(datagrams, at);
   if (!failure) datagrams.bind(at, failure);
   if (!failure) datagrams.non_blocking(true, failure);
   // A kernel that cannot tell of them leaves us with time-outs.
   if (!failure) static_cast<void>(queue_icmp_errors(datagrams.native_handle()));
   if (failure) return failure;
   what = "TCP";
-  const tcp::endpoint same(address, datagrams.local_endpoint().port());
-  acceptor.open(same.protocol(), failure);
-  if (!failure) acceptor.set_option(tcp::acceptor::reuse_address(true), failure);
-  if (!failure) acceptor.bind(same, failure);
-  if (!failure) acceptor.listen(asio::socket_base::max_listen_connections, failure);
-  return failure;
+  return listen_at(acceptor, tcp::endpoint(address, datagrams.local_endpoint().port()));
 }
 
 Status AsioGossip::Impl::bind(const Address& listen) {
@@ -216,7 +195,7 @@ void AsioGossip::Impl::on_datagram(const Failure& failure, std::size_t bytes) {
   if (failure) {  // an ICMP error, of any kind, about an earlier datagram
     take_unreachable();
   } else {
-    take_datagram(std::string_view(buffer.data(), bytes), address_of(source));
+    take_datagram(std::string_view(buffer.data(), bytes), plain_address(source));
   }
   if (!closed) receive();
 }
@@ -230,18 +209,26 @@ void AsioGossip::Impl::take_datagram(std::string_view bytes, const Address& from
   }
   const auto packet = packet_of(*body);
   if (!packet) return handlers.on_dropped(GossipDrop::Malformed, from);
+  names->heard(source.address());
   handlers.on_packet(from, *packet);
 }
 
-void AsioGossip::Impl::transmit(const asio::ip::address& address, std::uint16_t port,
-                                const std::string& bytes) {
+Failure AsioGossip::Impl::transmit(const udp::endpoint& to, const std::string& bytes) {
   Failure failure;  // a lost datagram: the protocol expects those
-  const udp::endpoint to(address, port);
   datagrams.send_to(asio::buffer(bytes), to, 0, failure);
-  if (!failure || failure == asio::error::would_block) return;
+  if (!failure || failure == asio::error::would_block) return {};
   // It may have failed in place of an earlier one, whose ICMP error has come in meanwhile.
   datagrams.send_to(asio::buffer(bytes), to, 0, failure);
   asio::post(context, [self = shared_from_this()] { self->take_unreachable(); });
+  return failure;
+}
+
+void AsioGossip::Impl::explain(const Address& to, const asio::ip::address& at,
+                               const Failure& failure) {
+  asio::post(context, [self = shared_from_this(), to, why = why_not_reached(own, at, failure)] {
+    if (self->closed || why.empty() || !self->handlers.on_out_of_reach) return;
+    self->handlers.on_out_of_reach(to, why);
+  });
 }
 
 void AsioGossip::Impl::take_unreachable() {
@@ -275,13 +262,13 @@ void AsioGossip::Impl::on_accept(tcp::socket socket) {
   const tcp::endpoint peer = socket.remote_endpoint(failure);
   if (failure) return;
   if (accepted.size() >= kGossipExchangesMax) {
-    handlers.on_dropped(GossipDrop::TooMany, address_of(peer));
+    handlers.on_dropped(GossipDrop::TooMany, plain_address(peer));
     return;
   }
   const auto exchange = std::make_shared<Exchange>(context);
   exchange->socket = std::move(socket);
   exchange->id = ++last_exchange;
-  exchange->peer = address_of(peer);
+  exchange->peer = plain_address(peer);
   accepted.emplace(exchange->id, exchange);
   arm(exchange, kGossipExchangeTime);
   read_frame(exchange);
@@ -296,23 +283,25 @@ void AsioGossip::Impl::start(const ExchangePtr& exchange, Duration within) {
   arm(exchange, within);
   Failure not_numeric;
   const asio::ip::address numeric = asio::ip::make_address(to.host, not_numeric);
-  if (!not_numeric) return connect(exchange, tcp::endpoint(numeric, to.port));
+  if (!not_numeric) return connect(exchange, {numeric});
   resolver.async_resolve(
       to.host, std::to_string(to.port),
       [self = shared_from_this(), exchange](const Failure& failure, const auto& found) {
         if (!self->is_open(exchange)) return;
         if (failure || found.empty()) return self->end(exchange);
-        self->connect(exchange, found.begin()->endpoint());
+        self->connect(exchange, each_kind_of(found));
       });
 }
 
-void AsioGossip::Impl::connect(const ExchangePtr& exchange, const tcp::endpoint& endpoint) {
-  exchange->socket.async_connect(endpoint,
-                                 [self = shared_from_this(), exchange](const Failure& failure) {
-                                   if (!self->is_open(exchange)) return;
-                                   if (failure) return self->end(exchange);
-                                   self->write_out(exchange);
-                                 });
+void AsioGossip::Impl::connect(const ExchangePtr& exchange, const EachKind& to) {
+  connect_either(
+      exchange->socket, to, exchange->peer.port,
+      [self = shared_from_this(), exchange] { return self->is_open(exchange); },
+      [this, exchange, to](const Failure& failure) {
+        if (!failure) return write_out(exchange);
+        if (to.size() == 1) explain(exchange->peer, to.front(), failure);
+        end(exchange);
+      });
 }
 
 void AsioGossip::Impl::arm(const ExchangePtr& exchange, Duration within) {
@@ -444,16 +433,19 @@ AsioGossip::~AsioGossip() { close(); }
 Address AsioGossip::local() const {
   Failure failure;
   const udp::endpoint endpoint = impl_->datagrams.local_endpoint(failure);
-  return failure ? Address{} : address_of(endpoint);
+  return failure ? Address{} : plain_address(endpoint);
 }
 
 void AsioGossip::send(const Address& to, const gossip::Packet& packet) {
   if (impl_->closed) return;
-  const std::optional<asio::ip::address> address = impl_->names->look_up(to.host);
-  if (address) {
-    impl_->transmit(
-        *address, to.port,
+  const EachKind found = impl_->names->look_up(to.host);
+  const EachKind chosen = impl_->names->chosen(found, impl_->own);
+  if (chosen.empty() && !found.empty()) impl_->explain(to, found.front(), {});
+  for (const asio::ip::address& at : chosen) {  // each under a seal of its own, or it is a replay
+    const Failure failure = impl_->transmit(
+        {at, to.port},
         seal_with(impl_->sealer.get(), SealKind::Datagram, body_of(kGossipMark, packet)));
+    if (failure && found.size() == 1) impl_->explain(to, at, failure);
   }
 }
 

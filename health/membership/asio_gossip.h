@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "base/error.h"
@@ -51,10 +52,13 @@ class AsioGossip {
     // A datagram of ours came back: nobody listens there, or no way leads there.
     std::function<void(const Address& to)> on_unreachable;
     std::function<void(GossipDrop, const Address& from)> on_dropped;
+    // Nothing can go there because of the kind of its address; each time. Need not be set.
+    std::function<void(const Address& to, const std::string& why)> on_out_of_reach{};
   };
 
   // Binds UDP and TCP on `listen`, whose host is numeric or a name that resolves at once (this
   // call may wait for the resolver); port 0 takes a free one. Fails when the port is in use.
+  // Datagrams go to addresses of that kind, from :: to both kinds.
   // Without a sealer, or with one without keys, gossip is plain. Pre: `context` outlives this
   // object; the sealer is used on its thread only.
   [[nodiscard]] static Result<std::unique_ptr<AsioGossip>> open(

@@ -11,6 +11,8 @@
 #include <netinet/ip_icmp.h>
 #include <sys/socket.h>
 
+#include "base/hosts.h"
+
 namespace muster::health {
 namespace {
 
@@ -27,7 +29,7 @@ Address address_of(const sockaddr_storage& name) {
   sockaddr_in6 v6{};
   std::memcpy(&v6, &name, sizeof v6);
   inet_ntop(AF_INET6, &v6.sin6_addr, text, sizeof text);
-  return {text, ntohs(v6.sin6_port)};
+  return {plain_host(text), ntohs(v6.sin6_port)};
 }
 
 // Does this error say that nobody is there? (Others are about a datagram's size or path.)
@@ -38,6 +40,8 @@ bool says_unreachable(msghdr& message) {
     if (!v4 && !v6) continue;
     sock_extended_err error{};
     std::memcpy(&error, CMSG_DATA(c), sizeof error);
+    // "Prohibited" is EHOSTUNREACH in IPv4.
+    if (error.ee_origin == SO_EE_ORIGIN_ICMP6 && error.ee_errno == EACCES) return true;
     return error.ee_errno == ECONNREFUSED || error.ee_errno == EHOSTUNREACH ||
            error.ee_errno == ENETUNREACH;
   }

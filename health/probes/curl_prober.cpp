@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/hosts.h"
+#include "base/ids.h"
 #include "base/problem.h"
 #include "base/version.h"
 #include "health/probes/protobuf_health_check.h"
@@ -14,10 +16,12 @@ namespace {
 
 constexpr std::size_t kBodyBytesMax = std::size_t{10} << 10;  // the body of an answer is not used
 
+std::string target_of(const ProbeSpec& spec) {
+  return Address{plain_host(spec.host), spec.port}.text();
+}
+
 std::string url_of(const ProbeSpec& spec) {
-  const bool ipv6 = spec.host.find(':') != std::string::npos;
-  const std::string host = ipv6 ? "[" + spec.host + "]" : spec.host;
-  const std::string at = host + ":" + std::to_string(spec.port);
+  const std::string at = target_of(spec);
   if (spec.kind == ProbeKind::Tcp) return "http://" + at;  // the scheme is never spoken
   if (spec.kind == ProbeKind::Grpc) return "http://" + at + std::string(kHealthCheckPath);
   return spec.scheme + "://" + at + (spec.path.starts_with('/') ? "" : "/") + spec.path;
@@ -40,7 +44,7 @@ std::string grpc_error(const std::string& code, const std::string& service) {
 }
 
 std::pair<CheckResult, std::string> judge_grpc(const ProbeSpec& spec, const HttpOutcome& outcome) {
-  const std::string what = "grpc " + spec.host + ":" + std::to_string(spec.port) + ": ";
+  const std::string what = "grpc " + target_of(spec) + ": ";
   if (outcome.unasked) return {CheckResult::NotMade, what + outcome.error};
   if (!outcome.reached) return {CheckResult::Failed, what + outcome.error};
   if (outcome.status != 200) {
@@ -58,8 +62,7 @@ std::pair<CheckResult, std::string> judge(const ProbeSpec& spec, const std::stri
                                           const HttpOutcome& outcome) {
   if (spec.kind == ProbeKind::Grpc) return judge_grpc(spec, outcome);
   const bool tcp = spec.kind == ProbeKind::Tcp;
-  const std::string what =
-      tcp ? "tcp " + spec.host + ":" + std::to_string(spec.port) + ": " : "GET " + url + ": ";
+  const std::string what = tcp ? "tcp " + target_of(spec) + ": " : "GET " + url + ": ";
   if (outcome.unasked) return {CheckResult::NotMade, what + outcome.error};
   if (!outcome.reached) return {CheckResult::Failed, what + outcome.error};
   if (tcp) return {CheckResult::Passed, {}};

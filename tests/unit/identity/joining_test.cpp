@@ -249,6 +249,21 @@ TEST(Renewal, IsForTheAddressThatTheNodeIsRegisteredWithAndForNoOtherHost) {
   EXPECT_FALSE(has(hosts("10.0.0.1"), "10.0.0.1"));
 }
 
+TEST(Renewal, IsNotForANeighboursAddressInAnotherSpelling) {
+  ClusterState known = with_certificate();
+  known.nodes["m1"].info.http.host = "fd00::1";
+  const auto gets = [&](const std::string& host) {
+    known.nodes["n1"].info.rpc = {host, 7947};
+    return has(
+        admit_renewal(known, peer("200"), {"r", host}, issuer(), kNow + hours(1))->order.hosts,
+        host);
+  };
+  EXPECT_TRUE(gets("fd00::9"));
+  for (const char* host : {"fd00::1", "fd00:0::1", "FD00::1", "fd00::0.0.0.1", "::ffff:10.0.0.1"}) {
+    EXPECT_FALSE(gets(host)) << host;
+  }
+}
+
 TEST(Renewal, NotTwiceInAMomentUnlessAnotherAuthoritySigns) {
   ClusterState known = with_certificate();
   known.certificates["n1"].authority = "a2";

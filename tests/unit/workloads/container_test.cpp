@@ -14,6 +14,7 @@ TEST(PublishedPort, IsReadAsComposeWritesIt) {
   EXPECT_EQ(parse_published_port("53:5353/udp"), (PublishedPort{"", 53, 5353, true}));
   EXPECT_EQ(parse_published_port("10.0.0.1:1:65535/tcp"),
             (PublishedPort{"10.0.0.1", 1, 65535, false}));
+  EXPECT_EQ(parse_published_port("[FD00::01]:53:53/udp"), (PublishedPort{"fd00::1", 53, 53, true}));
 }
 
 TEST(PublishedPort, IsRefusedWhereItIsNone) {

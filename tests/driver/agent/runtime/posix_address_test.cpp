@@ -16,6 +16,8 @@ TEST(PosixAddress, ItsOwnAreThereAndOthersAreNot) {
   EXPECT_TRUE(has_address("127.0.0.1"));
   EXPECT_TRUE(has_address("0.0.0.0"));
   EXPECT_FALSE(has_address("192.0.2.77"));
+  EXPECT_TRUE(has_address("::1"));
+  EXPECT_FALSE(has_address("2001:db8::77"));
   EXPECT_TRUE(has_address("no address")) << "who listens there says what is wrong";
   const auto own = own_addresses();
   EXPECT_NE(std::find(own.begin(), own.end(), "127.0.0.1"), own.end());

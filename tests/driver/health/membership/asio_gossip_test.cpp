@@ -21,7 +21,8 @@ using asio::ip::udp;
 
 // One end of the gossip, and what it was handed.
 struct Peer {
-  explicit Peer(asio::io_context& context, std::shared_ptr<OpensslSealer> sealer = nullptr) {
+  explicit Peer(asio::io_context& context, std::shared_ptr<OpensslSealer> sealer = nullptr,
+                const std::string& host = "127.0.0.1") {
     AsioGossip::Handlers handlers;
     handlers.on_packet = [this](const Address& from, const gossip::Packet& packet) {
       sources.push_back(from);
@@ -47,8 +48,7 @@ struct Peer {
     };
     handlers.on_unreachable = [this](const Address& to) { unreachable.push_back(to); };
     handlers.on_dropped = [this](GossipDrop reason, const Address&) { dropped.push_back(reason); };
-    gossip =
-        AsioGossip::open(context, {"127.0.0.1", 0}, std::move(handlers), std::move(sealer)).value();
+    gossip = AsioGossip::open(context, {host, 0}, std::move(handlers), std::move(sealer)).value();
   }
   [[nodiscard]] Address address() const { return gossip->local(); }
 
@@ -384,6 +384,17 @@ TEST_F(AsioGossipTest, AnIcmpErrorNamesWhereNobodyListensAndHoldsNothingUp) {
     b.gossip->send(a.address(), packet);
   }
   EXPECT_TRUE(wait([&] { return b.packets.size() == 20 && a.packets.size() == 20; }));
+}
+
+TEST_F(AsioGossipTest, OneOnBothKindsHearsOfEachWhereNobodyListens) {
+  Peer both(context, nullptr, "::");
+  for (const char* host : {"::1", "127.0.0.1"}) {
+    const Address nobody = Peer(context, nullptr, host).address();
+    both.unreachable.clear();
+    both.gossip->send(nobody, ping());
+    ASSERT_TRUE(wait([&] { return !both.unreachable.empty(); })) << host;
+    EXPECT_EQ(both.unreachable[0], nobody);
+  }
 }
 
 TEST_F(AsioGossipTest, APortInUseIsNamed) {

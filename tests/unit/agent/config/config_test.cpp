@@ -93,8 +93,8 @@ TEST(Config, ListensBeyondLoopbackOnlyWhenToldThatThisIsInsecure) {
   config.insecure = true;
   config.masters[0].rpc.host = "192.0.2.1";
   EXPECT_EQ(first(config), "");
-  for (const char* bad : {"localhost", "127.0.0.1.example.com", "127.1", "127.0.0.256", "::1", "",
-                          "127.0.0.01", "127.0.0.1 "}) {
+  for (const char* bad : {"localhost", "127.0.0.1.example.com", "127.1", "127.0.0.256", "::1%lo",
+                          "", "127.0.0.01", "127.0.0.1 "}) {
     config.listen.address = bad;
     EXPECT_EQ(first(config).find("listen.address: \""), 0U) << bad;
   }

@@ -117,6 +117,12 @@ TEST(NodeOptions, AProfileIsNamedForPeopleWithWhatOverridesIt) {
             "lan, other than it in probe_interval, gossip_fanout and tombstone");
 }
 
+TEST(NodeOptions, ADatagramFitsEveryLinkOfIpv6) {
+  Config config = sample();
+  config.listen.address = "::";
+  EXPECT_EQ(node_options(config, kHere).swim.datagram_bytes_max, 1230U);
+}
+
 TEST(NodeOptions, ASealedDatagramIsNoLargerThanAPlainOne) {
   Config config = sample();
   const std::size_t plain = node_options(config, kHere).swim.datagram_bytes_max;

@@ -1,0 +1,48 @@
+#include "base/hosts.h"
+
+#include <gtest/gtest.h>
+
+#include "base/ids.h"
+#include "base/workload.h"
+
+namespace muster {
+namespace {
+
+TEST(Hosts, AnAddressHasOneSpellingAndAnythingElseStays) {
+  EXPECT_EQ(plain_host("[FD00:0::01]"), "fd00::1");
+  EXPECT_EQ(plain_host("::ffff:a00:1"), "10.0.0.1");
+  for (const char* same : {"", "10.0.0.1", "010.0.0.1", "Db.Example", "[10.0.0.1]", "fe80::1%lo"}) {
+    EXPECT_EQ(plain_host(same), same);
+  }
+  EXPECT_TRUE(is_loopback("0::1"));
+  EXPECT_TRUE(is_loopback("::ffff:127.0.0.2"));
+}
+
+TEST(Hosts, WithAPortAnAddressOfIpv6StandsInBrackets) {
+  EXPECT_EQ(parse_address("[fd00::01]:80"), (Address{"fd00::1", 80}));
+  EXPECT_EQ(parse_address("[::]:80")->text(), "[::]:80");
+  for (const char* bad : {"::1:80", "[::1]", "[::1]80", "[::1]:", "[::1]x:80", "[::1]:1:80",
+                          "[]:80", "[::1:80", "::1]:80", "[[::1]]:80", "[", "]", "[h]:80"}) {
+    EXPECT_FALSE(parse_address(bad)) << bad;
+  }
+}
+
+TEST(Hosts, AClientOfIpv6IsItsNetwork) {
+  EXPECT_EQ(client_of("fd00:0:0:1:a:b:c:d"), "fd00:0:0:1::/64");
+  EXPECT_EQ(client_of("fe80::7%eth0"), "fe80::/64");
+  EXPECT_EQ(client_of("10.0.0.1"), "10.0.0.1");
+}
+
+TEST(Hosts, NoOlderAgentGetsAWorkloadWithAnAddressOfIpv6) {
+  WorkloadSpec published;
+  published.ports = {"127.0.0.1:8080:80"};
+  const std::uint32_t before = read_since(published);
+  published.ports = {"[::1]:8080:80"};
+  EXPECT_GT(read_since(published), before);
+  WorkloadSpec probed;
+  probed.readiness.emplace().host = "::1";
+  EXPECT_GT(read_since(probed), before);
+}
+
+}  // namespace
+}  // namespace muster

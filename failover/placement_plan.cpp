@@ -27,16 +27,19 @@ Plan Planning::run() {
   if (braking_.change) decide(*braking_.change);
   look_again(braking_.again);
   forget_ended();
+  // By priority; of equals first who has made room for its own next copy, or another would take it.
   std::vector<const WorkloadRecord*> first;
+  for (const std::string& name : made_room_) first.push_back(&before_.workloads.at(name));
   for (const auto& [name, priority] : occupancy_.priorities()) {
-    first.push_back(&before_.workloads.at(std::string(name)));
+    const std::string key(name);
+    if (!made_room_.contains(key)) first.push_back(&before_.workloads.at(key));
   }
   std::stable_sort(first.begin(), first.end(), [](const auto* a, const auto* b) {
     return a->spec.priority > b->spec.priority;
   });
   for (const WorkloadRecord* record : first) plan_for(*record);
   for (const auto& [name, record] : before_.workloads) {
-    if (record.spec.priority == 0) plan_for(record);
+    if (record.spec.priority == 0 && !made_room_.contains(name)) plan_for(record);
   }
   return std::move(out_);
 }
@@ -131,6 +134,10 @@ void Planning::forget_ended() {
     } else if (placement.wanted == Wanted::Stop && over) {
       ended.emplace_back(id, placement.status.failed ? "it had failed" : "stopped");
       if (placement.lease != Duration{0}) ended_on_[placement.workload] = placement.node;
+      const auto record = before_.workloads.find(placement.workload);
+      if (record != before_.workloads.end() && record->second.revision != placement.revision) {
+        made_room_.insert(placement.workload);
+      }
     }
   }
   for (auto& [id, why] : ended) decide(ForgetInstance{id, std::move(why)}, {id});

@@ -91,6 +91,7 @@ class Planning {
   Unusual nodes_;
   Braking braking_;
   std::map<std::string, NodeName> ended_on_;  // of workloads with a lease: the last that ended now
+  std::set<std::string> made_room_;  // workloads of which a copy of an earlier revision ended now
   // Of the last minute, and when the oldest was; counted when the first is to be made.
   std::optional<std::size_t> moves_;
   WallTime first_move_{};

@@ -20,7 +20,7 @@ import shared  # noqa: E402
 import used  # noqa: E402
 
 FILES = ("run_script_test", "test_bad_input", "test_web_config", "test_workloads", "test_units", "test_agent",
-         "test_commands", "test_restarts", "test_ladder", "test_forgotten", "test_released",
+         "test_commands", "test_restarts", "test_ladder", "test_placement", "test_forgotten", "test_released",
          "test_processes", "test_limits", "test_containers", "test_podman", "test_failover", "test_alerts", "test_probes",
          "test_busy", "test_kernels", "test_silences", "test_metrics", "test_hung_mount",
          "test_maintenance", "test_brake",

@@ -149,6 +149,15 @@ TEST_F(PriorityTest, RoomForSeveralCopiesIsMadeAtOnceAndOnce) {
   }
 }
 
+TEST_F(PriorityTest, NoEqualTakesTheRoomThatARollOutHasMade) {
+  nodes(1, 100);
+  run(ranked("web", 0, 100));
+  run(ranked("another", 0, 100));
+  now(RestartWorkload{"web"});
+  finish();
+  EXPECT_EQ(copies("web"), Ids{2});
+}
+
 TEST_F(PriorityTest, AnyMixtureComesToRestWithinWhatTheNodesHave) {
   const auto drawn = [](Rng& rng, std::uint64_t below) {
     return static_cast<std::uint32_t>(rng.below(below));

@@ -1,0 +1,165 @@
+"""Do the keys of placement decide where copies run, when they start, and which of two stays?"""
+import json
+import unittest
+
+import cluster as harness
+
+WORKERS = ["n2", "n3", "n4"]
+SLEEP = ["/bin/sleep", "1000"]
+
+
+class Placement(unittest.TestCase):
+    """A master that takes no workloads, and three workers of one processor each. n3 has the volume pg-data; n4 names
+    it too, and does not have the directory."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cluster = harness.Cluster(masters=1, workers=3, label="placement")
+        cls.addClassCleanup(cluster.close)
+        for node in cluster.nodes.values():
+            text = cluster.config_text(node) + ("allow_workloads: false\n" if node.master else "resources: {cpu: 1}\n")
+            if node.name in ("n3", "n4"):
+                text = text.replace("\nnode:\n", f"\nnode:\n  volumes: {{pg-data: {node.directory}/pg}}\n")
+            node.config.write_text(text)
+        cls.volume = cluster.nodes["n3"].directory / "pg"
+        cls.volume.mkdir()
+        cluster.start().wait_whole(30)
+
+    def setUp(self):
+        self.cluster.restore()
+
+    def text(self, name, **keys):
+        return self.cluster.spec(name, **{"replicas": 1, "port": None, "command": SLEEP, "readiness": None,
+                                          "liveness": None, **keys})
+
+    def apply(self, name, **keys):
+        self.cluster.apply(self.text(name, **keys))
+
+    def settle(self, name):
+        self.cluster.wait_for(lambda: self.cluster.settled(name) and not self.cluster.workload(name)["waiting"],
+                              f"{name} to be as wanted", 20, 0.02)
+
+    def start(self, name, **keys):
+        self.apply(name, **keys)
+        self.settle(name)
+
+    def where(self, name):
+        return sorted(process.node for process in self.cluster.processes(name))
+
+    def waits(self, name, words):
+        self.cluster.wait_for(lambda: words in (self.cluster.workload(name)["waiting"] or ""),
+                              f"{name} to wait with \"{words}\"", 20, 0.02)
+
+    def unplaceable(self, name):
+        return self.cluster.wait_for(lambda: self.cluster.workload(name)["unplaceable"], f"no node to take {name}")
+
+    def refused(self, name, **keys):
+        path = self.cluster.directory / "refused.yaml"
+        path.write_text(self.text(name, **keys))
+        done = self.cluster.muster("apply", "-f", path)
+        self.assertNotEqual(done.returncode, 0)
+        return done.stderr
+
+    def test_reschedule_moves_a_copy_so_often_and_no_more(self):
+        self.apply("job", command=["/bin/false"], restart={"initialDelay": "50ms", "maxDelay": "50ms"},
+                   reschedule={"after": 2, "within": "10m", "max": 1})
+        last = self.cluster.wait_for(
+            lambda: [one for one in self.cluster.workload("job")["instances"]
+                     if one["failed"] and one["given_up_on"]], "the copy to be given up on a second node", 20, 0.02)[0]
+        self.assertEqual(last["why"], "given up after 2 restarts: exit 1")
+        self.assertFalse(last["moving"])
+        self.assertEqual(len({last["node"], *last["given_up_on"]}), 2)
+        self.assertIn("remove one of the two", self.refused("job", restart={"attempts": 1}, reschedule={"after": 2}))
+        self.assertIn("has no after", self.refused("job", reschedule={"max": 2}))
+
+    def test_on_return_says_which_of_two_copies_stays(self):
+        cluster = self.cluster
+        rules = {"keep-replacement": False, "keep-original": True, "best-score": True, "longest-running": True}
+        for rule in rules:
+            self.start(rule, onReturn=rule, affinity=["node == n2"])
+        self.start("bound", constraints=["node == n2"])
+        before = {name: cluster.processes(name) for name in (*rules, "bound")}
+        cluster.kill_agent("n2")
+        cluster.wait_for(lambda: all(len(cluster.processes(rule)) == 2 for rule in rules), "replacements", 20, 0.02)
+        cluster.start("n2").wait_whole()
+        for rule, original in rules.items():
+            self.assertEqual(cluster.processes(rule) == before[rule], original, rule)
+        self.assertEqual(cluster.processes("bound"), before["bound"])
+        self.assertEqual(cluster.muster("why", "workload", "bound").stdout.count(" placed: "), 1)
+        self.assertIn("onReturn is keep-original", cluster.muster("why", "workload", "keep-original").stdout)
+        self.start("keep-original", onReturn="keep-original", command=["/bin/sleep", "2000"])
+        self.assertEqual([one.command for one in cluster.processes("keep-original")], ["/bin/sleep 2000"])
+        self.assertIn("expected keep-replacement, keep-original", self.refused("web", onReturn="newest"))
+
+    def test_a_higher_priority_ends_the_lowest_which_comes_back_when_there_is_room(self):
+        cluster = self.cluster
+        most = {"cpu": "600m"}
+        self.start("batch", resources=most, restart={"policy": "never"})
+        self.start("web", replicas=2, resources=most, priority=5)
+        web, room = cluster.processes("web"), self.where("batch")
+        self.start("db", resources=most, priority=9)
+        self.assertEqual((self.where("db"), self.where("batch")), (room, []))
+        self.assertIn("makes room for db", cluster.muster("why", "workload", "batch").stdout)
+        self.apply("equal", resources=most, priority=5)
+        self.assertIn("n2: cpu: 600m wanted, 600m of 1000m are reserved", self.unplaceable("equal"))
+        self.assertEqual(cluster.processes("web"), web)
+        cluster.remove("equal")
+        cluster.remove("db")
+        self.settle("batch")
+
+    def test_binpack_and_affinity_draw_copies_together(self):
+        self.start("db", constraints=["node == n3"])
+        self.start("web", replicas=2, affinity=["workload == db"])
+        self.start("packed", replicas=2, strategy="binpack")
+        self.start("spread", replicas=3, strategy="spread")
+        self.assertEqual(self.where("web") + self.where("packed"), ["n3"] * 4)
+        self.assertEqual(self.where("spread"), WORKERS)
+
+    def test_anti_affinity_keeps_apart_both_ways_and_holds_no_roll_out_up(self):
+        cluster = self.cluster
+        self.start("db", replicas=3, antiAffinity=["db", "batch"])
+        before = cluster.processes("db")
+        self.apply("batch")
+        self.assertIn("antiAffinity keeps the two apart", self.unplaceable("batch")[1])
+        self.start("db", replicas=3, antiAffinity=["db", "batch"], env={"V": "2"})
+        self.assertEqual(self.where("db"), WORKERS)
+        self.assertFalse(set(before) & set(cluster.processes("db")))
+        self.start("db", replicas=2, antiAffinity=["db", "batch"], env={"V": "2"})
+        self.settle("batch")
+        self.assertEqual(sorted(self.where("db") + self.where("batch")), WORKERS)
+
+    def test_a_volume_binds_a_workload_to_the_node_that_has_its_directory(self):
+        cluster = self.cluster
+        self.assertIn("/pg is no directory", cluster.nodes["n4"].log.read_text())
+        self.start("db", hostVolumes=["pg-data"],
+                   command=["/bin/sh", "-c", 'touch "${MUSTER_VOLUME_PG_DATA:?}/copy"; exec sleep 1000'],
+                   postStart=["/bin/sh", "-c", 'touch "${MUSTER_VOLUME_PG_DATA:?}/hook"'],
+                   readiness={"exec": {"command": ["/bin/sh", "-c", 'test -e "$MUSTER_VOLUME_PG_DATA/copy"']},
+                              "periodSeconds": 0.1})
+        self.assertEqual(sorted(path.name for path in self.volume.iterdir()), ["copy", "hook"])
+        cluster.kill_node("n3")
+        self.assertIn("n4: it does not have the volume pg-data", self.unplaceable("db"))
+        self.addCleanup(cluster.kill_node, "n3")
+        self.addCleanup(self.volume.rename(self.volume.with_name("away")).rename, self.volume)
+        cluster.start("n3")
+        cluster.wait_for(lambda: "n3: it does not have the volume pg-data" in self.unplaceable("db"), "that of n3", 20)
+        self.assertEqual(self.where("db"), [])
+
+    def test_after_waits_for_a_ready_copy_and_for_a_job_to_succeed(self):
+        ready, migrated = self.cluster.directory / "ready", self.cluster.directory / "migrated"
+        self.apply("web", after=["db", "migrate"])
+        self.waits("web", "after db, which is not applied")
+        self.assertIn("neither could ever start", self.refused("db", after=["web"]))
+        self.apply("db", readiness={"exec": {"command": ["/bin/test", "-e", str(ready)]}, "periodSeconds": 0.1})
+        self.waits("web", "after db, which has no ready copy")
+        self.start("migrate", restart={"policy": "never"},
+                   command=["/bin/sh", "-c", f"until test -e {json.dumps(str(migrated))}; do sleep 0.05; done"])
+        ready.touch()
+        self.waits("web", "after migrate, which has not succeeded")
+        self.assertEqual(self.cluster.workload("web")["instances"], [])
+        migrated.touch()
+        self.settle("web")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -5,6 +5,7 @@
 
 #include "agent/cli/cli_commands.h"
 #include "workloads/posix_keeper.h"
+#include "workloads/posix_lease_keeper.h"
 #include "workloads/posix_output_relay.h"
 
 int main(int argc, char** argv) {
@@ -14,6 +15,9 @@ int main(int argc, char** argv) {
   }
   if (argc == 2 && std::string_view(argv[1]) == muster::workloads::kLauncherCommand) {
     return muster::workloads::launcher_main();
+  }
+  if (argc > 1 && std::string_view(argv[1]) == muster::workloads::kLeaseKeeperCommand) {
+    return muster::workloads::lease_keeper_main(argc - 2, argv + 2);
   }
   try {
     return muster::agent::run_cli(argc, argv);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <ctime>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -32,7 +33,7 @@ namespace {
 constexpr const char* kOomScore = "/proc/self/oom_score_adj";
 constexpr const char* kDefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-enum class Step : int { Session, Output, Limits, Seclusion, User, Directory, Exec };
+enum class Step : int { Session, Output, Limits, Seclusion, User, Directory, Late, Exec };
 struct Failure {  // what the child writes into the pipe
   Step step;
   int error;
@@ -54,6 +55,7 @@ struct Plan {
   int output = -1;
   int report = -1;
   rlim_t descriptors_max = 0;
+  Duration not_after{0};
 };
 
 std::string system_text(int error) {
@@ -281,6 +283,12 @@ void close_others(const Plan& plan) {
   }
 }
 
+bool too_late(const Plan& plan) {
+  timespec now{};
+  return plan.not_after != Duration{0} && ::clock_gettime(CLOCK_BOOTTIME, &now) == 0 &&
+         std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec) > plan.not_after;
+}
+
 [[noreturn]] void run_child(const Plan& plan) {
   reset_signals();
   if (::setsid() < 0) give_up(plan, Step::Session, errno);
@@ -296,6 +304,7 @@ void close_others(const Plan& plan) {
   int error = ENOENT;
   for (const char* candidate : plan.candidates) {
     if (candidate == nullptr) break;
+    if (too_late(plan)) give_up(plan, Step::Late, ETIMEDOUT);
     ::execve(candidate, const_cast<char* const*>(plan.argv.data()),
              const_cast<char* const*>(plan.envp.data()));
     if (errno == ENOENT || errno == ENOTDIR) continue;
@@ -364,6 +373,7 @@ tl::unexpected<Error> child_error(const ProcessStart& start, const Failure& fail
                          failure.error);
     case Step::Directory:
       return start_error(start, "cannot enter its working directory " + directory, failure.error);
+    case Step::Late: return start_error(start, Code::Timeout, "its lease has run out meanwhile");
     case Step::Exec: break;
   }
   return exec_error(start, failure.error);
@@ -439,6 +449,7 @@ Result<Process> start_process(const ProcessStart& start) {
   for (const Descriptor& one : limiting) plan.limiting_groups.push_back(one.get());
   plan.spared = read_proc(kOomScore).value_or("").starts_with('-');
   plan.as_root = start.as_root;
+  plan.not_after = start.not_after;
   plan.input = input.get();
   plan.output = output->get();
   plan.report = report.get();

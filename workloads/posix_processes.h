@@ -18,6 +18,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/time.h"
 #include "workloads/posix_seclusion.h"
 
 namespace muster::workloads {
@@ -35,8 +36,9 @@ struct ProcessStart {
   std::string control_group;
   // Of workloads/posix_limits.h, and there: it enters all of them before it runs, or does not run.
   std::vector<std::string> limiting_groups;
-  Seclusion seclusion;  // what it does not see, as far as the agent may keep it from it
-  bool as_root = true;  // false: nothing of it becomes root, and it must be secluded
+  Seclusion seclusion;    // what it does not see, as far as the agent may keep it from it
+  bool as_root = true;    // false: nothing of it becomes root, and it must be secluded
+  Duration not_after{0};  // on CLOCK_BOOTTIME: later the program does not begin; 0: whenever
 };
 
 // Its value is the id of the process that it was made for: what that starts inherits it.
@@ -60,7 +62,8 @@ struct Exit {
 // Blocks while the kernel loads the program, so not for the control thread. The process is a child
 // of the caller, who reap()s it. Errors name what was wrong: InvalidArgument (empty command, bad
 // variable), NotFound (command, user or working directory), PermissionDenied (may not be run, may
-// not change user, output not writable), Exhausted (processes, memory, descriptors).
+// not change user, output not writable), Exhausted (processes, memory, descriptors), Timeout
+// (not_after).
 [[nodiscard]] Result<Process> start_process(const ProcessStart& start);
 
 // Signals the whole group that `pid` leads. When the leader is gone, the rest of its group (same

@@ -33,6 +33,7 @@ MESSAGE(workloads::ProcessStart, "start",
         field(6, "output_path", &T::output_path, kAnyText),
         field(7, "seclusion", &T::seclusion),
         field(8, "as_root", &T::as_root),
+        field(9, "not_after_ns", &T::not_after),
         no_field(&T::output), no_field(&T::control_group), no_field(&T::limiting_groups));
 
 MESSAGE(workloads::Launch, "launch",

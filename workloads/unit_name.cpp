@@ -33,7 +33,8 @@ bool is_template(std::string_view unit) {
 
 std::string why_reserved(std::string_view unit) {
   const std::string_view stem = stem_of(unit);
-  if (stem == "muster" || stem == "muster-launcher") return "is muster itself";
+  if (stem == "muster" || stem == "muster-launcher" || stem == "muster-lease")
+    return "is muster itself";
   constexpr std::array kNeeded{std::string_view("dbus"),  std::string_view("dbus-broker"),
                                std::string_view("getty"), std::string_view("networking"),
                                std::string_view("ssh"),   std::string_view("sshd"),

@@ -8,6 +8,7 @@
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 
+#include "agent/net/posix_clock.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "workloads/posix_limits.h"
 
@@ -99,6 +100,7 @@ std::string AsioContainers::group_of(InstanceId instance) const {
 void AsioContainers::start(const StartProcess& order) {
   Copy& copy = add(order.instance, order.spec);
   copy.attempt = order.attempt;
+  copy.not_after = order.not_after;
   copy.env = order.env;
   copy.env.insert(env_.begin(), env_.end());
   copy.env.erase("MUSTER_CA");  // a file of the node
@@ -186,6 +188,10 @@ void AsioContainers::on_process(Copy& copy, const PodmanAnswer& answer) {
   }
   copy.process = {made->pid, *begun};
   copy.stop_signal = made->stop_signal;
+  const Instant renewed = made_ ? made_(copy.id, copy.process) : kNever;
+  if (control_now() > (renewed == kNever ? copy.not_after : renewed)) {
+    return not_started(copy, Error{Code::Timeout, "its lease has run out meanwhile"});
+  }
   await_end(copy);
   ask(copy, {"POST", path_of(copy.container, "/start")}, &AsioContainers::on_started);
 }

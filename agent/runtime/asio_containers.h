@@ -42,6 +42,12 @@ class AsioContainers : public CopyDriver {
   // whose end is the end of all others.
   void signal(const SignalProcess& order) override;
 
+  // `made` hears of the first process of each container before its program begins. It returns until
+  // when that may, by the lease as it is then: an image may have taken longer than one lasts.
+  // kNever: as the order said.
+  using Made = std::function<Instant(InstanceId, const workloads::Process&)>;
+  void before_each_start(Made made) { made_ = std::move(made); }
+
   // To be called every few seconds. `settled`: this agent knows what is wanted of it, so that its
   // containers of copies that are neither in `running` nor known here are left over, and go.
   void look_after(const std::set<InstanceId>& running, bool settled);
@@ -60,6 +66,7 @@ class AsioContainers : public CopyDriver {
     std::uint64_t run = 0;      // never used again: a late answer is known for what it is
     std::uint64_t attempt = 0;  // of its start; 0: it was adopted
     WorkloadSpec spec;
+    Instant not_after = kNever;
     std::map<std::string, std::string> env{};
     workloads::ContainerMark mark{};
     std::string name{};                    // that its container has
@@ -115,6 +122,7 @@ class AsioContainers : public CopyDriver {
   AsioImages images_;
   AsioProcesses& outputs_;
   Happened happened_;
+  Made made_;
   std::uint64_t last_run_ = 0;
   std::map<InstanceId, Copy> copies_;
   bool left_over_ = true;  // there may be something

@@ -1,13 +1,18 @@
 // Who ends leased copies when this agent cannot?
 //
-// A driver. Called on the control thread, on which its Events come too, never from within a call.
+// A driver (Asio around workloads/posix_guard_table and posix_lease_keeper). Called on the control
+// thread, on which its Events come too, never from within a call. A guard is in the table when the
+// call returns. There is a keeper while anything is guarded: systemd's, or else a child that a
+// thread begins. Guards that an earlier agent left run out, unless they are said anew.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "agent/core/events.h"
 #include "agent/core/tenure.h"
 #include "agent/runtime/posix_surroundings.h"
+#include "workloads/posix_processes.h"
 
 namespace asio {
 class io_context;
@@ -18,10 +23,17 @@ namespace muster::agent {
 class AsioFencers {
  public:
   AsioFencers(asio::io_context& io, const Surroundings& around, Happened happened);
-  ~AsioFencers();
+  ~AsioFencers();  // guards and keeper go on
 
   void guard(const Guard& order);
   void unguard(const Unguard& order);
+  // Its process is made and waits for its start: no Guard has that pid yet.
+  void guard_process(InstanceId instance, const workloads::Process& process);
+
+  // At once; while a keeper is being begun, when that is over, and in the order of the calls.
+  void when_kept(std::function<void()> then);
+  // Tenure::ends() of a copy whose processes are guarded; else kNever.
+  [[nodiscard]] Instant lease_ends(InstanceId instance) const;
 
  private:
   class Impl;

@@ -8,8 +8,9 @@
 
 namespace muster::agent {
 
-// Ends what an agent before this one left running: SIGTERM, the grace of each, SIGKILL. Returns
-// when all is over, or what is left hangs in the kernel. Fails as prepare_workloads() does.
+// Ends what an agent before this one left running: SIGTERM, the grace of each, SIGKILL. Nobody
+// renews a lease here, so a copy that has one has what is left of that at most. Returns when all is
+// over, or what is left hangs in the kernel. Fails as prepare_workloads() does.
 [[nodiscard]] Status end_left_behind(const Config& config);
 
 }  // namespace muster::agent

@@ -13,6 +13,7 @@
 #include <asio/thread_pool.hpp>
 
 #include "agent/net/posix_clock.h"
+#include "agent/runtime/posix_fencing.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "workloads/posix_control_groups.h"
 #include "workloads/posix_keeper.h"
@@ -119,6 +120,9 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     what.output_path = log_of(order.instance);
     what.seclusion = around_.seclusion;
     what.as_root = around_.as_root;
+    if (order.not_after != kNever) {
+      what.not_after = std::max(order.not_after.time_since_epoch(), Duration{1});
+    }
     workloads::Launch launch{std::move(what),       group_name(around_, order.instance),
                              order.spec.limits,     order.spec.name,
                              order.spec.stop_grace, {}};
@@ -396,6 +400,10 @@ void AsioProcesses::look_after(const std::vector<InstanceId>& running) {
   impl_->look_after(running);
 }
 
+std::string control_group_name(const Surroundings& around, InstanceId instance) {
+  return group_name(around, instance);
+}
+
 std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> stored,
                                        const Surroundings& around) {
   std::vector<RecoveredInstance> all;
@@ -433,6 +441,7 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
     const Duration age = running ? workloads::age(instance.start_time) : Duration{0};
     all.push_back({std::move(instance), running, age});
   }
+  resume_guards(all, around);
   return all;
 }
 

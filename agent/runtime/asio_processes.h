@@ -52,6 +52,9 @@ class AsioProcesses : public CopyDriver {
   std::shared_ptr<Impl> impl_;
 };
 
+// What the control groups of a copy that is a process are called, wherever they are.
+[[nodiscard]] std::string control_group_name(const Surroundings& around, InstanceId instance);
+
 // Which of the stored instances still run, a process that was started but not saved included. What
 // others have left is ended. What has become of copies of other drivers, those say when they watch.
 std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> stored,

@@ -13,6 +13,7 @@
 #include "agent/runtime/node_options.h"
 #include "agent/runtime/posix_address.h"
 #include "agent/runtime/posix_exec_prober.h"
+#include "agent/runtime/posix_fencing.h"
 #include "agent/runtime/posix_held_signals.h"
 #include "agent/runtime/posix_lock.h"
 #include "agent/runtime/posix_masters.h"
@@ -192,6 +193,8 @@ Status find_workloads(const Config& config, Prepared& prepared) {
   prepared.recovered.cluster_id = std::move(*cluster);
   prepared.around = surround(config, prepared.recovered.cluster_id);
   prepared.options.info.limits = ask_launcher(*prepared.around.launcher, config);
+  const auto fencing = prepared.around.fencing = open_fencing(prepared.around);
+  prepared.options.info.fencers = fencing->names(!fencing->unit.empty());
   prepared.recovered.instances = recover(std::move(*stored), prepared.around);
   end_left_probes(prepared.around);
   return {};

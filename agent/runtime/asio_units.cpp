@@ -235,5 +235,6 @@ void AsioUnits::start(const StartProcess& order) {
 }
 void AsioUnits::watch(const WatchProcess& order) { impl_->take(&UnitCopies::watch, order); }
 void AsioUnits::signal(const SignalProcess& order) { impl_->take(&UnitCopies::signal, order); }
+void AsioUnits::kill(const SignalProcess& order) { impl_->take(&UnitCopies::kill, order); }
 
 }  // namespace muster::agent

@@ -30,6 +30,7 @@ class AsioUnits : public CopyDriver {
   void start(const StartProcess& order) override;
   void watch(const WatchProcess& order) override;
   void signal(const SignalProcess& order) override;
+  void kill(const SignalProcess& order);  // as UnitCopies::kill()
 
  private:
   class Impl;

@@ -31,7 +31,12 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, H
       addresses_(io, happened_),
       container_hooks_(containers_.podman(), kHooksMax),
       volumes_(around.volumes),
-      podman_(around.podman) {}
+      podman_(around.podman) {
+  containers_.before_each_start([this](InstanceId instance, const workloads::Process& process) {
+    fencers_.guard_process(instance, process);
+    return fencers_.lease_ends(instance);
+  });
+}
 
 CopyDriver* AsioWorkloads::driver_of(const WorkloadSpec& spec) const {
   const auto found = drivers_.find(spec.driver);
@@ -53,6 +58,11 @@ const std::string* AsioWorkloads::add_volumes(const WorkloadSpec& spec,
 }
 
 void AsioWorkloads::act(StartProcess& effect) {
+  if (effect.not_after == kNever) return start(effect);
+  fencers_.when_kept([this, order = std::move(effect)]() mutable { start(order); });
+}
+
+void AsioWorkloads::start(StartProcess& effect) {
   const std::string* missing = add_volumes(effect.spec, effect.env);
   CopyDriver* driver = driver_of(effect.spec);
   if (driver != nullptr && missing == nullptr) return driver->start(effect);
@@ -64,7 +74,12 @@ void AsioWorkloads::act(StartProcess& effect) {
 }
 
 void AsioWorkloads::act(SignalProcess& effect) {
-  if (CopyDriver* driver = driver_of(effect.spec)) return driver->signal(effect);
+  if (CopyDriver* driver = driver_of(effect.spec)) {
+    driver->signal(effect);
+    if (driver != &units_ || effect.signal != Signal::Kill) return;
+    if (fencers_.lease_ends(effect.instance) <= control_now()) units_.kill(effect);
+    return;
+  }
   asio::post(io_, [this, event = ProcessExited{effect.instance, effect.pid, true, {}}] {
     happened_(event);
   });
@@ -106,6 +121,11 @@ void AsioWorkloads::act(RunCheck& effect) {
 }
 
 void AsioWorkloads::act(RunHook& effect) {
+  if (effect.hook != Hook::Promote) return run_hook(std::move(effect));
+  fencers_.when_kept([this, hook = std::move(effect)] { run_hook(hook); });
+}
+
+void AsioWorkloads::run_hook(RunHook effect) {
   RunCheck order;
   order.instance = effect.instance;
   order.timeout = effect.timeout;
@@ -127,10 +147,12 @@ void AsioWorkloads::act(RunHook& effect) {
 }
 
 void AsioWorkloads::act(EndHook& effect) {
-  const auto found = running_hooks_.find({effect.instance, effect.id});
-  if (found == running_hooks_.end()) return;
-  found->second();
-  running_hooks_.erase(found);
+  fencers_.when_kept([this, key = std::pair{effect.instance, effect.id}] {  // it may wait there
+    const auto found = running_hooks_.find(key);
+    if (found == running_hooks_.end()) return;
+    found->second();
+    running_hooks_.erase(found);
+  });
 }
 
 void AsioWorkloads::look_after(const View& view) {

@@ -50,6 +50,8 @@ class AsioWorkloads {
   void look_after(const View& view);  // to be called every few seconds
 
  private:
+  void start(StartProcess& effect);
+  void run_hook(RunHook effect);
   using EndProgram = std::function<void()>;
   // Runs a program beside its copy: in its container, where it is one. Returns what ends it.
   EndProgram run_beside(const RunCheck& order, PosixExecProber& host, AsioContainerCommands& inside,

@@ -44,6 +44,12 @@ std::string id_of(const std::string& data_dir) {
   return text;
 }
 
+// muster.service names it, and it is root's alone.
+std::string lease_unit_directory() {
+  const char* const directory = ::secure_getenv("MUSTER_LEASE_UNIT");
+  return directory != nullptr && ::geteuid() == 0 ? directory : "";
+}
+
 workloads::Seclusion seclusion(const Config& config) {
   workloads::Seclusion made;
   const std::string data = real(config.data_dir);
@@ -55,6 +61,7 @@ workloads::Seclusion seclusion(const Config& config) {
   made.hidden.push_back(data);
   hide(config.identity.dir);
   hide(config.snapshots.dir);
+  hide(lease_unit_directory());
   for (const char* own : {"/identity", "/logs", "/snapshots"}) made.kept.push_back(data + own);
   made.shown.push_back(real(public_directory(config)));
   if (!config.metrics.textfile_directory.empty()) {
@@ -96,6 +103,7 @@ Surroundings surroundings(const Config& config) {
   made.node = config.node.name;
   made.data_dir = config.data_dir;
   made.watchdog = config.failover.watchdog;
+  made.lease_unit = lease_unit_directory();
   made.agent_id = id_of(config.data_dir);
   made.env["MUSTER_HTTP_ADDRESS"] = http_address(config);
   if (config.secured()) made.env["MUSTER_CA"] = public_authorities(config);

@@ -20,6 +20,8 @@ namespace muster::agent {
 // In the environment of all that an agent starts: Surroundings::agent_id.
 inline constexpr const char* kAgentVariable = "MUSTER_AGENT_ID";
 
+struct Fencing;
+
 struct Surroundings {
   std::string cluster;
   NodeName node;
@@ -36,7 +38,9 @@ struct Surroundings {
   std::string podman;                          // its socket; empty: no container runs here
   std::map<std::string, std::string> volumes;  // present_volumes()
   std::string data_dir;
-  std::string watchdog;  // a device; empty: none is used
+  std::string watchdog;              // a device; empty: none is used
+  std::string lease_unit;            // the directory of muster-lease.socket; empty: there is none
+  std::shared_ptr<Fencing> fencing;  // of open_fencing(); null: nothing is guarded
 };
 
 // Those of node.volumes whose directory is there.

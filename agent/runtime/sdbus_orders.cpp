@@ -8,6 +8,7 @@
 
 #include <systemd/sd-bus.h>
 
+#include "agent/net/posix_clock.h"
 #include "agent/runtime/sdbus_command.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "base/overloaded.h"
@@ -144,6 +145,13 @@ SdbusSystemd::Heard queued(SdbusSystemd& systemd, UnitCopies& copies, const std:
   };
 }
 
+// StartProcess::not_after.
+bool refused_as_late(UnitCopies& copies, const std::string& unit, Instant not_after) {
+  if (control_now() <= not_after) return false;
+  copies.on_queued(unit, fail(Code::Timeout, "its lease has run out meanwhile"));
+  return true;
+}
+
 void on_not_stopped(UnitCopies& copies, const std::string& unit, sd_bus_message* answer) {
   const auto error = error_of(answer);
   if (!error) return;
@@ -182,10 +190,12 @@ void carry_out(SdbusSystemd& systemd, UnitCopies& copies, const Surroundings& ar
   std::visit(Overloaded{
                  [&](const ReadUnit& read) { read_unit(systemd, copies, read.unit); },
                  [&](const StartUnit& start) {
+                   if (refused_as_late(copies, start.unit, start.not_after)) return;
                    ask_manager(systemd, "StartUnit", start.unit, "replace",
                                queued(systemd, copies, start.unit));
                  },
                  [&](const StartCommand& start) {
+                   if (refused_as_late(copies, start.unit, start.order.not_after)) return;
                    const Status sent = systemd.call(
                        kSystemdManagerPath, kSystemdManager, "StartTransientUnit",
                        [&](sd_bus_message* message) {

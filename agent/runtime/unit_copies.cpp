@@ -135,6 +135,12 @@ void UnitCopies::signal(const SignalProcess& order) {
   }
 }
 
+void UnitCopies::kill(const SignalProcess& order) {
+  const auto at = copies_.find(unit_of(order.spec, order.instance));
+  if (!connected_ || at == copies_.end() || at->second.instance != order.instance) return;
+  if (!at->second.order && !at->second.command) orders_.emplace_back(KillUnit{at->first});
+}
+
 // --- what systemd says ---
 
 void UnitCopies::on_connected() {
@@ -221,7 +227,7 @@ void UnitCopies::begin(Copies::iterator at) {
   if (copy.command) {
     orders_.emplace_back(StartCommand{unit, *copy.order});
   } else {
-    orders_.emplace_back(StartUnit{unit});
+    orders_.emplace_back(StartUnit{unit, copy.order->not_after});
   }
 }
 

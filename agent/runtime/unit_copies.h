@@ -27,6 +27,7 @@ struct ReadUnit {  // answered by on_read()
 };
 struct StartUnit {  // answered by on_queued()
   std::string unit;
+  Instant not_after = kNever;  // as in StartProcess
 };
 struct StartCommand {  // as a transient service; answered by on_queued()
   std::string unit;
@@ -59,6 +60,8 @@ class UnitCopies {
   void start(const StartProcess& order);
   void watch(const WatchProcess& order);
   void signal(const SignalProcess& order);
+  // After signal(), when its lease has run out: whatever time its own file gives it to stop.
+  void kill(const SignalProcess& order);
 
   void on_connected();
   void on_lost();

@@ -1,0 +1,259 @@
+"""Does an exclusive workload never run twice, whatever becomes of its agent?"""
+import collections
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import stat
+import sys
+import tempfile
+import time
+import unittest
+
+import cluster as harness
+from fake_podman import FakePodman
+from shared import ClusterCase
+
+LEASE = 3 * min(harness.SCALE, 2)  # seconds
+# It ignores SIGTERM, and so does its child, which has another session and no variables.
+STAMPING = """
+import os, signal, sys, time
+signal.signal(signal.SIGTERM, signal.SIG_IGN)
+file, child, *who = sys.argv[1:]
+who = who or [os.environ["MUSTER_FENCING_TOKEN"], os.environ["MUSTER_NODE"], str(os.getpid())]
+if child == "child" and os.fork() == 0:
+    os.setsid()
+    os.execve(sys.executable, [*sys.orig_argv[:-1], "alone", *who], {})
+while True:
+    with open(file, "a") as stamps:
+        stamps.write(f"{' '.join(who)} {time.clock_gettime(time.CLOCK_BOOTTIME)}\\n")
+    time.sleep(0.02)
+"""
+Life = collections.namedtuple("Life", "token node pid first last")
+
+
+def now():
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+def runs(pid):
+    with contextlib.suppress(OSError):
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in "ZX"
+    return False
+
+
+class Stamping:
+    """For tests with self.cluster, in which the workload `only` writes down when it runs."""
+
+    def place(self, child="child", **keys):
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-stamps-"))
+        self.addCleanup(shutil.rmtree, self.directory)  # the end of whatever stamps still
+        (self.directory / "stamps").touch()
+        self.cluster.apply(self.spec(
+            command=[sys.executable, "-ISc", STAMPING, str(self.directory / "stamps"), child], **keys))
+        return self.wait_life(1)
+
+    def spec(self, **keys):
+        return self.cluster.spec(**{
+            "name": "only", "replicas": 1, "exclusive": True, "lease": f"{LEASE:g}s", "stopGracePeriod": "100ms",
+            "constraints": ["role == worker"], "port": None, "readiness": None, "liveness": None, **keys})
+
+    def lives(self):
+        """Oldest first."""
+        stamps = collections.defaultdict(list)
+        for line in (self.directory / "stamps").read_text().split("\n")[:-1]:
+            token, node, pid, at = line.split()
+            stamps[int(token), node, int(pid)].append(float(at))
+        return sorted((Life(*who, min(all_), max(all_)) for who, all_ in stamps.items()), key=lambda one: one.first)
+
+    def wait_life(self, number):
+        """That one, when the masters know that it is ready."""
+        def ready():
+            life = self.lives()[number - 1]
+            return any((one["pid"], one["phase"]) == (life.pid, "ready")
+                       for one in self.cluster.instances("only")) and life
+        return self.cluster.wait_for(ready, f"life {number} of the copy", 20, 0.02)
+
+    def assert_in_turn(self):
+        lives = self.lives()
+        for before, after in zip(lives, lives[1:]):
+            self.assertLess(before.last, after.first, f"two at once: {lives}")
+            self.assertGreaterEqual(after.token, before.token + (after.node != before.node), lives)
+
+    def assert_ends_in_time(self, number, since):
+        """Within one lease of a moment from which none was renewed."""
+        self.cluster.wait_for(lambda: now() > since + LEASE + 0.2, "the lease to be over", 2 * LEASE, 0.02)
+        life = self.lives()[number - 1]
+        self.assertFalse(runs(life.pid))
+        self.assertLess(life.last, since + LEASE)
+
+    def keepers(self, name):
+        """The lease keepers that the running agent of a node has begun."""
+        found = []
+        for pid in harness.pids():
+            with contextlib.suppress(OSError):
+                head, _, rest = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")
+                if head.endswith("(muster-lease") and int(rest.split()[1]) == self.cluster.nodes[name].agent.pid:
+                    found.append(pid)
+        return found
+
+    def freeze(self, name):
+        """Its agent; returns a moment after that."""
+        pid = self.cluster.nodes[name].agent.pid
+        self.addCleanup(harness.send, pid, signal.SIGCONT)
+        harness.send(pid, signal.SIGSTOP)
+        return now()
+
+    def thaw(self, name):
+        harness.send(self.cluster.nodes[name].agent.pid, signal.SIGCONT)
+
+
+class Exclusive(Stamping, ClusterCase):
+    def test_the_copy_ends_before_another_begins_when_its_agent_is_frozen_or_killed_or_its_node_dies(self):
+        cluster = self.cluster
+        first = self.place()
+        keeper, = self.keepers(first.node)
+        socket = cluster.nodes[first.node].data / "lease-keeper.socket"
+        self.assertEqual(stat.S_IMODE(socket.stat().st_mode), 0o600)
+        self.assertEqual(os.getsid(keeper), keeper)
+        self.assertEqual([name for name in cluster.nodes if self.keepers(name)], [first.node])
+        self.assertEqual(cluster.node_records()[first.node]["fencers"], ["keeper"])
+
+        self.assert_ends_in_time(1, self.freeze(first.node))
+        second = self.wait_life(2)
+        self.assertNotEqual(second.node, first.node)
+        self.thaw(first.node)
+        cluster.wait_for(lambda: "the lease keeper has ended instance" in cluster.nodes[first.node].log.read_text(),
+                         "the agent to hear of it")
+        cluster.wait_for(lambda: not self.keepers(first.node), "the keeper of nothing to end", 10, 0.1)
+        cluster.wait_whole(workloads=False)
+
+        keeper, = self.keepers(second.node)
+        cluster.kill_agent(second.node)
+        self.assert_ends_in_time(2, now())
+        cluster.wait_for(lambda: not runs(keeper), "the keeper without an agent to end")
+        third = self.wait_life(3)
+        cluster.start(second.node).wait_whole(workloads=False)
+
+        cluster.kill_node(third.node)
+        self.assertEqual(self.wait_life(4).node, second.node)
+        self.assertEqual(len(self.lives()), 4)
+        self.assert_in_turn()
+
+    def test_without_a_quorum_it_ends_and_other_work_goes_on(self):
+        cluster = self.cluster
+        self.run_web(replicas=2, constraints=["role == worker"])
+        others = cluster.processes("web")
+        self.place(stopGracePeriod="3s")  # a lease waits for none
+        cluster.kill_agent("n1")
+        cluster.kill_agent("n2")
+        self.assert_ends_in_time(1, now() + 0.2)  # the coordinator's quorum may be that old
+        self.assertEqual(len(self.lives()), 1)
+        cluster.start("n1", "n2")
+        self.wait_life(2)
+        self.assert_in_turn()
+        self.assertEqual(cluster.processes("web"), others)
+
+    def test_what_contradicts_itself_is_refused(self):
+        for keys, why in (({"replicas": 2}, "replicas: 2 contradicts exclusive"),
+                          ({"lease": "200ms"}, "lease: 200ms is not between 1s and"),
+                          ({"exclusive": False}, "lease: has no meaning without exclusive")):
+            with self.subTest(keys), tempfile.NamedTemporaryFile("w") as file:
+                file.write(self.spec(**keys))
+                file.flush()
+                refused = self.cluster.muster("apply", "-f", file.name)
+                self.assertNotEqual(refused.returncode, 0)
+                self.assertIn(why, refused.stderr)
+        self.assertNotIn("only", self.cluster.workloads())
+
+
+class OneWorker(Stamping, unittest.TestCase):
+    """n2 has a podman, and a file for a watchdog. Its data lies deeper than the address of a socket reaches."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = harness.Cluster(masters=1, workers=1, label="only")
+        cls.addClassCleanup(cls.cluster.close)
+        node = cls.cluster.nodes["n2"]
+        cls.device = node.directory / "watchdog"
+        cls.device.touch()
+        node.config.write_text(cls.cluster.config_text(node, data_dir=node.directory / ("d" * 120)) +
+                               f"failover: {{watchdog: {cls.device}}}\n")
+        cls.podman = FakePodman(node.directory / "podman.sock", {"registry.test/only:1": {}})
+        cls.addClassCleanup(cls.podman.close)
+
+    def setUp(self):
+        self.cluster.restore()
+
+    def wait_fed(self):
+        before = self.device.read_text()
+        self.cluster.wait_for(lambda: self.device.read_text().startswith(before + ".."), "the watchdog to be fed")
+
+    def wait_disarmed(self):
+        self.cluster.wait_for(lambda: self.device.read_text().endswith("V"), "the watchdog to be disarmed")
+
+    def test_the_copy_outlives_a_restart_of_its_agent_and_the_death_of_its_keeper(self):
+        cluster = self.cluster
+        self.assertEqual(cluster.node_records()["n2"]["fencers"], ["keeper", "watchdog"])
+        life = self.place()
+        self.wait_fed()
+        keeper, = self.keepers("n2")
+        agent = cluster.nodes["n2"].agent
+        cluster.nodes["n2"].wanted = False
+        agent.send_signal(signal.SIGUSR1)
+        agent.wait(10 * harness.SCALE)
+        restarted = now()
+        cluster.start("n2")
+        cluster.wait_for(lambda: self.lives()[0].last > restarted + LEASE, "it to outlive a lease", 2 * LEASE, 0.05)
+        self.assertEqual((self.keepers("n2"), runs(keeper)), ([], True), "the keeper goes on")
+
+        os.kill(keeper, signal.SIGKILL)
+        cluster.wait_for(lambda: self.keepers("n2"), "another keeper")
+        self.wait_fed()
+        self.assertEqual([one.pid for one in self.lives()], [life.pid])
+        self.assert_ends_in_time(1, self.freeze("n2"))
+        self.wait_disarmed()
+        self.thaw("n2")
+        self.wait_life(2)
+        self.assert_in_turn()
+
+    def test_a_container_ends_with_its_lease(self):
+        self.place(child="alone", driver="podman", image="registry.test/only:1")
+        self.cluster.kill_agent("n2")
+        self.assert_ends_in_time(1, now())
+        self.cluster.start("n2")
+        self.wait_life(2)
+        self.cluster.remove("only")
+        self.wait_disarmed()
+
+    def test_the_watchdog_starves_while_something_outlives_sigkill(self):
+        # What this controller has frozen dies when it is thawed.
+        group = pathlib.Path("/sys/fs/cgroup/freezer", self.cluster.name)
+        try:
+            group.mkdir()
+        except OSError:
+            self.skipTest("needs root and the freezer of cgroup version 1")
+        self.addCleanup(self.cluster.wait_for, lambda: group.rmdir() is None, "the group to be empty")
+        life = self.place(child="alone")
+        self.addCleanup(harness.send, life.pid, signal.SIGKILL)
+        (group / "cgroup.procs").write_text(str(life.pid))
+        self.addCleanup((group / "freezer.state").write_text, "THAWED")
+        (group / "freezer.state").write_text("FROZEN")
+        self.cluster.kill_agent("n2")
+        over = now() + LEASE
+        self.cluster.wait_for(lambda: now() > over, "the lease to be over", 2 * LEASE, 0.02)
+        fed = self.device.read_text()
+        self.cluster.wait_for(lambda: now() > over + 0.8, "three feedings to be due", 2, 0.02)
+        self.assertEqual((self.device.read_text(), fed[-1]), (fed, "."))
+        (group / "freezer.state").write_text("THAWED")
+        self.wait_disarmed()
+
+    def test_a_watchdog_that_cannot_be_armed_is_not_counted(self):
+        self.device.unlink()
+        self.addCleanup(self.device.touch)
+        self.place()
+        self.cluster.wait_for(lambda: self.cluster.node_records()["n2"]["fencers"] == ["keeper"], "it to be missed")
+        self.assertIn("is not armed: No such file", self.cluster.nodes["n2"].log.read_text())
+        self.device.touch()
+        self.cluster.wait_for(lambda: "watchdog" in self.cluster.node_records()["n2"]["fencers"], "it to be back")

@@ -1,0 +1,135 @@
+"""Do exclusive copies die in time when their agent cannot end them, nor the lease keeper? As root."""
+import collections
+import json
+import os
+import time
+
+import bed
+
+LEASE = float(os.environ.get("MUSTER_LEASE_SECONDS", "4"))
+# It ignores SIGTERM, and so does its child, which has another session and no variables.
+STAMP = """#!/bin/sh
+trap '' TERM
+[ $# = 2 ] || setsid env -i "$0" "$1" $$ &
+while :; do read -r up _ </proc/uptime; echo "${2:-$$} $up" >>"/run/stamps-$1"; sleep 0.04; done
+"""
+UNIT = "[Service]\nExecStart=/usr/bin/stamp unit\nRestart=always\nRestartSec=0\nTimeoutStopSec=60\n"
+KINDS = {"process": {"command": ["/usr/bin/stamp", "process"]},
+         "service": {"driver": "systemd", "command": ["/usr/bin/stamp", "service"]},
+         "unit": {"driver": "systemd", "unit": "stamp.service"}}
+AGENT, KEEPER = "$(systemctl show -P MainPID muster)", "$(systemctl show -P MainPID muster-lease)"
+
+
+def now():
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+class Leases(bed.Bed):
+    """n2 runs a process, a transient service and a unit of its own, each exclusive."""
+    @classmethod
+    def install(cls, disk, i):
+        super().install(disk, i)
+        (disk / "etc/systemd/system").mkdir(parents=True, exist_ok=True)
+        (disk / "etc/systemd/system/stamp.service").write_text(UNIT)
+        (disk / "usr/bin/stamp").write_text(STAMP)
+        (disk / "usr/bin/stamp").chmod(0o755)
+
+    def shell(self, script):
+        return self.bed("sh", "n2", "sh", "-ec", script)
+
+    def setUp(self):
+        super().setUp()
+        for name, keys in KINDS.items():
+            self.muster("apply", "-f", "-", input=json.dumps({
+                "name": name, "exclusive": True, "lease": f"{LEASE:g}s", "constraints": ["node == n2"],
+                "stopGracePeriod": "1s", "restart": {"initialDelay": "200ms", "maxDelay": "1s"}, **keys}))
+        self.pids = self.wait_for("all to run", self.running, 40)
+
+    def running(self):
+        """The process id of each, when all are ready and stamp."""
+        workloads = json.loads(self.muster("workloads", "-o", "json"))["workloads"]
+        pids = {one["name"]: copy["pid"] for one in workloads for copy in one["instances"]
+                if one["name"] in KINDS and copy["phase"] == "ready"}
+        fresh = [name for name, pid in pids.items() if self.stamps(name)[pid] > now() - 1]
+        return len(fresh) == len(KINDS) and pids
+
+    def stamps(self, name):
+        """The last one of each life."""
+        last = collections.defaultdict(float)
+        for line in self.shell(f"tail -n 200 /run/stamps-{name} || true").splitlines():
+            pid, at = line.split()
+            last[int(pid)] = max(last[int(pid)], float(at))
+        return last
+
+    def fencers(self):
+        nodes = json.loads(self.muster("nodes", "-o", "json"))["nodes"]
+        return next(node["fencers"] for node in nodes if node["name"] == "n2")
+
+    def assert_all_die_after(self, script):
+        since = float(self.shell(f"{script}; cat /proc/uptime").split()[0])
+        self.wait_for("the lease to be long over", lambda: now() > since + LEASE + 1.5)
+        lived = {name: round(max(self.stamps(name).values()) - since, 2) for name in KINDS}
+        print(f"seconds lived of a lease of {LEASE:g}: {lived}")
+        self.assertLess(max(lived.values()), LEASE, lived)
+        self.assertIn(self.shell("systemctl show -P ActiveState stamp"), ("inactive\n", "failed\n"))
+
+    def assert_all_outlive(self, script):
+        self.shell(script)
+        since = now()
+        self.wait_for("a lease to pass", lambda: now() > since + LEASE + 0.5)
+        self.assertEqual(self.wait_for("all to run", self.running), self.pids)
+        self.assertEqual(self.shell("systemctl show -P ActiveState muster-lease"), "active\n")
+        self.assertEqual(self.fencers(), ["systemd"])
+
+    def test_the_whole_service_is_frozen(self):
+        # What `systemctl freeze` does, which wants all controllers in version 2.
+        file = "$(findmnt -nt cgroup2 -o TARGET)/system.slice/muster.service/cgroup.freeze"
+        self.addCleanup(self.shell, f"echo 0 >{file}")
+        self.assert_all_die_after(f"echo 1 >{file}")
+
+    def test_agent_and_keeper_are_frozen(self):
+        self.addCleanup(self.shell, f"kill -CONT {AGENT}")
+        self.assert_all_die_after(f"kill -STOP {AGENT} {KEEPER}")
+
+    def test_the_keeper_is_frozen_shortly_before_its_time(self):
+        self.addCleanup(self.shell, f"kill -CONT {AGENT}")
+        self.assert_all_die_after(f"keeper={KEEPER}; kill -STOP {AGENT}; "
+                                  f"(sleep {0.8 * LEASE - 0.1:g}; kill -STOP $keeper) >/dev/null 2>&1 & true")
+
+    def test_agent_and_keeper_are_killed(self):
+        drop_in = "/run/systemd/system/muster.service.d"
+        self.shell(f"mkdir -p {drop_in}; printf '[Service]\\nRestart=no\\n' >{drop_in}/no.conf; "
+                   "systemctl daemon-reload")
+        self.addCleanup(self.shell, f"rm -r {drop_in}; systemctl daemon-reload; systemctl start muster")
+        self.assert_all_die_after(f"kill -KILL {AGENT} {KEEPER}")
+        self.wait_for("no keeper", lambda: self.shell("systemctl show -P ActiveState muster-lease") == "inactive\n")
+
+    def test_the_keeper_is_stopped_while_the_agent_is_frozen(self):
+        self.addCleanup(self.shell, f"kill -CONT {AGENT}")
+        self.assert_all_die_after(f"kill -STOP {AGENT}; systemctl stop --no-block muster-lease.service")
+
+    def test_copies_outlive_a_restart_of_their_agent(self):
+        self.assert_all_outlive("systemctl restart muster")
+
+    def test_copies_outlive_a_keeper_that_is_frozen_or_stopped(self):
+        self.assert_all_outlive(f"kill -STOP {KEEPER}")
+        self.assert_all_outlive("systemctl stop muster-lease.service || true")
+
+    def test_without_its_socket_the_agent_has_a_keeper_of_its_own(self):
+        self.addCleanup(self.wait_for, "the unit", lambda: self.fencers() == ["systemd"])
+        self.addCleanup(self.shell, f"systemctl start muster-lease.socket; kill -CONT {AGENT}; for one in /proc/[0-9]*; "
+                        "do ! grep -qsx muster-lease $one/comm || kill -9 ${one#/proc/}; done")
+        self.shell("systemctl stop muster-lease.socket")
+        self.wait_for("a keeper", lambda: self.fencers() == ["keeper"])
+        self.assert_all_die_after(f"kill -STOP {AGENT}")
+
+    def test_only_root_reaches_the_keeper_and_other_nodes_have_none(self):
+        self.assertEqual(self.shell("stat -c '%a %U' /run/muster-lease /run/muster-lease/*"),
+                         "700 root\n600 root\n600 root\n")
+        for name in ("process", "service"):
+            self.assertEqual(self.shell(f"ls /proc/{self.pids[name]}/root/run/muster-lease"), "")
+        self.assertEqual(self.bed("sh", "n3", "systemctl", "show", "-P", "ActiveState", "muster-lease"), "inactive\n")
+
+
+if __name__ == "__main__":
+    bed.main()

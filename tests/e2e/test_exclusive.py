@@ -48,7 +48,8 @@ class Stamping:
 
     def place(self, child="child", **keys):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-stamps-"))
-        self.addCleanup(shutil.rmtree, self.directory)  # the end of whatever stamps still
+        # Without its file whatever stamps still ends.
+        self.addCleanup(lambda: shutil.rmtree(self.directory.rename(f"{self.directory}-over")))
         (self.directory / "stamps").touch()
         self.cluster.apply(self.spec(
             command=[sys.executable, "-ISc", STAMPING, str(self.directory / "stamps"), child], **keys))
@@ -68,9 +69,9 @@ class Stamping:
         return sorted((Life(*who, min(all_), max(all_)) for who, all_ in stamps.items()), key=lambda one: one.first)
 
     def wait_life(self, number):
-        """That one, when the masters know that it is ready."""
+        """That one or a later one, when the masters know that it is ready."""
         def ready():
-            life = self.lives()[number - 1]
+            life = self.lives()[number - 1:][-1]
             return any((one["pid"], one["phase"]) == (life.pid, "ready")
                        for one in self.cluster.instances("only")) and life
         return self.cluster.wait_for(ready, f"life {number} of the copy", 20, 0.02)

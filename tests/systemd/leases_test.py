@@ -14,7 +14,8 @@ trap '' TERM
 while :; do read -r up _ </proc/uptime; echo "${2:-$$} $up" >>"/run/stamps-$1"; sleep 0.04; done
 """
 UNIT = "[Service]\nExecStart=/usr/bin/stamp unit\nRestart=always\nRestartSec=0\nTimeoutStopSec=60\n"
-KINDS = {"process": {"command": ["/usr/bin/stamp", "process"]},
+KINDS = {"process": {"command": ["/usr/bin/stamp", "process"],
+                     "floatingAddress": {"ip": "10.77.0.50/24", "interface": "eth0"}},
          "service": {"driver": "systemd", "command": ["/usr/bin/stamp", "service"]},
          "unit": {"driver": "systemd", "unit": "stamp.service"}}
 AGENT, KEEPER = "$(systemctl show -P MainPID muster)", "$(systemctl show -P MainPID muster-lease)"
@@ -66,7 +67,10 @@ class Leases(bed.Bed):
         return next(node["fencers"] for node in nodes if node["name"] == "n2")
 
     def assert_all_die_after(self, script):
+        self.assertIn("10.77.0.50", self.shell("cat /proc/net/fib_trie"))
         since = float(self.shell(f"{script}; cat /proc/uptime").split()[0])
+        self.wait_for("the lease to be over", lambda: now() > since + LEASE)
+        self.assertNotIn("10.77.0.50", self.shell("cat /proc/net/fib_trie"))
         self.wait_for("the lease to be long over", lambda: now() > since + LEASE + 1.5)
         lived = {name: round(max(self.stamps(name).values()) - since, 2) for name in KINDS}
         print(f"seconds lived of a lease of {LEASE:g}: {lived}")

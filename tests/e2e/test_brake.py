@@ -41,6 +41,8 @@ class Brakes(test_maintenance.OperatorCase):
             self.cluster.remove(name)
         for name in self.cluster.nodes:
             self.muster("acknowledge", "node", name)
+        self.wait(lambda: "firing" not in {one["labels"]["node"]: one["status"] for _, one in
+                                           self.receiver.alerts("NodeFailed")}.values(), "earlier alerts to end")
         self.since = time.time()
 
     def told(self, name, status="firing", **labels):
@@ -107,7 +109,7 @@ class Brakes(test_maintenance.OperatorCase):
         self.assertIn("muster_brake_engaged 1", self.metrics())
         self.assertIn("brake", self.cluster.workload("web")["waiting"])
         self.assertEqual(self.nodes_of(), ["n3", "n4"])
-        self.assertEqual(self.receiver.alerts("NodeFailed", "resolved", self.since + 1), [])
+        self.assertEqual(self.receiver.alerts("NodeFailed", "resolved", self.since), [])
         last = self.cluster.last_event()
         self.muster("brake", "release", "--comment", "rack 2 is without power", node="n3")
         self.cluster.wait_event("brake-released", last, text="rack 2 is without power")

@@ -1,0 +1,36 @@
+#!/usr/bin/python3
+"""Does the sandbox of muster.service let floating addresses be held, and does a restart keep them?"""
+import json
+
+import bed
+
+ADDRESSES = {"four": "10.77.0.50/24", "apart": "10.78.0.50/24", "six": "fd77::50/64"}
+
+
+class Addresses(bed.Bed):
+    def floating(self):
+        links = json.loads(self.bed("sh", "n2", "ip", "-json", "address", "show", "eth0"))
+        return {f"{one['local']}/{one['prefixlen']}" for one in links[0]["addr_info"] if one.get("dynamic")}
+
+    def pids(self):
+        workloads = json.loads(self.muster("workloads", "-o", "json"))["workloads"]
+        return [copy["pid"] for workload in workloads for copy in workload["instances"]
+                if workload["name"] in ADDRESSES and copy["phase"] == "ready"]
+
+    def test_they_outlast_a_restart_and_go_with_their_workloads(self):
+        for name, ip in ADDRESSES.items():
+            self.muster("apply", "-f", "-", input=json.dumps({
+                "name": name, "command": ["/usr/bin/sleep", "infinity"], "constraints": ["node == n2"],
+                "exclusive": True, "lease": "20s", "floatingAddress": {"ip": ip, "interface": "eth0"}}))
+        before = self.wait_for("the copies", lambda: len(found := self.pids()) == len(ADDRESSES) and found)
+        self.assertEqual(self.floating(), set(ADDRESSES.values()))
+        self.bed("sh", "n2", "systemctl", "restart", "muster")
+        self.assertEqual(self.floating(), set(ADDRESSES.values()))
+        self.wait_for("the same copies", lambda: self.pids() == before)
+        for name in ADDRESSES:
+            self.muster("stop", name)
+        self.wait_for("the addresses to go", lambda: not self.floating(), 10)
+
+
+if __name__ == "__main__":
+    bed.main()

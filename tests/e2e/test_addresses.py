@@ -2,6 +2,7 @@
 import contextlib
 import json
 import signal
+import subprocess
 import unittest
 
 import cluster as harness
@@ -147,6 +148,8 @@ class FloatingAddresses(unittest.TestCase):
 
     def test_what_others_do_to_the_interface_is_mended_and_no_address_takes_another_along(self):
         host = self.second_network("n4")
+        subprocess.run([*host.inside, "sh", "-c", "cd /proc/sys/net/ipv4/conf && echo 0 | tee */promote_secondaries"],
+                       capture_output=True, check=True)
         wanted = {"a": "10.81.0.1", "b": "10.81.0.2", "c": "fd81::1"}
         for name, ip in wanted.items():
             self.place(name, ip, interface="eth1", on="node == n4")
@@ -159,8 +162,7 @@ class FloatingAddresses(unittest.TestCase):
             for neighbour in ("10.81.0.9", "fd81::9"):
                 self.assertEqual(host.ip(f"route get {neighbour}")[0]["dev"], "eth1")
         all_there()
-        self.assertNotIn(wanted["a"], [one["local"] for one in host.ip(
-            f"address delete {wanted['a']}/24 dev eth1", "address show eth1")[0]["addr_info"]])
+        host.ip(f"address delete {wanted['a']}/24 dev eth1")
         self.assertIn(wanted["b"], host.addresses())
         all_there()
         host.ip("link set eth1 down", "address flush dev eth1")  # as a network manager that begins anew

@@ -24,7 +24,8 @@ namespace {
 // carries it, and is known by it.
 constexpr std::uint32_t kFloatingMetric = 65535;
 constexpr std::chrono::seconds kEndsSoon{30};  // DHCP renews earlier
-constexpr unsigned kHasCarrier = 1U << 16;     // IFF_LOWER_UP, which <net/if.h> lacks
+constexpr int kLoopbackIndex = 1;
+constexpr unsigned kHasCarrier = 1U << 16;  // IFF_LOWER_UP, which <net/if.h> lacks
 
 template <class T>
 std::string_view netlink_bytes(const T& value) {
@@ -261,7 +262,9 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   const auto valid = static_cast<std::uint32_t>(lifetime.count());
   // IPv6 takes a deprecated address for a source last of all (RFC 6724, 5).
   const ifa_cacheinfo times{six ? 0 : valid, valid, 0, 0};
-  const bool routeless = six || (company.covered && !company.joined);
+  // A route over loopback would make the whole network this node's, and for IPv6 for good.
+  const bool alone = interface.index == kLoopbackIndex || address.length == 8 * address.ip.size();
+  const bool routeless = six || alone || (company.covered && !company.joined);
   const std::uint32_t flags = (six ? IFA_F_NODAD : 0U) | (routeless ? IFA_F_NOPREFIXROUTE : 0U);
   error = ask_rtnetlink(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE,
                         address_message(interface.index, address) +
@@ -271,7 +274,7 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   if (six && (error == EACCES || error == EOPNOTSUPP)) {
     return fail(Code::Conflict, what + ": IPv6 is switched off there");
   }
-  if (error == 0 && six && !company.covered && address.length < 128 && interface.up) {
+  if (error == 0 && six && !company.covered && !alone && interface.up) {
     error = put_floating_route(interface.index, address, std::max(lifetime, company.longest));
   }
   if (error != 0) return rtnetlink_failure(what, error);

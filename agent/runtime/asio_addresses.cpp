@@ -135,8 +135,12 @@ Result<Duration> AsioAddresses::Impl::advance(const Held& claim) {
   claim->owns = true;
   const Result<Present> present = survey(*claim);
   if (!present) return tl::unexpected(present.error());
+  const bool was_there = claim->there;
   claim->there = std::any_of(present->begin(), present->end(),
                              [&](const auto& one) { return one.prefix.ip == ip; });
+  if (was_there && !claim->there) {
+    spdlog::warn("{} has gone from {}: it is put back", ip.text(), claim->interface.name);
+  }
   if (!claim->there || !claim->interface.up) claim->announced = 0;
   if (!claim->interface.up) {
     end_check(*claim);
@@ -226,6 +230,9 @@ void AsioAddresses::Impl::end_check(Claim& claim) {
 
 void AsioAddresses::Impl::tell(const Held& claim, State state, const std::string& why) {
   if (claim->told == std::pair(state, why)) return;
+  if (claim->told && claim->told->first == State::Held) {
+    spdlog::warn("nobody reaches {} here any more: {}", claim->prefix.ip.text(), why);
+  }
   claim->told.emplace(state, why);
   asio::post(io_, [this, weak = std::weak_ptr(claim),
                    event = AddressChanged{claim->order.instance, state, why}] {

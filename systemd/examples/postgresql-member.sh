@@ -25,7 +25,7 @@ position() {
 is_behind() { [ "$1" != "$2" ] && [ "$(printf '%s\n' "$1" "$2" | LC_ALL=C sort | head -n 1)" = "$1" ]; }
 
 init() {
-  initdb --data-checksums --auth-local=peer >/dev/null
+  initdb --data-checksums --auth-local=peer --auth-host=trust >/dev/null
   printf 'host %s postgres %s trust\n' all "$1" replication "$1" >>"$PGDATA/pg_hba.conf"
   touch "$PGDATA/first"
 }
@@ -53,7 +53,7 @@ run() {
   touch "$PGDATA/standby.signal"
   sed -i '/^primary_conninfo/d' "$PGDATA/postgresql.auto.conf"
   echo "primary_conninfo = '$(source_at "$ACTIVE")'" >>"$PGDATA/postgresql.auto.conf"
-  exec postgres -c listen_addresses='*' -c unix_socket_directories="$PGDATA" -c wal_keep_size=1GB \
+  exec postgres -c listen_addresses='*' -c unix_socket_directories='' -c wal_keep_size=1GB \
     -c synchronous_standby_names='ANY 1 (*)' -c wal_retrieve_retry_interval=100ms -c wal_receiver_status_interval=1s
 }
 

@@ -1,0 +1,102 @@
+"""How do tests and the bench run systemd/examples/postgresql-group.yaml? With real servers, on a Lan's workers."""
+import itertools
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import threading
+import time
+
+import yaml
+
+import cluster as harness
+import lan
+
+EXAMPLES = harness.ROOT / "systemd/examples"
+ADDRESS = f"{lan.NETWORK}50"
+PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"), default=pathlib.Path()).parent
+
+
+def ask(host, question, timeout=10.0):
+    """The answer; None: there was none."""
+    try:
+        done = subprocess.run([PROGRAMS / "psql", "-XAtq", "-h", host, "-U", "postgres", "-c", question],
+                              capture_output=True, text=True, timeout=timeout, check=False)
+    except subprocess.TimeoutExpired:
+        return None
+    return done.stdout.strip() if done.returncode == 0 else None
+
+
+class Database:
+    """Applies the example, with `keys` besides. All nodes share one disk, so each gets a directory."""
+
+    def __init__(self, cluster, **keys):
+        self.cluster = cluster
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-postgresql-"))
+        shutil.chown(self.directory, "postgres")
+        shutil.copy(EXAMPLES / "postgresql-member.sh", self.directory)
+        member = self.directory / "member"
+        member.write_text(f'#!/bin/sh\nPGBIN={PROGRAMS} PGDATA={self.directory}/$MUSTER_NODE '
+                          f'exec {self.directory}/postgresql-member.sh "$@"\n')
+        member.chmod(0o755)
+        subprocess.run([member, "init", f"{lan.NETWORK}0/24"], user="postgres", cwd=self.directory, check=True,
+                       env={"PATH": os.environ["PATH"], "MUSTER_NODE": "n4"})
+        text = (EXAMPLES / "postgresql-group.yaml").read_text()
+        text = text.replace("/usr/local/bin/postgresql-member.sh", str(member)).replace("10.0.0.50", ADDRESS)
+        cluster.apply(json.dumps({**yaml.safe_load(text.replace("database", "worker")), **keys}))
+
+    def close(self):
+        """After the cluster."""
+        shutil.rmtree(self.directory, ignore_errors=True)
+
+    def primary(self):
+        return next((one["node"] for one in self.cluster.instances("db") if one["standing"] == "active"), None)
+
+    def wait_whole(self):
+        """Until two standbys follow; the primary's node."""
+        followers = "select count(*) from pg_stat_replication where state = 'streaming'"
+        return self.cluster.wait_for(
+            lambda: self.cluster.workload("db")["ready"] == 3 and ask(ADDRESS, followers, 2) == "2" and self.primary(),
+            "a primary with two standbys", 60, 0.1)
+
+
+class Writer:
+    """Begins an insert at the floating address every `period` seconds, whatever became of those before."""
+
+    def __init__(self, period):
+        ask(ADDRESS, "create table if not exists written (number bigint)")
+        self.period, self.first = period, time.time_ns()
+        self.acknowledged = []  # (when it began, when it was acknowledged, its number)
+        self.ended = threading.Event()
+        self.threads = [threading.Thread(target=self.write, daemon=True)]
+
+    def insert(self, number):
+        began = time.monotonic()
+        if ask(ADDRESS, f"insert into written values ({number})", 2 * harness.SCALE) is not None:
+            self.acknowledged.append((began, time.monotonic(), number))
+
+    def write(self):
+        for number in itertools.count(self.first):
+            if self.ended.wait(self.period):
+                return
+            self.threads.append(threading.Thread(target=self.insert, args=(number,), daemon=True))
+            self.threads[-1].start()
+
+    def __enter__(self):
+        self.threads[0].start()
+        return self
+
+    def __exit__(self, *_):
+        self.ended.set()
+        for thread in self.threads:
+            thread.join()
+
+    def first_after(self, moment):
+        """When the first insert was acknowledged that began after it; None: none yet."""
+        return min((done for began, done, _ in list(self.acknowledged) if began > moment), default=None)
+
+    def lost(self):
+        kept = set(map(int, ask(ADDRESS, "select number from written").split()))
+        return [number for _, _, number in self.acknowledged if number not in kept]

@@ -121,8 +121,8 @@ class Leases(bed.Bed):
 
     def test_without_its_socket_the_agent_has_a_keeper_of_its_own(self):
         self.addCleanup(self.wait_for, "the unit", lambda: self.fencers() == ["systemd"])
-        self.addCleanup(self.shell, f"systemctl start muster-lease.socket; kill -CONT {AGENT}; for one in /proc/[0-9]*; "
-                        "do ! grep -qsx muster-lease $one/comm || kill -9 ${one#/proc/}; done")
+        self.addCleanup(self.shell, f"systemctl start muster-lease.socket; kill -CONT {AGENT}; "
+                        "for one in /proc/[0-9]*; do ! grep -qsx muster-lease $one/comm || kill -9 ${one#/proc/}; done")
         self.shell("systemctl stop muster-lease.socket")
         self.wait_for("a keeper", lambda: self.fencers() == ["keeper"])
         self.assert_all_die_after(f"kill -STOP {AGENT}")

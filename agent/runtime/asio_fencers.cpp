@@ -69,7 +69,6 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     stopped_ = true;
     if (starting_) starting_->join();
     hang_up();
-    timer_.cancel();
   }
 
   void guard(const Guard& order) {

@@ -100,7 +100,8 @@ std::string Planning::why_spared(const WorkloadRecord& record, const Copies& cop
   const bool turns = std::any_of(copies.current.begin(), copies.current.end(), [](const auto* one) {
     return one->active && one->status.standing != Standing::Active;
   });
-  if (!turns || going_nowhere(copy)) return "";
+  // The next one waits for the lease of an exclusive copy, from before this became a group.
+  if (!turns || going_nowhere(copy) || copy.exclusive) return "";
   return instance_text(copy) + " goes on until another is active";
 }
 

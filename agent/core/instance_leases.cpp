@@ -128,7 +128,8 @@ void Instance::heed_turn(Instant now) {
   const bool up = standing == Standing::Promoting || standing == Standing::Active;
   if (up && !assignment_.active) return demote(now);
   if (standing == Standing::Standby && needs().lease) {
-    return tenure_->held(now) ? promote(now) : stand(standing, why_no_lease());
+    if (tenure_->held(now)) return promote(now);
+    return stand(standing, tenure_->refusal().empty() ? "" : why_no_lease());
   }
   if (!up || hook_) return;
   const std::optional<AddressChanged>& address = tenure_->address();

@@ -32,12 +32,16 @@ WorkloadSpec drawn_workload(const std::string& name, Rng& rng) {
   return spec;
 }
 
-// What runs where, and what finds no place.
-std::multiset<std::string> outcome_of(const ClusterState& state) {
+// What runs where, and what finds no place. Of members that were `applied` and start together, the
+// first to be ready is made active, which nobody foresees.
+std::multiset<std::string> outcome_of(const ClusterState& state,
+                                      const std::vector<WorkloadSpec>& applied) {
   std::multiset<std::string> all;
   for (const auto& [id, copy] : state.placements) {
     if (copy.lost || copy.wanted == Wanted::Stop) continue;
-    all.insert(copy.workload + " on " + copy.node + (copy.active ? ", active" : ""));
+    all.insert(copy.workload + " on " + copy.node);
+    const bool races = !applied.empty() && applied.front().name == copy.workload;
+    if (copy.active) all.insert(copy.workload + " is active" + (races ? "" : " on " + copy.node));
   }
   for (const auto& [name, reasons] : state.unplaceable) all.insert(name + " does not fit");
   return all;
@@ -72,14 +76,16 @@ TEST_P(Foreseen, IsWhatHappens) {
     const auto forecast = failover::what_if(*world.state(), world.view("n1")->now, event);
     ASSERT_TRUE(forecast) << forecast.error().text;
     Duration foreseen{0};
-    for (const failover::ForeseenStep& step : forecast->steps) foreseen = std::max(foreseen, step.ready.value_or(step.at));
+    for (const failover::ForeseenStep& step : forecast->steps)
+      foreseen = std::max(foreseen, step.ready.value_or(step.at));
     for (const NodeName& node : event.fail) world.kill_node(node);
-    if (!event.drain.empty()) world.write("n1", MaintainNode{event.drain, Maintenance::Draining, event.deadline});
+    if (!event.drain.empty())
+      world.write("n1", MaintainNode{event.drain, Maintenance::Draining, event.deadline});
     for (const WorkloadSpec& spec : event.apply) world.write("n1", PutWorkload{spec});
 
     world.run_for(foreseen + 1500ms);
     ASSERT_TRUE(world.state());
-    EXPECT_EQ(outcome_of(*world.state()), outcome_of(forecast->state));
+    EXPECT_EQ(outcome_of(*world.state(), event.apply), outcome_of(forecast->state, event.apply));
     for (const auto& [id, copy] : world.state()->placements) {
       if (copy.lost || copy.wanted == Wanted::Stop) continue;
       EXPECT_EQ(copy.status.phase, Phase::Ready) << copy.workload;

@@ -128,6 +128,17 @@ class Placement(unittest.TestCase):
         self.settle("batch")
         self.assertEqual(sorted(self.where("db") + self.where("batch")), WORKERS)
 
+    def test_a_restart_keeps_an_exclusive_copy_on_its_node_and_gets_through_a_group_on_every_node(self):
+        cluster = self.cluster
+        kinds = {"one": {"exclusive": True, "port": 8080}, "db": {"replicas": 3, "group": {"standbys": 2}}}
+        for name, keys in kinds.items():
+            self.start(name, lease="6s", **keys)
+            before, nodes = cluster.processes(name), self.where(name)
+            self.assertEqual(cluster.muster("restart", name).returncode, 0)
+            cluster.wait_for(lambda: not set(before) & set(cluster.processes(name)), "the old copies to end", 30, 0.02)
+            self.settle(name)
+            self.assertEqual(self.where(name), nodes)
+
     def test_a_volume_binds_a_workload_to_the_node_that_has_its_directory(self):
         cluster = self.cluster
         self.assertIn("/pg is no directory", cluster.nodes["n4"].log.read_text())

@@ -51,12 +51,14 @@ std::string holder_text(const Placement& copy) {
 }  // namespace
 
 Occupancy::Occupancy(const ClusterState& state)
-    : state_(state), by_workload_(&Placement::workload, state) {
-  for (const auto& [name, node] : state.nodes) loads_.emplace_hint(loads_.end(), name, Load{&node});
+    : state_(state), by_workload_(state.workloads.size()), loads_(state.nodes.size()) {
+  for (const auto& [name, node] : state.nodes) loads_[name].node = &node;
   for (const auto& [id, copy] : state.placements) {
+    by_workload_[copy.workload].push_back(&copy);
     if (Load* load = load_with(copy)) hold(*load, copy);
   }
-  for (auto& [name, load] : loads_) {
+  for (const auto& [name, node] : state.nodes) {
+    Load& load = loads_[name];
     load.open = !why_closed(*load.node);
     if (load.open) zones_.insert(load.node->info.zone);
     if (!load.open) closed_.push_back(&load);
@@ -72,6 +74,11 @@ Occupancy::Occupancy(const ClusterState& state)
   }
 }
 
+const Placements& Occupancy::copies_of(const std::string& workload) const {
+  const Placements* found = by_workload_.find(workload);
+  return found == nullptr ? none_ : *found;
+}
+
 Occupancy::Rank Occupancy::rank_of(const Load& load) {
   const NodeInfo& node = load.node->info;
   return {std::max(per_mille(load.cpu_millis, node.capacity.cpu_millis),
@@ -82,8 +89,7 @@ Occupancy::Rank Occupancy::rank_of(const Load& load) {
 // A copy that has done its work holds neither its port nor its resources any more.
 Occupancy::Load* Occupancy::load_with(const Placement& copy) {
   if (copy.lost || copy.status.phase == Phase::Done) return nullptr;
-  const auto found = loads_.find(copy.node);
-  return found == loads_.end() ? nullptr : &found->second;
+  return loads_.find(copy.node);
 }
 
 void Occupancy::hold(Load& load, const Placement& copy) {
@@ -103,7 +109,8 @@ void Occupancy::offer(const Load& load) {
 }
 
 void Occupancy::add(const Placement& copy) {
-  by_workload_.add(copy);
+  Placements& copies = by_workload_[copy.workload];
+  copies.insert(place_in(copies, copy), &copy);
   Load* const load = load_with(copy);
   if (load == nullptr) return;
   open_.erase(rank_of(*load));
@@ -112,7 +119,8 @@ void Occupancy::add(const Placement& copy) {
 }
 
 void Occupancy::remove(const Placement& copy) {
-  by_workload_.remove(copy);
+  Placements& copies = by_workload_[copy.workload];
+  copies.erase(place_in(copies, copy));
   Load* const load = load_with(copy);
   if (load == nullptr) return;
   open_.erase(rank_of(*load));
@@ -127,7 +135,7 @@ void Occupancy::promise(const WorkloadSpec& spec, const NodeName& node) {
   copy.revision = 0;  // no former one: spec_of() gives the wanted spec
   copy.port = spec.port;
   copy.resources = spec.resources;
-  Load& load = loads_.at(node);
+  Load& load = loads_[node];
   open_.erase(rank_of(load));
   hold(load, copy);
   offer(load);

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/cluster_state.h"
+#include "failover/by_name.h"
 #include "failover/copies_by.h"
 
 namespace muster::failover {
@@ -60,11 +61,9 @@ class Occupancy {
   // Keeps room for a copy that is to come: nothing else is placed in it.
   void promise(const WorkloadSpec& spec, const NodeName& node);
   // It gets a copy only when no other node can take that.
-  void distrust(const NodeName& node) { loads_.at(node).flaps = true; }
+  void distrust(const NodeName& node) { loads_[node].flaps = true; }
 
-  [[nodiscard]] const Placements& copies_of(const std::string& workload) const {
-    return by_workload_.of(workload);
-  }
+  [[nodiscard]] const Placements& copies_of(const std::string& workload) const;
   // The workloads that have one, by name.
   [[nodiscard]] const std::map<std::string_view, std::uint32_t>& priorities() const {
     return priorities_;
@@ -129,8 +128,9 @@ class Occupancy {
                                                      const WorkloadSpec& spec) const;
 
   const ClusterState& state_;
-  CopiesBy by_workload_;
-  std::map<std::string_view, Load> loads_;
+  ByName<Placements> by_workload_;
+  ByName<Load> loads_;
+  const Placements none_{};
   std::map<Rank, const Load*> open_;  // nodes that take copies at all
   std::vector<const Load*> closed_;   // the others
   std::set<std::string_view> zones_;  // of the open ones

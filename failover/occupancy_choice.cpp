@@ -62,11 +62,11 @@ class Occupancy::Choosing {
     if (copies.empty()) return;
     const auto record = nodes.state_.workloads.find(spec.name);
     for (const Placement* copy : copies) {
-      const auto load = nodes.loads_.find(copy->node);
-      if (copy->lost || copy->node == errand.gone || load == nodes.loads_.end()) continue;
-      all_.add(load->second.node->info);
+      const Load* load = nodes.loads_.find(copy->node);
+      if (copy->lost || copy->node == errand.gone || load == nullptr) continue;
+      all_.add(load->node->info);
       if (record == nodes.state_.workloads.end() || copy->revision == record->second.revision) {
-        present_.add(load->second.node->info);
+        present_.add(load->node->info);
       }
     }
   }
@@ -146,8 +146,8 @@ class Occupancy::Choosing {
 
   void consider(const NodeName& name) {
     if (name.empty()) return;
-    const auto found = nodes_.loads_.find(name);
-    if (found != nodes_.loads_.end() && found->second.open) consider(found->second);
+    const Load* load = nodes_.loads_.find(name);
+    if (load != nullptr && load->open) consider(*load);
   }
 
   // A group has a member on the node that it prefers, unless that has let it down.

@@ -107,7 +107,7 @@ Errand Planning::errand_for(const WorkloadRecord& record, const Copies& copies,
 void Planning::place(const WorkloadRecord& record, Choice choice, const Placement* replaces) {
   PlaceInstance command{record.spec.name, record.revision, std::move(choice.node), 0,
                         std::move(choice.reason)};
-  std::vector<InstanceId> changes;
+  Placements changes;
   if (replaces != nullptr) {
     const std::string instance = "instance " + std::to_string(replaces->instance);
     if (given_up(record, *replaces) == GivenUp::There) {
@@ -118,12 +118,12 @@ void Planning::place(const WorkloadRecord& record, Choice choice, const Placemen
       command.reason += "; replaces " + instance;
     }
     command.replaces = replaces->instance;
-    changes.push_back(replaces->instance);
-    if (moves_) ++*moves_;
+    changes.push_back(replaces);
+    count_move(at_);
   }
-  if (record.spec.exclusive) changes = all_of(record);
+  if (record.spec.exclusive) changes = occupancy_.copies_of(record.spec.name);
   // The scratch state has no use for the grounds.
-  if (decide(std::move(command), std::move(changes))) {
+  if (decide(std::move(command), changes)) {
     std::get<PlaceInstance>(out_.commands.back()).grounds = std::move(choice.grounds);
   }
 }

@@ -6,6 +6,11 @@
 #include "failover/placement_planning.h"
 
 namespace muster::failover {
+namespace {
+
+constexpr std::chrono::minutes kMinute{1};
+
+}  // namespace
 
 // Lost copies stay on record when they are replaced: no more count than are missing.
 Planning::Held Planning::held_back(const WorkloadRecord& record, const Copies& copies) {
@@ -38,22 +43,19 @@ std::string Planning::why_not_replaced(const WorkloadRecord& record, const Place
          record.spec.name + "`";
 }
 
-// What a wrong clock dated ahead does not count. A node that leaves would not wait.
+// What a wrong clock dated ahead does not count.
+void Planning::count_move(WallTime at) {
+  if (at > at_ || at <= at_ - kMinute) return;
+  ++moves_;
+  first_move_ = std::min(first_move_, at);
+}
+
+// A node that leaves would not wait.
 std::string Planning::why_no_move(const Placement& replaced) {
-  constexpr std::chrono::minutes kMinute{1};
   const std::uint32_t most = beside_.brakes.moves_per_minute;
-  if (most == 0) return "";
-  if (!moves_) {
-    moves_ = 0;
-    first_move_ = at_;
-    for (const auto& [id, copy] : before_.placements) {
-      if (copy.replaces == 0 || copy.placed_at > at_ || copy.placed_at <= at_ - kMinute) continue;
-      ++*moves_;
-      first_move_ = std::min(first_move_, copy.placed_at);
-    }
-  }
+  if (most == 0 || moves_ < most) return "";
   const auto node = before_.nodes.find(replaced.node);
-  if (*moves_ < most || (node != before_.nodes.end() && node->second.leaves())) return "";
+  if (node != before_.nodes.end() && node->second.leaves()) return "";
   look_again(first_move_ + kMinute);
   return instance_text(replaced) +
          " waits for its turn to be moved: failover.moves_per_minute is " + std::to_string(most);

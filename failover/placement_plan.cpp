@@ -12,10 +12,11 @@ namespace muster::failover {
 Planning::Planning(ClusterState state, WallTime at, const Circumstances& beside)
     : before_(std::move(state)),
       state_(before_),
-      occupancy_(state_),
+      occupancy_(before_),
       at_(at),
       beside_(beside),
       braking_(braking(before_, at, beside)) {
+  state_.placements.clear();
   for (const auto& [name, node] : before_.nodes) {
     if (node.vacates()) nodes_.vacated.insert(name);
     if (node.cut_off) nodes_.cut_off.insert(name);
@@ -26,7 +27,7 @@ Planning::Planning(ClusterState state, WallTime at, const Circumstances& beside)
 Plan Planning::run() {
   if (braking_.change) decide(*braking_.change);
   look_again(braking_.again);
-  forget_ended();
+  take_stock();
   // By priority; of equals first who has made room for its own next copy, or another would take it.
   std::vector<const WorkloadRecord*> first;
   for (const std::string& name : made_room_) first.push_back(&before_.workloads.at(name));
@@ -70,32 +71,21 @@ void Planning::plan_for(const WorkloadRecord& record) {
   why = why.empty() || why == inactive ? inactive : inactive + "; " + why;
 }
 
-bool Planning::decide(CommandBody body, std::vector<InstanceId> changes) {
-  const InstanceId fresh = state_.next_instance;
-  for (const InstanceId id : changes) occupancy_.remove(state_.placements.at(id));
+bool Planning::decide(CommandBody body, const Placements& changes) {
+  auto& about = state_.placements.edit();
+  for (const Placement* copy : changes) about.emplace(copy->instance, *copy);
+  for (const auto& [id, copy] : about) occupancy_.remove(copy);
   Command command{std::move(body), at_, {}};
   const bool fits = apply(state_, state_.index, command).has_value();
   if (fits) out_.commands.push_back(std::move(command.body));
-  const auto add = [&](InstanceId id) {
-    const auto copy = state_.placements.find(id);
-    if (copy != state_.placements.end()) occupancy_.add(copy->second);
-  };
-  std::for_each(changes.begin(), changes.end(), add);
-  add(fresh);
+  for (auto& [id, copy] : about) occupancy_.add(changed_.emplace_back(std::move(copy)));
+  about.clear();
   copies_.reset();
   return fits;
 }
 
-std::vector<InstanceId> Planning::all_of(const WorkloadRecord& record) const {
-  std::vector<InstanceId> ids;
-  for (const Placement* copy : occupancy_.copies_of(record.spec.name)) {
-    ids.push_back(copy->instance);
-  }
-  return ids;
-}
-
 void Planning::stop(const Placement& copy, std::string why) {
-  decide(StopInstance{copy.instance, std::move(why)}, {copy.instance});
+  decide(StopInstance{copy.instance, std::move(why)}, {&copy});
 }
 
 void Planning::wait(const WorkloadRecord& record, std::string why) {
@@ -123,16 +113,18 @@ void Planning::watch(const WorkloadRecord& record) {
   if (!copies.stopping.empty()) wait(record, how_it_is(*copies.stopping.front()));
 }
 
-void Planning::forget_ended() {
-  std::vector<std::pair<InstanceId, std::string>> ended;
-  for (const auto& [id, placement] : state_.placements) {
+void Planning::take_stock() {
+  for (const auto& [id, placement] : before_.placements) {
+    if (placement.replaces != 0) count_move(placement.placed_at);
+    if (!placement.lost && placement.wanted == Wanted::Run) continue;  // its node is alive
     const auto node = state_.nodes.find(placement.node);
     const bool left = node == state_.nodes.end() || node->second.state == NodeState::Left;
     const bool over = placement.status.phase == Phase::Stopped || done(placement);
     if (left && !(done(placement) && placement.wanted == Wanted::Run)) {
-      ended.emplace_back(id, "its node left");
+      decide(ForgetInstance{id, "its node left"}, {&placement});
     } else if (placement.wanted == Wanted::Stop && over) {
-      ended.emplace_back(id, placement.status.failed ? "it had failed" : "stopped");
+      decide(ForgetInstance{id, placement.status.failed ? "it had failed" : "stopped"},
+             {&placement});
       if (placement.lease != Duration{0}) ended_on_[placement.workload] = placement.node;
       const auto record = before_.workloads.find(placement.workload);
       if (record != before_.workloads.end() && record->second.revision != placement.revision) {
@@ -140,7 +132,6 @@ void Planning::forget_ended() {
       }
     }
   }
-  for (auto& [id, why] : ended) decide(ForgetInstance{id, std::move(why)}, {id});
 }
 
 void Planning::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {
@@ -162,7 +153,7 @@ std::string Planning::activate(const WorkloadRecord& record) {
   if (!has_active(spec) || beside_.version < Activate::kKind.since) return "";
   if (spec.replicas == 0 && !spec.on_every_node) return "";
   const Placements& copies = occupancy_.copies_of(spec.name);
-  Succession next = succession(state_, record, copies);
+  Succession next = succession(before_, record, copies);
   if (!next.activate) return std::move(next.wait);
   Activate& wanted = *next.activate;
   for (const Placement* copy : copies) {
@@ -173,7 +164,7 @@ std::string Planning::activate(const WorkloadRecord& record) {
     return wanted.reason + ", and no standby takes over";
   }
   // Its Setback is of no use here, and would cost a copy of all workloads.
-  if (decide(Activate{wanted.instance, wanted.reason}, all_of(record))) {
+  if (decide(Activate{wanted.instance, wanted.reason}, copies)) {
     out_.commands.back() = std::move(wanted);
   }
   return std::move(next.wait);

@@ -3,6 +3,7 @@
 // Core; internal to failover/placement_*.cpp. The rules are those of failover/placement.h.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -25,9 +26,9 @@ class Planning {
  private:
   // placement_plan.cpp
   void plan_for(const WorkloadRecord& record);
-  // `changes`: the copies on record that the command is about. False: it does not fit the state.
-  bool decide(CommandBody body, std::vector<InstanceId> changes = {});
-  [[nodiscard]] std::vector<InstanceId> all_of(const WorkloadRecord& record) const;
+  // `changes`: all copies that the command reads or changes, as they are now. False: it does not
+  // fit.
+  bool decide(CommandBody body, const Placements& changes = {});
   void stop(const Placement& copy, std::string why);
   // Why a workload is not as wanted yet: the first reason counts.
   void wait(const WorkloadRecord& record, std::string why);
@@ -35,7 +36,7 @@ class Planning {
   // Of the workload in hand, until the next decision.
   const Copies& copies_of(const WorkloadRecord& record);
   void watch(const WorkloadRecord& record);
-  void forget_ended();
+  void take_stock();  // counts the moves, and forgets the copies that have ended
   void unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons);
   void placeable(const std::string& name);
   // Returns why no copy is active, for people; empty: one is.
@@ -48,6 +49,7 @@ class Planning {
   };
   [[nodiscard]] Held held_back(const WorkloadRecord& record, const Copies& copies);
   [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record, const Placement& copy);
+  void count_move(WallTime at);
   [[nodiscard]] std::string why_no_move(const Placement& replaced);
   [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec);  // WorkloadSpec::after
   [[nodiscard]] bool serves(const WorkloadRecord& record) const;
@@ -83,8 +85,11 @@ class Planning {
   [[nodiscard]] std::string why_kept(const WorkloadRecord& record, const Copies& all,
                                      const Placement& old);
 
-  const ClusterState before_;  // keeps what is pointed to when state_ gets maps of its own
+  const ClusterState before_;
+  // Has placements only while a command is applied, those that it is about: copying all of them
+  // would cost more than the plan for a failed node.
   ClusterState state_;
+  std::deque<Placement> changed_;  // what commands made of them: what is pointed to never changes
   Occupancy occupancy_;
   WallTime at_;
   const Circumstances& beside_;
@@ -92,9 +97,8 @@ class Planning {
   Braking braking_;
   std::map<std::string, NodeName> ended_on_;  // of workloads with a lease: the last that ended now
   std::set<std::string> made_room_;  // workloads of which a copy of an earlier revision ended now
-  // Of the last minute, and when the oldest was; counted when the first is to be made.
-  std::optional<std::size_t> moves_;
-  WallTime first_move_{};
+  std::size_t moves_ = 0;            // within the last minute
+  WallTime first_move_ = WallTime::max();  // of those
   Plan out_;
   // Of the workload in hand:
   std::optional<Copies> copies_;

@@ -101,8 +101,8 @@ std::set<InstanceId> Planning::yielding(const WorkloadRecord& record, const Copi
   if (record.spec.on_return == OnReturn::KeepReplacement) ids = copies.replaced;
   for (const Placement* copy : copies.current) {
     InstanceId id = copy->replaces;
-    while (!current.contains(id) && state_.placements.contains(id)) {
-      id = state_.placements.at(id).replaces;
+    while (!current.contains(id) && before_.placements.contains(id)) {
+      id = before_.placements.at(id).replaces;
     }
     const auto original = current.find(id);
     if (original == current.end()) continue;

@@ -14,7 +14,7 @@ HERE=${MUSTER_ADDRESS:-}
 
 ask() { psql -XAtq -h "$1" -c "$2"; }
 is_primary() { [ "$(ask "$1" 'select pg_is_in_recovery()' 2>/dev/null)" = f ]; }
-source_at() { echo "host=$1 application_name=$MUSTER_NODE connect_timeout=2"; }
+source_at() { echo "host=$1 application_name=member connect_timeout=2"; }
 
 # How far a server is, as a text that sorts so: its timeline and its place in the log.
 position() {
@@ -27,6 +27,7 @@ is_behind() { [ "$1" != "$2" ] && [ "$(printf '%s\n' "$1" "$2" | LC_ALL=C sort |
 init() {
   initdb --data-checksums --auth-local=peer --auth-host=trust >/dev/null
   printf 'host %s postgres %s trust\n' all "$1" replication "$1" >>"$PGDATA/pg_hba.conf"
+  echo 'wal_keep_size = 1GB' >>"$PGDATA/postgresql.conf" # also while pg_rewind recovers a primary that crashed
   touch "$PGDATA/first"
 }
 
@@ -53,8 +54,8 @@ run() {
   touch "$PGDATA/standby.signal"
   sed -i '/^primary_conninfo/d' "$PGDATA/postgresql.auto.conf"
   echo "primary_conninfo = '$(source_at "$ACTIVE")'" >>"$PGDATA/postgresql.auto.conf"
-  exec postgres -c listen_addresses='*' -c unix_socket_directories='' -c wal_keep_size=1GB \
-    -c synchronous_standby_names='ANY 1 (*)' -c wal_retrieve_retry_interval=100ms -c wal_receiver_status_interval=1s
+  exec postgres -c listen_addresses='*' -c unix_socket_directories='' -c synchronous_standby_names='ANY 1 (member)' \
+    -c wal_retrieve_retry_interval=100ms -c wal_receiver_status_interval=1s
 }
 
 catch_up() {

@@ -21,6 +21,7 @@ import time
 
 import cluster as harness
 import lan
+import postgresql
 import vrrp
 
 LIMIT = 20.0
@@ -206,6 +207,29 @@ def address(figures, trials, say):
                 say(f"{name} {fault} {number + 1}/{trials}: unanswered {gap:.3f} answered by two {doubled}")
 
 
+# --- PostgreSQL --------------------------------------------------------------------------------------------------
+def database(figures, trials, say):
+    """The example of a group. An insert begins every 50 ms."""
+    with bed() as cluster:
+        group = postgresql.Database(cluster.start().wait_whole(30))
+        try:
+            for number in range(trials):
+                primary = group.wait_whole()
+                with postgresql.Writer(0.05) as writer:
+                    cluster.wait_for(lambda: writer.first_after(0), "a first write", LIMIT)
+                    any_moment(0.2)
+                    at = befall(cluster, "dead", primary)
+                    gone = time.monotonic()
+                    gap = cluster.wait_for(lambda: writer.first_after(gone), "a write", LIMIT, 0.05) - at
+                figures.add("postgresql_dead_to_write", "s", gap, p99=5.0)
+                figures.add("postgresql_writes_lost", "writes", len(writer.lost()), max=0)
+                say(f"postgresql {number + 1}/{trials}: {primary} written again {gap:.3f}")
+                recover(cluster, "dead", primary)
+        finally:
+            cluster.close()
+            group.close()
+
+
 MODES = {
     "killed": functools.partial(replicated, "killed", "worker_killed", {"median": 1.0, "p99": 1.5}),
     "cut": functools.partial(replicated, "cut", "worker_cut", {"median": 1.3, "p99": 2.0}),
@@ -214,6 +238,7 @@ MODES = {
                                      with_coordinator=True),
     "exclusive": exclusive,
     "address": address,
+    "postgresql": database,
 }
 
 

@@ -21,16 +21,14 @@ import used  # noqa: E402
 
 FILES = ("run_script_test", "test_bad_input", "test_web_config", "test_workloads", "test_units", "test_agent",
          "test_commands", "test_restarts", "test_ladder", "test_placement", "test_forgotten", "test_released",
-         "test_processes", "test_limits", "test_containers", "test_podman", "test_failover", "test_alerts", "test_probes",
-         "test_busy", "test_kernels", "test_silences", "test_metrics", "test_hung_mount",
-         "test_maintenance", "test_brake",
-         "test_side_by_side", "test_dashboards", "test_later", "test_history", "test_why",
-         "test_quorum", "test_groups", "test_postgresql", "test_exclusive", "test_full_disk", "test_bad_servers",
-         "test_keyring", "test_masters", "test_api", "test_api_secured", "test_kv", "test_secured",
-         "test_joins", "test_users", "test_guards", "test_clones", "test_clusters_meet", "test_parting",
-         "test_clocks", "test_snapshots", "test_disaster", "test_readme", "linearizable_test", "test_torture",
-         "test_ipv6", "test_settings", "test_options", "test_reload",
-         "test_addresses",
+         "test_processes", "test_limits", "test_containers", "test_podman", "test_failover", "test_alerts",
+         "test_probes", "test_busy", "test_kernels", "test_silences", "test_metrics", "test_hung_mount",
+         "test_maintenance", "test_brake", "test_side_by_side", "test_dashboards", "test_later", "test_history",
+         "test_why", "test_quorum", "test_groups", "test_postgresql", "test_exclusive", "test_full_disk",
+         "test_bad_servers", "test_keyring", "test_masters", "test_api", "test_api_secured", "test_kv",
+         "test_secured", "test_joins", "test_users", "test_guards", "test_clones", "test_clusters_meet",
+         "test_parting", "test_clocks", "test_snapshots", "test_disaster", "test_readme", "linearizable_test",
+         "test_torture", "test_ipv6", "test_settings", "test_options", "test_reload", "test_addresses",
          "test_used")  # last: it looks back on all others
 
 

@@ -25,15 +25,16 @@ class PostgreSQL(unittest.TestCase):
             writes_again()
             # It has written what no standby has, and what nobody was told was kept.
             cluster.hosts[first].ip(*(f"route add blackhole {cluster.nodes[name].address}" for name in ("n5", "n6")))
-            self.assertEqual(postgresql.ask(postgresql.ADDRESS, "set synchronous_commit = local; create table own ()"), "")
+            alone = "set synchronous_commit = local; create table own ()"
+            self.assertEqual(postgresql.ask(postgresql.ADDRESS, alone), "")
             cluster.kill_node(first)
-            cluster.hosts[first].ip("route flush type blackhole")
             writes_again()
+            cluster.hosts[first].ip("route flush type blackhole")
             second = database.primary()
             cluster.start(first)
             self.assertEqual(database.wait_whole(), second)
-            self.assertEqual(postgresql.ask(cluster.nodes[first].address, "select pg_is_in_recovery(), to_regclass('own')"),
-                             "t|")
+            rewound = "select pg_is_in_recovery(), to_regclass('own')"
+            self.assertEqual(postgresql.ask(cluster.nodes[first].address, rewound), "t|")
             self.assertIn("pg_rewind: Done!", cluster.muster("logs", "db").stdout)
 
             self.assertEqual(cluster.muster("group", "switch", "db", first).returncode, 0)

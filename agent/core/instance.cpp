@@ -168,9 +168,14 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   const bool anew = event.restarts != 0 || event.progress != Progress::Up;  // also by hand
   if (anew) post_start_due_ = !spec().post_start.empty();
   if (anew) started_ = false;
-  if (event.restarts != 0 || event.progress == Progress::Restarting) step_back();
+  // Every start makes a standby, unless a promote that still runs has reached the new process.
+  const bool again = event.progress != Progress::Ending && (anew || progress_ == Progress::Ending);
+  const bool amid =
+      again && event.progress != Progress::Restarting && hook_ && hook_->hook == Hook::Promote;
+  if (again && !amid) step_back();
   if (!same) save();
   if (std::holds_alternative<Ending>(stage_)) return;
+  if (amid) return unfit("it was started anew amid its promotion", now);
   if (same && event.progress == progress_ && event.restarts == 0) {
     if (progress_ != Progress::Up || event.why == remark_) return;
     remark_ = event.why;
@@ -185,7 +190,9 @@ void Instance::follow(Progress progress, const std::string& why, Instant now) {
   progress_ = progress;
   remark_ = progress == Progress::Up ? why : "";
   drop_checks();
-  if (progress != Progress::Up) drop_hook();
+  // Until a member has stepped back, only the end of such a hook says what it is.
+  const bool turns = hook_ && (hook_->hook == Hook::Promote || hook_->hook == Hook::Demote);
+  if (turns ? !promoted_ : progress != Progress::Up) drop_hook();
   switch (progress) {
     case Progress::Starting: return enter(Up{}, Phase::Starting, why, now);
     case Progress::Restarting: return enter(Up{}, Phase::Backoff, why, now);

@@ -145,5 +145,35 @@ TEST_F(SupervisorLeases, AnActiveMemberThatIsStoppedIsDemotedFirst) {
   EXPECT_EQ(only<SignalProcess>().size(), 1U);
 }
 
+TEST_F(SupervisorLeases, AnActiveUnitThatIsRestartedByHandIsPromotedAgain) {
+  member_is_active();
+  supervisor->on(ProcessChanged{1, 100, 5, Progress::Ending}, now);
+  supervisor->on(ProcessChanged{1, 101, 6, Progress::Up}, now);
+  take();
+  EXPECT_EQ(only<RunHook>().at(0).hook, Hook::Promote);
+}
+
+TEST_F(SupervisorLeases, ADemoteThatRestartsItsUnitGivesTheLeaseBack) {
+  member_is_active();
+  assign({member(false)});
+  supervisor->on(ProcessChanged{1, 100, 5, Progress::Ending}, now);
+  take();
+  EXPECT_TRUE(only<EndHook>().empty());
+  supervisor->on(ProcessChanged{1, 101, 6, Progress::Up}, now);
+  take();
+  EXPECT_EQ(status().standing, Standing::Standby);
+  EXPECT_FALSE(only<WantLease>().at(0).wanted);
+}
+
+TEST_F(SupervisorLeases, AUnitThatIsRestartedAmidItsPromotionIsEndedUnderItsLease) {
+  running(member(true));
+  grant();
+  supervisor->on(ProcessChanged{1, 101, 6, Progress::Up, 1}, now);
+  take();
+  EXPECT_TRUE((in_order<EndHook, SignalProcess>()));
+  EXPECT_TRUE(only<WantLease>().empty());
+  EXPECT_EQ(status().standing, Standing::Unfit);
+}
+
 }  // namespace
 }  // namespace muster::agent

@@ -216,6 +216,8 @@ void AsioContainers::not_started(Copy& copy, const PodmanAnswer& answer) {
 }
 
 void AsioContainers::not_started(Copy& copy, const Error& why) {
+  // A start that was not answered may have worked, and its lease is not kept for it.
+  signal_directly(copy.process, std::to_string(SIGKILL));
   // Without an answer nobody knows whether there is one.
   copy.container.empty() ? void(left_over_ = true) : remove(copy.container);
   const ProcessNotStarted event{copy.id, copy.attempt, why};

@@ -54,6 +54,10 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Pla
     } else {
       item.spec.name = placement.workload;  // gone: there is only something to stop
     }
+    // What its revision ran may be forgotten: the holder must not count longer than the granter.
+    if (placement.lease != Duration{0} && lease_of(item.spec) > placement.lease) {
+      item.spec.lease = placement.lease;
+    }
     item.active = placement.active;
     if (item.spec.group && by_workload != nullptr) {
       item.members = other_members(state, placement, by_workload->of(placement.workload));

@@ -73,7 +73,9 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   for (const Placement* copy : copies) {
     if (copy->active) active = copy;
     const Phase phase = copy->status.phase;
-    starts = starts || (copy->node == preferred && !copy->lost && copy->status.probe.empty() &&
+    const auto node = state.nodes.find(copy->node);
+    const bool heard = !copy->lost && node != state.nodes.end() && !node->second.cut_off;
+    starts = starts || (copy->node == preferred && heard && copy->status.probe.empty() &&
                         copy->wanted == Wanted::Run && copy->status.restarts == 0 &&
                         (phase == Phase::Pending || phase == Phase::Starting ||
                          (phase == Phase::Running && copy->status.why.empty())));

@@ -77,7 +77,8 @@ Tenure::Needs Instance::needs() const {
   if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_};
   const bool candidate = assignment_.active && !assignment_.unmanaged &&
                          status_.standing == Standing::Standby && status_.phase == Phase::Ready;
-  const bool promoting = status_.standing == Standing::Promoting && !hook_;
+  const bool promoting =
+      status_.standing == Standing::Promoting && !hook_ && std::holds_alternative<Up>(stage_);
   return {promoted_ || candidate, promoted_ && (promoting || status_.standing == Standing::Active),
           promoted_ && spec().group, status_.pid, start_time_};
 }

@@ -175,5 +175,13 @@ TEST_F(SupervisorLeases, AUnitThatIsRestartedAmidItsPromotionIsEndedUnderItsLeas
   EXPECT_EQ(status().standing, Standing::Unfit);
 }
 
+TEST_F(SupervisorLeases, AMemberThatIsStoppedAmidItsPromotionGetsNoAddress) {
+  running(member(true));
+  grant();
+  assign({});
+  EXPECT_EQ(only<EndHook>().size(), 1U);
+  EXPECT_TRUE(only<HoldAddress>().empty());
+}
+
 }  // namespace
 }  // namespace muster::agent

@@ -141,7 +141,8 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
   }
   for (const auto& [id, copy] : state.placements) {
     if (copy.workload != c.workload || copy.node != c.node) continue;
-    if (copy.lost || copy.wanted == Wanted::Stop || copy.lease == Duration{0}) continue;
+    if (copy.lost || copy.wanted == Wanted::Stop) continue;
+    if (copy.lease == Duration{0} || copy.exclusive) continue;  // of a revision without standbys
     if (copy.active) return about(copy) + " is the active one already";
     if (copy.status.phase != Phase::Ready || copy.status.standing != Standing::Standby) {
       return refuse(about(copy) + " is no ready standby");

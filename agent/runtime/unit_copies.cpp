@@ -93,6 +93,7 @@ void UnitCopies::start(const StartProcess& order) {
   at->second.instance = order.instance;
   at->second.command = order.spec.unit.empty();
   at->second.everywhere = order.spec.on_every_node;
+  at->second.leased = lease_of(order.spec) != Duration{0};
   at->second.order = order;
   read(unit);
 }
@@ -103,6 +104,7 @@ void UnitCopies::watch(const WatchProcess& order) {
   copy.instance = order.instance;
   copy.command = order.spec.unit.empty();
   copy.everywhere = order.spec.on_every_node;
+  copy.leased = lease_of(order.spec) != Duration{0};
   copy.pid = order.pid;
   read(unit);
 }
@@ -295,6 +297,8 @@ void UnitCopies::judge(Copies::iterator at, bool read_now) {
       copy.state.active == "inactive" && copy.state.tried_at == 0 && copy.state.job == 0;
   const UnitState& known = unloaded && copy.last_end ? *copy.last_end : copy.state;
   UnitAccount account = account_of(known);
+  // What it has set up lasts until it is stopped, and must not outlast the lease.
+  if (copy.leased && account.next == ProcessExited::Next::Nothing) account = {Progress::Up};
   // As for a process. To systemd an end by SIGTERM, SIGINT, SIGHUP or SIGPIPE is a success.
   if (copy.command && ended_by_signal(known)) account.failed = true;
   if (copy.stopping && copy.state.active == "active") account.progress = Progress::Ending;

@@ -86,6 +86,7 @@ class UnitCopies {
     InstanceId instance = 0;
     bool command = false;                 // a transient service
     bool everywhere = false;              // one copy on every node is wanted
+    bool leased = false;                  // it is exclusive, or may be the active one
     std::optional<StartProcess> order{};  // until it is said what came of it
     std::string job{};                    // that starts it; empty: none is under way
     std::string hindrance{};  // why that job did not start it; empty: it did, or the unit tells

@@ -16,8 +16,10 @@ ask() { psql -XAtq -h "$1" -c "$2"; }
 is_primary() { [ "$(ask "$1" 'select pg_is_in_recovery()' 2>/dev/null)" = f ]; }
 source_at() { echo "host=$1 application_name=member connect_timeout=2"; }
 
-# How far a server is, as a text that sorts so: its timeline and its place in the log.
+# How far a server is, as a text that sorts so: its timeline and its place in the log. A standby knows that
+# only when it has read all of the log on its own disk, and asks for more.
 position() {
+  [ "$(ask "$1" 'select not pg_is_in_recovery() or pg_last_wal_receive_lsn() is not null' 2>/dev/null)" = t ] || return 1
   psql -XAtq -F ' ' -d "host=$1 replication=1" -c IDENTIFY_SYSTEM 2>/dev/null | tr / ' ' | {
     read -r _ timeline high low _ && printf '%08x%08x%08x\n' "$timeline" "0x$high" "0x$low"
   }
@@ -59,6 +61,7 @@ run() {
 }
 
 catch_up() {
+  until position "$HERE" >/dev/null; do sleep 0.05; done
   seen=
   until [ -n "$seen" ]; do
     for member in $MUSTER_MEMBERS; do

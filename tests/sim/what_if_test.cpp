@@ -2,6 +2,7 @@
 #include "failover/what_if.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <set>
 #include <string>
 
@@ -32,16 +33,37 @@ WorkloadSpec drawn_workload(const std::string& name, Rng& rng) {
   return spec;
 }
 
-// What runs where, and what finds no place. Of members that were `applied` and start together, the
-// first to be ready is made active, which nobody foresees.
-std::multiset<std::string> outcome_of(const ClusterState& state,
-                                      const std::vector<WorkloadSpec>& applied) {
+// What nobody foresees: which of several copies that are told at once is first to be ready, or to
+// end.
+struct Races {
+  bool active = false;  // of the workload that is applied
+  bool nodes = false;   // of copies that are placed after two were stopped
+};
+
+Races races_of(const failover::Supposition& event, const failover::Forecast& forecast) {
+  const auto count = [&](failover::Action action) {
+    return std::count_if(forecast.steps.begin(), forecast.steps.end(),
+                         [&](const auto& step) { return step.action == action; });
+  };
+  const auto stop =
+      std::find_if(forecast.steps.begin(), forecast.steps.end(),
+                   [](const auto& step) { return step.action == failover::Action::Stop; });
+  const bool waits = std::any_of(stop, forecast.steps.end(), [](const auto& step) {
+    return step.action == failover::Action::Place;
+  });
+  const bool applied = !event.apply.empty();
+  return {applied && event.apply.front().group,
+          applied && waits && count(failover::Action::Stop) > 1};
+}
+
+// What runs where, and what finds no place.
+std::multiset<std::string> outcome_of(const ClusterState& state, const Races& races) {
   std::multiset<std::string> all;
   for (const auto& [id, copy] : state.placements) {
     if (copy.lost || copy.wanted == Wanted::Stop) continue;
-    all.insert(copy.workload + " on " + copy.node);
-    const bool races = !applied.empty() && applied.front().name == copy.workload;
-    if (copy.active) all.insert(copy.workload + " is active" + (races ? "" : " on " + copy.node));
+    const std::string where = races.nodes ? "" : " on " + copy.node;
+    all.insert(copy.workload + where);
+    if (copy.active) all.insert(copy.workload + " is active" + (races.active ? "" : where));
   }
   for (const auto& [name, reasons] : state.unplaceable) all.insert(name + " does not fit");
   return all;
@@ -59,6 +81,7 @@ failover::Supposition drawn_event(const World& world, Rng& rng) {
 class Foreseen : public testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(Foreseen, IsWhatHappens) {
+  int exact = 0;
   for (std::uint64_t seed = GetParam(); seed < GetParam() + 100; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Rng rng(seed);
@@ -85,7 +108,9 @@ TEST_P(Foreseen, IsWhatHappens) {
 
     world.run_for(foreseen + 1500ms);
     ASSERT_TRUE(world.state());
-    EXPECT_EQ(outcome_of(*world.state(), event.apply), outcome_of(forecast->state, event.apply));
+    const Races races = races_of(event, *forecast);
+    EXPECT_EQ(outcome_of(*world.state(), races), outcome_of(forecast->state, races));
+    exact += outcome_of(*world.state(), {}) == outcome_of(forecast->state, {}) ? 1 : 0;
     for (const auto& [id, copy] : world.state()->placements) {
       if (copy.lost || copy.wanted == Wanted::Stop) continue;
       EXPECT_EQ(copy.status.phase, Phase::Ready) << copy.workload;
@@ -93,6 +118,8 @@ TEST_P(Foreseen, IsWhatHappens) {
     }
     EXPECT_EQ(world.violation(), "");
   }
+  std::printf("%d of 100 in every detail\n", exact);
+  EXPECT_GE(exact, 90);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Foreseen, testing::Values(1, 101, 201, 301, 401));

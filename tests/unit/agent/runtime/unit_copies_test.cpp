@@ -190,6 +190,16 @@ TEST_F(UnitCopiesTest, WhatStaysActiveWithoutAProcessHasDoneItsWork) {
   EXPECT_FALSE(told<ProcessExited>()[0].failed);
 }
 
+TEST_F(UnitCopiesTest, WhatIsExclusiveAndStaysActiveWithoutAProcessRunsUntilItIsStopped) {
+  WorkloadSpec spec = spec_of(kUnit);
+  spec.exclusive = true;
+  copies.watch(WatchProcess{7, 100, 1, spec});
+  read(kUnit, state_of(kUnit, "active", "exited"));
+  EXPECT_TRUE(told<ProcessExited>().empty());
+  stop(kUnit);
+  EXPECT_EQ(ordered<StopUnit>().size(), 1U);
+}
+
 TEST_F(UnitCopiesTest, TheEndOfACommandNeedsNoSecondLook) {
   running("");
   signalled(kCommand, failed(kCommand, 3));

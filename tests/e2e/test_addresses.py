@@ -84,6 +84,7 @@ class FloatingAddresses(unittest.TestCase):
         served_by(first)
         host = self.lan.hosts[first]
         self.assertLessEqual(host.addresses()[FOUR]["valid_life_time"], LEASE)
+        self.wait(lambda: self.lan.instances("one")[0]["floating_address"] == f"{FOUR}/24", "it to be shown")
         self.assertEqual(host.ip(f"route get {lan.OWN}")[0]["prefsrc"], host.address)
         self.remember(FOUR, first)
         self.addCleanup(self.lan.plug, first)

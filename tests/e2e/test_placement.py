@@ -142,6 +142,9 @@ class Placement(unittest.TestCase):
     def test_a_volume_binds_a_workload_to_the_node_that_has_its_directory(self):
         cluster = self.cluster
         self.assertIn("/pg is no directory", cluster.nodes["n4"].log.read_text())
+        self.assertEqual(cluster.node_records()["n3"]["volumes"], {"pg-data": str(self.volume)})
+        self.assertRegex(cluster.muster("nodes").stdout, r"\nn3 .* keeper +pg-data")
+        self.assertNotIn("NO FENCER", cluster.muster("status").stdout)
         self.start("db", hostVolumes=["pg-data"],
                    command=["/bin/sh", "-c", 'touch "${MUSTER_VOLUME_PG_DATA:?}/copy"; exec sleep 1000'],
                    postStart=["/bin/sh", "-c", 'touch "${MUSTER_VOLUME_PG_DATA:?}/hook"'],

@@ -94,6 +94,19 @@ TEST(Api, StatusNamesTheCoordinatorAndCountsWhatThereIs) {
   EXPECT_EQ(status["members"]["suspect"], 1);
 }
 
+TEST(Api, TheStatusNamesLivingNodesThatTakeWorkloadsAndHaveNoSecondFencer) {
+  Cluster cluster;
+  for (const char* name : {"bare", "dog", "kept", "idle", "dead"}) {
+    cluster.node(name).info.state_version = kStateVersion;
+  }
+  cluster.state.nodes["dog"].info.fencers = {"watchdog"};
+  cluster.state.nodes["kept"].info.fencers = {"keeper"};
+  cluster.state.nodes["idle"].info.takes_workloads = false;
+  cluster.state.nodes["dead"].state = NodeState::Failed;
+  cluster.view.self.fencers = {"systemd"};
+  EXPECT_EQ(cluster.get("/v1/status")["unfenced_nodes"], json::array({"bare", "dog"}));
+}
+
 TEST(Api, AnAgentThatIsNoMasterKnowsItselfAndMembersOnly) {
   Cluster cluster;
   const auto status = answer_read(cluster.view, "/v1/status", "");

@@ -28,6 +28,7 @@ init() {
   initdb --data-checksums --auth-local=peer --auth-host=trust >/dev/null
   printf 'host %s postgres %s trust\n' all "$1" replication "$1" >>"$PGDATA/pg_hba.conf"
   echo 'wal_keep_size = 1GB' >>"$PGDATA/postgresql.conf" # also while pg_rewind recovers a primary that crashed
+  rm -f "$PGDATA.rewinding"
   touch "$PGDATA/first"
 }
 
@@ -35,7 +36,9 @@ clone() {
   until is_primary "$ACTIVE"; do sleep 0.2; done
   rm -rf "$PGDATA.new"
   pg_basebackup --checkpoint=fast -h "$ACTIVE" -D "$PGDATA.new"
+  [ ! -e "$PGDATA.rewinding" ] || rm -rf "$PGDATA"
   mv -T "$PGDATA.new" "$PGDATA"
+  rm -f "$PGDATA.rewinding"
 }
 
 # Takes back what it wrote that the active member does not have. Not of a standby that crashed: that has to
@@ -44,13 +47,15 @@ rewind() {
   is_primary "$ACTIVE" || return 0
   [ ! -e "$PGDATA/standby.signal" ] || LC_ALL=C pg_controldata | grep -q 'state: *shut down' || return 0
   ask "$ACTIVE" checkpoint # until then pg_rewind does not see the new timeline
+  touch "$PGDATA.rewinding" # what a pg_rewind leaves that does not end well must not be started
   pg_rewind --target-pgdata="$PGDATA" --source-server="host=$ACTIVE"
+  rm "$PGDATA.rewinding"
 }
 
 # Whatever it was, it begins as a standby.
 run() {
   rm -f "$PGDATA/postmaster.pid" # muster has ended all of the one before
-  if [ -e "$PGDATA/PG_VERSION" ]; then rewind; else clone; fi
+  if [ -e "$PGDATA/PG_VERSION" ] && [ ! -e "$PGDATA.rewinding" ]; then rewind; else clone; fi
   touch "$PGDATA/standby.signal"
   sed -i '/^primary_conninfo/d' "$PGDATA/postgresql.auto.conf"
   echo "primary_conninfo = '$(source_at "$ACTIVE")'" >>"$PGDATA/postgresql.auto.conf"
@@ -92,6 +97,7 @@ case ${1:-} in
   # A primary is made a standby by its next start. Not `fast`, which waits for standbys that its address left.
   demote) pg_ctl stop --mode=immediate ;;
   stop) pg_ctl stop --mode=fast ;;
-  check) pg_isready --quiet -h "$HERE" ;;
+  # pg_isready alone is content with a server whose data is gone. No query: that fails when all connections are taken.
+  check) pg_isready -h "$HERE" && pg_controldata >/dev/null ;;
   *) echo "usage: $0 init NETWORK | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;
 esac

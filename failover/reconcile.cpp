@@ -14,13 +14,17 @@ bool only_adopted(const Placement& placement, const InstanceStatus& status) {
          status.standing == known.standing;
 }
 
+// Those that are lost come last: one may be back while a hook runs.
 std::vector<std::string> other_members(const ClusterState& state, const Placement& member,
-                                       const Placements& group) {
+                                       Placements group) {
+  std::stable_partition(group.begin(), group.end(),
+                        [](const Placement* one) { return !one->lost; });
   std::vector<std::string> hosts;
   for (const Placement* other : group) {
     const auto node = state.nodes.find(other->node);
-    if (other == &member || other->lost || node == state.nodes.end()) continue;
-    hosts.push_back(node->second.info.rpc.host);
+    if (other->node == member.node || node == state.nodes.end()) continue;
+    const std::string& host = node->second.info.rpc.host;
+    if (std::find(hosts.begin(), hosts.end(), host) == hosts.end()) hosts.push_back(host);
   }
   return hosts;
 }

@@ -56,7 +56,7 @@ json workload_steps(const ClusterState& state, const std::string& workload,
                     const std::string& instance) {
   const std::vector<Decision> all =
       failover::decisions_about(state, [&](const EventRecord& event, const std::string& whose) {
-        return whose == workload || event.kind.starts_with("node-") ||
+        return whose == workload || event.subject.starts_with("node/") ||
                event.kind.starts_with("brake-");
       });
   std::map<std::string, std::string> nodes;  // of the copies that there are, by their subjects
@@ -71,10 +71,11 @@ json workload_steps(const ClusterState& state, const std::string& workload,
     } else if (event.kind == "node-suspected") {  // told if it comes true
       suspicions[event.subject] = &decision;
       continue;
-    } else if (event.kind.starts_with("node-")) {
+    } else if (event.subject.starts_with("node/")) {
       const auto suspicion = suspicions.extract(event.subject);
       const auto hosts = [&](const auto& copy) { return copy.second == event.subject; };
-      if (std::none_of(nodes.begin(), nodes.end(), hosts)) continue;
+      const bool office = event.kind.starts_with("master-") || event.kind == "coordinator-elected";
+      if (office || std::none_of(nodes.begin(), nodes.end(), hosts)) continue;
       if (suspicion && event.kind == "node-failed") steps.push_back(suspicion.mapped());
     } else if (event.kind.starts_with("brake-") && nodes.empty()) {
       continue;

@@ -133,6 +133,7 @@ void Coordinator::set_brakes(const Brakes& brakes) {
 
 void Coordinator::on_sighting(const NodeName& node, const Sighting& sighting) {
   sightings_[node] = sighting;
+  if (sighting.state == MemberState::Alive) doubted_.erase(node);
   if (sighting.state == MemberState::Suspect) suspected_[node] = sighting.evidence;
   if (sighting.state == MemberState::Failed || sighting.state == MemberState::Left) {
     for (auto& [stream, agent] : agents_) agent.given_up = agent.given_up || agent.node == node;
@@ -232,7 +233,7 @@ void Coordinator::add_verdicts(Batch& batch, Instant now) {
     if (identity::is_revoked(batch.scratch(), node) && !has_stream(node)) {
       // It may live, and be seen by membership, but can be told nothing any more.
       verdicts.emplace_back(NodeFailed{node, "its certificate is revoked"});
-    } else if (unseen && is_expected(record, now)) {
+    } else if (unseen && (is_expected(record, now) || is_doubted(node, now))) {
       continue;
     } else if (seen == sightings_.end()) {
       if (now - began_ >= options_.unseen_max) {
@@ -246,6 +247,22 @@ void Coordinator::add_verdicts(Batch& batch, Instant now) {
     }
   }
   batch.add_all(std::move(verdicts));
+}
+
+void Coordinator::on_quorum_back(Instant now) {
+  quorum_back_ = now;
+  for (const auto& [node, seen] : sightings_) {
+    if (seen.state != MemberState::Alive) doubted_.insert(node);
+  }
+}
+
+bool Coordinator::is_doubted(const NodeName& node, Instant now) {
+  if (!doubted_.contains(node)) return false;
+  const Instant until =
+      quorum_back_ + (has_stream(node) ? options_.unseen_max : options_.doubt_max);
+  if (now >= until) return false;
+  expected_check_ = std::min(expected_check_, until);
+  return true;
 }
 
 bool Coordinator::is_expected(const NodeRecord& record, Instant now) {

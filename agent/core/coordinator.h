@@ -32,6 +32,9 @@ namespace muster::agent {
 struct CoordinatorOptions {
   // A node on record that nobody has seen since the coordinator took over has failed after this.
   Duration unseen_max = std::chrono::seconds(10);
+  // Nor does a failure count for so long that this master saw while it had no quorum, and was
+  // perhaps cut off itself; of a node whose agent is registered, for unseen_max.
+  Duration doubt_max = std::chrono::seconds(5);
   // A registered agent that says nothing for this long is cut off; membership judges the node.
   Duration silence_max = std::chrono::seconds(3);
   // A node on record that lives is cut off when its agent has not been registered for this.
@@ -94,7 +97,8 @@ class Coordinator {
 
   // --- what it decides from ---
   void on_sighting(const NodeName& node, const Sighting& sighting);
-  void note(CommandBody body);  // to be proposed with the next batch (alerts)
+  void on_quorum_back(Instant now);  // on every master
+  void note(CommandBody body);       // to be proposed with the next batch (alerts)
   // Commands are written for masters that read this (agent/core/common_version.h), and wait if they
   // cannot be.
   void write_for(std::uint32_t version) { written_for_ = version; }
@@ -193,7 +197,8 @@ class Coordinator {
   void confirm_partings(const ClusterState& state);
   // Nobody sees it, and its agent has said that it would be back by now or later.
   [[nodiscard]] bool is_expected(const NodeRecord& record, Instant now);
-  bool add_registrations(Batch& batch);  // false: there was none
+  [[nodiscard]] bool is_doubted(const NodeName& node, Instant now);  // that it has failed
+  bool add_registrations(Batch& batch);                              // false: there was none
   void add_reports(Batch& batch);
   [[nodiscard]] const Sighting* seen_alive(const NodeName& node) const;  // null: it is not
   // Membership sees a node of this name alive, and the agent at this address is the one.
@@ -227,6 +232,8 @@ class Coordinator {
   Instant not_before_{};                            // of the next batch
   std::optional<CoordinatorElected> announcement_;  // until it is committed
   Sightings sightings_;
+  std::set<NodeName> doubted_;  // not seen alive since quorum_back_
+  Instant quorum_back_{};
   std::map<NodeName, std::string> suspected_;  // suspicions not proposed yet, with evidence
   std::map<NodeName, std::map<InstanceId, InstanceStatus>> reports_;
   std::vector<CommandBody> notes_;

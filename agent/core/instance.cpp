@@ -267,8 +267,10 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
   drop_checks();
   drop_hook();
-  step_back();
   const auto* ending = std::get_if<Ending>(&stage_);
+  const bool demoted = ending == nullptr && status_.standing == Standing::Demoting;  // by its hook
+  step_back();
+  if (demoted) return launch(now);
   if (ending == nullptr && event.next == ProcessExited::Next::Nothing) {
     return enter(Over{}, Phase::Done, event.how, now);
   }
@@ -283,7 +285,7 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (ending == nullptr) return ended(event.failed, event.how, now);
   const std::string remark = ending->remark.empty() ? "" : "; " + ending->remark;
   if (ending->doom.empty()) return enter(Over{}, Phase::Stopped, event.how + remark, now);
-  if (!ending->fenced) return ended(true, ending->doom + remark, now);
+  if (!ending->fenced && !ending->planned) return ended(true, ending->doom + remark, now);
   enter(Awaiting{}, Phase::Starting, ending->doom, now);
   launch(now);
 }

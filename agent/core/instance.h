@@ -166,6 +166,7 @@ class Instance {
     std::string doom;      // what it failed: it is started again; empty: it was stopped for good
     std::string remark{};  // what went wrong with its preStop
     bool fenced = false;   // its lease has run out: that is no failure of its own
+    bool planned = false;  // to make it a standby: nor is that
   };
   struct Waiting {
     Instant restart_at;

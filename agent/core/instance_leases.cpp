@@ -166,9 +166,10 @@ void Instance::demote(Instant now) {
   if (!command_of(spec(), Hook::Demote).empty()) {
     return begin_hook(Hook::Demote, now + spec().group->timeout, now);
   }
-  const bool changed = !command_of(spec(), Hook::Promote).empty();
-  on_group_hook(Hook::Demote, changed ? "without group.demote a restart makes it a standby" : "",
-                now);
+  if (command_of(spec(), Hook::Promote).empty()) return on_group_hook(Hook::Demote, "", now);
+  doom(std::min(spec().stop_grace, lease_of(spec())),
+       "without group.demote a restart makes it a standby", now);
+  std::get<Ending>(stage_).planned = true;
 }
 
 void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now) {

@@ -408,6 +408,7 @@ void Master::watch_leader(Instant now) {
   const bool lost = leader_.empty() && now - leaderless_since_ >= options_.quorum_patience;
   if (lost == quorum_lost_) return;
   quorum_lost_ = lost;
+  if (!lost) coordinator_.on_quorum_back(now);
   emit(Notice{
       lost ? Level::Error : Level::Info,
       lost ? "no quorum of masters: reads are stale, writes are refused" : "the quorum is back"});

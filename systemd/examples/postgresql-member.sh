@@ -67,18 +67,18 @@ run() {
 
 catch_up() {
   until position "$HERE" >/dev/null; do sleep 0.05; done
-  seen=
-  until [ -n "$seen" ]; do
+  while true; do
     for member in $MUSTER_MEMBERS; do
       theirs=$(position "$member") || continue
-      seen=yes
-      is_behind "$(position "$HERE")" "$theirs" || continue
+      is_behind "$(position "$HERE")" "$theirs" || return 0
       echo "$member is ahead"
       ask "$HERE" "alter system set primary_conninfo = '$(source_at "$member")'"
       pg_ctl reload
       while is_behind "$(position "$HERE")" "$theirs"; do sleep 0.05; done
+      return 0
     done
-    [ -n "$seen" ] || { echo "no other member answers" && sleep 0.2; }
+    echo "no other member answers"
+    sleep 0.2
   done
 }
 

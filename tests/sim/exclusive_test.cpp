@@ -152,6 +152,39 @@ TEST_F(Leased, WithoutMastersOnlyWhatIsLeasedEndsAndTheirReturnChangesNothingEls
   EXPECT_EQ(pids(), before);
 }
 
+TEST_F(Leased, MastersThatWereCutOffMoveNothingForWhatTheyBelievedThen) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    form(seed);
+    WorkloadSpec web;
+    web.name = "web";
+    web.command = {"web"};
+    web.replicas = 3;
+    ASSERT_TRUE(ask(PutWorkload{web}));
+    world->run_for(1s);
+    for (const char* master : {"n1", "n2", "n3"}) world->partition({master});
+    world->run_for(7s + 130ms * seed);
+    world->heal();
+    ASSERT_TRUE(world->run_until([&] { return world->disagreement().empty(); }, 30s));
+    EXPECT_EQ(world->state()->next_instance, 4U) << seed;
+    for (const EventRecord& event : world->state()->events)
+      EXPECT_NE(event.kind, "brake-engaged") << seed;
+  }
+}
+
+TEST_F(Leased, AMemberThatOnlyARestartDemotesIsNotCountedAsFailing) {
+  form();
+  WorkloadSpec spec = group();
+  spec.group->demote.clear();
+  spec.restart.initial = 1min;
+  run(spec);
+  for (const char* node : {"n5", "n4"}) {
+    ASSERT_TRUE(ask(SwitchOver{"db", node}));
+    EXPECT_TRUE(world->run_until([&] { return serving() == node; }, 1s));
+    world->run_for(1s);
+  }
+  for (const auto& [id, copy] : world->state()->placements) EXPECT_EQ(copy.status.restarts, 0U);
+}
+
 TEST_F(Leased, AnAgentThatRestartsKeepsWhatItHolds) {
   for (const WorkloadSpec& spec : {exclusive(), group()}) {
     form();

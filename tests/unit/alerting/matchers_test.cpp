@@ -72,8 +72,9 @@ TEST(Matchers, WhatNoAlertCanHaveIsRefused) {
 
 TEST(Matchers, AnAlertThatThereIsNotIsDoubted) {
   for (const char* text : {"NodeDown", "alertname=Node*", "alertname=~\"Node\"", "alertname~x*"}) {
-    EXPECT_NE(doubt_of(read(text).value(), kRegex).find("there are CoordinatorChanged NodeFailed"),
-              std::string::npos)
+    EXPECT_NE(
+        doubt_of(read(text).value(), kRegex).find("there are BrakeEngaged CoordinatorChanged"),
+        std::string::npos)
         << text;
   }
   for (const char* text : {"NodeFailed", "alertname~Node*", "alertname!=NodeDown", "node=n1"}) {

@@ -118,7 +118,8 @@ class Exclusive(Stamping, ClusterCase):
         socket = cluster.nodes[first.node].data / "lease-keeper.socket"
         self.assertEqual(stat.S_IMODE(socket.stat().st_mode), 0o600)
         self.assertEqual(os.getsid(keeper), keeper)
-        self.assertEqual([name for name in cluster.nodes if self.keepers(name)], [first.node])
+        cluster.wait_for(lambda: [name for name in cluster.nodes if self.keepers(name)] == [first.node],
+                         "a keeper on that node alone: an earlier test's end with their leases", 20, 0.1)
         self.assertEqual(cluster.node_records()[first.node]["fencers"], ["keeper"])
 
         self.assert_ends_in_time(1, self.freeze(first.node))

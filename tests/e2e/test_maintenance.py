@@ -79,7 +79,7 @@ class Maintenance(OperatorCase):
             ("place", "web", other), ("stop", "web", node), ("place", "only", other), ("stop", "only", node)])
         self.assertEqual(self.cluster.node_records()[node]["maintenance"], "none")
         with harness.Sampler(self.cluster, "web") as seen:
-            said = self.maintain("drain", node, "--wait", node=other)
+            said = self.maintain("drain", node, "--deadline", "5m", "--wait", node=other)
             self.assertEqual(self.cluster.processes(node=node), [])
         self.assertIn(f"{node} is drained", said)
         self.assertEqual(seen.fewest_ready(), 1)

@@ -423,12 +423,16 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
       (void)workloads::signal_group(instance.pid, instance.start_time, SIGKILL);
       // The agent may have died between starting a process and saving its id.
       Lineage lineage = lineage_of(around, id, {instance.pid, instance.start_time});
-      lineage.marks["MUSTER_TOKEN"] = std::to_string(instance.assignment.token);
+      // A copy that takes turns gets higher tokens, which may not have been saved either.
+      if (!has_active(instance.assignment.spec)) {
+        lineage.marks["MUSTER_TOKEN"] = std::to_string(instance.assignment.token);
+      }
       const std::vector<ProcStat> left = workloads::members_of(lineage);
       const std::vector<Process> orphans = workloads::leaders_among(left, lineage);
       if (!orphans.empty()) {
         instance.pid = orphans.front().pid;
         instance.start_time = orphans.front().start_time;
+        instance.assignment.active = false;  // that was said of the process before it
         running = true;
       } else {
         if (!left.empty()) workloads::kill_all(lineage);

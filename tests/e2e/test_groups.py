@@ -2,8 +2,10 @@
 import json
 import pathlib
 import shutil
+import signal
 import tempfile
 
+import cluster as harness
 from shared import ClusterCase
 
 # $1: the directory that all members share; $2: which hook. A file NODE.HOOK says what it does instead of passing.
@@ -71,6 +73,31 @@ class Groups(ClusterCase):
         cluster.wait_for(lambda: "GroupFailedOver fires: " in cluster.muster("why", "alert", "GroupFailedOver").stdout,
                          "the alert to be on record", 10, 0.1)
         self.assertEqual(cluster.muster("why", "alert", "Nothing").returncode, 3)
+
+    def test_a_member_is_found_again_that_started_with_a_token_which_its_disk_never_got(self):
+        cluster = self.cluster
+        self.apply()
+        self.wait_active("n5")
+        self.wait_standby("n4")
+        data = cluster.nodes["n4"].data
+        cluster.kill_agent("n4")
+        stored = {file: file.read_bytes() for file in data.glob("instances.db*")}
+        cluster.start("n4").wait_whole(30)
+        cluster.muster("group", "switch", "db", "n4", check=True)
+        self.wait_active("n4")
+        before, = cluster.processes("db", node="n4")
+        harness.send(before.group, signal.SIGKILL)
+        self.wait_active("n5")
+        self.wait_standby("n4")
+        again, = cluster.processes("db", node="n4")
+        cluster.kill_agent("n4")
+        for file in data.glob("instances.db*"):
+            file.unlink()
+        for file, content in stored.items():  # as if the disk had been full since
+            file.write_bytes(content)
+        cluster.start("n4").wait_whole(30)
+        self.wait_standby("n4")
+        self.assertEqual(cluster.processes("db", node="n4"), [again])
 
     def test_a_member_that_fails_its_check_is_demoted(self):
         self.apply()

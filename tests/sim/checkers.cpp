@@ -224,7 +224,7 @@ void ConsensusChecker::serves(HostId host, raft::Term term, raft::Index commit, 
 // Whoever breaks these two has not done harm yet, but a crash at the wrong moment would: so they
 // are seen in every run and not only in one of thousands.
 void ConsensusChecker::said(HostId host, HostId to, const raft::Message& message,
-                            const raft::Stored& durable, Instant now) {
+                            const raft::Stored& durable, Instant now, bool waited) {
   if (const auto* vote = std::get_if<raft::RequestVoteResult>(&message)) {
     if (vote->granted && !vote->pre_vote) check_vote(host, to, vote->term, durable, now);
     raft::Term& own = logs_[host].told[to];
@@ -250,7 +250,7 @@ void ConsensusChecker::said(HostId host, HostId to, const raft::Message& message
     // An answer that waited for a connection tells what was: of an older term, or of a log that
     // ended before what it refuses.
     const bool old = result->term < durable.term || result->last_index + 1 < result->rejected;
-    if (result->rejected < durable.snapshot.index && !installs && !old) {
+    if (result->rejected < durable.snapshot.index && !installs && !old && !waited) {
       refuses_known(host, *result, durable, now);
     }
     return;

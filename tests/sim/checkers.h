@@ -33,9 +33,10 @@ class ConsensusChecker {
   void configured(HostId host, raft::Index index, const std::vector<raft::Server>& servers,
                   Instant now);
   void begins_anew(HostId host, MasterId as);  // after it was removed, with an empty disk
-  // What it says to another master, and what its disk holds at that moment.
+  // What it says to another master, and what its disk holds at that moment. `waited`: for a
+  // connection, so that the disk may have held less when it was written.
   void said(HostId host, HostId to, const raft::Message& message, const raft::Stored& durable,
-            Instant now);
+            Instant now, bool waited = false);
   // What a leader sends to a follower, and what arrives from it: by id, since one that began anew
   // is another follower, and its old life's last words may still be on their way.
   void replicates(HostId leader, MasterId to, const raft::Message& message, Instant now);

@@ -191,6 +191,8 @@ TEST_F(Consensus, ARefusalThatWaitedForAConnectionTellsWhatWas) {
   checker.said(0, 1, result, disk, kBegin);
   EXPECT_EQ(first(), "");
   result.last_index = 8;
+  checker.said(0, 1, result, disk, kBegin, true);
+  EXPECT_EQ(first(), "");
   checker.said(0, 1, result, disk, kBegin);
   EXPECT_EQ(first(), "nobody refuses what its snapshot covers");
 }

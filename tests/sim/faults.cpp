@@ -273,10 +273,17 @@ void Faults::end() {
   for (const NodeName& node : world_.names()) {
     world_.set_disk(node, {});
     world_.fill_disk(node, false);
-    if (!world_.alive(node)) world_.start(node);
+    start_when_gone(node);
     world_.thaw(node);
     world_.slow(node, Duration::zero());
   }
+}
+
+// One that was told to go may still be handing its work over.
+void Faults::start_when_gone(const NodeName& node) {
+  if (!world_.alive(node)) return world_.start(node);
+  if (!world_.leaving(node)) return;
+  world_.at(world_.now() + milliseconds(100), [this, node] { start_when_gone(node); });
 }
 
 }  // namespace muster::sim

@@ -72,6 +72,7 @@ class Faults {
   void strike_network(Fault kind, Duration lasting);
   void flap(const NodeName& a, const NodeName& b, int times, Duration each);
   void set_quality();
+  void start_when_gone(const NodeName& node);
   [[nodiscard]] NodeName any_node();
   [[nodiscard]] std::set<NodeName> any_side();
   [[nodiscard]] Duration log_uniform(Duration least, Duration most);

@@ -53,6 +53,7 @@ struct StreamEnd {
   Instant last{};                    // arrival of what was sent last: all stays in order
   std::deque<agent::Event> waiting;  // sent and not acknowledged, while the link is cut
   Instant stalled_since = kNever;
+  Instant first_said = kNever;  // when a master sent what had waited for this stream
 };
 
 using InstanceWrite = std::variant<agent::SaveInstance, agent::ForgetStored>;

@@ -106,6 +106,7 @@ class World {
   [[nodiscard]] Instant now() const { return time_.now(); }
   [[nodiscard]] bool alive(const NodeName& name) const { return host(name).node != nullptr; }
   [[nodiscard]] bool frozen(const NodeName& name) const { return host(name).frozen; }
+  [[nodiscard]] bool leaving(const NodeName& name) const { return host(name).leaving; }
   // It runs, is not frozen, is not slow and does not leave.
   [[nodiscard]] bool well(const NodeName& name) const { return host(name).well_since != kNever; }
   [[nodiscard]] const agent::Node& node(const NodeName& name) const { return *host(name).node; }

@@ -73,9 +73,9 @@ agent::Recovered World::recover(const Host& host) const {
     bool running = host.processes.contains(found.pid);
     // As the agent does: it may have died between starting a process and saving its id.
     for (const auto& [pid, process] : host.processes) {
-      if (running || process.instance != instance || process.token != found.assignment.token) {
-        continue;
-      }
+      if (running || process.instance != instance) continue;
+      if (!has_active(found.assignment.spec) && process.token != found.assignment.token) continue;
+      found.assignment.active = false;
       found.pid = pid;
       found.start_time = static_cast<std::uint64_t>(pid);
       running = true;

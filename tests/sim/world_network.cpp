@@ -173,7 +173,10 @@ void World::act(HostId id, Host& host, agent::SendFrame& effect) {
   const auto found = ends_.find({id, effect.stream});
   if (found == ends_.end() || found->second.peer_stream == 0) return;
   if (const auto* consensus = std::get_if<rpc::Consensus>(&effect.frame)) {
-    consensus_.said(id, found->second.peer, consensus->message, host.log.durable(), now());
+    StreamEnd& end = found->second;
+    end.first_said = std::min(end.first_said, now());
+    consensus_.said(id, end.peer, consensus->message, host.log.durable(), now(),
+                    end.first_said == now());
   }
   carry(id, effect.stream, agent::FrameArrived{found->second.peer_stream, std::move(effect.frame)});
 }

@@ -80,6 +80,8 @@ struct LeaseAnswer {
   InstanceId instance = 0;
   std::string refusal;  // for people; empty: it is granted, counted from HeartbeatAck::sent_at_ns
   bool taken = false;   // another copy has it
+  std::uint64_t token =
+      0;  // of a grant: the copy's fencing token, which Assignments may bring later
   bool operator==(const LeaseAnswer&) const = default;
 };
 struct Heartbeat {

@@ -45,7 +45,7 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
   const Instant until = received + LeaseTimes{copy.lease}.wait();
   grant = {copy.instance, asker, free ? until : std::max(grant.until, until)};
   workloads_[asker.node].try_emplace(copy.instance, copy.workload);
-  return {ask.instance, ""};
+  return {ask.instance, "", false, copy.token};
 }
 
 bool LeaseTable::keep_only(const Asker& asker, const std::vector<rpc::LeaseAsk>& asks) {

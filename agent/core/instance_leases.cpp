@@ -48,7 +48,10 @@ void Instance::adopt_lease(std::optional<Instant> guarded_until, Instant now) {
 }
 
 void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
-  if (tenure_) tenure_->on_answer(answer, sent_at, now);
+  if (!tenure_) return;
+  // Another's turn may have come and gone since its assignment.
+  assignment_.token = std::max(assignment_.token, answer.token);
+  tenure_->on_answer(answer, sent_at, now);
 }
 
 void Instance::doubt_lease(Instant now) {

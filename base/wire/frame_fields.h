@@ -65,7 +65,8 @@ MESSAGE(rpc::LeaseAnswer,
         "lease_answer",
         field(1, "instance", &T::instance),
         field(2, "refusal", &T::refusal, Text{kLabelBytesMax}),
-        field(3, "taken", &T::taken));
+        field(3, "taken", &T::taken),
+        field(4, "token", &T::token));
 
 MESSAGE(rpc::Heartbeat,
         "heartbeat",

@@ -4,6 +4,7 @@ The thread that makes a Lan moves into a namespace of its own, with the bridge, 
 the machine's own network sees nothing of it. It takes root.
 """
 import collections
+import contextlib
 import ctypes
 import json
 import os
@@ -125,7 +126,12 @@ class Lan(harness.Cluster):
 
     def plug(self, name):
         self.switch.ip(f"link set {self.hosts[name].port} up")
-        self.hosts[name].ip("neighbour flush dev eth0")  # what it has asked for in vain, it would not for a second
+        flush = "neighbour flush dev eth0"  # what it has asked for in vain, it would not for a second
+        for _ in range(3):
+            with contextlib.suppress(harness.Broken):  # `ip` gives up when the host asks anew as fast as it flushes
+                self.hosts[name].ip(flush)
+                return
+        self.hosts[name].ip(flush)
 
     def kill_node(self, *names):
         """Also what is no workload, such as a second fencer. The hosts' kernels go on."""

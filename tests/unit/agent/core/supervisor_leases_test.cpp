@@ -110,6 +110,12 @@ TEST_F(SupervisorLeases, AMachineThatStoodStillAsksAgainAndHeedsTheAnswer) {
   EXPECT_EQ(only<SignalProcess>().at(0).signal, Signal::Kill);
 }
 
+TEST_F(SupervisorLeases, AGrantThatOvertakesItsAssignmentBringsItsToken) {
+  running(member(true));
+  answer({1, "", false, 900});
+  EXPECT_EQ(only<RunHook>().at(0).env.at("MUSTER_FENCING_TOKEN"), "900");
+}
+
 TEST_F(SupervisorLeases, AMemberLosesItsAddressThenIsDemotedThenGivesTheLeaseBack) {
   member_is_active();
   const Instant asked = now;

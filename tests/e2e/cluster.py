@@ -413,15 +413,30 @@ class Cluster:
                        if value is not None)
 
 
-class Sampler:
+class Background:
+    """Runs `loop` in a thread for the time of a with block; it returns once self.ended is set."""
+
+    def __init__(self, loop):
+        self.ended = threading.Event()
+        self.thread = threading.Thread(target=loop, daemon=True)
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ended.set()
+        self.thread.join()
+
+
+class Sampler(Background):
     """Watches, from outside, how many copies of a workload run and answer that they are ready."""
 
     def __init__(self, cluster, workload, port=8080):
         self.cluster, self.workload, self.port = cluster, workload, port
         # (monotonic, nodes with a process, those of them that answer /readyz with 200 or None: not known)
         self.samples = []
-        self.ended = threading.Event()
-        self.thread = threading.Thread(target=self.watch, daemon=True)
+        super().__init__(self.watch)
 
     def watch(self):
         while not self.ended.is_set():
@@ -441,14 +456,6 @@ class Sampler:
                 ready = None
             self.samples.append((time.monotonic(), running, ready))
             self.ended.wait(0.01)
-
-    def __enter__(self):
-        self.thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self.ended.set()
-        self.thread.join()
 
     def most_running(self):
         return max(len(running) for _, running, _ in self.samples)

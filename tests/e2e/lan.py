@@ -12,7 +12,6 @@ import signal
 import socket
 import struct
 import subprocess
-import threading
 import time
 
 import cluster as harness
@@ -168,14 +167,13 @@ class Lan(harness.Cluster):
 Round = collections.namedtuple("Round", "at macs")
 
 
-class Asker:
+class Asker(harness.Background):
     """Asks all hosts of a Lan who has an address, every 10 ms, by ARP or neighbour solicitation."""
 
     def __init__(self, ip):
         self.ip, self.six = ip, ":" in ip
         self.rounds = []
-        self.ended = threading.Event()
-        self.thread = threading.Thread(target=self.ask, daemon=True)
+        super().__init__(self.ask)
         own = bytes.fromhex("0200000000fe")
         if self.six:
             self.packed = socket.inet_pton(socket.AF_INET6, ip)
@@ -212,13 +210,8 @@ class Asker:
             harness.pause(0.01)
             self.rounds.append(Round(at, frozenset(self.answers())))
 
-    def __enter__(self):
-        self.thread.start()
-        return self
-
     def __exit__(self, *_):
-        self.ended.set()
-        self.thread.join()
+        super().__exit__()
         self.socket.close()
 
     def holder(self):

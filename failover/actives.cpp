@@ -4,14 +4,11 @@
 #include <tuple>
 #include <utility>
 
+#include "failover/placement_copies.h"
 #include "failover/reconcile.h"
 
 namespace muster::failover {
 namespace {
-
-std::string named(const Placement& copy) {
-  return "instance " + std::to_string(copy.instance) + " on " + copy.node;
-}
 
 bool vacated(const ClusterState& state, const Placement& copy) {
   const auto node = state.nodes.find(copy.node);
@@ -50,8 +47,8 @@ std::string why_give_way(const ClusterState& state, const WorkloadRecord& record
   if (vacated(state, active)) return active.node + " is being vacated";
   if (next.failed_promotions != 0 || next.revision != record.revision) return "";
   if (active.revision != record.revision) {
-    return "it is of revision " + std::to_string(record.revision) + ", and " + named(active) +
-           " is not";
+    return "it is of revision " + std::to_string(record.revision) + ", and " +
+           instance_text(active) + " is not";
   }
   const std::optional<GroupSpec>& group = record.spec.group;
   const bool back = group && group->failback && group->prefer == next.node;
@@ -89,18 +86,18 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
     return {{}, record.spec.replicas == 0 ? "" : "no copy is ready to be made active"};
   }
   if (best == nullptr && !trouble.empty()) {
-    return {{}, named(*active) + " " + trouble + ", and no standby is ready"};
+    return {{}, instance_text(*active) + " " + trouble + ", and no standby is ready"};
   }
   const std::string reason = active == nullptr  ? "none is active"
-                             : !trouble.empty() ? named(*active) + " " + trouble
+                             : !trouble.empty() ? instance_text(*active) + " " + trouble
                              : best != nullptr  ? why_give_way(state, record, *active, *best)
                                                 : "";
   if (reason.empty()) {
     const InstanceStatus& status = active->status;
     if (status.standing == Standing::Active) return {};
-    return {
-        {},
-        named(*active) + " is being made active" + (status.why.empty() ? "" : ": " + status.why)};
+    return {{},
+            instance_text(*active) + " is being made active" +
+                (status.why.empty() ? "" : ": " + status.why)};
   }
   Activate activate{best->instance, reason,
                     !trouble.empty() && (active->lost || active->wanted == Wanted::Run)};
@@ -108,10 +105,10 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
     constexpr std::size_t kGroundsMax = 16;
     if (copy == best || copy == active || activate.grounds.size() == kGroundsMax) continue;
     const std::string why = why_no_candidate(state, *copy);
-    activate.grounds.push_back(named(*copy) + " " +
+    activate.grounds.push_back(instance_text(*copy) + " " +
                                (why.empty() ? "is a candidate of lower rank" : why));
   }
-  return {std::move(activate), named(*best) + " is being made active"};
+  return {std::move(activate), instance_text(*best) + " is being made active"};
 }
 
 }  // namespace muster::failover

@@ -14,6 +14,11 @@ namespace {
 // The coordinator has tried the others by then.
 constexpr Duration kUnfitFor = std::chrono::seconds(5);
 
+// For a member that has to end before the next one is promoted.
+Duration member_grace(const WorkloadSpec& spec) {
+  return std::min(spec.stop_grace, lease_of(spec));
+}
+
 }  // namespace
 
 void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
@@ -40,8 +45,7 @@ void Instance::adopt_lease(std::optional<Instant> guarded_until, Instant now) {
   promoted_ = true;
   if (spec().group && !assignment_.active) {
     stand(Standing::Demoting, "");
-    return doom(std::min(spec().stop_grace, lease_of(spec())),
-                "its agent ended amid a promotion or demotion", now);
+    return doom(member_grace(spec()), "its agent ended amid a promotion or demotion", now);
   }
   assignment_.active = true;  // until the coordinator says otherwise
   stand(Standing::Active, status_.why);
@@ -170,8 +174,7 @@ void Instance::demote(Instant now) {
     return begin_hook(Hook::Demote, now + spec().group->timeout, now);
   }
   if (command_of(spec(), Hook::Promote).empty()) return on_group_hook(Hook::Demote, "", now);
-  doom(std::min(spec().stop_grace, lease_of(spec())),
-       "without group.demote a restart makes it a standby", now);
+  doom(member_grace(spec()), "without group.demote a restart makes it a standby", now);
   std::get<Ending>(stage_).planned = true;
 }
 
@@ -181,7 +184,7 @@ void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now)
     return terminate(ending->kill_at, now);
   }
   if (hook == Hook::Promote) return failure.empty() ? heed_turn(now) : unfit(failure, now);
-  if (!failure.empty()) return doom(std::min(spec().stop_grace, lease_of(spec())), failure, now);
+  if (!failure.empty()) return doom(member_grace(spec()), failure, now);
   promoted_ = false;
   stand(Standing::Standby, "");
 }
@@ -190,7 +193,7 @@ void Instance::unfit(const std::string& why, Instant now) {
   stand(Standing::Unfit, why);
   fit_at_ = now + kUnfitFor;
   // The next candidate waits for its end.
-  if (spec().group) return doom(std::min(spec().stop_grace, lease_of(spec())), why, now);
+  if (spec().group) return doom(member_grace(spec()), why, now);
   promoted_ = false;
 }
 

@@ -68,6 +68,9 @@ template <class T, class Key, std::size_t n, class All>
 constexpr void expect_parts(const All& parts, std::array<Expected, n>& out) {
   parts.each([&]<class Part>(const Part& part) {
     using V = PartOf<decltype(part.member), T, Key>;
+    [[maybe_unused]] const auto at = [&](int number) -> Expected& {
+      return out[static_cast<std::size_t>(number)];
+    };
     if constexpr (requires { part.parts; }) {
       expect_parts<GroupOf<decltype(part.member)>, Key>(part.parts, out);
     } else if constexpr (requires { part.numbers; }) {
@@ -75,21 +78,21 @@ constexpr void expect_parts(const All& parts, std::array<Expected, n>& out) {
         std::size_t i = 0;
         const auto body = [&](Expected expected) {
           expected.one_of = true;
-          out[static_cast<std::size_t>(part.numbers[i++])] = expected;
+          at(part.numbers[i++]) = expected;
         };
         (body(expect_submessage<Bodies>(part.name)), ...);
       }(static_cast<const V*>(nullptr));
     } else if constexpr (requires { part.key; }) {
-      out[part.number] =
+      at(part.number) =
           expect_submessage<EntryOf<Part, V>, typename V::mapped_type, typename V::key_type>(
               part.name, part.most);
     } else if constexpr (requires { part.rule.key_bytes_max; }) {
-      out[part.number] = {part.name, Form::Bytes, false, part.most, &PairShape::kShape};
+      at(part.number) = {part.name, Form::Bytes, false, part.most, &PairShape::kShape};
     } else if constexpr (requires { part.most; }) {
-      out[part.number] = expect(std::type_identity<typename V::value_type>(), part.name, part.rule);
-      out[part.number].most = part.most;
+      at(part.number) = expect(std::type_identity<typename V::value_type>(), part.name, part.rule);
+      at(part.number).most = part.most;
     } else if constexpr (requires { part.number; }) {
-      out[part.number] = expect(std::type_identity<V>(), part.name, part.rule);
+      at(part.number) = expect(std::type_identity<V>(), part.name, part.rule);
     }
   });
 }

@@ -63,9 +63,17 @@ void run_keeper(Descriptor agent, const ControlGroups& launchers) {
   std::optional<Parcel> order = receive_parcel(agent.get());
   if (!order) return;  // the agent has died
   Result<Launch> launch = decode_launch(order->bytes);
+  const bool copy = launch && !launch->workload.empty();
+  const ControlGroups here = copy ? groups_for_copy(*launch, launchers) : launchers;
+  if (copy && launch->start.command.empty()) {  // Launcher::prepare()
+    order = receive_parcel(agent.get());
+    if (!order) return;
+    launch = decode_launch(order->bytes);
+  }
+  const sigset_t signals = dismissal();
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   const Result<Launched> launched = launch.and_then([&](Launch& what) {
     what.start.output = order->descriptor.get();
-    const ControlGroups here = what.workload.empty() ? launchers : groups_for_copy(what, launchers);
     return launch_child(here, std::move(what), agent.get());
   });
   order.reset();  // the output ends when the copy's last writer does
@@ -86,8 +94,6 @@ void run_keeper(Descriptor agent, const ControlGroups& launchers) {
   ::dup2(STDERR_FILENO, STDIN_FILENO);  // else the agent would not notice that the launcher is gone
   ::prctl(PR_SET_NAME, kKeeperName, 0, 0, 0);
   ::signal(SIGCHLD, SIG_DFL);
-  const sigset_t signals = dismissal();
-  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   run_keeper(std::move(agent), launchers);
   ::_exit(0);
 }

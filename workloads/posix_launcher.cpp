@@ -70,11 +70,36 @@ Result<Descriptor> Launcher::call_keeper() {
   return launcher_error("the launcher of workloads has ended");
 }
 
+void Launcher::prepare(const Launch& copy) {
+  if (socket_.empty()) return;
+  Result<Descriptor> keeper = call_keeper();
+  if (!keeper || !send_parcel(keeper->get(), encode_launch(copy))) return;
+  const std::lock_guard lock(mutex_);
+  prepared_[copy.start.instance] = std::move(*keeper);
+}
+
+void Launcher::forget_prepared_but(const std::set<InstanceId>& running) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(prepared_, [&](const auto& one) { return !running.contains(one.first); });
+}
+
+Descriptor Launcher::take_prepared(InstanceId instance) {
+  const std::lock_guard lock(mutex_);
+  auto entry = prepared_.extract(instance);
+  return entry ? std::move(entry.mapped()) : Descriptor();
+}
+
 Result<Launched> Launcher::launch(Launch launch, int stop) {
   if (socket_.empty()) return launch_child(here_, std::move(launch), stop);
-  const Result<Descriptor> keeper = call_keeper();
-  if (!keeper) return tl::unexpected(keeper.error());
-  const bool asked = send_parcel(keeper->get(), encode_launch(launch), launch.start.output);
+  const std::string order = encode_launch(launch);
+  Result<Descriptor> keeper =
+      launch.workload.empty() ? Descriptor() : take_prepared(launch.start.instance);
+  bool asked = keeper->good() && send_parcel(keeper->get(), order, launch.start.output);
+  if (!asked) {
+    keeper = call_keeper();
+    if (!keeper) return tl::unexpected(keeper.error());
+    asked = send_parcel(keeper->get(), order, launch.start.output);
+  }
   const std::optional<Parcel> answer = asked ? await_answer(*keeper, stop) : std::nullopt;
   if (!answer) return launcher_error("the launcher of workloads does not answer");
   return decode_launched(answer->bytes);

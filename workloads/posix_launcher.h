@@ -6,7 +6,9 @@
 // keeper for each program (posix_keeper.h). A launcher that is gone is replaced at the next launch.
 #pragma once
 
+#include <map>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -27,17 +29,24 @@ class Launcher {
   [[nodiscard]] Result<Launched> launch(Launch launch, int stop = -1);
   [[nodiscard]] Result<Shortcomings> shortcomings();
 
+  // Has a keeper wait in a scope for the next launch of this copy: systemd takes tens of
+  // milliseconds to make one. `copy` has no command. Where that fails, the launch makes its own.
+  void prepare(const Launch& copy);
+  void forget_prepared_but(const std::set<InstanceId>& running);
+
   // Where this process makes groups; nowhere when keepers make them.
   [[nodiscard]] const ControlGroups& groups() const { return here_; }
 
  private:
   [[nodiscard]] Result<Shortcomings> connect();  // with mutex_ held
   [[nodiscard]] Result<Descriptor> call_keeper();
+  [[nodiscard]] Descriptor take_prepared(InstanceId instance);  // none: there is none
 
   const ControlGroups here_;
   const std::string socket_;
   std::mutex mutex_;
   Descriptor launcher_;
+  std::map<InstanceId, Descriptor> prepared_;  // keepers; each ends when it is let go
 };
 
 }  // namespace muster::workloads

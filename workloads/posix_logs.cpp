@@ -54,12 +54,17 @@ Status copy(int from, const std::string& from_path, const std::string& to_path) 
 }  // namespace
 
 Status rotate_if_larger(const std::string& path, std::uint64_t max_bytes, int keep) {
+  struct stat info {};
+  const bool small =
+      ::lstat(path.c_str(), &info) == 0
+          ? S_ISREG(info.st_mode) && static_cast<std::uint64_t>(info.st_size) <= max_bytes
+          : errno == ENOENT;
+  if (small) return {};  // as nearly all are
   const Descriptor file = open_file(path, O_RDWR);
   if (file.get() < 0) {
     if (errno == ENOENT) return {};
     return file_error("rotate", path, errno);
   }
-  struct stat info {};
   if (::fstat(file.get(), &info) != 0) return file_error("rotate", path, errno);
   if (!S_ISREG(info.st_mode)) {
     return fail(Code::PermissionDenied, "the output file " + path + " is not a regular file");

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <sys/file.h>
@@ -54,6 +55,7 @@ std::string PosixOutputs::path(InstanceId instance, const char* ending) const {
 Status PosixOutputs::write_name(InstanceId instance, const std::string& text) {
   const std::string name = path(instance, ".name");
   ::unlink(path(instance, ".ended").c_str());
+  if (name_of(instance) == text) return {};  // a restart: cutting a file may wait for the disk
   const Descriptor about(
       ::open(name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0640));
   if (about.good() && write_all(about.get(), text)) return {};
@@ -102,25 +104,41 @@ void PosixOutputs::set_bounds(std::uint64_t max_bytes, int keep) {
 
 void PosixOutputs::attend(const std::vector<InstanceId>& running) {
   std::erase_if(dismissed_, [](pid_t relay) { return ::waitpid(relay, nullptr, WNOHANG) != 0; });
+  pollfd relay{control_.get(), POLLIN, 0};  // it says nothing: whatever is heard is its end
+  std::set<InstanceId> read = std::exchange(relayed_, {});
+  if (!control_.good() || ::poll(&relay, 1, 0) != 0) read.clear();
   for (const InstanceId instance : running) {
+    if (auto known = read.extract(instance)) {
+      relayed_.insert(std::move(known));
+      continue;
+    }
     const Descriptor pipe = unread(path(instance, ".pipe"));
     if (pipe.good()) (void)hand_over(instance, form_of(instance), pipe);  // else it is tried again
   }
 }
 
-OutputForm PosixOutputs::form_of(InstanceId instance) const {
+std::string PosixOutputs::name_of(InstanceId instance) const {
   const Descriptor about(
       ::open(path(instance, ".name").c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
   std::string text;
-  const bool read = about.good() && read_up_to(about.get(), kNameBytesMax, text);
-  return read && text.ends_with(kConmonLine) ? OutputForm::Conmon : OutputForm::Plain;
+  return about.good() && read_up_to(about.get(), kNameBytesMax, text) ? text : "";
+}
+
+OutputForm PosixOutputs::form_of(InstanceId instance) const {
+  return name_of(instance).ends_with(kConmonLine) ? OutputForm::Conmon : OutputForm::Plain;
 }
 
 Status PosixOutputs::hand_over(InstanceId instance, OutputForm form, const Descriptor& pipe) {
-  if (control_.good() && send_pipe(control_.get(), instance, form, pipe.get())) return {};
-  if (Status begun = begin_relay(); !begun) return begun;
-  if (send_pipe(control_.get(), instance, form, pipe.get())) return {};
-  return output_error("cannot reach the process that writes output down");
+  if (!control_.good() || !send_pipe(control_.get(), instance, form, pipe.get())) {
+    relayed_.clear();
+    if (Status begun = begin_relay(); !begun) return begun;
+    if (!send_pipe(control_.get(), instance, form, pipe.get())) {
+      return output_error("cannot reach the process that writes output down");
+    }
+  }
+  // A relay lets go of a pipe without writers, and conmon may open it later.
+  if (form == OutputForm::Plain) relayed_.insert(instance);
+  return {};
 }
 
 Status PosixOutputs::begin_relay() {

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,7 @@ class PosixOutputs {
  private:
   Status write_name(InstanceId instance, const std::string& text);
   Status hand_over(InstanceId instance, OutputForm form, const Descriptor& pipe);
+  [[nodiscard]] std::string name_of(InstanceId instance) const;  // what N.name says; empty: nothing
   [[nodiscard]] OutputForm form_of(InstanceId instance) const;
   Status begin_relay();
   [[nodiscard]] std::string path(InstanceId instance, const char* ending) const;
@@ -52,6 +54,7 @@ class PosixOutputs {
   RelayOptions options_;
   Descriptor control_;  // none: no relay was begun
   pid_t relay_ = 0;
+  std::set<InstanceId> relayed_;  // whose pipes that one has: there may be thousands
   std::vector<pid_t> dismissed_;  // each ends with the last of its copies
 };
 

@@ -39,6 +39,8 @@ constexpr auto kLeaderInterval = std::chrono::milliseconds(100);  // without a d
 constexpr auto kExitInterval = std::chrono::milliseconds(20);
 // What SIGKILL does not end by then hangs in the kernel; nobody waits for it any longer.
 constexpr Duration kRestPatience = std::chrono::seconds(5);
+constexpr Duration kSweepEvery =
+    std::chrono::minutes(1);  // for empty groups, while nothing changes
 constexpr const char* kClusterVariable = "MUSTER_CLUSTER_ID";
 
 // `memory`: what the kernel killed for want of it; empty: nothing.
@@ -126,15 +128,16 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     workloads::Launch launch{std::move(what),       group_name(around_, order.instance),
                              order.spec.limits,     order.spec.name,
                              order.spec.stop_grace, {}};
-    asio::post(starting_, [self = shared_from_this(), launch = std::move(launch),
-                           instance = order.instance, attempt = order.attempt]() mutable {
-      const Descriptor output = self->open_output(launch.start, launch.workload);
-      const Result<workloads::Launched> launched =
-          self->around_.launcher->launch(std::move(launch));
-      asio::post(self->io_, [self, launched, attempt, instance] {
-        if (!self->stopped_) self->started(instance, attempt, launched);
-      });
-    });
+    asio::post(starting_,
+               [self = shared_from_this(), launch = std::move(launch), instance = order.instance,
+                attempt = order.attempt, again = again_of(order.spec)]() mutable {
+                 const Descriptor output = self->open_output(launch.start, launch.workload);
+                 const Result<workloads::Launched> launched =
+                     self->around_.launcher->launch(std::move(launch));
+                 asio::post(self->io_, [self, launched, attempt, instance, again] {
+                   if (!self->stopped_) self->started(instance, attempt, launched, again);
+                 });
+               });
   }
 
   void refer_output(const StartProcess& order, const std::string& unit) {
@@ -146,9 +149,10 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     });
   }
 
-  void adopt(InstanceId instance, const Process& process) {
-    watch(instance, process,
-          workloads::control_groups_of(process.pid, group_name(around_, instance)));
+  void adopt(const WatchProcess& order) {
+    watch(order.instance, {order.pid, order.start_time},
+          workloads::control_groups_of(order.pid, group_name(around_, order.instance)),
+          again_of(order.spec));
   }
 
   void signal(const SignalProcess& order) {
@@ -201,17 +205,33 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   }
 
   void look_after(const std::vector<InstanceId>& running) {
-    asio::post(starting_, [self = shared_from_this(), running, ended = around_.ended_outputs] {
-      remove_empty_groups(self->around_, running);
-      self->outputs_.attend(running);
-      workloads::expire_outputs(self->around_.outputs.directory, {running.begin(), running.end()},
-                                ended, wall_now());
-    });
+    const Instant now = control_now();
+    const bool sweeps = std::exchange(looked_after_, running) != running || now >= sweep_at_;
+    if (sweeps) sweep_at_ = now + kSweepEvery;
+    asio::post(starting_,
+               [self = shared_from_this(), running, sweeps, ended = around_.ended_outputs] {
+                 if (sweeps) remove_empty_groups(self->around_, running);
+                 self->outputs_.attend(running);
+                 const std::set<InstanceId> all(running.begin(), running.end());
+                 self->around_.launcher->forget_prepared_but(all);
+                 workloads::expire_outputs(self->around_.outputs.directory, all, ended, wall_now());
+               });
   }
 
  private:
+  // What it takes to prepare the next start during a back-off.
+  struct Again {
+    RestartWhen when = RestartWhen::Never;
+    std::string workload;
+    Duration stop_grace{};
+  };
+  static Again again_of(const WorkloadSpec& spec) {
+    return {spec.restart.when, spec.name, spec.stop_grace};
+  }
+
   struct Copy {
     InstanceId instance = 0;
+    Again again;
     Lineage lineage;
     Groups groups;              // its control groups
     std::string out_of_memory;  // when it has ended: what the kernel killed there, for people
@@ -249,17 +269,20 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (!std::exchange(said_no_pipes_, true)) say(Level::Warning, text);
   }
 
-  void started(InstanceId instance, std::uint64_t attempt,
-               const Result<workloads::Launched>& copy) {
+  void started(InstanceId instance, std::uint64_t attempt, const Result<workloads::Launched>& copy,
+               const Again& again) {
     if (!copy) return post_(ProcessNotStarted{instance, attempt, copy.error()});
-    watch(instance, copy->process, copy->groups);  // first: the answer may be that it is to end
+    // First: the answer may be that it is to end.
+    watch(instance, copy->process, copy->groups, again);
     post_(ProcessStarted{instance, attempt, copy->process.pid, copy->process.start_time});
   }
 
-  void watch(InstanceId instance, const Process& process, const Groups& groups) {
+  void watch(InstanceId instance, const Process& process, const Groups& groups,
+             const Again& again) {
     auto [entry, fresh] = copies_.try_emplace(process);
     if (!fresh) return;
     entry->second.instance = instance;
+    entry->second.again = again;
     entry->second.lineage = lineage_of(around_, instance, process);
     entry->second.groups = groups;
     if (!groups.empty()) entry->second.lineage.control_group = groups.front();
@@ -355,7 +378,21 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     asio::post(ending_, [groups = copy.groups] {
       for (const std::string& group : groups) workloads::remove_control_group(group);
     });
+    if (!copy.asked_to_end) prepare_next(copy, failed(exit));
     post_(ProcessExited{copy.instance, process.pid, failed(exit), std::move(how)});
+  }
+
+  void prepare_next(const Copy& copy, bool has_failed) {
+    const RestartWhen when = copy.again.when;
+    if (when == RestartWhen::Never || (when == RestartWhen::OnFailure && !has_failed)) return;
+    workloads::Launch next;
+    next.start.instance = copy.instance;
+    next.group = group_name(around_, copy.instance);
+    next.workload = copy.again.workload;
+    next.timeout = copy.again.stop_grace;
+    asio::post(starting_, [self = shared_from_this(), next = std::move(next)] {
+      self->around_.launcher->prepare(next);
+    });
   }
 
   template <class Then>
@@ -372,6 +409,8 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   std::function<void(Event)> post_;
   bool stopped_ = false;
   std::map<Process, Copy> copies_;
+  std::vector<InstanceId> looked_after_;  // last time
+  Instant sweep_at_{};
   workloads::PosixOutputs outputs_;  // for the thread of starts, as the next
   bool said_no_pipes_ = false;
   asio::thread_pool starting_;
@@ -387,9 +426,7 @@ void AsioProcesses::start(const StartProcess& order) { impl_->start(order); }
 void AsioProcesses::refer_output(const StartProcess& order, const std::string& unit) {
   impl_->refer_output(order, unit);
 }
-void AsioProcesses::watch(const WatchProcess& order) {
-  impl_->adopt(order.instance, Process{order.pid, order.start_time});
-}
+void AsioProcesses::watch(const WatchProcess& order) { impl_->adopt(order); }
 void AsioProcesses::signal(const SignalProcess& order) { impl_->signal(order); }
 void AsioProcesses::open_output(InstanceId instance, const std::string& workload, Opened then) {
   impl_->open_output(instance, workload, std::move(then));

@@ -174,7 +174,7 @@ void Runtime::chores() {
   happened(WallRead{wall_now()});
   network_.say_due();
   const auto view = views_.read();
-  storage_.look_after(*view);
+  storage_.look_after(view);
   workloads_.look_after(*view);
   chores_.expires_after(kChores);
   chores_.async_wait([this](const asio::error_code& error) {

@@ -53,18 +53,19 @@ void AsioStorage::set(const SnapshotsConfig& snapshots, const LogsConfig& logs) 
   logs_ = logs;
 }
 
-void AsioStorage::look_after(const View& view) {
-  snapshots_.look(view, control_now());
-  for (const auto& [id, instance] : view.instances) {
-    if (instance.log_path.empty()) continue;
-    // Of processes that write into it themselves; else it never gets there.
-    asio::post(disk_, [path = instance.log_path, logs = logs_,
-                       about = Subject{instance.workload, id, {}}] {
-      const Status rotated =
-          workloads::rotate_if_larger(path, logs.max_bytes, static_cast<int>(logs.keep));
-      if (!rotated) say(Level::Warning, "output not rotated: " + rotated.error().text, about);
-    });
-  }
+void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
+  snapshots_.look(*view, control_now());
+  // Of processes that write into it themselves; else it never gets there.
+  asio::post(disk_, [view, logs = logs_] {
+    for (const auto& [id, instance] : view->instances) {
+      if (instance.log_path.empty()) continue;
+      const Status rotated = workloads::rotate_if_larger(instance.log_path, logs.max_bytes,
+                                                         static_cast<int>(logs.keep));
+      if (rotated) continue;
+      say(Level::Warning, "output not rotated: " + rotated.error().text,
+          {instance.workload, id, {}});
+    }
+  });
   asio::post(disk_, [this] {
     const Status published = publish_authorities(config_);
     if (!published) say(Level::Warning, published.error().text);

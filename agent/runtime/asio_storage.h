@@ -31,7 +31,7 @@ class AsioStorage {
   // How much is kept of snapshots and of output, from now on.
   void set(const SnapshotsConfig& snapshots, const LogsConfig& logs);
   // Snapshots that are due, output files that are too large. To be called every few seconds.
-  void look_after(const View& view);
+  void look_after(const std::shared_ptr<const View>& view);
 
   // The thread for small files: whatever is done there is done in order.
   [[nodiscard]] asio::thread_pool& disk() { return disk_; }

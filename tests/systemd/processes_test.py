@@ -30,7 +30,7 @@ class Processes(bed.Bed):
         print(f"systemd-analyze security of a node that takes workloads: {exposure}")
         self.assertLessEqual(float(exposure), 4.0)
         # A user's setuid program, and a container of their own.
-        free = "passwd --status; unshare --map-root-user --mount-proc --pid --fork id"
+        free = "passwd --status; unshare --map-root-user --mount --pid --fork id"
         self.place("free", f"{free}; ulimit -n; ls /var/lib/muster; echo the end >/dev/stderr; exec sleep 1d",
                    user="nobody", postStart=["sh", "-ec", free],
                    readiness={"exec": {"command": ["sh", "-ec", free]}, "periodSeconds": 0.5, "timeoutSeconds": 10})
@@ -86,6 +86,25 @@ class Processes(bed.Bed):
         self.assertTrue(self.runs("n2", pid))
         self.muster("stop", "orphan")
         self.wait_for("its scope to go", lambda: not self.scopes("orphan"))
+
+    def test_a_back_off_makes_the_next_scope_and_a_start_does_without_it(self):
+        self.place("again", "exec sleep 1d", restart={"initialDelay": "3s", "maxDelay": "3s"})
+
+        def scope_in_back_off():
+            pid = self.copy("again")["pid"]
+            before = self.scopes("again")
+            self.shell(f"kill -KILL {pid}")
+            self.copy("again", "backoff")
+            made, = self.wait_for("the next scope", lambda: [one for one in self.scopes("again")
+                                                             if one.split()[0] not in str(before)])
+            return made.split()[0]
+        scope = scope_in_back_off()
+        self.assertIn(f"/{scope}/", self.shell(f"cat /proc/{self.copy('again')['pid']}/cgroup"))
+        self.shell(f"systemctl stop {scope_in_back_off()}")
+        self.assertEqual(self.copy("again")["restarts"], 2)
+        scope_in_back_off()
+        self.muster("stop", "again")
+        self.wait_for("its scope to go", lambda: not self.scopes("again"))
 
     def test_what_cannot_start_says_why_and_leaves_no_scope(self):
         self.place("lost", "true", workingDir="/nowhere")

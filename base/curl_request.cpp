@@ -8,6 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include "base/error.h"
 #include "base/hosts.h"
 #include "base/ip_address.h"
@@ -208,8 +212,14 @@ std::size_t CurlRequest::on_body(char* bytes, std::size_t size, std::size_t coun
 }
 
 // When libcurl gets no socket, it only says that the host cannot be reached.
-int CurlRequest::on_socket(void* self, curl_socket_t /*made*/, curlsocktype /*purpose*/) {
-  static_cast<CurlRequest*>(self)->had_socket_ = true;
+int CurlRequest::on_socket(void* self, curl_socket_t made, curlsocktype /*purpose*/) {
+  auto& request = *static_cast<CurlRequest*>(self);
+  request.had_socket_ = true;
+  if (!request.request_.connect_only && request.request_.unix_socket.empty()) {
+    // tcp(7): the request ends the handshake, which saves both sides a packet. Nothing needs it.
+    const int off = 0;
+    ::setsockopt(made, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
+  }
   return CURL_SOCKOPT_OK;
 }
 

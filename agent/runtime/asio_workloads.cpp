@@ -115,9 +115,8 @@ void AsioWorkloads::act(RunCheck& effect) {
     run_beside(effect, exec_prober_, container_probes_, tell_all);
     return;
   }
-  ProbeSpec probe = effect.probe;
-  probe.timeout = effect.timeout;
-  prober_.check(probe, tell);
+  effect.probe.timeout = effect.timeout;
+  prober_.check(std::move(effect.probe), tell);
 }
 
 void AsioWorkloads::act(RunHook& effect) {

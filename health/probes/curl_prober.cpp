@@ -62,14 +62,14 @@ std::pair<CheckResult, std::string> judge(const ProbeSpec& spec, const std::stri
                                           const HttpOutcome& outcome) {
   if (spec.kind == ProbeKind::Grpc) return judge_grpc(spec, outcome);
   const bool tcp = spec.kind == ProbeKind::Tcp;
+  const bool good = tcp || (outcome.status >= 200 && outcome.status < 400);
+  if (outcome.reached && good && outcome.redirect.empty()) return {CheckResult::Passed, {}};
   const std::string what = tcp ? "tcp " + target_of(spec) + ": " : "GET " + url + ": ";
   if (outcome.unasked) return {CheckResult::NotMade, what + outcome.error};
   if (!outcome.reached) return {CheckResult::Failed, what + outcome.error};
-  if (tcp) return {CheckResult::Passed, {}};
   if (!outcome.redirect.empty()) {
     return {CheckResult::Passed, what + "warning: redirected to another host, which was not asked"};
   }
-  if (outcome.status >= 200 && outcome.status < 400) return {CheckResult::Passed, {}};
   return {CheckResult::Failed, what + "status " + std::to_string(outcome.status)};
 }
 
@@ -83,7 +83,7 @@ void ask_grpc(const ProbeSpec& spec, HttpRequest& request) {
 
 }  // namespace
 
-std::uint64_t CurlProber::check(const ProbeSpec& spec, Done done) {
+std::uint64_t CurlProber::check(ProbeSpec spec, Done done) {
   CHECK(spec.kind != ProbeKind::Exec);
   HttpRequest request;
   request.url = url_of(spec);
@@ -104,7 +104,7 @@ std::uint64_t CurlProber::check(const ProbeSpec& spec, Done done) {
     request.verify_tls = false;  // a probe asks whether it answers, not who it is
   }
   std::string url = request.url;
-  return transfers_.start(std::move(request), [spec, url = std::move(url),
+  return transfers_.start(std::move(request), [spec = std::move(spec), url = std::move(url),
                                                done = std::move(done)](HttpOutcome outcome) {
     auto [result, text] = judge(spec, url, outcome);
     done(result, std::move(text));

@@ -25,7 +25,7 @@ class CurlProber {
 
   // Pre: spec.kind is Http, Tcp or Grpc, host and port are filled in. `done` is called exactly once
   // unless cancelled, at the latest soon after spec.timeout. Returns the id for cancel().
-  std::uint64_t check(const ProbeSpec& spec, Done done);
+  std::uint64_t check(ProbeSpec spec, Done done);
   void cancel(std::uint64_t id) { transfers_.cancel(id); }
 
  private:

@@ -1,6 +1,7 @@
 #include "health/probes/probe.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace muster::health {
@@ -20,11 +21,15 @@ constexpr Duration kKnownWithin = std::chrono::seconds(1);  // whether what ran 
 
 // Waking a thread costs about as much as a check. So checks that are due at nearly the same time
 // begin together: once a probe comes sooner by less than a beat, a fiftieth of its period at most.
-constexpr Duration kBeat = std::chrono::milliseconds(40);
+constexpr std::array<Duration, 2> kBeats{std::chrono::milliseconds(200),
+                                         std::chrono::milliseconds(40)};
 
 Instant on_the_beat(Instant due, Duration period) {
-  const bool fits = period >= 50 * kBeat && period % kBeat == Duration::zero();
-  return fits ? due - (due - Instant{}) % kBeat : due;
+  for (const Duration beat : kBeats) {
+    const bool fits = period >= 50 * beat && period % beat == Duration::zero();
+    if (fits) return due - (due - Instant{}) % beat;
+  }
+  return due;
 }
 
 bool first_value(ProbeRole role) { return role == ProbeRole::Liveness; }

@@ -58,22 +58,29 @@ def probes(figures, _trials, say):
     figures.add("probes_not_passed", "count", all_of_them.get("failure", 0) + all_of_them.get("error", 0), max=0)
 
 
-def whole_agent(figures, _trials, say):
-    """The same probes with as many real copies, on an agent that is their coordinator, too."""
+def agent_with_copies(probes):
+    """Percent of a core for an agent that runs COPIES real ones, and is their coordinator, too."""
     with one_node() as cluster:
         cluster.start().wait_whole(30)
-        cluster.apply(cluster.spec("asked", replicas=1, port=8080))
-        probe = {"httpGet": {"path": "/healthz", "port": 8080}}
+        cluster.apply(cluster.spec("asked", replicas=1, port=8080, readiness=None, liveness=None))
         for part in range(5):
             cluster.apply(json.dumps({"name": f"many-{part}", "replicas": COPIES // 5, "command": ["sleep", "1d"],
-                                      "liveness": probe, "readiness": probe}))
+                                      **probes}))
             cluster.wait_for(lambda part=part: cluster.workload(f"many-{part}")["ready"] == COPIES // 5,
                              "its copies", 120, 1)
-        say(f"{COPIES} copies run")
         pid = cluster.nodes["n1"].agent.pid
         before = processor_seconds(pid)
         harness.pause(WATCH)  # what is measured is what happens in this time
-        figures.add("probes_whole_agent_cpu", "% core", (processor_seconds(pid) - before) * 100 / WATCH, max=10)
+        return (processor_seconds(pid) - before) * 100 / WATCH
+
+
+def whole_agent(figures, _trials, say):
+    """The same probes on a whole agent, and that agent without them."""
+    probe = {"httpGet": {"path": "/healthz", "port": 8080}}
+    without, whole = agent_with_copies({}), agent_with_copies({"liveness": probe, "readiness": probe})
+    say(f"{COPIES} copies: {without:.1f} % without probes, {whole:.1f} % with them")
+    figures.add("probes_whole_agent_cpu", "% core", whole, max=10)
+    figures.add("probes_whole_agent_added_cpu", "% core", whole - without, max=10)
 
 
 def restarts(figures, trials, say):

@@ -256,9 +256,9 @@ struct ClusterState {
   NodeName coordinator;       // the last elected
   std::uint64_t term = 0;     // of its election
   SharedMap<NodeName, MasterRecord> masters;
-  SharedMap<NodeName, NodeRecord> nodes;
-  SharedMap<std::string, WorkloadRecord> workloads;
-  SharedMap<InstanceId, Placement> placements;
+  CowMap<NodeName, NodeRecord> nodes;
+  CowMap<std::string, WorkloadRecord> workloads;
+  CowMap<InstanceId, Placement> placements;
   SharedMap<std::string, std::vector<std::string>> unplaceable;  // workload -> "node: reason"
   SharedMap<std::string, AlertRecord> alerts;                    // by fingerprint
   SharedMap<std::string, SilenceRecord> silences;                // by id

@@ -18,8 +18,8 @@
 
 namespace muster {
 
-// Key is ordered by std::less<>: for texts a std::string_view finds as well. Values are replaced,
-// never changed in place. Iterators end with the next change of their map.
+// Key is ordered by std::less<>: for texts a std::string_view finds as well. Iterators end with the
+// next change of their map. A value stays where it is for as long as some copy has it unchanged.
 template <class Key, class Value>
 class CowMap {
   struct Node;
@@ -113,7 +113,7 @@ class CowMap {
 
   // Puts `value` in the place of the one that there is. True: the key is new.
   bool put(Key key, Value value) {
-    auto entry = std::make_shared<const value_type>(std::move(key), std::move(value));
+    auto entry = std::make_shared<value_type>(std::move(key), std::move(value));
     if (!root_) root_ = std::make_shared<Node>();
     bool fresh = false;
     Split split = put_into(own(root_), std::move(entry), fresh);
@@ -127,6 +127,27 @@ class CowMap {
     }
     if (fresh) ++size_;
     return fresh;
+  }
+  // The value, to be changed before the map is copied again; null: there is none.
+  template <class K>
+  [[nodiscard]] Value* edit(const K& key) {
+    if (!contains(key)) return nullptr;  // and nothing is copied for it
+    Node* node = &own(root_);
+    while (!node->leaf()) node = &own(node->children[child_of(*node, key)]);
+    return &own(node->entries[entry_of(*node, key)]).second;
+  }
+  Value& operator[](const Key& key) {  // likewise; one that is missing is made
+    if (!contains(key)) put(key, Value{});
+    return *edit(key);
+  }
+  // Lets `change` have the values of which `concerns` says true. The others stay shared.
+  template <class Concerns, class Change>
+  void edit_if(const Concerns& concerns, const Change& change) {
+    std::vector<Key> keys;
+    for (const auto& [key, value] : *this) {
+      if (concerns(value)) keys.push_back(key);
+    }
+    for (const Key& key : keys) change(*edit(key));
   }
   // True: it was there.
   template <class K>
@@ -149,16 +170,42 @@ class CowMap {
   // True: nothing changed since one was copied from the other. Costs one comparison.
   [[nodiscard]] bool shares_all_with(const CowMap& other) const { return root_ == other.root_; }
 
+  // Calls visit(was, is) in the order of the keys, with the entries that are not the very same in
+  // `before` and here; null: it has none. They may be equal. Leaves that both share cost one
+  // comparison each.
+  template <class Visit>
+  void changes_since(const CowMap& before, const Visit& visit) const {
+    if (root_ == before.root_) return;
+    Leaves old(before);
+    Leaves now(*this);
+    while (old.entry() != nullptr || now.entry() != nullptr) {
+      if (old.skip_shared(now)) continue;
+      const value_type* was = old.entry();
+      const value_type* is = now.entry();
+      if (was != is && was != nullptr && is != nullptr) {
+        if (was->first < is->first) {
+          is = nullptr;
+        } else if (is->first < was->first) {
+          was = nullptr;
+        }
+      }
+      if (was != nullptr) old.step();
+      if (is != nullptr) now.step();
+      if (was != is) visit(was, is);
+    }
+  }
+
   bool operator==(const CowMap& other) const {
     if (size_ != other.size_) return false;
-    return root_ == other.root_ || std::equal(begin(), end(), other.begin());
+    const auto same = [](const value_type& a, const value_type& b) { return &a == &b || a == b; };
+    return root_ == other.root_ || std::equal(begin(), end(), other.begin(), same);
   }
 
  private:
   static constexpr std::size_t kMost = 32;  // entries or children of one node
   static constexpr std::size_t kFew = 8;    // fewer are put together with a neighbour's
 
-  using Entry = std::shared_ptr<const value_type>;
+  using Entry = std::shared_ptr<value_type>;
   using Child = std::shared_ptr<Node>;
   using Low = std::shared_ptr<const Key>;
   struct Node {
@@ -173,13 +220,51 @@ class CowMap {
     Low low;
   };
 
-  // The node, for this map to change. Taking a share of it first is what makes the count worth
-  // reading: shared_ptr counts up and down with acquire and release, so whoever gave up the last
-  // other share has done with the node when the count says that there is no other.
-  static Node& own(Child& child) {
-    const Child share = child;
-    if (child.use_count() > 2) child = std::make_shared<Node>(*child);
-    return *child;
+  // Goes through the entries of a map leaf by leaf.
+  class Leaves {
+   public:
+    explicit Leaves(const CowMap& map) {
+      if (map.root_) list(*map.root_, height_of(*map.root_));
+    }
+    [[nodiscard]] const value_type* entry() const {  // null: the end
+      return leaf_ == all_.size() ? nullptr : all_[leaf_]->entries[at_].get();
+    }
+    void step() {
+      if (++at_ < all_[leaf_]->entries.size()) return;
+      at_ = 0;
+      ++leaf_;
+    }
+    // True: both stood at the beginning of the same leaves, and are behind them now.
+    bool skip_shared(Leaves& other) {
+      if (at_ != 0 || other.at_ != 0) return false;
+      const std::size_t first = leaf_;
+      for (; leaf_ < all_.size() && other.leaf_ < other.all_.size(); ++leaf_, ++other.leaf_) {
+        if (all_[leaf_] != other.all_[other.leaf_]) break;
+      }
+      return leaf_ != first;
+    }
+
+   private:
+    static std::size_t height_of(const Node& node) {
+      return node.leaf() ? 0 : 1 + height_of(*node.children.front());
+    }
+    void list(const Node& node, std::size_t height) {  // by height, so that no leaf is read
+      if (height == 0) return all_.push_back(&node);
+      for (const Child& child : node.children) list(*child, height - 1);
+    }
+    std::vector<const Node*> all_;
+    std::size_t leaf_ = 0;
+    std::size_t at_ = 0;
+  };
+
+  // The node or entry, for this map to change. Taking a share of it first is what makes the count
+  // worth reading: shared_ptr counts up and down with acquire and release, so whoever gave up the
+  // last other share has done with the node when the count says that there is no other.
+  template <class Part>
+  static Part& own(std::shared_ptr<Part>& part) {
+    const std::shared_ptr<Part> share = part;
+    if (part.use_count() > 2) part = std::make_shared<Part>(*part);
+    return *part;
   }
 
   template <class K>

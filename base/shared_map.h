@@ -1,7 +1,7 @@
 // How does a small map that is often read and seldom changed stay cheap to copy?
 //
 // Core. A std::map behind one pointer: copies share it until one of them is about to change. For
-// maps whose values are changed in place and which are small enough to be copied as a whole; the
+// maps whose values are changed in place and which are small enough to be copied as a whole; a
 // large one is a base/cow_map.h. A reference to a value is to be let go before the map is copied.
 // Looking something up never copies: what is to be changed is asked for by another name.
 #pragma once

@@ -5,18 +5,18 @@
 #pragma once
 
 #include <algorithm>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "base/cluster_state.h"
+#include "failover/by_name.h"
 
 namespace muster::failover {
 
 using Placements = std::vector<const Placement*>;  // ordered by instance
 
 // Where the copy with this number is, or belongs.
-inline Placements::iterator place_in(Placements& list, const Placement& copy) {
+inline Placements::const_iterator place_in(const Placements& list, const Placement& copy) {
   return std::partition_point(list.begin(), list.end(),
                               [&](const Placement* one) { return one->instance < copy.instance; });
 }
@@ -24,27 +24,30 @@ inline Placements::iterator place_in(Placements& list, const Placement& copy) {
 class CopiesBy {
  public:
   // `key`: &Placement::node or &Placement::workload.
+  explicit CopiesBy(std::string Placement::*key) : key_(key) {}
   CopiesBy(std::string Placement::*key, const ClusterState& state) : key_(key) {
-    for (const auto& [id, copy] : state.placements) lists_[copy.*key].push_back(&copy);
+    for (const auto& [id, copy] : state.placements) add(copy);
   }
 
   [[nodiscard]] const Placements& of(const std::string& name) const {
-    const auto found = lists_.find(name);
-    return found == lists_.end() ? none_ : found->second;
+    static const Placements kNone;
+    const Placements* found = lists_.find(name);
+    return found == nullptr ? kNone : *found;
   }
   void add(const Placement& copy) {
     Placements& list = lists_[copy.*key_];
     list.insert(place_in(list, copy), &copy);
   }
-  void remove(const Placement& copy) {  // pre: one of its number is listed
-    Placements& list = lists_.at(copy.*key_);
+  // Pre: one of its number is listed. What of() has returned for it may end with this.
+  void remove(const Placement& copy) {
+    Placements& list = lists_[copy.*key_];
     list.erase(place_in(list, copy));
+    if (list.empty()) lists_.erase(copy.*key_);
   }
 
  private:
   std::string Placement::*key_;
-  std::map<std::string, Placements> lists_;
-  Placements none_;
+  ByName<Placements> lists_;
 };
 
 }  // namespace muster::failover

@@ -48,35 +48,83 @@ std::string holder_text(const Placement& copy) {
          " of " + copy.workload;
 }
 
+// A copy that has done its work holds neither its port nor its resources any more.
+bool holds_room(const Placement& copy) { return !copy.lost && copy.status.phase != Phase::Done; }
+
 }  // namespace
 
-Occupancy::Occupancy(const ClusterState& state)
-    : state_(state), by_workload_(state.workloads.size()), loads_(state.nodes.size()) {
-  for (const auto& [name, node] : state.nodes) loads_[name].node = &node;
-  for (const auto& [id, copy] : state.placements) {
-    by_workload_[copy.workload].push_back(&copy);
-    if (Load* load = load_with(copy)) hold(*load, copy);
+void Occupancy::follow(const ClusterState& state) {
+  take_back();
+  state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
+    if (was != nullptr) remove(was->second);
+    if (is != nullptr) add(is->second);
+  });
+  state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
+    follow_node((is != nullptr ? is : was)->first, is != nullptr ? &is->second : nullptr);
+  });
+  state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
+    if (was != nullptr) note_rules(was->second, false);
+    if (is != nullptr) note_rules(is->second, true);
+  });
+  state_.placements = state.placements;
+  state_.nodes = state.nodes;
+  state_.workloads = state.workloads;
+}
+
+void Occupancy::take_back() {
+  for (const Placement& copy : promised_) {
+    change_load(copy.node, [&](Load& load) { release(load, copy); });
   }
-  for (const auto& [name, node] : state.nodes) {
-    Load& load = loads_[name];
-    load.open = !why_closed(*load.node);
-    if (load.open) zones_.insert(load.node->info.zone);
-    if (!load.open) closed_.push_back(&load);
-    offer(load);
+  for (; !swapped_.empty(); swapped_.pop_back()) {
+    const auto [was, is] = swapped_.back();
+    if (is != nullptr) remove(*is);
+    if (was != nullptr) add(*was);
   }
-  for (const auto& [name, record] : state.workloads) {
-    if (record.spec.priority != 0) priorities_.emplace(name, record.spec.priority);
-    if (record.unmanaged) unmanaged_.insert(name);
-    for (const std::string& other : record.spec.anti_affinity) {
-      apart_[name].insert(other);
-      apart_[other].insert(name);
-    }
+  for (const NodeName& node : std::exchange(distrusted_, {})) loads_[node].flaps = false;
+  promised_.clear();
+  supposed_.clear();
+}
+
+void Occupancy::follow_node(const NodeName& name, const NodeRecord* record) {
+  Load& load = loads_[name];
+  if (load.open) {
+    open_.erase(rank_of(load));
+    if (--zones_.at(load.node->info.zone) == 0) zones_.erase(load.node->info.zone);
+  }
+  closed_.erase(name);
+  load.node = record;
+  load.open = record != nullptr && !why_closed(*record);
+  if (load.open) {
+    open_.emplace(rank_of(load), &load);
+    ++zones_[record->info.zone];
+  } else if (record != nullptr) {
+    closed_.emplace(record->info.name, &load);
+  } else if (load.copies.empty()) {
+    loads_.erase(name);
   }
 }
 
-const Placements& Occupancy::copies_of(const std::string& workload) const {
-  const Placements* found = by_workload_.find(workload);
-  return found == nullptr ? none_ : *found;
+void Occupancy::note_rules(const WorkloadRecord& record, bool holds) {
+  const std::string& name = record.spec.name;
+  if (holds) {
+    if (record.spec.priority != 0) priorities_.emplace(name, record.spec.priority);
+    if (record.unmanaged) unmanaged_.insert(name);
+  } else {
+    priorities_.erase(name);
+    unmanaged_.erase(name);
+  }
+  const auto keep_apart = [&](const std::string& one, const std::string& from) {
+    std::multiset<std::string>& others = apart_[one];
+    if (holds) {
+      others.insert(from);
+    } else if (others.erase(others.find(from)); others.empty()) {
+      apart_.erase(one);
+    }
+  };
+  for (const std::string& other : record.spec.anti_affinity) {
+    keep_apart(name, other);
+    keep_apart(other, name);
+  }
 }
 
 Occupancy::Rank Occupancy::rank_of(const Load& load) {
@@ -84,12 +132,6 @@ Occupancy::Rank Occupancy::rank_of(const Load& load) {
   return {std::max(per_mille(load.cpu_millis, node.capacity.cpu_millis),
                    per_mille(load.memory_bytes, node.capacity.memory_bytes)),
           load.copies.size(), node.name};
-}
-
-// A copy that has done its work holds neither its port nor its resources any more.
-Occupancy::Load* Occupancy::load_with(const Placement& copy) {
-  if (copy.lost || copy.status.phase == Phase::Done) return nullptr;
-  return loads_.find(copy.node);
 }
 
 void Occupancy::hold(Load& load, const Placement& copy) {
@@ -104,41 +146,59 @@ void Occupancy::release(Load& load, const Placement& copy) {
   load.copies.erase(place_in(load.copies, copy));
 }
 
-void Occupancy::offer(const Load& load) {
-  if (load.open) open_.emplace(rank_of(load), &load);
+template <class Change>
+void Occupancy::change_load(const NodeName& node, const Change& change) {
+  Load& load = loads_[node];
+  if (!load.open) {
+    change(load);
+    if (load.node == nullptr && load.copies.empty()) loads_.erase(node);
+    return;
+  }
+  auto entry = open_.extract(rank_of(load));
+  change(load);
+  entry.key() = rank_of(load);
+  open_.insert(std::move(entry));
 }
 
 void Occupancy::add(const Placement& copy) {
-  Placements& copies = by_workload_[copy.workload];
-  copies.insert(place_in(copies, copy), &copy);
-  Load* const load = load_with(copy);
-  if (load == nullptr) return;
-  open_.erase(rank_of(*load));
-  hold(*load, copy);
-  offer(*load);
+  by_workload_.add(copy);
+  if (holds_room(copy)) change_load(copy.node, [&](Load& load) { hold(load, copy); });
 }
 
 void Occupancy::remove(const Placement& copy) {
-  Placements& copies = by_workload_[copy.workload];
-  copies.erase(place_in(copies, copy));
-  Load* const load = load_with(copy);
-  if (load == nullptr) return;
-  open_.erase(rank_of(*load));
-  release(*load, copy);
-  offer(*load);
+  by_workload_.remove(copy);
+  if (holds_room(copy)) change_load(copy.node, [&](Load& load) { release(load, copy); });
+}
+
+void Occupancy::suppose(Placement copy) {
+  suppose_gone(copy);
+  const Placement& is = supposed_.emplace_back(std::move(copy));
+  add(is);
+  swapped_.emplace_back(nullptr, &is);
+}
+
+void Occupancy::suppose_gone(const Placement& copy) {
+  const Placements& copies = copies_of(copy.workload);
+  const auto was = place_in(copies, copy);
+  if (was == copies.end() || (*was)->instance != copy.instance) return;
+  swapped_.emplace_back(*was, nullptr);
+  remove(**was);
 }
 
 void Occupancy::promise(const WorkloadSpec& spec, const NodeName& node) {
   Placement& copy = promised_.emplace_back();
   copy.instance = kFirstPromised + promised_.size();
   copy.workload = spec.name;
+  copy.node = node;
   copy.revision = 0;  // no former one: spec_of() gives the wanted spec
   copy.port = spec.port;
   copy.resources = spec.resources;
-  Load& load = loads_[node];
-  open_.erase(rank_of(load));
-  hold(load, copy);
-  offer(load);
+  change_load(node, [&](Load& load) { hold(load, copy); });
+}
+
+void Occupancy::distrust(const NodeName& node) {
+  loads_[node].flaps = true;
+  distrusted_.push_back(node);
 }
 
 const Placement* Occupancy::bad_neighbour(const Load& load, const WorkloadSpec& spec) const {

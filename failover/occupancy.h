@@ -1,9 +1,8 @@
 // What does each node hold, and which one takes the next copy?
 //
-// Core; the rules are those of failover/placement.h. An index of one state for whoever chooses many
-// times. Nodes are kept in the order of their load, so a choice looks at few of them unless
-// constraints or ports rule out most. It points into the state: nodes must stay as they are, and a
-// placement is remove()d before it changes.
+// Core; the rules are those of failover/placement.h. An index of a state for whoever chooses many
+// times; it goes from one state to the next at the cost of what has changed. Nodes are kept in the
+// order of their load, so a choice looks at few of them unless constraints or ports rule out most.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "base/cluster_state.h"
@@ -52,21 +52,38 @@ struct Eviction {
 
 class Occupancy {
  public:
-  explicit Occupancy(const ClusterState& state);
+  Occupancy() = default;
+  explicit Occupancy(const ClusterState& state) { follow(state); }
   Occupancy(const Occupancy&) = delete;
   Occupancy& operator=(const Occupancy&) = delete;
 
-  void add(const Placement& copy);
-  void remove(const Placement& copy);
+  // It is the index of `state` from now on, and nothing else.
+  void follow(const ClusterState& state);
+
+  // These hold until the next follow().
+  // In the place of the copy with its number, if there is one. That stays where it is in memory.
+  void suppose(Placement copy);
+  void suppose_gone(const Placement& copy);
   // Keeps room for a copy that is to come: nothing else is placed in it.
   void promise(const WorkloadSpec& spec, const NodeName& node);
   // It gets a copy only when no other node can take that.
-  void distrust(const NodeName& node) { loads_[node].flaps = true; }
+  void distrust(const NodeName& node);
 
-  [[nodiscard]] const Placements& copies_of(const std::string& workload) const;
-  // The workloads that have one, by name.
-  [[nodiscard]] const std::map<std::string_view, std::uint32_t>& priorities() const {
-    return priorities_;
+  // What `look` returns while these copies are not there.
+  template <class Look>
+  [[nodiscard]] auto without(const Placements& copies, const Look& look) {
+    for (const Placement* copy : copies) remove(*copy);
+    auto seen = look();
+    for (const Placement* copy : copies) add(*copy);
+    return seen;
+  }
+
+  // Both until the next change. Of a node: those that hold something there.
+  [[nodiscard]] const Placements& copies_of(const std::string& workload) const {
+    return by_workload_.of(workload);
+  }
+  [[nodiscard]] const Placements& copies_on(const NodeName& node) const {
+    return loads_.at(node).copies;
   }
 
   // Why a node of the state cannot take one more copy; nothing: it can. And that of all nodes.
@@ -95,7 +112,7 @@ class Occupancy {
  private:
   class Choosing;
   struct Load {  // 64 bits for both: a sum of what outsiders wrote must not wrap
-    const NodeRecord* node = nullptr;
+    const NodeRecord* node = nullptr;  // null: it is not on record, and copies name it
     std::uint64_t cpu_millis = 0;
     std::uint64_t memory_bytes = 0;
     Placements copies{};
@@ -112,10 +129,15 @@ class Occupancy {
   };
 
   [[nodiscard]] static Rank rank_of(const Load& load);
-  [[nodiscard]] Load* load_with(const Placement& copy);  // null: it holds nothing
+  void take_back();  // what was supposed
+  void follow_node(const NodeName& name, const NodeRecord* record);
+  void note_rules(const WorkloadRecord& record, bool holds);
+  void add(const Placement& copy);
+  void remove(const Placement& copy);
+  template <class Change>
+  void change_load(const NodeName& node, const Change& change);
   static void hold(Load& load, const Placement& copy);
   static void release(Load& load, const Placement& copy);
-  void offer(const Load& load);
   [[nodiscard]] const Placement* bad_neighbour(const Load& load, const WorkloadSpec& spec) const;
   [[nodiscard]] Obstacle obstacle(const Load& load, const WorkloadSpec& spec) const;
   [[nodiscard]] bool has_room(const Load& load, const WorkloadSpec& spec) const {
@@ -127,18 +149,21 @@ class Occupancy {
   [[nodiscard]] std::optional<Placements> victims_on(const Load& load,
                                                      const WorkloadSpec& spec) const;
 
-  const ClusterState& state_;
-  ByName<Placements> by_workload_;
+  ClusterState state_;  // its nodes, workloads and placements, into which all below points
+  CopiesBy by_workload_{&Placement::workload};
   ByName<Load> loads_;
-  const Placements none_{};
-  std::map<Rank, const Load*> open_;  // nodes that take copies at all
-  std::vector<const Load*> closed_;   // the others
-  std::set<std::string_view> zones_;  // of the open ones
-  std::deque<Placement> promised_;
+  std::map<Rank, const Load*> open_;                // nodes that take copies at all
+  std::map<std::string_view, const Load*> closed_;  // the others
+  std::map<std::string, std::size_t> zones_;        // how many open ones each has
   // Of the few workloads that have them:
-  std::map<std::string_view, std::uint32_t> priorities_;
-  std::map<std::string_view, std::set<std::string_view>> apart_;  // anti-affinity, both ways
-  std::set<std::string_view> unmanaged_;
+  std::map<std::string, std::uint32_t> priorities_;
+  std::map<std::string, std::multiset<std::string>> apart_;  // anti-affinity, both ways
+  std::set<std::string> unmanaged_;
+  // Since follow():
+  std::deque<Placement> supposed_;
+  std::vector<std::pair<const Placement*, const Placement*>> swapped_;  // was, is; null: none
+  std::deque<Placement> promised_;
+  std::vector<NodeName> distrusted_;
 };
 
 }  // namespace muster::failover

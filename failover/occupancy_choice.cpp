@@ -24,10 +24,10 @@ class Spread {
     return {count(in_zone_, node.zone), count(on_node_, node.name)};
   }
   // No node of these zones has fewer.
-  [[nodiscard]] Neighbours fewest(const std::set<std::string_view>& zones) const {
+  [[nodiscard]] Neighbours fewest(const std::map<std::string, std::size_t>& zones) const {
     std::uint32_t least = UINT32_MAX;
     for (auto zone = zones.begin(); zone != zones.end() && least > 0; ++zone) {
-      least = std::min(least, count(in_zone_, *zone));
+      least = std::min(least, count(in_zone_, zone->first));
     }
     return {least, 0};
   }
@@ -63,7 +63,8 @@ class Occupancy::Choosing {
     const auto record = nodes.state_.workloads.find(spec.name);
     for (const Placement* copy : copies) {
       const Load* load = nodes.loads_.find(copy->node);
-      if (copy->lost || copy->node == errand.gone || load == nullptr) continue;
+      if (copy->lost || copy->node == errand.gone || load == nullptr || load->node == nullptr)
+        continue;
       all_.add(load->node->info);
       if (record == nodes.state_.workloads.end() || copy->revision == record->second.revision) {
         present_.add(load->node->info);
@@ -219,11 +220,11 @@ class Occupancy::Choosing {
       if (&load != chosen_) lines.push_back(ground(load));
       return lines.size() < open;
     });
-    for (const Load* load : nodes_.closed_) {
+    for (const auto& [name, load] : nodes_.closed_) {
       if (lines.size() == kOthersTold) break;
       lines.push_back(ground(*load));
     }
-    const std::size_t more = nodes_.loads_.size() - 1 - lines.size();
+    const std::size_t more = nodes_.state_.nodes.size() - 1 - lines.size();
     if (more != 0) lines.push_back("and " + std::to_string(more) + " more");
     return lines;
   }

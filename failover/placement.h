@@ -1,9 +1,9 @@
 // What shall run where?
 //
-// Pure functions of the cluster's state. Order of the rules for one copy: constraints and volumes,
-// then what is free on the node (anti-affinity, port, cpu, memory), then its record of failures,
-// affinity, and spread: fewest copies in the zone, fewest on the node, lowest load, name; with
-// binpack the highest load. Every node that is not taken has a reason. failover/occupancy.h
+// Core; a plan follows from the cluster's state. Order of the rules for one copy: constraints and
+// volumes, then what is free on the node (anti-affinity, port, cpu, memory), then its record of
+// failures, affinity, and spread: fewest copies in the zone, fewest on the node, lowest load, name;
+// with binpack the highest load. Every node that is not taken has a reason. failover/occupancy.h
 // chooses.
 #pragma once
 
@@ -15,6 +15,8 @@
 #include "base/brakes.h"
 #include "base/cluster_state.h"
 #include "base/command.h"
+#include "failover/occupancy.h"
+#include "failover/placement_agenda.h"
 
 namespace muster::failover {
 
@@ -37,13 +39,11 @@ struct Circumstances {
   std::uint32_t version = kStateVersion;  // of the commands that all masters read
 };
 
-// What brings `state` towards what its workloads want. No commands: nothing is to be done now.
-// Rules:
+// Says what brings a state towards what its workloads want. Rules:
 // - workloads of a higher priority come first, and end copies of a lower one where no node has
-// room;
+//   room;
 // - a copy that is missing (its node failed, replicas raised) is placed at once, unless it waits
-// for
-//   another workload, or base/brakes.h holds it back;
+//   for another workload, or base/brakes.h holds it back;
 // - a copy that its node has given up is moved to another, as often as its spec allows;
 // - a copy too many is stopped only while the wanted number is ready without it: of one that was
 //   replaced while its node was away and its replacement the one that OnReturn does not keep;
@@ -55,6 +55,18 @@ struct Circumstances {
 // - a changed spec is rolled out copy by copy, the new one ready before an old one is stopped,
 //   unless only the old one's port is in the way; on every node: node by node, old copy first;
 // - a copy on a node that is gone for good, or that ended, is forgotten.
-[[nodiscard]] Plan plan(ClusterState state, WallTime at, const Circumstances& beside = {});
+class Planner {
+ public:
+  // No commands: nothing is to be done now. Earlier plans change nothing but the cost, which is
+  // that of the nodes, of what differs from the last state, and of the workloads that wait.
+  [[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside = {});
+
+ private:
+  Occupancy occupancy_;
+  Agenda agenda_;
+};
+
+// For who plans once.
+[[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside = {});
 
 }  // namespace muster::failover

@@ -185,10 +185,7 @@ Planning::Step Planning::add_exclusive(const WorkloadRecord& record, const Place
 
 Choice Planning::choose_without(const WorkloadRecord& record, const Placements& copies,
                                 const Errand& errand) {
-  for (const Placement* copy : copies) occupancy_.remove(*copy);
-  Choice choice = occupancy_.choose_for(record.spec, errand);
-  for (const Placement* copy : copies) occupancy_.add(*copy);
-  return choice;
+  return occupancy_.without(copies, [&] { return occupancy_.choose_for(record.spec, errand); });
 }
 
 // The member that the last copy of a roll-out waits for, or the group would lose its preferred

@@ -44,8 +44,13 @@ std::string Planning::why_not_replaced(const WorkloadRecord& record, const Place
 }
 
 // What a wrong clock dated ahead does not count.
+void Planning::count_moves() {
+  const std::multiset<WallTime>& moves = agenda_.moves();
+  std::for_each(moves.upper_bound(at_ - kMinute), moves.upper_bound(at_),
+                [this](WallTime at) { count_move(at); });
+}
+
 void Planning::count_move(WallTime at) {
-  if (at > at_ || at <= at_ - kMinute) return;
   ++moves_;
   first_move_ = std::min(first_move_, at);
 }

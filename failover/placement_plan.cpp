@@ -9,10 +9,12 @@
 
 namespace muster::failover {
 
-Planning::Planning(ClusterState state, WallTime at, const Circumstances& beside)
-    : before_(std::move(state)),
-      state_(before_),
-      occupancy_(before_),
+Planning::Planning(const ClusterState& state, WallTime at, const Circumstances& beside,
+                   Occupancy& occupancy, Agenda& agenda)
+    : before_(state),
+      state_(state),
+      occupancy_(occupancy),
+      agenda_(agenda),
       at_(at),
       beside_(beside),
       braking_(braking(before_, at, beside)) {
@@ -27,22 +29,37 @@ Planning::Planning(ClusterState state, WallTime at, const Circumstances& beside)
 Plan Planning::run() {
   if (braking_.change) decide(*braking_.change);
   look_again(braking_.again);
+  std::vector<const WorkloadRecord*> listed = agenda_.take();
   take_stock();
-  // By priority; of equals first who has made room for its own next copy, or another would take it.
-  std::vector<const WorkloadRecord*> first;
-  for (const std::string& name : made_room_) first.push_back(&before_.workloads.at(name));
-  for (const auto& [name, priority] : occupancy_.priorities()) {
-    const std::string key(name);
-    if (!made_room_.contains(key)) first.push_back(&before_.workloads.at(key));
-  }
-  std::stable_sort(first.begin(), first.end(), [](const auto* a, const auto* b) {
-    return a->spec.priority > b->spec.priority;
+  // Most have no priority, and are in their order already.
+  const auto others = std::stable_partition(listed.begin(), listed.end(), [&](const auto* one) {
+    return one->spec.priority != 0 || made_room_.contains(one->spec.name);
   });
-  for (const WorkloadRecord* record : first) plan_for(*record);
-  for (const auto& [name, record] : before_.workloads) {
-    if (record.spec.priority == 0 && !made_room_.contains(name)) plan_for(record);
+  std::sort(listed.begin(), others,
+            [&](const auto* a, const auto* b) { return turn_of(*a) < turn_of(*b); });
+  for (auto next = listed.begin(); next != listed.end() || !reopened_.empty();) {
+    const bool cuts_in =
+        !reopened_.empty() && (next == listed.end() || reopened_.begin()->first <= turn_of(**next));
+    in_hand_ = cuts_in ? reopened_.extract(reopened_.begin()).mapped() : *next;
+    if (next != listed.end() && *next == in_hand_) ++next;
+    unsettled_ = false;
+    plan_for(*in_hand_);
+    if (unsettled_) agenda_.keep(in_hand_->spec.name);
   }
   return std::move(out_);
+}
+
+Planning::Turn Planning::turn_of(const WorkloadRecord& record) const {
+  return {~record.spec.priority, !made_room_.contains(record.spec.name), record.spec.name};
+}
+
+// Only copies of a lower priority are ended for another: its turn is still to come.
+void Planning::reopen(const std::string& workload) {
+  if (in_hand_ != nullptr && in_hand_->spec.name == workload) return;
+  const auto found = before_.workloads.find(workload);
+  if (found == before_.workloads.end()) return;
+  reopened_.emplace(turn_of(found->second), &found->second);
+  agenda_.keep(workload);
 }
 
 // A member is replaced before another is made active: so its loss is one Setback and not two.
@@ -67,19 +84,25 @@ void Planning::plan_for(const WorkloadRecord& record) {
   }
   watch(record);
   if (inactive.empty()) return;
+  unsettled_ = true;
   std::string& why = out_.waits[name];
   why = why.empty() || why == inactive ? inactive : inactive + "; " + why;
 }
 
 bool Planning::decide(CommandBody body, const Placements& changes) {
-  auto& about = state_.placements.edit();
-  for (const Placement* copy : changes) about.emplace(copy->instance, *copy);
-  for (const auto& [id, copy] : about) occupancy_.remove(copy);
+  auto& about = state_.placements;
+  for (const Placement* copy : changes) about.put(copy->instance, *copy);
+  const Placements were = changes;  // which may be a list of occupancy_
   Command command{std::move(body), at_, {}};
   const bool fits = apply(state_, state_.index, command).has_value();
   if (fits) out_.commands.push_back(std::move(command.body));
-  for (auto& [id, copy] : about) occupancy_.add(changed_.emplace_back(std::move(copy)));
+  for (const Placement* copy : were) {
+    if (!about.contains(copy->instance)) occupancy_.suppose_gone(*copy);
+    if (in_hand_ != nullptr) reopen(copy->workload);
+  }
+  for (const auto& [id, copy] : about) occupancy_.suppose(copy);
   about.clear();
+  unsettled_ = true;
   copies_.reset();
   return fits;
 }
@@ -89,10 +112,12 @@ void Planning::stop(const Placement& copy, std::string why) {
 }
 
 void Planning::wait(const WorkloadRecord& record, std::string why) {
+  unsettled_ = true;
   out_.waits.emplace(record.spec.name, std::move(why));
 }
 
 void Planning::look_again(WallTime at) {
+  unsettled_ = true;
   if (at > at_ && (out_.again == WallTime{} || at < out_.again)) out_.again = at;
 }
 
@@ -114,17 +139,20 @@ void Planning::watch(const WorkloadRecord& record) {
 }
 
 void Planning::take_stock() {
-  for (const auto& [id, placement] : before_.placements) {
-    if (placement.replaces != 0) count_move(placement.placed_at);
-    if (!placement.lost && placement.wanted == Wanted::Run) continue;  // its node is alive
+  count_moves();
+  std::set<std::string> changed;
+  for (const InstanceId id : agenda_.departing()) {
+    const Placement& placement = before_.placements.at(id);
     const auto node = state_.nodes.find(placement.node);
     const bool left = node == state_.nodes.end() || node->second.state == NodeState::Left;
     const bool over = placement.status.phase == Phase::Stopped || done(placement);
     if (left && !(done(placement) && placement.wanted == Wanted::Run)) {
       decide(ForgetInstance{id, "its node left"}, {&placement});
+      changed.insert(placement.workload);
     } else if (placement.wanted == Wanted::Stop && over) {
       decide(ForgetInstance{id, placement.status.failed ? "it had failed" : "stopped"},
              {&placement});
+      changed.insert(placement.workload);
       if (placement.lease != Duration{0}) ended_on_[placement.workload] = placement.node;
       const auto record = before_.workloads.find(placement.workload);
       if (record != before_.workloads.end() && record->second.revision != placement.revision) {
@@ -132,6 +160,7 @@ void Planning::take_stock() {
       }
     }
   }
+  for (const std::string& workload : changed) reopen(workload);  // now that its turn is known
 }
 
 void Planning::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {
@@ -163,10 +192,7 @@ std::string Planning::activate(const WorkloadRecord& record) {
     wait(record, why);
     return wanted.reason + ", and no standby takes over";
   }
-  // Its Setback is of no use here, and would cost a copy of all workloads.
-  if (decide(Activate{wanted.instance, wanted.reason}, copies)) {
-    out_.commands.back() = std::move(wanted);
-  }
+  decide(std::move(wanted), copies);
   return std::move(next.wait);
 }
 
@@ -177,8 +203,14 @@ std::uint32_t wanted_copies(const ClusterState& state, const WorkloadSpec& spec)
                     [&](const auto& node) { return ever_fits(node.second, spec); }));
 }
 
-Plan plan(ClusterState state, WallTime at, const Circumstances& beside) {
-  return Planning(std::move(state), at, beside).run();
+Plan Planner::plan(const ClusterState& state, WallTime at, const Circumstances& beside) {
+  occupancy_.follow(state);
+  agenda_.follow(state, occupancy_, beside.version);
+  return Planning(state, at, beside, occupancy_, agenda_).run();
+}
+
+Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside) {
+  return Planner().plan(state, at, beside);
 }
 
 }  // namespace muster::failover

@@ -3,11 +3,12 @@
 // Core; internal to failover/placement_*.cpp. The rules are those of failover/placement.h.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "failover/occupancy.h"
@@ -19,13 +20,15 @@ namespace muster::failover {
 
 class Planning {
  public:
-  // Pre: `beside` outlives it.
-  Planning(ClusterState state, WallTime at, const Circumstances& beside);
+  // Pre: all of them outlive it, and the last two have followed to `state`.
+  Planning(const ClusterState& state, WallTime at, const Circumstances& beside,
+           Occupancy& occupancy, Agenda& agenda);
   [[nodiscard]] Plan run();  // once
 
  private:
   // placement_plan.cpp
   void plan_for(const WorkloadRecord& record);
+  void reopen(const std::string& workload);  // one of its copies has changed
   // `changes`: all copies that the command reads or changes, as they are now. False: it does not
   // fit.
   bool decide(CommandBody body, const Placements& changes = {});
@@ -49,6 +52,7 @@ class Planning {
   };
   [[nodiscard]] Held held_back(const WorkloadRecord& record, const Copies& copies);
   [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record, const Placement& copy);
+  void count_moves();  // of the last minute
   void count_move(WallTime at);
   [[nodiscard]] std::string why_no_move(const Placement& replaced);
   [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec);  // WorkloadSpec::after
@@ -85,12 +89,16 @@ class Planning {
   [[nodiscard]] std::string why_kept(const WorkloadRecord& record, const Copies& all,
                                      const Placement& old);
 
-  const ClusterState before_;
-  // Has placements only while a command is applied, those that it is about: copying all of them
-  // would cost more than the plan for a failed node.
+  // By priority; of equals first who has made room for its own next copy, or another would take it.
+  using Turn = std::tuple<std::uint32_t, bool, std::string_view>;
+  [[nodiscard]] Turn turn_of(const WorkloadRecord& record) const;
+
+  const ClusterState& before_;
+  // Has placements only while a command is applied, those that it is about: some commands read all.
   ClusterState state_;
-  std::deque<Placement> changed_;  // what commands made of them: what is pointed to never changes
-  Occupancy occupancy_;
+  Occupancy& occupancy_;
+  Agenda& agenda_;
+  std::map<Turn, const WorkloadRecord*> reopened_;  // and not looked at yet
   WallTime at_;
   const Circumstances& beside_;
   Unusual nodes_;
@@ -101,6 +109,8 @@ class Planning {
   WallTime first_move_ = WallTime::max();  // of those
   Plan out_;
   // Of the workload in hand:
+  const WorkloadRecord* in_hand_ = nullptr;
+  bool unsettled_ = false;  // something was decided, or is waited for
   std::optional<Copies> copies_;
   bool stuck_ = false;  // a copy is missing, and nothing that is under way will bring it
 };

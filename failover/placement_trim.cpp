@@ -123,10 +123,9 @@ bool Planning::keeps_original(const WorkloadSpec& spec, const Placement& origina
   if (!before_.nodes.contains(original.node) || !before_.nodes.contains(replacement.node)) {
     return false;  // a job that has ended, on a node that is forgotten
   }
-  for (const Placement* copy : {&original, &replacement}) occupancy_.remove(*copy);
-  const bool better = occupancy_.is_better(spec, original.node, replacement.node);
-  for (const Placement* copy : {&original, &replacement}) occupancy_.add(*copy);
-  return better;
+  return occupancy_.without({&original, &replacement}, [&] {
+    return occupancy_.is_better(spec, original.node, replacement.node);
+  });
 }
 
 }  // namespace muster::failover

@@ -229,8 +229,9 @@ class Rehearsal {
   }
 
   void take_turns() {
+    Planner planner;
     for (std::size_t round = 0; round < premises_.rounds_max; ++round) {
-      Plan next = plan(state(), wall(), premises_.beside);
+      Plan next = planner.plan(state(), wall(), premises_.beside);
       out_.waits = std::move(next.waits);
       bool decided = false;
       for (const CommandBody& command : next.commands) {

@@ -5,7 +5,6 @@
 
 #include "agent/api/command_kinds.h"
 #include "agent/core/common_version.h"
-#include "failover/placement.h"
 #include "failover/prefetch.h"
 #include "failover/reconcile.h"
 #include "failover/state/commands.h"
@@ -103,6 +102,8 @@ void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now)
   unheard_.clear();
   expected_.clear();
   granting_.reset();
+  planner_ = std::make_unique<failover::Planner>();
+  assigning_ = std::make_unique<failover::Assigning>();
   commit_.reset();
   announcement_ = CoordinatorElected{self_, term, why};
   reply_all();
@@ -112,6 +113,8 @@ void Coordinator::end() {
   if (!active_) return;
   active_ = false;
   waits_.reset();
+  planner_.reset();
+  assigning_.reset();
   granting_.reset();
   proposed_.reset();
   silence_check_ = kNever;
@@ -161,19 +164,15 @@ std::vector<std::string> Coordinator::images_for(const NodeName& node) const {
 
 // Most of what is agreed on moves nothing: then only those who were never told are looked at.
 void Coordinator::push_assignments(const ClusterState& state) {
-  const bool same = state.placements == pushed_.placements && state.workloads == pushed_.workloads;
-  if (!same || state.nodes != pushed_.nodes) ahead_ = failover::images_ahead(state);
-  std::optional<failover::CopiesBy> copies;
-  std::optional<failover::CopiesBy> members;
+  state_version_ = state.version;
+  const std::set<NodeName> changed = assigning_->follow(state);
+  if (!changed.empty()) ahead_ = failover::images_ahead(state);
   for (auto& [stream, agent] : agents_) {
-    const bool told = same && agent.sent && agent.images == images_for(agent.node);
+    const bool told =
+        agent.sent && !changed.contains(agent.node) && agent.images == images_for(agent.node);
     if (!agent.admitted || told) continue;
-    if (!copies) copies.emplace(&Placement::node, state);
-    if (!members) members.emplace(&Placement::workload, state);
-    push_assignments(state, stream, agent,
-                     failover::assignments_of(state, copies->of(agent.node), &*members));
+    push_assignments(state, stream, agent, assigning_->of(agent.node));
   }
-  pushed_ = state;
 }
 
 void Coordinator::push_assignments(const ClusterState& state, StreamId stream, Agent& agent,
@@ -378,7 +377,7 @@ void Coordinator::add_plan(Batch& batch, Instant now) {
   for (const auto& [node, seen] : sightings_) {
     if (seen.state == MemberState::Suspect) beside.suspected.insert(node);
   }
-  failover::Plan plan = failover::plan(batch.scratch(), batch.at(), beside);
+  failover::Plan plan = planner_->plan(batch.scratch(), batch.at(), beside);
   batch.add_all(std::move(plan.commands));
   waits_ = std::make_shared<const Waits>(std::move(plan.waits));
   plan_check_ = batch.again();

@@ -26,6 +26,8 @@
 #include "base/gossip.h"
 #include "base/rpc.h"
 #include "base/time.h"
+#include "failover/assigning.h"
+#include "failover/placement.h"
 
 namespace muster::agent {
 
@@ -217,6 +219,7 @@ class Coordinator {
   Address leader_rpc_;
   std::uint64_t term_ = 0;
   std::uint32_t written_for_ = kStateVersion;
+  std::uint32_t state_version_ = 1;  // of the state that agents were last told of
   bool active_ = false;
   bool dirty_ = false;
   Instant began_{};
@@ -240,7 +243,9 @@ class Coordinator {
   std::optional<NoteCommit> commit_;  // of such a batch, for the next one; `last` 0: not dated yet
   rpc::Facts facts_;
   std::map<NodeName, std::vector<std::string>> ahead_;  // images that nodes are to pull ahead
-  ClusterState pushed_;  // what the assignments that were sent last were made of
+  // While it is active:
+  std::unique_ptr<failover::Planner> planner_;
+  std::unique_ptr<failover::Assigning> assigning_;  // of the state that agents were last told of
   std::shared_ptr<const Waits> waits_;
   std::vector<CoordinatorEffect> effects_;
 };

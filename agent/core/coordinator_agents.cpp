@@ -81,7 +81,7 @@ std::map<NodeName, Candidate> Coordinator::candidates() const {
   std::map<NodeName, Candidate> out;
   for (const StreamId stream : masters_) {
     const Agent& agent = agents_.at(stream);
-    if (agent.info.state_version < pushed_.version) continue;  // it would stop at the first entry
+    if (agent.info.state_version < state_version_) continue;  // it would stop at the first entry
     const bool heeded = agent.installed && agent.installed->revision >= agent.facts_told;
     out[agent.node] = {agent.info.rpc, agent.info.boot, agent.master_id, heeded};
   }

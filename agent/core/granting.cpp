@@ -29,11 +29,11 @@ bool Granting::on_heartbeat(StreamId stream, const failover::Asker& asker,
   waiting_.erase(stream);
   if (!beat.leases.empty()) waiting_[stream] = {asker, beat, now};
   // What it has given back since is not to be granted because an earlier heartbeat asked.
+  std::set<InstanceId> wanted;
+  for (const rpc::LeaseAsk& ask : beat.leases) wanted.insert(ask.instance);
   for (Asks* earlier : {&confirming_, &confirmed_}) {
     const auto found = earlier->find(stream);
     if (found == earlier->end()) continue;
-    std::set<InstanceId> wanted;
-    for (const rpc::LeaseAsk& ask : beat.leases) wanted.insert(ask.instance);
     std::erase_if(found->second.beat.leases,
                   [&](const auto& ask) { return !wanted.contains(ask.instance); });
   }
@@ -47,7 +47,7 @@ void Granting::on_closed(StreamId stream) {
 }
 
 void Granting::on_state(const ClusterState& state) {
-  if (state.placements == seen_) return;
+  if (state.placements.shares_all_with(seen_)) return;
   seen_ = state.placements;
   shortest_.clear();
   for (const auto& [id, copy] : state.placements) {

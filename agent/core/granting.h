@@ -64,7 +64,7 @@ class Granting {
   Asks refused_;
   bool question_open_ = false;
   Instant retry_at_ = kNever;  // of refused_
-  SharedMap<InstanceId, Placement> seen_;
+  CowMap<InstanceId, Placement> seen_;
   std::map<NodeName, Duration> shortest_;  // of the leases that each node needs
   std::map<NodeName, Instant> heard_;      // kNever: it has lapsed
   Instant lapse_check_ = kNever;

@@ -15,14 +15,14 @@ bool may_run(Phase phase) {
 }
 
 void doubt_placements(ClusterState& state, const Founder& founder) {
-  for (auto& [id, placement] : state.placements.edit()) {
-    if (!may_run(placement.status.phase)) continue;
+  const auto runs = [](const Placement& placement) { return may_run(placement.status.phase); };
+  state.placements.edit_if(runs, [&](Placement& placement) {
     placement.status.phase = Phase::Pending;
     placement.status.pid = 0;
     placement.status.at = founder.now;
     placement.status.why =
         "the cluster began again from " + founder.from + "; its agent has not said yet how it is";
-  }
+  });
 }
 
 }  // namespace

@@ -95,9 +95,10 @@ void Applying::stop_others(const Placement& placement) {
 Applying::Said Applying::activate(InstanceId instance, const std::string& reason,
                                   std::vector<std::string> grounds) {
   Placement& chosen = state_.placements[instance];
-  for (auto& [id, other] : state_.placements.edit()) {
-    if (other.workload == chosen.workload) other.active = id == instance;
-  }
+  state_.placements.edit_if(
+      [&](const Placement& other) { return other.active && other.workload == chosen.workload; },
+      [](Placement& other) { other.active = false; });
+  chosen.active = true;
   chosen.token = state_.next_token++;
   const std::string text = about(chosen) + " is to be the active one: " + reason;
   event("activated", subject(chosen), text + on_behalf(), std::move(grounds));

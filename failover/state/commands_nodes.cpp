@@ -118,9 +118,8 @@ Applying::Said Applying::down(const NodeName& name, NodeState to, const char* ki
   if (to == NodeState::Failed && version_ >= kFailoverSince)
     add_setback(record.setbacks, "it failed");
   // Its copies may still run there: they stay on record as lost until the node says otherwise.
-  for (auto& [id, placement] : state_.placements.edit()) {
-    if (placement.node == name) placement.lost = true;
-  }
+  state_.placements.edit_if([&](const Placement& placement) { return placement.node == name; },
+                            [](Placement& placement) { placement.lost = true; });
   event(kind, "node/" + name, text);
   return text;
 }

@@ -83,11 +83,11 @@ std::set<InstanceId> Applying::given_up_everywhere(const WorkloadRecord& record)
 
 void Applying::adopt(const std::string& workload, const std::set<std::uint64_t>& same,
                      std::uint64_t revision, const std::set<InstanceId>& but) {
-  for (auto& [id, placement] : state_.placements.edit()) {
-    if (placement.workload == workload && same.contains(placement.revision) && !but.contains(id)) {
-      placement.revision = revision;
-    }
-  }
+  if (same.empty()) return;
+  const auto goes_on = [&](const Placement& one) {
+    return one.workload == workload && same.contains(one.revision) && !but.contains(one.instance);
+  };
+  state_.placements.edit_if(goes_on, [&](Placement& placement) { placement.revision = revision; });
 }
 
 void Applying::prune_former(const std::string& workload) {
@@ -120,9 +120,8 @@ Applying::Said Applying::operator()(const RestartWorkload& c) {
 Applying::Said Applying::operator()(const StopWorkload& c) {
   if (state_.workloads.erase(c.name) == 0) return no_workload(c.name);
   state_.unplaceable.erase(c.name);
-  for (auto& [id, placement] : state_.placements.edit()) {
-    if (placement.workload == c.name) placement.wanted = Wanted::Stop;
-  }
+  state_.placements.edit_if([&](const Placement& one) { return one.workload == c.name; },
+                            [](Placement& placement) { placement.wanted = Wanted::Stop; });
   event("workload-stopped", "workload/" + c.name,
         "workload " + c.name + " stopped by request" + on_behalf());
   return "workload " + c.name + " is being stopped";
@@ -157,7 +156,8 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   event("placed", subject(placement), text, c.grounds);
   if (placement.exclusive) stop_others(placement);
   if (version_ >= kFailoverSince) count_move(placement);
-  state_.placements.emplace(placement.instance, std::move(placement));
+  const InstanceId instance = placement.instance;
+  state_.placements.put(instance, std::move(placement));
   return text;
 }
 

@@ -5,8 +5,10 @@
 #include <array>
 #include <cstdio>
 #include <ctime>
+#include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "failover/state/commands.h"
 
@@ -40,36 +42,66 @@ ClusterState cluster(unsigned nodes, unsigned workloads) {
   return state;
 }
 
-// Prints the median of nine plans, and returns what they decide.
-Plan measure(const char* what, const ClusterState& state) {
-  std::array<double, 9> milliseconds{};
-  Plan made;
-  for (double& one : milliseconds) {
-    const std::clock_t begun = std::clock();
-    made = plan(state, {});
-    one = 1000.0 * static_cast<double>(std::clock() - begun) / CLOCKS_PER_SEC;
-  }
-  std::sort(milliseconds.begin(), milliseconds.end());
-  std::printf("%5zu nodes, %5zu workloads, %-14s %8.2f ms of processor, %zu decisions\n",
-              state.nodes.size(), state.workloads.size(), what, milliseconds[4],
-              made.commands.size());
-  return made;
+double milliseconds_of(Planner& planner, const ClusterState& state, Plan& made) {
+  const std::clock_t begun = std::clock();
+  Plan decided = planner.plan(state, {});
+  const double took = 1000.0 * static_cast<double>(std::clock() - begun) / CLOCKS_PER_SEC;
+  made = std::move(decided);
+  return took;
 }
 
-void bench(unsigned nodes, unsigned workloads) {
-  ClusterState state = cluster(nodes, workloads);
-  for (CommandBody& body : measure("from nothing", state).commands) commit(state, std::move(body));
-  CHECK(state.placements.size() == workloads);
-  for (auto& [id, copy] : state.placements.edit()) copy.status.phase = Phase::Ready;
-  CHECK(measure("at rest", state).commands.empty());
-  commit(state, NodeFailed{"node-2", ""});
-  CHECK(!measure("a node failed", state).commands.empty());
+constexpr std::array kCases{"from nothing", "by a new coordinator", "with nothing to do",
+                            "after a node's failure"};
+using Times = std::array<double, kCases.size()>;
+
+// One planner, as a coordinator has it; but for the second case.
+Times trial(ClusterState state, unsigned number) {
+  Times times{};
+  Plan made;
+  times[0] = milliseconds_of(*std::make_unique<Planner>(), state, made);
+  for (CommandBody& body : made.commands) commit(state, std::move(body));
+  CHECK(state.placements.size() == state.workloads.size());
+  state.placements.edit_if([](const Placement&) { return true; },
+                           [](Placement& copy) { copy.status.phase = Phase::Ready; });
+  Planner planner;
+  times[1] = milliseconds_of(planner, state, made);
+  times[2] = milliseconds_of(planner, state, made);
+  CHECK(made.commands.empty());
+  commit(state, NodeFailed{"node-" + std::to_string(number), ""});
+  times[3] = milliseconds_of(planner, state, made);
+  CHECK(!made.commands.empty());
+  return times;
+}
+
+double median(std::vector<double> values) {
+  std::sort(values.begin(), values.end());
+  return values[values.size() / 2];
+}
+
+// The two sizes take turns, so that both meet the same machine.
+void bench() {
+  constexpr unsigned kTrials = 21;
+  const ClusterState small = cluster(100, 1'000);
+  const ClusterState large = cluster(1'000, 10'000);
+  std::array<std::vector<double>, kCases.size()> of_small, of_large, ratios;
+  for (unsigned number = 0; number < kTrials; ++number) {
+    const Times one = trial(small, number);
+    const Times ten = trial(large, number);
+    for (std::size_t i = 0; i < kCases.size(); ++i) {
+      of_small.at(i).push_back(one.at(i));
+      of_large.at(i).push_back(ten.at(i));
+      ratios.at(i).push_back(ten.at(i) / one.at(i));
+    }
+  }
+  std::printf("ms of processor for a plan, medians of %u; nodes x workloads\n%-24s%14s%16s%8s\n",
+              kTrials, "", "100 x 1,000", "1,000 x 10,000", "ratio");
+  for (std::size_t i = 0; i < kCases.size(); ++i) {
+    std::printf("%-24s%14.2f%16.2f%8.1f\n", kCases.at(i), median(of_small.at(i)),
+                median(of_large.at(i)), median(ratios.at(i)));
+  }
 }
 
 }  // namespace
 }  // namespace muster::failover
 
-int main() {
-  muster::failover::bench(100, 1'000);
-  muster::failover::bench(1'000, 10'000);
-}
+int main() { muster::failover::bench(); }

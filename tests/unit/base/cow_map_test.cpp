@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <deque>
+#include <iterator>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -98,6 +100,47 @@ TEST(CowMap, ACopyKeepsWhatItWasWhateverHappensToTheOther) {
     }
   }
   for (const auto& [copy, reference] : copies) EXPECT_EQ(content(copy), reference);
+}
+
+TEST(CowMap, AValueIsEditedForOneCopyAlone) {
+  Map map;
+  for (int i = 0; i < 100; ++i) map[key_of(static_cast<std::uint64_t>(i))] = i;
+  const Map before = map;
+  const Reference was = content(before);
+  EXPECT_EQ(map.edit("none"), nullptr);
+  EXPECT_TRUE(map.shares_all_with(before));
+  *map.edit("key-7") = -7;
+  map.edit_if([](int value) { return value >= 98; }, [](int& value) { value = 0; });
+  EXPECT_EQ(content(before), was);
+  Reference is = was;
+  is["key-7"] = -7;
+  is["key-98"] = is["key-99"] = 0;
+  EXPECT_EQ(content(map), is);
+  EXPECT_EQ(&map.at("key-8"), &before.at("key-8"));
+}
+
+TEST(CowMap, ItsChangesAreThoseThatWereMadeAndNoOthers) {
+  Rng rng(6);
+  Map map;
+  for (int round = 0; round < 400; ++round) {
+    const Map before = map;
+    std::set<std::string> touched;
+    for (std::uint64_t left = rng.below(round % 20 == 0 ? 2000U : 6U); left > 0; --left) {
+      const std::string key = key_of(rng.below(3000));
+      rng.chance(round / 100 % 2 == 0 ? 80 : 10) ? void(map[key] = round) : void(map.erase(key));
+      touched.insert(key);
+    }
+    std::vector<std::string> expected;
+    std::copy_if(touched.begin(), touched.end(), std::back_inserter(expected),
+                 [&](const auto& key) { return map.contains(key) || before.contains(key); });
+    std::vector<std::string> told;
+    map.changes_since(before, [&](const auto* was, const auto* is) {
+      const std::string& key = told.emplace_back((is != nullptr ? is : was)->first);
+      EXPECT_EQ(was, before.contains(key) ? &*before.find(key) : nullptr);
+      EXPECT_EQ(is, map.contains(key) ? &*map.find(key) : nullptr);
+    });
+    ASSERT_EQ(told, expected);
+  }
 }
 
 TEST(CowMap, EqualityIsOfTheContentHoweverItCameAbout) {

@@ -57,13 +57,12 @@ TEST_F(OccupancyTest, ChoosesAsALookAtEveryNodeWouldWhileCopiesComeAndGo) {
           << "seed " << seed;
       ASSERT_EQ(kept.rejections(wanted), Occupancy(state).rejections(wanted)) << "seed " << seed;
       const InstanceId id = state.placements.begin()->first;
-      kept.remove(placement(id));
       if (rng.below(2) == 0) {
         state.placements.erase(id);
       } else {
         placement(id).node = shunned;
-        kept.add(placement(id));
       }
+      kept.follow(state);
     }
   }
 }

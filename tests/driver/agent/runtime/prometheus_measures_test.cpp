@@ -65,7 +65,7 @@ TEST_F(MeasuresTest, AJobThatFailedIsNotCountedAsDone) {
     placement.workload = "job";
     placement.status.phase = Phase::Done;
     placement.status.failed = id == 2;
-    state->placements.edit()[id] = placement;
+    state->placements[id] = placement;
   }
   MasterView master;
   master.state = state;

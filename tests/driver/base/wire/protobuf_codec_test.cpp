@@ -166,9 +166,10 @@ TEST_F(ProtobufCodecTest, EqualStatesGiveEqualBytesHoweverTheyCameAbout) {
   ClusterState other = state;
   other.nodes.clear();
   other.placements.clear();
-  for (auto i = state.nodes.rbegin(); i != state.nodes.rend(); ++i) other.nodes.insert(*i);
+  for (auto i = state.nodes.rbegin(); i != state.nodes.rend(); ++i)
+    other.nodes[i->first] = i->second;
   for (auto i = state.placements.rbegin(); i != state.placements.rend(); ++i) {
-    other.placements.insert(*i);
+    other.placements[i->first] = i->second;
   }
   EXPECT_EQ(codec.encode_state(other), codec.encode_state(state));
 }

@@ -181,8 +181,8 @@ TEST_F(CoordinatorTest, WhoWouldTakeACopyOverIsToldItsImage) {
   see("n3");
   connect(3, "n3");
   settle();
-  state.nodes.edit().at("n3").info.state_version = kStateVersion;
-  WorkloadSpec& web = state.workloads.edit().at("web").spec;
+  state.nodes["n3"].info.state_version = kStateVersion;
+  WorkloadSpec& web = state.workloads["web"].spec;
   web.image = "nginx";
   web.prefetch = true;
   effects.clear();

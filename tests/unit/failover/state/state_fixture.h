@@ -76,7 +76,10 @@ struct StateTest : testing::Test {
     }
     return good == wanted_copies(state, record.spec);
   }
-  Placement& placement(InstanceId id) { return state.placements.edit().at(id); }
+  Placement& placement(InstanceId id) {
+    CHECK(state.placements.contains(id));
+    return state.placements[id];
+  }
   void report(InstanceId id, Phase phase) {
     InstanceStatus status;
     status.instance = id;

@@ -1,0 +1,58 @@
+#include "failover/assigning.h"
+
+#include <tuple>
+
+#include "failover/reconcile.h"
+
+namespace muster::failover {
+namespace {
+
+// What assignments_of() reads of a copy, and can change.
+auto assigned(const Placement& copy) {
+  return std::tuple(copy.lost, copy.wanted, copy.status.phase == Phase::Done, copy.token,
+                    copy.revision, copy.active, copy.lease);
+}
+
+}  // namespace
+
+std::set<NodeName> Assigning::follow(const ClusterState& state) {
+  std::set<NodeName> nodes;
+  std::set<std::string> workloads;  // all of whose copies are concerned
+  const auto concerns = [&](const Placement& copy) {
+    nodes.insert(copy.node);
+    const auto record = state.workloads.find(copy.workload);
+    if (record == state.workloads.end()) return;
+    // The members of a group know of each other, whatever their revisions.
+    if (record->second.spec.group || !record->second.former.empty())
+      workloads.insert(copy.workload);
+  };
+  state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
+    for (CopiesBy* index : {&by_node_, &by_workload_}) {
+      if (was != nullptr) index->remove(was->second);
+      if (is != nullptr) index->add(is->second);
+    }
+    if (was != nullptr && is != nullptr && assigned(was->second) == assigned(is->second)) return;
+    concerns((is != nullptr ? is : was)->second);
+  });
+  state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
+    const NodeName& name = (is != nullptr ? is : was)->first;
+    nodes.insert(name);
+    for (const Placement* copy : by_node_.of(name)) concerns(*copy);
+  });
+  state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
+    workloads.insert((is != nullptr ? is : was)->first);
+  });
+  for (const std::string& workload : workloads) {
+    for (const Placement* copy : by_workload_.of(workload)) nodes.insert(copy->node);
+  }
+  state_.placements = state.placements;
+  state_.nodes = state.nodes;
+  state_.workloads = state.workloads;
+  return nodes;
+}
+
+std::vector<rpc::Assignment> Assigning::of(const NodeName& node) const {
+  return assignments_of(state_, by_node_.of(node), &by_workload_);
+}
+
+}  // namespace muster::failover

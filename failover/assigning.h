@@ -1,0 +1,30 @@
+// Whose assignments may have changed, and what are they?
+//
+// Core. Goes from one state to the next at the cost of what has changed. Most of that is what
+// agents report of their copies, and changes no assignment.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/cluster_state.h"
+#include "base/rpc.h"
+#include "failover/copies_by.h"
+
+namespace muster::failover {
+
+class Assigning {
+ public:
+  // Returns the nodes whose record, or whose assignments, may be others than in the last state.
+  [[nodiscard]] std::set<NodeName> follow(const ClusterState& state);
+  // As assignments_of() in failover/reconcile.h, in that state.
+  [[nodiscard]] std::vector<rpc::Assignment> of(const NodeName& node) const;
+
+ private:
+  ClusterState state_;  // its nodes, workloads and placements, into which the lists point
+  CopiesBy by_node_{&Placement::node};
+  CopiesBy by_workload_{&Placement::workload};
+};
+
+}  // namespace muster::failover

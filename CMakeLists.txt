@@ -178,6 +178,7 @@ file(CONFIGURE OUTPUT gen/openapi.cpp @ONLY CONTENT [[
 std::string_view muster::agent::openapi_text() { return R"openapi(@openapi_yaml@)openapi"; }
 ]])
 target_sources(agent_core PRIVATE ${PROJECT_BINARY_DIR}/gen/openapi.cpp)
+set_source_files_properties(${PROJECT_BINARY_DIR}/gen/openapi.cpp PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 
 add_executable(muster agent/main.cpp)
 target_link_libraries(muster PRIVATE agent)

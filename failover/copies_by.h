@@ -17,6 +17,7 @@ using Placements = std::vector<const Placement*>;  // ordered by instance
 
 // Where the copy with this number is, or belongs.
 inline Placements::const_iterator place_in(const Placements& list, const Placement& copy) {
+  if (list.empty() || list.back()->instance < copy.instance) return list.end();  // a new one
   return std::partition_point(list.begin(), list.end(),
                               [&](const Placement* one) { return one->instance < copy.instance; });
 }

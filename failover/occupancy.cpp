@@ -29,7 +29,6 @@ const Placement* unit_owner(const ClusterState& state, const Placements& copies,
 }
 
 const Placement* port_owner(const Placements& copies, std::uint16_t port) {
-  if (port == 0) return nullptr;
   const auto found = std::find_if(copies.begin(), copies.end(),
                                   [&](const Placement* copy) { return copy->port == port; });
   return found == copies.end() ? nullptr : *found;
@@ -88,14 +87,14 @@ void Occupancy::take_back() {
 void Occupancy::follow_node(const NodeName& name, const NodeRecord* record) {
   Load& load = loads_[name];
   if (load.open) {
-    open_.erase(rank_of(load));
+    open_.erase(load.place);
     if (--zones_.at(load.node->info.zone) == 0) zones_.erase(load.node->info.zone);
   }
   closed_.erase(name);
   load.node = record;
   load.open = record != nullptr && !why_closed(*record);
   if (load.open) {
-    open_.emplace(rank_of(load), &load);
+    load.place = open_.emplace(Rank{reserved(load), load.copies.size(), name}, &load).first;
     ++zones_[record->info.zone];
   } else if (record != nullptr) {
     closed_.emplace(record->info.name, &load);
@@ -127,23 +126,24 @@ void Occupancy::note_rules(const WorkloadRecord& record, bool holds) {
   }
 }
 
-Occupancy::Rank Occupancy::rank_of(const Load& load) {
-  const NodeInfo& node = load.node->info;
-  return {std::max(per_mille(load.cpu_millis, node.capacity.cpu_millis),
-                   per_mille(load.memory_bytes, node.capacity.memory_bytes)),
-          load.copies.size(), node.name};
+std::uint64_t Occupancy::reserved(const Load& load) {
+  const Resources& capacity = load.node->info.capacity;
+  return std::max(per_mille(load.cpu_millis, capacity.cpu_millis),
+                  per_mille(load.memory_bytes, capacity.memory_bytes));
 }
 
 void Occupancy::hold(Load& load, const Placement& copy) {
   load.cpu_millis += copy.resources.cpu_millis;
   load.memory_bytes += copy.resources.memory_bytes;
   load.copies.insert(place_in(load.copies, copy), &copy);
+  if (copy.port != 0) load.ports.push_back(copy.port);
 }
 
 void Occupancy::release(Load& load, const Placement& copy) {
   load.cpu_millis -= copy.resources.cpu_millis;
   load.memory_bytes -= copy.resources.memory_bytes;
   load.copies.erase(place_in(load.copies, copy));
+  if (copy.port != 0) load.ports.erase(std::find(load.ports.begin(), load.ports.end(), copy.port));
 }
 
 template <class Change>
@@ -154,10 +154,11 @@ void Occupancy::change_load(const NodeName& node, const Change& change) {
     if (load.node == nullptr && load.copies.empty()) loads_.erase(node);
     return;
   }
-  auto entry = open_.extract(rank_of(load));
+  auto entry = open_.extract(load.place);
   change(load);
-  entry.key() = rank_of(load);
-  open_.insert(std::move(entry));
+  std::get<0>(entry.key()) = reserved(load);
+  std::get<1>(entry.key()) = load.copies.size();
+  load.place = open_.insert(std::move(entry)).position;
 }
 
 void Occupancy::add(const Placement& copy) {
@@ -213,7 +214,9 @@ const Placement* Occupancy::bad_neighbour(const Load& load, const WorkloadSpec& 
 Occupancy::Obstacle Occupancy::obstacle(const Load& load, const WorkloadSpec& spec) const {
   using Kind = Obstacle::Kind;
   if (const Placement* owner = unit_owner(state_, load.copies, spec)) return {Kind::Unit, owner};
-  if (const Placement* owner = port_owner(load.copies, spec.port)) return {Kind::Port, owner};
+  if (spec.port != 0 && std::count(load.ports.begin(), load.ports.end(), spec.port) != 0) {
+    return {Kind::Port, port_owner(load.copies, spec.port)};
+  }
   if (const Placement* member = spec.group ? copy_of(load.copies, spec.name) : nullptr) {
     return {Kind::Member, member};
   }

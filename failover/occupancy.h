@@ -111,6 +111,10 @@ class Occupancy {
 
  private:
   class Choosing;
+  struct Load;
+  // Thousandths reserved of what is scarcer, copies, name.
+  using Rank = std::tuple<std::uint64_t, std::size_t, std::string>;
+  using Ranking = std::map<Rank, const Load*>;
   struct Load {  // 64 bits for both: a sum of what outsiders wrote must not wrap
     const NodeRecord* node = nullptr;  // null: it is not on record, and copies name it
     std::uint64_t cpu_millis = 0;
@@ -118,9 +122,9 @@ class Occupancy {
     Placements copies{};
     bool open = false;  // it takes copies at all
     bool flaps = false;
+    std::vector<std::uint16_t> ports{};  // of its copies, which a choice then need not read
+    Ranking::iterator place{};           // while it is open
   };
-  // Thousandths reserved of what is scarcer, copies, name.
-  using Rank = std::tuple<std::uint64_t, std::size_t, std::string_view>;
   // The first thing that keeps a copy off a node, without words.
   struct Obstacle {
     enum class Kind { None, Unit, Port, Member, Neighbour, Cpu, Memory };
@@ -128,8 +132,8 @@ class Occupancy {
     const Placement* copy = nullptr;  // but with None, Cpu and Memory
   };
 
-  [[nodiscard]] static Rank rank_of(const Load& load);
-  void take_back();  // what was supposed
+  [[nodiscard]] static std::uint64_t reserved(const Load& load);  // as in Rank
+  void take_back();                                               // what was supposed
   void follow_node(const NodeName& name, const NodeRecord* record);
   void note_rules(const WorkloadRecord& record, bool holds);
   void add(const Placement& copy);
@@ -152,7 +156,7 @@ class Occupancy {
   ClusterState state_;  // its nodes, workloads and placements, into which all below points
   CopiesBy by_workload_{&Placement::workload};
   ByName<Load> loads_;
-  std::map<Rank, const Load*> open_;                // nodes that take copies at all
+  Ranking open_;                                    // nodes that take copies at all
   std::map<std::string_view, const Load*> closed_;  // the others
   std::map<std::string, std::size_t> zones_;        // how many open ones each has
   // Of the few workloads that have them:

@@ -93,8 +93,8 @@ class Occupancy::Choosing {
   [[nodiscard]] bool is_better(const Load& one, const Load& other) const {
     const auto worth = [&](const Load& load) {
       const bool unfit = !load.open || why_unsuited(load.node->info, spec_);
-      const auto [reserved, copies, name] = rank_of(load);
-      return std::tuple(unfit, score_of(load), packs_ ? ~reserved : reserved,
+      const std::size_t copies = load.copies.size();
+      return std::tuple(unfit, score_of(load), packs_ ? ~reserved(load) : reserved(load),
                         packs_ ? ~copies : copies);
     };
     return worth(one) < worth(other);
@@ -163,7 +163,7 @@ class Occupancy::Choosing {
     const auto [in_zone, on_node] = present_.around(node);
     std::string text = std::to_string(in_zone) + " copies in zone \"" + node.zone + "\", " +
                        std::to_string(on_node) + " on " + node.name + ", " +
-                       std::to_string(std::get<0>(rank_of(*chosen_)) / 10) + " % reserved";
+                       std::to_string(reserved(*chosen_) / 10) + " % reserved";
     if (packs_) text += ", the fullest that has room";
     if (const auto wishes = std::ssize(spec_.affinity); wishes != 0) {
       text += ", meets " + std::to_string(wishes - best_.unmet_wishes) + " of " +
@@ -191,10 +191,9 @@ class Occupancy::Choosing {
              std::to_string(on_node) + " on it";
     }
     if (chosen_->node->info.name == errand_.last) return "the last copy was not there";
-    const std::uint64_t reserved = std::get<0>(rank_of(load));
-    if (reserved != std::get<0>(rank_of(*chosen_))) {
+    if (reserved(load) != reserved(*chosen_)) {
       return (packs_ ? "less is reserved: " : "more is reserved: ") +
-             std::to_string(reserved / 10) + " %";
+             std::to_string(reserved(load) / 10) + " %";
     }
     if (load.copies.size() == chosen_->copies.size()) return "as good, but for its name";
     return packs_ ? "it runs fewer copies in all" : "it runs more copies in all";

@@ -27,8 +27,7 @@ std::optional<Placements> Occupancy::victims_on(const Load& load, const Workload
   if (!has_room(rest, spec)) return std::nullopt;
   const auto turn = [&](const Placement* copy) {
     const Load alone{load.node, copy->resources.cpu_millis, copy->resources.memory_bytes};
-    return std::tuple(~priority_of(*copy), !copy->leased(), std::get<0>(rank_of(alone)),
-                      copy->instance);
+    return std::tuple(~priority_of(*copy), !copy->leased(), reserved(alone), copy->instance);
   };
   std::sort(lower.begin(), lower.end(),
             [&](const auto* a, const auto* b) { return turn(a) < turn(b); });

@@ -30,6 +30,7 @@ Plan Planning::run() {
   if (braking_.change) decide(*braking_.change);
   look_again(braking_.again);
   std::vector<const WorkloadRecord*> listed = agenda_.take();
+  out_.commands.reserve(listed.size());  // each is large, and there may be thousands
   take_stock();
   // Most have no priority, and are in their order already.
   const auto others = std::stable_partition(listed.begin(), listed.end(), [&](const auto* one) {

@@ -14,7 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const char* text : {"10.80.0.50", "fd80::50"}) {
     const IpAddress ip = parse_ip(text).value();
     if (workloads::interest_in(ip, packet) == workloads::Interest::None) continue;
-    CHECK(!std::ranges::search(packet, std::span(ip.bytes).first(ip.size())).empty());
+    const auto bytes = std::span(ip.bytes).first(ip.size());
+    CHECK(std::search(packet.begin(), packet.end(), bytes.begin(), bytes.end()) != packet.end());
   }
   return 0;
 }

@@ -40,6 +40,16 @@ std::string why_no_candidate(const ClusterState& state, const Placement& copy) {
   return "";
 }
 
+// And nothing has been said against it yet.
+bool first_starts(const ClusterState& state, const Placement& copy) {
+  const InstanceStatus& status = copy.status;
+  const auto node = state.nodes.find(copy.node);
+  const bool heard = !copy.lost && node != state.nodes.end() && !node->second.cut_off;
+  return heard && status.probe.empty() && copy.wanted == Wanted::Run && status.restarts == 0 &&
+         (status.phase == Phase::Pending || status.phase == Phase::Starting ||
+          (status.phase == Phase::Running && status.why.empty()));
+}
+
 // Why a copy that serves gives way to `next`; empty: it does not.
 std::string why_give_way(const ClusterState& state, const WorkloadRecord& record,
                          const Placement& active, const Placement& next) {
@@ -66,22 +76,25 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   };
   const Placement* active = nullptr;
   const Placement* best = nullptr;
-  bool starts = false;  // the preferred one, for the first time
+  const Placement* awaited = nullptr;  // the best of those that start for the first time
   for (const Placement* copy : copies) {
     if (copy->active) active = copy;
-    const Phase phase = copy->status.phase;
-    const auto node = state.nodes.find(copy->node);
-    const bool heard = !copy->lost && node != state.nodes.end() && !node->second.cut_off;
-    starts = starts || (copy->node == preferred && heard && copy->status.probe.empty() &&
-                        copy->wanted == Wanted::Run && copy->status.restarts == 0 &&
-                        (phase == Phase::Pending || phase == Phase::Starting ||
-                         (phase == Phase::Running && copy->status.why.empty())));
+    if (first_starts(state, *copy) && (awaited == nullptr || rank(copy) < rank(awaited))) {
+      awaited = copy;
+    }
     if (copy->active || !why_no_candidate(state, *copy).empty()) continue;
     if (best == nullptr || rank(copy) < rank(best)) best = copy;
   }
   const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
-  if (active == nullptr && starts)
-    return {{}, "the copy on " + preferred + ", which is preferred, starts"};
+  // So the first active one is not whichever wins the race of their starts.
+  if (active == nullptr && awaited != nullptr) {
+    if (awaited->node == preferred) {
+      return {{}, "the copy on " + preferred + ", which is preferred, starts"};
+    }
+    if (best != nullptr && rank(awaited) < rank(best)) {
+      return {{}, instance_text(*awaited) + ", which is first in line, starts"};
+    }
+  }
   if (best == nullptr && active == nullptr) {
     return {{}, record.spec.replicas == 0 ? "" : "no copy is ready to be made active"};
   }

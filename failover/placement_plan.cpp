@@ -154,11 +154,13 @@ void Planning::take_stock() {
       decide(ForgetInstance{id, placement.status.failed ? "it had failed" : "stopped"},
              {&placement});
       changed.insert(placement.workload);
-      if (placement.lease != Duration{0}) ended_on_[placement.workload] = placement.node;
       const auto record = before_.workloads.find(placement.workload);
-      if (record != before_.workloads.end() && record->second.revision != placement.revision) {
-        made_room_.insert(placement.workload);
-      }
+      if (record == before_.workloads.end()) continue;
+      if (record->second.revision != placement.revision) made_room_.insert(placement.workload);
+      // Of the several copies before an exclusive one, chance would say which was the last.
+      const bool one_of_many = record->second.spec.exclusive && !placement.exclusive;
+      if (placement.lease != Duration{0} && !one_of_many)
+        ended_on_[placement.workload] = placement.node;
     }
   }
   for (const std::string& workload : changed) reopen(workload);  // now that its turn is known

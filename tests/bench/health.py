@@ -12,6 +12,7 @@ import cluster as harness
 import drivers
 from idle import processor_seconds
 from system import wait_for
+from test_busy import Judging
 
 COPIES = 2500  # with two probes each
 WATCH = 60  # seconds
@@ -37,8 +38,8 @@ http.server.HTTPServer((os.environ["MUSTER_ADDRESS"], 8080), Failing).serve_fore
 """
 
 
-def one_node():
-    cluster = harness.Cluster(masters=1, workers=0, label="bench")
+def one_node(kind=harness.Cluster):
+    cluster = kind(masters=1, workers=0, label="bench")
     node = cluster.nodes["n1"]
     node.config.write_text(node.config.read_text() + "resources: {cpu: 100000, memory: 1TiB}\n")
     return cluster
@@ -81,6 +82,25 @@ def whole_agent(figures, _trials, say):
     say(f"{COPIES} copies: {without:.1f} % without probes, {whole:.1f} % with them")
     figures.add("probes_whole_agent_cpu", "% core", whole, max=10)
     figures.add("probes_whole_agent_added_cpu", "% core", whole - without, max=10)
+
+
+def stress(figures, _trials, say):
+    """Twenty healthy copies with an impatient liveness probe, beside `stress-ng --cpu 4 --vm 2` for a minute."""
+    with one_node(Judging) as cluster:
+        cluster.start().wait_whole(30)
+        probe = {"httpGet": {"path": "/healthz"}, "periodSeconds": 0.5, "timeoutSeconds": 0.1, "failureThreshold": 2}
+        names = [f"web-{number}" for number in range(20)]
+        for port, name in enumerate(names, 8100):
+            cluster.apply(cluster.spec(name, replicas=1, port=port, liveness=probe))
+        cluster.wait_for(lambda: all(cluster.settled(name) for name in names), "the copies", 60, 0.2)
+
+        def pids():
+            return {copy["pid"] for name in names for copy in cluster.instances(name)}
+        before = pids()
+        subprocess.run(["stress-ng", "--quiet", "--cpu", "4", "--vm", "2", "--timeout", str(WATCH)],
+                       cwd=cluster.directory, check=True)
+        figures.add("stress_healthy_killed", "count", len(before - pids()), max=0)
+        say(f"stress: {len(before)} copies")
 
 
 def restarts(figures, trials, say):
@@ -159,4 +179,5 @@ def verdicts(figures, trials, say):
 
 
 MODES = {"probes": probes, "restarts": restarts, "monit": monit, "verdicts": verdicts, "units": drivers.units,
-         "unit-kill": drivers.unit_kill, "upgrade": drivers.upgrade, "scopes": drivers.scopes, "agent": whole_agent}
+         "unit-kill": drivers.unit_kill, "upgrade": drivers.upgrade, "scopes": drivers.scopes, "agent": whole_agent,
+         "stress": stress}

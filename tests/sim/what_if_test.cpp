@@ -33,40 +33,39 @@ WorkloadSpec drawn_workload(const std::string& name, Rng& rng) {
   return spec;
 }
 
-// What nobody foresees: which of several copies that are told at once is first to be ready, or to
-// end.
-struct Races {
-  bool active = false;  // of the workload that is applied
-  bool nodes = false;   // of copies that are placed after two were stopped
-};
-
-Races races_of(const failover::Supposition& event, const failover::Forecast& forecast) {
-  const auto count = [&](failover::Action action) {
-    return std::count_if(forecast.steps.begin(), forecast.steps.end(),
-                         [&](const auto& step) { return step.action == action; });
-  };
-  const auto stop =
-      std::find_if(forecast.steps.begin(), forecast.steps.end(),
-                   [](const auto& step) { return step.action == failover::Action::Stop; });
-  const bool waits = std::any_of(stop, forecast.steps.end(), [](const auto& step) {
-    return step.action == failover::Action::Place;
-  });
-  const bool applied = !event.apply.empty();
-  return {applied && event.apply.front().group,
-          applied && waits && count(failover::Action::Stop) > 1};
+// A workload that fitted nowhere takes the room of whichever copy ends first, which nobody
+// foresees.
+std::set<std::string> racing(const ClusterState& before, const failover::Forecast& forecast) {
+  const auto stops =
+      std::count_if(forecast.steps.begin(), forecast.steps.end(),
+                    [](const auto& step) { return step.action == failover::Action::Stop; });
+  std::set<std::string> names;
+  for (const auto& [name, reasons] : before.unplaceable) {
+    if (stops > 1) names.insert(name);
+  }
+  return names;
 }
 
-// What runs where, and what finds no place.
-std::multiset<std::string> outcome_of(const ClusterState& state, const Races& races) {
+// What runs where, and what finds no place. Of those that are `anywhere` only what runs.
+std::multiset<std::string> outcome_of(const ClusterState& state,
+                                      const std::set<std::string>& anywhere = {}) {
   std::multiset<std::string> all;
   for (const auto& [id, copy] : state.placements) {
     if (copy.lost || copy.wanted == Wanted::Stop) continue;
-    const std::string where = races.nodes ? "" : " on " + copy.node;
-    all.insert(copy.workload + where);
-    if (copy.active) all.insert(copy.workload + " is active" + (races.active ? "" : where));
+    const std::string where = anywhere.contains(copy.workload) ? "" : " on " + copy.node;
+    all.insert(copy.workload + where + (copy.active ? ", active" : ""));
   }
   for (const auto& [name, reasons] : state.unplaceable) all.insert(name + " does not fit");
   return all;
+}
+
+// For who reads a failure.
+std::string story_of(const ClusterState& state, std::uint64_t first) {
+  std::string text;
+  for (const EventRecord& event : state.events) {
+    if (event.sequence >= first) text += "  " + event.text + "\n";
+  }
+  return text;
 }
 
 failover::Supposition drawn_event(const World& world, Rng& rng) {
@@ -81,7 +80,7 @@ failover::Supposition drawn_event(const World& world, Rng& rng) {
 class Foreseen : public testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(Foreseen, IsWhatHappens) {
-  int exact = 0;
+  int raced = 0;
   for (std::uint64_t seed = GetParam(); seed < GetParam() + 100; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Rng rng(seed);
@@ -96,8 +95,10 @@ TEST_P(Foreseen, IsWhatHappens) {
     world.run_for(3s);
 
     const failover::Supposition event = drawn_event(world, rng);
+    const std::uint64_t first = world.state()->next_event;
     const auto forecast = failover::what_if(*world.state(), world.view("n1")->now, event);
     ASSERT_TRUE(forecast) << forecast.error().text;
+    const std::set<std::string> anywhere = racing(*world.state(), *forecast);
     Duration foreseen{0};
     for (const failover::ForeseenStep& step : forecast->steps)
       foreseen = std::max(foreseen, step.ready.value_or(step.at));
@@ -108,9 +109,11 @@ TEST_P(Foreseen, IsWhatHappens) {
 
     world.run_for(foreseen + 1500ms);
     ASSERT_TRUE(world.state());
-    const Races races = races_of(event, *forecast);
-    EXPECT_EQ(outcome_of(*world.state(), races), outcome_of(forecast->state, races));
-    exact += outcome_of(*world.state(), {}) == outcome_of(forecast->state, {}) ? 1 : 0;
+    raced += outcome_of(*world.state()) == outcome_of(forecast->state) ? 0 : 1;
+    EXPECT_EQ(outcome_of(*world.state(), anywhere), outcome_of(forecast->state, anywhere))
+        << "happened:\n"
+        << story_of(*world.state(), first) << "foreseen:\n"
+        << story_of(forecast->state, first);
     for (const auto& [id, copy] : world.state()->placements) {
       if (copy.lost || copy.wanted == Wanted::Stop) continue;
       EXPECT_EQ(copy.status.phase, Phase::Ready) << copy.workload;
@@ -118,8 +121,8 @@ TEST_P(Foreseen, IsWhatHappens) {
     }
     EXPECT_EQ(world.violation(), "");
   }
-  std::printf("%d of 100 in every detail\n", exact);
-  EXPECT_GE(exact, 90);
+  std::printf("%d of 100 in every detail\n", 100 - raced);
+  EXPECT_LE(raced, 2);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Foreseen, testing::Values(1, 101, 201, 301, 401));

@@ -220,6 +220,17 @@ class FloatingAddresses(unittest.TestCase):
             self.lan.remove(name)
         self.assertTrue(all(host.addresses()[ip]["valid_life_time"] > 200 for ip in ("10.81.0.4", "10.81.0.5")))
 
+    def test_an_address_goes_to_another_workload_only_when_the_lease_of_the_first_is_over(self):
+        asker = self.asker(FOUR)
+        self.place("old", FOUR, on="node == n4", lease="8s")
+        self.holder(asker)
+        self.addCleanup(self.lan.plug, "n4")
+        self.lan.cut("n4")  # so it answers no probe
+        self.lan.muster("stop", "old", check=True)
+        self.place("new", FOUR, on="node == n5")
+        self.holder(asker, besides="n4")
+        self.assertNotIn(FOUR, self.lan.hosts["n4"].addresses())
+
     def test_an_agent_without_the_right_says_which_it_lacks(self):
         usual = self.lan.command
         self.stack.callback(lambda: [self.lan.stop(name) for name in ("n4", "n5")])

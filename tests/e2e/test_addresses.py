@@ -215,6 +215,8 @@ class FloatingAddresses(unittest.TestCase):
             self.place("second", "10.81.0.4")
         with self.assertRaisesRegex(harness.Broken, f"{host.address} is the address of node n4"):
             self.place("third", host.address)
+        with self.assertRaisesRegex(harness.Broken, f"{COORDINATORS} is the address of the coordinator"):
+            self.place("fourth", COORDINATORS)
         self.assertEqual(self.lan.processes(), [])
         for name in ("static", "dhcp"):
             self.lan.remove(name)

@@ -122,6 +122,12 @@ class Maintenance(OperatorCase):
         self.muster("node", "uncordon", "n4")
         self.wait(lambda: self.cluster.settled("bound"), "bound to run again")
 
+    def test_a_failed_node_is_not_drained_while_its_work_runs_nowhere(self):
+        self.sleeper("db", constraints=["node == n4"])
+        self.cluster.kill_node("n4")
+        self.wait(lambda: self.cluster.workload("db")["unplaceable"], "db to find no node")
+        self.assertIn("db cannot be placed", self.maintain("drain", "n4", "--wait", status=1))
+
     def test_a_cordon_keeps_what_runs_outlasts_a_death_and_mutes_its_alert(self):
         self.sleeper("old", constraints=["node == n4"])
         (process,) = self.cluster.processes("old")

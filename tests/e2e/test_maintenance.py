@@ -175,6 +175,14 @@ class Maintenance(OperatorCase):
         self.wait(lambda: self.cluster.settled("db"), "db to run again")
         self.assertFalse(left_alone())
 
+    def test_a_change_of_what_is_unmanaged_says_what_it_waits_for(self):
+        self.sleeper("db")
+        self.muster("unmanage", "db")
+        self.assertIn("`muster manage db`", self.muster("restart", "db"))
+        file = self.cluster.directory / "db.yaml"
+        file.write_text(file.read_text().replace("600", "601"))
+        self.assertIn("`muster manage db`", self.muster("apply", "-f", file))
+
     def test_a_group_is_switched_and_its_failover_is_told_until_it_is_acknowledged(self):
         self.assertIn("active on ", self.group("db"))
         first = self.cluster.workload("db")["active_node"]

@@ -119,6 +119,13 @@ class Groups(ClusterCase):
                 self.wait_standby("n5")
                 cluster.remove("db")
 
+    def test_a_member_that_is_only_chosen_is_not_called_active(self):
+        (self.shared / "n5.promote").write_text("exec sleep 60\n")
+        (self.shared / "n4.check").write_text("exit 1\n")
+        self.apply(timeout="60s")
+        self.cluster.wait_for(self.told, "n5 to begin its promotion", 30, 0.02)
+        self.assertIn("not active yet", self.cluster.muster("group", "switch", "db", "n5").stdout)
+
     def test_a_member_that_cannot_be_demoted_is_ended_before_the_next_is_promoted(self):
         cluster = self.cluster
         self.apply()

@@ -22,11 +22,11 @@ class Groups(ClusterCase):
         self.addCleanup(shutil.rmtree, self.shared)
         (self.shared / "told").touch()
 
-    def apply(self, **group):
+    def apply(self, on=("role == worker",), **group):
         hooks = {name: ["/bin/sh", "-c", HOOK, "hook", str(self.shared), name]
                  for name in ("promote", "demote", "check")}
         self.cluster.apply(json.dumps({
-            "name": "db", "command": ["/bin/sleep", "infinity"], "constraints": ["role == worker"], "lease": "4s",
+            "name": "db", "command": ["/bin/sleep", "infinity"], "constraints": on, "lease": "4s",
             "restart": {"initialDelay": "100ms", "maxDelay": "200ms"},
             "group": {"standbys": 1, "prefer": "n5", "timeout": "3s", **hooks, **group}}))
 
@@ -125,6 +125,20 @@ class Groups(ClusterCase):
         self.apply(timeout="60s")
         self.cluster.wait_for(self.told, "n5 to begin its promotion", 30, 0.02)
         self.assertIn("not active yet", self.cluster.muster("group", "switch", "db", "n5").stdout)
+
+    def test_a_standby_whose_turn_has_passed_waits_for_no_lease(self):
+        cluster = self.cluster
+        self.apply(standbys=2, timeout="60s", on=())
+        self.wait_active("n5")
+        cluster.wait_for(lambda: cluster.settled("db"), "the standbys", 30, 0.02)
+        first, second = (one["node"] for one in cluster.instances("db") if one["node"] != "n5")
+        (self.shared / "n5.demote").write_text(f"while [ -e {self.shared}/n5.demote ]; do sleep 0.1; done\n")
+
+        def waiting():
+            return [one["node"] for one in cluster.instances("db") if "waits for its lease" in one["why"]]
+        for node in (first, second):
+            cluster.muster("group", "switch", "db", node, check=True)
+            cluster.wait_for(lambda node=node: waiting() == [node], f"{node} alone to wait for the lease", 10, 0.02)
 
     def test_a_member_that_cannot_be_demoted_is_ended_before_the_next_is_promoted(self):
         cluster = self.cluster

@@ -1,18 +1,39 @@
 #include "failover/lease_table.h"
 
 #include <algorithm>
-#include <set>
+#include <optional>
 
 #include "failover/lease.h"
+#include "failover/reconcile.h"
 
 namespace muster::failover {
+namespace {
+
+std::optional<IpAddress> address_of(const ClusterState& state, const Placement& copy) {
+  const auto record = state.workloads.find(copy.workload);
+  if (record == state.workloads.end()) return std::nullopt;
+  return floating_ip(spec_of(record->second, copy.revision));
+}
+
+}  // namespace
 
 LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
   for (const auto& [id, copy] : state.placements) {
     if (copy.lease == Duration{0}) continue;  // a standby may have been active a moment ago
-    Instant& until = grants_[copy.workload].until;
-    until = std::max(until, now + LeaseTimes{copy.lease}.wait());
+    Grant& grant = grants_[copy.workload];
+    grant.until = std::max(grant.until, now + LeaseTimes{copy.lease}.wait());
+    if (const auto ip = address_of(state, copy)) grant.addresses.insert(*ip);
+    grant.any_address = !state.workloads.contains(copy.workload);
   }
+}
+
+std::string LeaseTable::other_with(const IpAddress& ip, const std::string& workload,
+                                   Instant now) const {
+  for (const auto& [name, grant] : grants_) {
+    const bool has = grant.any_address || grant.addresses.contains(ip);
+    if (has && name != workload && now < grant.until) return name;
+  }
+  return "";
 }
 
 rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& asker,
@@ -32,6 +53,7 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
             true};
   }
   if (copy.lost) return {ask.instance, "its node counts as failed"};
+  const std::optional<IpAddress> ip = address_of(state, copy);
   // Who has it is the only one, and may go on while it ends in order.
   if (!ask.held) {
     if (copy.wanted == Wanted::Stop || !copy.leased())
@@ -41,9 +63,16 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
     }
     if (!free && grant.holder != asker)
       return {ask.instance, "an earlier agent of this node has it"};
+    // A node that is cut off answers no check for duplicates.
+    if (const std::string other = ip ? other_with(*ip, copy.workload, now) : ""; !other.empty()) {
+      return {ask.instance, "a copy of " + other + " may still have " + ip->text()};
+    }
   }
-  const Instant until = received + LeaseTimes{copy.lease}.wait();
-  grant = {copy.instance, asker, free ? until : std::max(grant.until, until)};
+  if (free) grant = {};
+  grant.instance = copy.instance;
+  grant.holder = asker;
+  grant.until = std::max(grant.until, received + LeaseTimes{copy.lease}.wait());
+  if (ip) grant.addresses.insert(*ip);
   workloads_[asker.node].try_emplace(copy.instance, copy.workload);
   return {ask.instance, "", false, copy.token};
 }

@@ -7,10 +7,12 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/cluster_state.h"
+#include "base/ip_address.h"
 #include "base/rpc.h"
 #include "base/time.h"
 
@@ -44,7 +46,12 @@ class LeaseTable {
     InstanceId instance = 0;  // 0: not known
     Asker holder{};
     Instant until{};
+    std::set<IpAddress> addresses{};  // that its holders may have
+    bool any_address = false;         // its workload is gone, and with it which one that had
   };
+  // Another workload whose copy may still have this address; empty: none.
+  [[nodiscard]] std::string other_with(const IpAddress& ip, const std::string& workload,
+                                       Instant now) const;
 
   std::map<std::string, Grant> grants_;                              // by workload
   std::map<NodeName, std::map<InstanceId, std::string>> workloads_;  // that each node was granted

@@ -39,6 +39,27 @@ TEST_F(LeaseTableTest, TheNextCopyWaitsForTheLeaseAndTheDriftOfClocks) {
   EXPECT_TRUE(table->answer(state, first, {1, true}, now, now).taken);
 }
 
+TEST_F(LeaseTableTest, AnAddressPassesToAnotherWorkloadWhenTheLeaseOfTheFirstIsOver) {
+  const auto with_address = [&](const char* name, const NodeName& where) {
+    WorkloadSpec made = spec(name, 1);
+    made.exclusive = true;
+    made.floating_address = FloatingAddress{"10.0.0.50/24", "eth0"};
+    ASSERT_TRUE(put(PutWorkload{made}));
+    ASSERT_TRUE(put(PlaceInstance{name, 1, where, 0, "room"}));
+  };
+  with_address("old", "n1");
+  EXPECT_EQ(refusal(first, 2), "");
+  ASSERT_TRUE(put(StopWorkload{"old"}));
+  LeaseTable successor(state, now);
+  with_address("new", "n2");
+  now += 2019ms;
+  EXPECT_EQ(refusal(second, 3), "a copy of old may still have 10.0.0.50");
+  EXPECT_NE(successor.answer(state, second, {3, false}, now, now).refusal, "");
+  now += 1ms;
+  EXPECT_EQ(refusal(second, 3), "");
+  EXPECT_EQ(successor.answer(state, second, {3, false}, now, now).refusal, "");
+}
+
 TEST_F(LeaseTableTest, ACopyThatEndsInOrderKeepsItUntilItGivesItBack) {
   EXPECT_EQ(refusal(first, 1), "");
   replace();

@@ -30,7 +30,7 @@ class Launcher {
   [[nodiscard]] Result<Shortcomings> shortcomings();
 
   // Has a keeper wait in a scope for the next launch of this copy: systemd takes tens of
-  // milliseconds to make one. `copy` has no command. Where that fails, the launch makes its own.
+  // milliseconds to make one. `copy` has no command. Where it is gone by then, another serves.
   void prepare(const Launch& copy);
   void forget_prepared_but(const std::set<InstanceId>& running);
 

@@ -33,6 +33,9 @@ json timed(const std::vector<const Decision*>& steps) {
     const bool decides = event.kind == "activated" || event.kind == "instance-stopping";
     const auto since = same == last.end() || decides ? newest : same->second;
     json step = event_json(event);
+    if (event.kind == "node-suspected") {  // its text is the evidence alone
+      step["text"] = event.subject.substr(event.subject.find('/') + 1) + ": " + event.text;
+    }
     step["after_ms"] = since ? json((event.at - *since).count()) : json();
     step["grounds"] = event.subject.starts_with("alert/") ? json::array() : json(steps[i]->grounds);
     list.push_back(std::move(step));

@@ -90,6 +90,7 @@ struct DrainWait::Look {
       const bool over = phase == "lost" || phase == "done" || phase == "failed";
       const bool goes = !stays || text(copy, "standing") != "standby";
       there = there || (text(copy, "node") == node && !over && goes);
+      if (text(copy, "node") == node && phase == "lost" && !stays) moved.insert(name);
     }
     if (there && !stays) moved.insert(name);
     if (there && yes(workload, "unmanaged")) {
@@ -105,7 +106,7 @@ struct DrainWait::Look {
     } else if (const std::string failure = failure_of(workload); !failure.empty()) {
       failed += failure + "\n";
     } else {
-      open += standing_of(workload) + "\n";
+      open += standing_of(workload) + "\n" + reasons_of(workload);
     }
   }
 };

@@ -105,7 +105,9 @@ std::string why_alert_text(const json& body) {
   std::string out;
   for (const json& step : objects(body, "events")) out += step_text(step);
   if (out.empty())
-    out = text(body, "name") + " has not been told of, as far as the record goes back\n";
+    out = text(body, "name") +
+          " has not been told of, as far as the record goes back: only what goes to a receiver is "
+          "on it\n";
   return stale_line(body) + out;
 }
 

@@ -13,6 +13,7 @@ namespace {
 
 // The coordinator has tried the others by then.
 constexpr Duration kUnfitFor = std::chrono::seconds(5);
+constexpr const char* kWaitsForLease = "waits for its lease";
 
 // For a member that has to end before the next one is promoted.
 Duration member_grace(const WorkloadSpec& spec) {
@@ -68,7 +69,7 @@ void Instance::on(const AddressChanged& event, Instant /*now*/) {
 
 std::string Instance::why_no_lease() const {
   const std::string& refusal = tenure_->refusal();
-  return "waits for its lease" + (refusal.empty() ? "" : ": " + refusal);
+  return kWaitsForLease + (refusal.empty() ? "" : ": " + refusal);
 }
 
 std::string Instance::why_not_yet(Instant now) const {
@@ -138,6 +139,9 @@ void Instance::heed_turn(Instant now) {
   if (standing == Standing::Standby && needs().lease) {
     if (tenure_->held(now)) return promote(now);
     return stand(standing, tenure_->refusal().empty() ? "" : why_no_lease());
+  }
+  if (standing == Standing::Standby && status_.why.starts_with(kWaitsForLease)) {
+    return stand(standing, remark_);  // its turn has passed
   }
   if (!up || hook_) return;
   const std::optional<AddressChanged>& address = tenure_->address();

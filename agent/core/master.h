@@ -31,6 +31,7 @@
 #include "alerting/pipeline.h"
 #include "alerting/rules.h"
 #include "base/cluster_state.h"
+#include "base/ip_address.h"
 #include "base/rng.h"
 #include "base/wire/codec.h"
 #include "failover/consensus/raft_engine.h"
@@ -60,6 +61,7 @@ struct MasterOptions {
   // It knew no leader when it ran last; nothing: it knew one, or what it knew is not known.
   std::optional<Leaderless> leaderless{};
   Duration lease_min{};  // membership needs as long to notice a death: shorter leases are refused
+  std::optional<IpAddress> own_address{};  // that the coordinator has: no workload gets it
 };
 
 struct LeaderKnown {  // empty: unknown

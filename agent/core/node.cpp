@@ -64,7 +64,11 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
     options_.master.lease_min = options_.swim.probe_interval * (1 + options_.swim.suspicion_mult);
     Duration& own_lease = options_.master.coordinator.own_lease;
     own_lease = std::max(own_lease, options_.master.lease_min);
-    if (options_.coordinator_address) own_address_.emplace(0, own_lease);
+    if (options_.coordinator_address) {
+      own_address_.emplace(0, own_lease);
+      const auto prefix = parse_prefix(options_.coordinator_address->ip);
+      if (prefix) options_.master.own_address = prefix->ip;
+    }
     master_ = std::make_unique<Master>(
         options_.master, options_.info, hello_of(options_, cluster_id_),
         std::move(recovered.consensus), std::move(codec), wall_, ids_, rng_.next(), now);

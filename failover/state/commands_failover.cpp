@@ -4,6 +4,7 @@
 
 #include "base/ip_address.h"
 #include "base/quantity.h"
+#include "failover/reconcile.h"
 #include "failover/state/applying.h"
 
 namespace muster::failover {
@@ -11,12 +12,6 @@ namespace {
 
 constexpr Duration kDrainMax = std::chrono::hours(24 * 30);
 constexpr std::size_t kBrakeCommentBytesMax = 1024;
-
-std::optional<IpAddress> ip_of(const WorkloadSpec& spec) {
-  const auto prefix =
-      spec.floating_address ? parse_prefix(spec.floating_address->ip) : std::nullopt;
-  return prefix ? std::optional(prefix->ip) : std::nullopt;
-}
 
 // One of those that `spec` waits for, at whatever remove, that waits for it; empty: none does.
 std::string waits_in_turn(const ClusterState& state, const WorkloadSpec& spec) {
@@ -41,11 +36,11 @@ Status Applying::check_beside_others(const WorkloadSpec& spec) const {
     return fail(Code::Conflict, "after: " + other + " starts after " + spec.name +
                                     ", so neither could ever start: nothing was changed");
   }
-  const std::optional<IpAddress> ip = ip_of(spec);
+  const std::optional<IpAddress> ip = floating_ip(spec);
   if (!ip) return {};
   const std::string taken = "floatingAddress: " + ip->text() + " is the address of ";
   for (const auto& [name, record] : state.workloads) {
-    if (name == spec.name || ip_of(record.spec) != ip) continue;
+    if (name == spec.name || floating_ip(record.spec) != ip) continue;
     return fail(Code::Conflict, taken + "workload " + name + ": stop that one, or take another");
   }
   for (const auto& [name, node] : state.nodes) {
@@ -144,6 +139,10 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
     if (copy.workload != c.workload || copy.node != c.node) continue;
     if (copy.lost || copy.wanted == Wanted::Stop) continue;
     if (copy.lease == Duration{0} || copy.exclusive) continue;  // of a revision without standbys
+    if (copy.active && copy.status.standing != Standing::Active) {
+      return about(copy) + " is chosen, but not active yet: `muster workloads " + c.workload +
+             "` says why";
+    }
     if (copy.active) return about(copy) + " is the active one already";
     if (copy.status.phase != Phase::Ready || copy.status.standing != Standing::Standby) {
       return refuse(about(copy) + " is no ready standby");

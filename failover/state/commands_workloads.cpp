@@ -29,6 +29,11 @@ bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
   return counted == other;
 }
 
+std::string unless_unmanaged(const WorkloadRecord& record) {
+  if (!record.unmanaged) return "";
+  return "; it is not managed, so that waits for `muster manage " + record.spec.name + "`";
+}
+
 }  // namespace
 
 tl::unexpected<Error> gone(InstanceId instance) {
@@ -69,7 +74,7 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
   std::string text = "workload " + c.spec.name + (fresh ? " created" : " changed") + ", revision " +
                      std::to_string(record.revision);
   event("workload-applied", "workload/" + c.spec.name, text + on_behalf());
-  return text;
+  return text + unless_unmanaged(record);
 }
 
 std::set<InstanceId> Applying::given_up_everywhere(const WorkloadRecord& record) const {
@@ -114,7 +119,7 @@ Applying::Said Applying::operator()(const RestartWorkload& c) {
   const std::string text = "workload " + c.name + " is being restarted copy by copy, revision " +
                            std::to_string(record->revision);
   event("workload-restarted", "workload/" + c.name, text + on_behalf());
-  return text;
+  return text + unless_unmanaged(*record);
 }
 
 Applying::Said Applying::operator()(const StopWorkload& c) {

@@ -177,6 +177,18 @@ TEST_F(GroupPlanTest, ThePreferredNodeHasAMemberAlsoAfterARestart) {
   EXPECT_EQ(node_of(active()), "n5");
 }
 
+TEST_F(GroupPlanTest, TheFirstActiveMemberIsNotWhicheverIsReadyFirst) {
+  nodes(2);
+  now(PutWorkload{group("db")});
+  turn();
+  is(2, Phase::Ready);
+  EXPECT_TRUE(rests());
+  EXPECT_TRUE(waits("db", "instance 1 on n1, which is first in line, starts"));
+  is(1, Phase::Backoff);
+  turn();
+  EXPECT_EQ(active(), 2U);
+}
+
 TEST_F(GroupPlanTest, InADrainTheActiveMemberHandsOverAtOnce) {
   nodes(3);
   run(group("db"));

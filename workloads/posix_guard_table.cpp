@@ -26,6 +26,7 @@ std::string lines_of_guard(const GuardedCopy& copy) {
         copy.group, copy.agent, copy.cluster, copy.node, copy.address.ip, copy.address.interface}) {
     text.append(line).append("\n");
   }
+  if (copy.promoting) text.append("1\n");
   return text;
 }
 
@@ -50,6 +51,7 @@ GuardedCopy guard_of_lines(std::string_view text) {
                                   &copy.address.ip, &copy.address.interface}) {
     *next = line();
   }
+  copy.promoting = number(0) != 0;
   return copy;
 }
 

@@ -34,7 +34,11 @@ struct GuardedCopy {
   std::string cluster{};
   std::string node{};
   FloatingAddress address{};  // without ip: none
+  bool promoting = false;     // a program that has kPromotingVariable runs beside it
 };
+
+// Of a promote hook: the number of its copy.
+inline constexpr const char* kPromotingVariable = "MUSTER_PROMOTING";
 
 class GuardTable {
  public:

@@ -49,6 +49,17 @@ MembersByGroup members_by_group(const OverdueCopies::Due& due) {
   return wanted;
 }
 
+// Those that were found.
+std::vector<ProcStat> kill_promotion(const GuardedCopy& copy) {
+  Lineage hook;
+  hook.marks = {{"MUSTER_AGENT_ID", copy.agent},
+                {kPromotingVariable, std::to_string(copy.instance)}};
+  std::vector<ProcStat> found = members_of(hook);
+  signal_each(found, SIGSTOP);  // what they start meanwhile is known by its parent alone
+  if (!found.empty()) kill_all(hook);
+  return found;
+}
+
 }  // namespace
 
 bool OverdueCopies::kill(const GuardedCopy& copy, std::vector<ProcStat> members,
@@ -91,6 +102,12 @@ OverdueCopies::Outcome OverdueCopies::end(const Due& due) {
     if (!copy.driver.empty()) (void)signal_group(copy.leader.pid, copy.leader.start_time, SIGSTOP);
   }
   chases_ = std::move(chases);
+  for (const auto& [slot, entry] : due) {  // before its unit is stopped, which it may start again
+    if (!entry.copy.promoting) continue;
+    for (const ProcStat& one : kill_promotion(entry.copy)) {
+      chases_[entry.sum].killed.insert({one.pid, one.start_time});
+    }
+  }
   units_.pursue(units);
 
   MembersByGroup members = members_by_group(due);

@@ -77,6 +77,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     Own& own = at->second;
     if (fresh) own.slot = vacant_slot();
     if (order.processes && order.pid == 0) copy.leader = own.copy.leader;
+    copy.promoting = own.copy.promoting;
     const bool news = fresh || copy.until < own.copy.until || own.copy.driver != copy.driver ||
                       own.copy.until <= control_now();
     const failover::LeaseTimes times{lease_of(order.spec)};
@@ -92,6 +93,13 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     const auto found = own_.find(instance);
     if (found == own_.end() || found->second.copy.driver.empty()) return;
     found->second.copy.leader = process;
+    write(found->second);
+  }
+
+  void guard_promotion(InstanceId instance, bool runs) {
+    const auto found = own_.find(instance);
+    if (found == own_.end()) return;
+    found->second.copy.promoting = runs;
     write(found->second);
   }
 
@@ -353,6 +361,9 @@ void AsioFencers::guard(const Guard& order) { impl_->guard(order); }
 void AsioFencers::unguard(const Unguard& order) { impl_->unguard(order.instance); }
 void AsioFencers::guard_process(InstanceId instance, const workloads::Process& process) {
   impl_->guard_process(instance, process);
+}
+void AsioFencers::guard_promotion(InstanceId instance, bool runs) {
+  impl_->guard_promotion(instance, runs);
 }
 void AsioFencers::when_kept(std::function<void()> then) { impl_->when_kept(std::move(then)); }
 Instant AsioFencers::lease_ends(InstanceId instance) const { return impl_->lease_ends(instance); }

@@ -29,6 +29,8 @@ class AsioFencers {
   void unguard(const Unguard& order);
   // Its process is made and waits for its start: no Guard has that pid yet.
   void guard_process(InstanceId instance, const workloads::Process& process);
+  // Its promote hook is about to begin, or has ended.
+  void guard_promotion(InstanceId instance, bool runs);
 
   // At once; while a keeper is being begun, when that is over, and in the order of the calls.
   void when_kept(std::function<void()> then);

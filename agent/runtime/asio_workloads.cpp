@@ -11,6 +11,7 @@
 
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
+#include "workloads/posix_guard_table.h"
 
 namespace muster::agent {
 namespace {
@@ -135,9 +136,17 @@ void AsioWorkloads::run_hook(RunHook effect) {
   order.env = std::move(effect.env);
   add_volumes(order.spec, order.env);
   const std::pair key{effect.instance, effect.id};
-  const auto tell = [this, key](health::CheckResult result, std::string text) {
+  // In a container it ends with that.
+  const bool guarded = effect.hook == Hook::Promote && order.spec.driver != "podman";
+  if (guarded) {
+    order.env[workloads::kPromotingVariable] = std::to_string(order.instance);
+    fencers_.guard_promotion(order.instance, true);
+  }
+  const auto tell = [this, key, guarded](health::CheckResult result, std::string text) {
     const bool passed = result == health::CheckResult::Passed;
-    asio::post(io_, [this, key, event = HookEnded{key.first, key.second, passed, std::move(text)}] {
+    asio::post(io_, [this, key, guarded,
+                     event = HookEnded{key.first, key.second, passed, std::move(text)}] {
+      if (guarded) fencers_.guard_promotion(key.first, false);
       running_hooks_.erase(key);
       happened_(event);
     });

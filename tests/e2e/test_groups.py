@@ -140,6 +140,21 @@ class Groups(ClusterCase):
             cluster.muster("group", "switch", "db", node, check=True)
             cluster.wait_for(lambda node=node: waiting() == [node], f"{node} alone to wait for the lease", 10, 0.02)
 
+    def test_a_promotion_ends_with_the_lease_of_a_frozen_agent(self):
+        cluster = self.cluster
+        pid = self.shared / "pid"
+        pid.touch()
+        (self.shared / "n5.promote").write_text(f"env -i sleep 60 & echo $! >{pid}; wait\n")
+        (self.shared / "n4.promote").write_text(
+            f"! grep -qs '^State:.[RST]' /proc/$(cat {pid})/status || echo twice >>$1/told\n")
+        self.apply(timeout="60s")
+        cluster.wait_for(pid.read_text, "the promotion on n5", 30, 0.02)
+        agent = cluster.nodes["n5"].agent.pid
+        self.addCleanup(harness.send, agent, signal.SIGCONT)
+        harness.send(agent, signal.SIGSTOP)
+        self.wait_active("n4")
+        self.assertNotIn(["twice"], self.told())
+
     def test_a_member_that_cannot_be_demoted_is_ended_before_the_next_is_promoted(self):
         cluster = self.cluster
         self.apply()

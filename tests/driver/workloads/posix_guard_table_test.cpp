@@ -91,5 +91,27 @@ TEST(OverdueCopies, FindsACopyWhosePidNobodyToldAndNotThatOfAnotherAgent) {
   EXPECT_EQ(exit_from(status).signal, SIGTERM);
 }
 
+TEST(OverdueCopies, KillsThePromotionOfThatCopyAlone) {
+  const std::string agent = "promotes-" + std::to_string(::getpid());
+  const auto begin = [&](const char* instance) {
+    ProcessStart start = guarded_sleeper();
+    start.env = {{"MUSTER_AGENT_ID", agent}, {kPromotingVariable, instance}};
+    const Process process = start_process(start).value();
+    while (find_by_environment(start.env).empty()) ::usleep(1000);  // its exec is not over yet
+    return process;
+  };
+  const Process own = begin("7");
+  const Process other = begin("8");
+  const GuardTable table = empty_guard_table();
+  ASSERT_TRUE(table.write(1, {.instance = 7, .agent = agent, .promoting = true}));
+  (void)OverdueCopies().end(table.read().entries);
+  for (const auto& [process, signal] : {std::pair{own, SIGKILL}, std::pair{other, SIGTERM}}) {
+    (void)signal_group(process.pid, process.start_time, SIGTERM);
+    int status = 0;
+    ::waitpid(static_cast<pid_t>(process.pid), &status, 0);
+    EXPECT_EQ(exit_from(status).signal, signal);
+  }
+}
+
 }  // namespace
 }  // namespace muster::workloads

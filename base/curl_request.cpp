@@ -215,8 +215,13 @@ std::size_t CurlRequest::on_body(char* bytes, std::size_t size, std::size_t coun
 int CurlRequest::on_socket(void* self, curl_socket_t made, curlsocktype /*purpose*/) {
   auto& request = *static_cast<CurlRequest*>(self);
   request.had_socket_ = true;
-  if (!request.request_.connect_only && request.request_.unix_socket.empty()) {
-    // tcp(7): the request ends the handshake, which saves both sides a packet. Nothing needs it.
+  const HttpRequest& asked = request.request_;
+  const bool closes = std::any_of(asked.headers.begin(), asked.headers.end(), [](const auto& one) {
+    return one.first == "Connection" && one.second == "close";
+  });
+  if (closes && asked.unix_socket.empty() && asked.url.starts_with("http:")) {
+    // tcp(7): the request ends the handshake, which saves both sides a packet. But the answer is
+    // acknowledged 40 ms late, too: who writes it in parts waits for that, unless it closes.
     const int off = 0;
     ::setsockopt(made, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
   }

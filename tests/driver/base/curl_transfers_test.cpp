@@ -46,6 +46,33 @@ HttpOutcome finish(Started started) {
   return started.outcome.get();
 }
 
+// Without TCP_NODELAY a server sends the second part when the first is acknowledged.
+TEST(CurlTransfersTest, AnAnswerInTwoPartsWaitsForNoDelayedAcknowledgement) {
+  const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  sockaddr_in at{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+  socklen_t size = sizeof at;
+  ASSERT_EQ(::bind(listener, reinterpret_cast<sockaddr*>(&at), size), 0);
+  ASSERT_EQ(::listen(listener, 1), 0);
+  ASSERT_EQ(::getsockname(listener, reinterpret_cast<sockaddr*>(&at), &size), 0);
+  CurlTransfers transfers;
+  std::chrono::steady_clock::duration fastest = seconds(20);
+  for (int i = 0; i < 10; ++i) {
+    Started asked = start(transfers, get("http://127.0.0.1:" + std::to_string(ntohs(at.sin_port))));
+    const int peer = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
+    std::string request(4096, '\0');
+    EXPECT_GT(::recv(peer, request.data(), request.size(), 0), 0);
+    const std::string reply = http_reply(200, "x");
+    const auto began = std::chrono::steady_clock::now();
+    ::send(peer, reply.data(), reply.size() - 1, MSG_NOSIGNAL);
+    ::send(peer, "x", 1, MSG_NOSIGNAL);
+    EXPECT_EQ(finish(std::move(asked)).body, "x");
+    fastest = std::min(fastest, std::chrono::steady_clock::now() - began);
+    ::close(peer);
+  }
+  ::close(listener);
+  EXPECT_LT(fastest, milliseconds(30));
+}
+
 TEST(CurlTransfersTest, BringsStatusAndBodyAndSendsHeadersAndBody) {
   HttpFixture server([](const std::string&) { return http_reply(201, "made"); });
   CurlTransfers transfers;

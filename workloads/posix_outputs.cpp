@@ -107,11 +107,9 @@ void PosixOutputs::attend(const std::vector<InstanceId>& running) {
   pollfd relay{control_.get(), POLLIN, 0};  // it says nothing: whatever is heard is its end
   std::set<InstanceId> read = std::exchange(relayed_, {});
   if (!control_.good() || ::poll(&relay, 1, 0) != 0) read.clear();
-  for (const InstanceId instance : running) {
-    if (auto known = read.extract(instance)) {
-      relayed_.insert(std::move(known));
-      continue;
-    }
+  for (const InstanceId instance : running) relayed_.insert(read.extract(instance));
+  for (const InstanceId instance : running) {  // each hand-over may find that the relay is gone
+    if (relayed_.contains(instance)) continue;
     const Descriptor pipe = unread(path(instance, ".pipe"));
     if (pipe.good()) (void)hand_over(instance, form_of(instance), pipe);  // else it is tried again
   }

@@ -1,5 +1,8 @@
 #include "workloads/posix_outputs.h"
 
+#include <thread>
+
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <signal.h>
 #include <sys/stat.h>
@@ -105,6 +108,29 @@ TEST_F(Outputs, AreReadByAnotherWhenTheirRelayWasKilled) {
   std::optional<Exit> exit;
   EXPECT_TRUE(eventually([&] { return (exit = reap(process.pid)).has_value(); }));
   EXPECT_EQ(exit, (Exit{0, 0})) << "no SIGPIPE";
+}
+
+TEST_F(Outputs, AreReadAgainWhenTheirRelayDiesWhileTheyAreAttended) {
+  PosixOutputs outputs(OUTPUT_RELAY, options());
+  const Result<Descriptor> pipe = outputs.open(kCopy, "web");
+  ASSERT_TRUE(pipe) << pipe.error().text;
+  ASSERT_TRUE(eventually([&] { return relays().size() == 1; }));
+  // Who hands 16 over reads its name first, and waits there until the relay is dead.
+  for (const char* name : {"16.pipe", "16.name"})
+    ASSERT_EQ(::mkfifo(dir_.file(name).c_str(), 0600), 0);
+  std::thread killer([&] {
+    const Descriptor name(::open(dir_.file("16.name").c_str(), O_WRONLY | O_CLOEXEC));
+    const std::int64_t relay = relays().front();
+    ::kill(static_cast<pid_t>(relay), SIGKILL);
+    EXPECT_TRUE(eventually([&] { return !read_stat(relay)->runs(); }));
+  });
+  outputs.attend({16, kCopy});
+  killer.join();
+  ASSERT_TRUE(write_all(pipe->get(), "later\n"));
+  EXPECT_TRUE(eventually([&] {
+    outputs.attend({kCopy});
+    return log() == "later\n";
+  })) << log();
 }
 
 TEST_F(Outputs, OfAContainerAreWhatItPrintedAlsoForTheNextRelay) {

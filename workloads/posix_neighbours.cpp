@@ -69,6 +69,15 @@ std::vector<sock_filter> packets_about(const IpAddress& ip) {
           kDrop};
 }
 
+// RFC 4862, 5.4.2: another host's probes go to a group, which a network card keeps out unless
+// asked.
+bool hear_probes(const Descriptor& listener, const Interface& interface, const IpAddress& ip) {
+  const Mac group = probe_for(ip, interface.mac).to;
+  packet_mreq wish{interface.index, PACKET_MR_MULTICAST, ETH_ALEN, {}};
+  std::copy(group.begin(), group.end(), std::begin(wish.mr_address));
+  return ::setsockopt(listener.get(), SOL_PACKET, PACKET_ADD_MEMBERSHIP, &wish, sizeof wish) == 0;
+}
+
 bool routes_ipv6(const Interface& interface) {
   const std::string path = "/proc/sys/net/ipv6/conf/" + interface.name + "/forwarding";
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
@@ -85,6 +94,7 @@ Result<Descriptor> listen_to_neighbours(const Interface& interface, const IpAddr
   const sockaddr_ll at = link_address(interface, ip.six);
   if (!listener.good() ||
       ::setsockopt(listener.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) != 0 ||
+      (ip.six && !hear_probes(listener, interface, ip)) ||
       ::bind(listener.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0) {
     return neighbours_failure(interface);
   }

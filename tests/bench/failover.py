@@ -21,6 +21,7 @@ import time
 
 import cluster as harness
 import lan
+import pacemaker
 import postgresql
 import vrrp
 
@@ -239,6 +240,7 @@ MODES = {
     "exclusive": exclusive,
     "address": address,
     "postgresql": database,
+    "pacemaker": functools.partial(pacemaker.compare, bed),
 }
 
 

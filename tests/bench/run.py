@@ -3,7 +3,7 @@
 
 By name only: failover measures work and addresses that move, against keepalived and Pacemaker, as root, in 45
 minutes; membership against serf, in 45; masters against etcd, in 25; metrics against node_exporter, in 5; health
-probes, restarts, units and an upgrade, in 6.
+probes, restarts, units and an upgrade, in 10.
 """
 import argparse
 import importlib

@@ -1,6 +1,6 @@
 """Does the Debian package do what docs/INSTALLING.md says? `./run test-systemd`, as root.
 
-Three disks begin as a small Debian 12: n1 is installed, upgraded and removed, n2 only monitors, n3 is never booted.
+Three disks begin as a small Debian: n1 is installed, upgraded and removed, n2 only monitors, n3 is never booted.
 """
 import json
 import pathlib

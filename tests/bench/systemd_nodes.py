@@ -49,15 +49,9 @@ def install_podman(disk):
     put(disk, "/etc/containers/storage.conf", STORAGE)
 
 
-def first_process(node):
-    """Its directory in this machine's /proc."""
-    nspawn = (bed.Bed.directory / node / "nspawn.pid").read_text().strip()
-    return pathlib.Path("/proc", bed.run("pgrep", "-P", nspawn, "-x", "systemd").strip())
-
-
 class SystemdNodes:
     def __init__(self):
-        self.proc = first_process("n2") / "root/proc"
+        self.proc = bed.first_process("n2") / "root/proc"
 
     @staticmethod
     def shell(script, node="n2"):
@@ -125,6 +119,6 @@ def booted(podman=False):
         for node in ("n1", "n2"):
             nodes.shell("systemd-sysusers; systemd-tmpfiles --create muster.conf; systemctl start muster", node)
         stack.callback(enter_network, stack.enter_context(open("/proc/self/ns/net", "rb")))
-        with open(first_process("n1") / "ns/net", "rb") as network:
+        with open(bed.first_process("n1") / "ns/net", "rb") as network:
             enter_network(network)
         yield nodes

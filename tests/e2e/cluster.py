@@ -51,6 +51,7 @@ class Node:
 class Cluster:
     """masters + workers nodes n1..nN; start() runs them all. Use it as a context manager."""
     busy_percent = 0  # else tests beside each other would excuse what a test has fail
+    parent = None  # of its directory; None: where temporary files go
     opened = []  # of this process, for atexit and for findings()
 
     def __init__(self, masters=3, workers=2, receivers=(), label="e2e", group_wait="100ms"):
@@ -58,7 +59,7 @@ class Cluster:
         self.hello = binary("muster-hello", "MUSTER_HELLO")
         self.network = free_network()
         self.name = f"{label}-{os.getpid()}-{free_network.count}-{time.time_ns() % 16**8:x}"
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix=f"muster-{label}-"))
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix=f"muster-{label}-", dir=self.parent))
         self.receivers = list(receivers)
         self.group_wait = group_wait
         self.nodes = {}

@@ -100,13 +100,20 @@ class Lan(harness.Cluster):
         for node in self.nodes.values():
             node.config.write_text("insecure: true\n" + self.config_text(node) + settings)
 
-    def add_host(self, name):
-        host = self.hosts[name] = Host(len(self.hosts) + 1)
+    def add_host(self, name, number=None):
+        host = self.hosts[name] = Host(number or len(self.hosts) + 1)
         self.switch.ip(f"link add {host.port} type veth peer name eth0 address {host.mac} netns {host.path}",
                        f"link set {host.port} master {BRIDGE} up")
         host.ip("link set eth0 up", f"address add {host.address}/24 dev eth0",
                 f"address add {host.address6}/64 dev eth0 nodad")
         return host
+
+    def replace_host(self, name):
+        """With one that has its addresses, and knows nothing else."""
+        old = self.hosts[name]
+        self.switch.ip(f"link delete {old.port}")
+        self.add_host(name, list(self.hosts).index(name) + 1)
+        os.close(old.namespace)
 
     def command(self, node):
         return [*self.hosts[node.name].inside, *super().command(node)]

@@ -34,6 +34,12 @@ class Database:
 
     def __init__(self, cluster, **keys):
         self.cluster = cluster
+        text = (EXAMPLES / "postgresql-group.yaml").read_text()
+        text = text.replace("/usr/local/bin/postgresql-member.sh", str(self.prepare())).replace("10.0.0.50", ADDRESS)
+        cluster.apply(json.dumps({**yaml.safe_load(text.replace("database", "worker")), **keys}))
+
+    def prepare(self):
+        """Makes the data on n4. Returns the command of a member."""
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-postgresql-"))
         shutil.chown(self.directory, "postgres")
         shutil.copy(EXAMPLES / "postgresql-member.sh", self.directory)
@@ -43,9 +49,7 @@ class Database:
         member.chmod(0o755)
         subprocess.run([member, "init", f"{lan.NETWORK}0/24"], user="postgres", cwd=self.directory, check=True,
                        env={"PATH": os.environ["PATH"], "MUSTER_NODE": "n4"})
-        text = (EXAMPLES / "postgresql-group.yaml").read_text()
-        text = text.replace("/usr/local/bin/postgresql-member.sh", str(member)).replace("10.0.0.50", ADDRESS)
-        cluster.apply(json.dumps({**yaml.safe_load(text.replace("database", "worker")), **keys}))
+        return member
 
     def close(self):
         """After the cluster."""

@@ -112,6 +112,12 @@ class Bed(Nodes):
         return {node["name"]: node["state"] for node in json.loads(self.muster("nodes", "-o", "json"))["nodes"]}
 
 
+def first_process(node):
+    """Its directory in this machine's /proc."""
+    nspawn = (Nodes.directory / node / "nspawn.pid").read_text().strip()
+    return pathlib.Path("/proc", run("pgrep", "-P", nspawn, "-x", "systemd").strip())
+
+
 def main():
     """Runs the tests of the file that calls it and sums them up."""
     result = unittest.main(verbosity=2, exit=False).result

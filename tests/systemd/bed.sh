@@ -2,6 +2,7 @@
 # bed.sh WORKDIR COMMAND ...  -- a cluster of real systemd nodes on one machine.
 #   up N              make the switch, boot n1..nN and wait until they run
 #   start|stop NODE   boot / orderly shutdown
+#   start NODE NETNS [OPTION...]   boot in that network namespace (a path), with more options for nspawn
 #   kill NODE         power cut: the link goes first (no FIN, no RST leaves), then every process
 #   sh NODE CMD...    run CMD in the node
 #   wipe              kill everything and remove it, but for WORKDIR/rootfs (rootfs.sh)
@@ -10,7 +11,7 @@
 # machine itself needs no systemd that runs, but root, systemd-container, iproute2 and procps.
 # shellcheck disable=SC2016 # what is in single quotes is for other shells
 set -euo pipefail
-[ $# -ge 2 ] || { sed -n '2,11s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# -ge 2 ] || { sed -n '2,12s/^# \{0,1\}//p' "$0"; exit 2; }
 W=$(readlink -f "$1"); cmd=$2; shift 2
 ID=b$(cksum <<<"$W" | cut -c1-5)                  # names of two beds never clash
 SW=$ID-sw
@@ -47,12 +48,12 @@ cable() {                                         # a fresh network namespace an
   ip -n "$ns" addr add "10.77.0.$i/24" dev eth0
 }
 start() {
-  local n=$1 d=$W/$1 c
+  local n=$1 d=$W/$1 network=${2:-/run/netns/$ID-$1} c
   alive "$n" && return
   mkdir -p "$d/upper/etc" "$d/work" "$d/root"
   [ -s "$d/upper/etc/machine-id" ] || tr -d - </proc/sys/kernel/random/uuid > "$d/upper/etc/machine-id"
   echo "$n" > "$d/upper/etc/hostname"
-  cable "$n"
+  [ $# -gt 1 ] || cable "$n"
   # A cgroup of its own in every hierarchy; the cgroup namespace that nspawn makes starts there.
   for c in $(cgroups); do
     mkdir -p "$c/$n"
@@ -67,9 +68,9 @@ start() {
       echo $$ > "$2/nspawn.pid"; d=$2; shift 2
       exec systemd-nspawn -q -D "$d/root" "$@"' sh "$W" "$d" \
       --machine="$ID-$n" --register=no --keep-unit --kill-signal=SIGRTMIN+4 \
-      --network-namespace-path="/run/netns/$ID-$n" --capability=CAP_NET_ADMIN,CAP_NET_RAW \
+      --network-namespace-path="$network" --capability=CAP_NET_ADMIN,CAP_NET_RAW \
       --system-call-filter="@keyring clock_adjtime" --resolv-conf=off --timezone=off --link-journal=no \
-      /bin/sh -c "$INIT" \
+      "${@:3}" /bin/sh -c "$INIT" \
       </dev/null >>"$d/console.log" 2>&1 ) &
 }
 wait_up() {                                       # until its PID 1 says running or degraded
@@ -101,7 +102,7 @@ up)
   fi
   for i in $(seq 1 "$1"); do start "n$i"; done
   for i in $(seq 1 "$1"); do wait_up "n$i"; done ;;
-start)  start "$1"; wait_up "$1" ;;
+start)  start "$@"; wait_up "$1" ;;
 stop)   if alive "$1"; then kill -RTMIN+4 "$(pid "$1")"; gone "$1" 30 || halt "$1"; unplug "$1"; fi ;;
 kill)   halt "$1" ;;
 sh)     inn "$@" ;;

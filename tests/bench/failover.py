@@ -7,14 +7,18 @@ failures in a row would engage. What befalls a node:
     cut      its cable is pulled                          drained  muster node drain
     dead     cut and killed, as without power
 
+With --systemd each is a machine with a real systemd and the shipped units, and one that is killed is dead.
+
 started: the replacement's process exists. ready: it answers GET /readyz on its port with 200.
 A new row is a function (figures, trials, say) in MODES.
 """
 import collections
+import contextlib
 import functools
 import itertools
 import pathlib
 import random
+import shutil
 import signal
 import sys
 import time
@@ -25,6 +29,9 @@ import pacemaker
 import postgresql
 import vrrp
 
+sys.path.append(str(harness.ROOT / "tests/systemd"))
+import machines  # noqa: E402
+
 LIMIT = 20.0
 SETTINGS = "failover: {flaps: 0, brake_percent: 100}\n"
 ON_WORKERS = ["role == worker"]
@@ -33,6 +40,10 @@ Copy = collections.namedtuple("Copy", "start stop node file")  # as stamps.py wr
 
 def bed():
     return lan.Lan(masters=3, workers=3, settings=SETTINGS, label="bench")
+
+
+def systemd_bed():
+    return machines.Machines(masters=3, workers=3, settings=SETTINGS, label="bench")
 
 
 def befall(cluster, fault, *names):
@@ -109,16 +120,33 @@ def answers(cluster, process):
         return False
 
 
-def replicated(fault, name, aims, figures, trials, say, with_coordinator=False):
-    """Two copies on three workers, of which one fails."""
+def a_worker(cluster):
+    return [random.choice(cluster.processes("web")).node]
+
+
+def a_worker_and_the_coordinator(cluster):
+    return [*a_worker(cluster), cluster.coordinator()]
+
+
+def the_coordinator(cluster):
+    """If it is the master without a copy, it gets that of another one first."""
+    if not cluster.processes("web", cluster.coordinator()):
+        other = cluster.processes("web")[0].node
+        befall(cluster, "drained", other)
+        cluster.wait_for(lambda: not cluster.processes("web", other), f"the copy to leave {other}", LIMIT, 0.05)
+        recover(cluster, "drained", other)
+        return the_coordinator(cluster)
+    return [cluster.coordinator()]
+
+
+def replicated(fault, name, aims, figures, trials, say, whom=a_worker, role="worker", bed=bed):
+    """Two copies on the three nodes of a role, of which one fails."""
     with bed() if fault != "killed" or lan.possible() else on_loopback() as cluster:
         cluster.start().wait_whole(30)
-        cluster.apply(cluster.spec("web", replicas=2, port=8080, constraints=ON_WORKERS))
+        cluster.apply(cluster.spec("web", replicas=2, port=8080, constraints=[f"role == {role}"]))
         cluster.wait_whole(30)
         for number in range(trials):
-            victims = [random.choice(cluster.processes("web")).node]
-            if with_coordinator:
-                victims.append(cluster.coordinator())
+            victims = whom(cluster)
             any_moment(0.2)
             known = harness.pids()
             started, ready = watch(cluster, known, 1, befall(cluster, fault, *victims))
@@ -143,11 +171,12 @@ def stamped(directory):
                   for file in directory.iterdir() if (times := file.read_text().split()))
 
 
-def exclusive(figures, trials, say):
+def exclusive(figures, trials, say, bed=bed):
     with bed() as cluster:
         directory = cluster.directory / "stamps"
         directory.mkdir()
-        command = [sys.executable, "-IS", str(pathlib.Path(__file__).resolve().with_name("stamps.py")), str(directory)]
+        program = shutil.copy(pathlib.Path(__file__).with_name("stamps.py"), cluster.directory)  # where nodes see it
+        command = [sys.executable, "-IS", program, str(directory)]
         cluster.start().wait_whole(30)
         cluster.apply(cluster.spec("only", replicas=1, exclusive=True, command=command, constraints=ON_WORKERS,
                                    port=None, readiness=None, liveness=None))
@@ -179,23 +208,29 @@ def address_trial(cluster, ip, strike, mend):
     return asker.unanswered(), asker.doubled()
 
 
-def address(figures, trials, say):
+def keepalived(cluster):
+    """(its name, its address, its period, strike, mend)"""
+    peer = vrrp.Keepalived(cluster)
+
+    def strike(fault, name):
+        return peer.drain(name) if fault == "drained" else befall(cluster, fault, name)
+
+    def mend(fault, name):
+        power(cluster, fault, name)
+        peer.restore(name, fault)
+    return "keepalived", peer.address, 1.0, strike, mend
+
+
+def address(figures, trials, say, bed=bed, peers=(keepalived,)):
     """Of two copies, one has it; so it is with keepalived, whose turn comes after each of muster's."""
     ip = f"{lan.NETWORK}50"
     with bed() as cluster:
         cluster.start().wait_whole(30)
         cluster.apply(cluster.spec("web", replicas=2, port=8080, constraints=ON_WORKERS,
                                    floatingAddress={"ip": f"{ip}/24", "interface": "eth0"}))
-        peer = vrrp.Keepalived(cluster.wait_whole(30))
-
-        def strike_peer(fault, name):
-            return peer.drain(name) if fault == "drained" else befall(cluster, fault, name)
-
-        def mend_peer(fault, name):
-            power(cluster, fault, name)
-            peer.restore(name, fault)
+        cluster.wait_whole(30)
         systems = (("address", ip, 0.2, functools.partial(befall, cluster), functools.partial(recover, cluster)),
-                   ("keepalived", peer.address, 1.0, strike_peer, mend_peer))
+                   *(peer(cluster) for peer in peers))
         for number, fault in itertools.product(range(trials), ("cut", "dead", "drained")):
             for name, its, period, strike, mend in systems:
                 any_moment(period)
@@ -209,26 +244,24 @@ def address(figures, trials, say):
 
 
 # --- PostgreSQL --------------------------------------------------------------------------------------------------
-def database(figures, trials, say):
+def database(figures, trials, say, bed=bed, example=postgresql.Database):
     """The example of a group. An insert begins every 50 ms."""
-    with bed() as cluster:
-        group = postgresql.Database(cluster.start().wait_whole(30))
-        try:
-            for number in range(trials):
-                primary = group.wait_whole()
-                with postgresql.Writer(0.05) as writer:
-                    cluster.wait_for(lambda: writer.first_after(0), "a first write", LIMIT)
-                    any_moment(0.2)
-                    at = befall(cluster, "dead", primary)
-                    gone = time.monotonic()
-                    gap = cluster.wait_for(lambda: writer.first_after(gone), "a write", LIMIT, 0.05) - at
-                figures.add("postgresql_dead_to_write", "s", gap, p99=5.0)
-                figures.add("postgresql_writes_lost", "writes", len(writer.lost()), max=0)
-                say(f"postgresql {number + 1}/{trials}: {primary} written again {gap:.3f}")
-                recover(cluster, "dead", primary)
-        finally:
-            cluster.close()
-            group.close()
+    with contextlib.ExitStack() as afterwards, bed() as cluster:
+        group = example(cluster.start().wait_whole(30))
+        afterwards.callback(group.close)
+        primary = group.wait_whole()
+        for number in range(trials):
+            with postgresql.Writer(0.05) as writer:
+                cluster.wait_for(lambda: writer.first_after(0), "a first write", LIMIT)
+                any_moment(0.2)
+                at = befall(cluster, "dead", primary)
+                gone = time.monotonic()
+                gap = cluster.wait_for(lambda: writer.first_after(gone), "a write", LIMIT, 0.05) - at
+            figures.add("postgresql_dead_to_write", "s", gap, p99=5.0)
+            say(f"postgresql {number + 1}/{trials}: {primary} written again {gap:.3f}")
+            recover(cluster, "dead", primary)
+            primary = group.wait_whole()
+            figures.add("postgresql_writes_lost", "writes", len(writer.lost()), max=0)
 
 
 MODES = {
@@ -236,11 +269,20 @@ MODES = {
     "cut": functools.partial(replicated, "cut", "worker_cut", {"median": 1.3, "p99": 2.0}),
     "frozen": functools.partial(replicated, "frozen", "worker_frozen", {"median": 1.3, "p99": 2.0}),
     "coordinator": functools.partial(replicated, "killed", "coordinator_and_worker_killed", {"p99": 2.0},
-                                     with_coordinator=True),
+                                     whom=a_worker_and_the_coordinator),
+    "one-machine": functools.partial(replicated, "killed", "coordinator_with_copy_killed", {"p99": 2.0},
+                                     whom=the_coordinator, role="master"),
     "exclusive": exclusive,
     "address": address,
     "postgresql": database,
     "pacemaker": functools.partial(pacemaker.compare, bed),
+}
+
+ON_SYSTEMD = {
+    **{mode: functools.partial(MODES[mode], bed=systemd_bed)
+       for mode in ("killed", "cut", "frozen", "coordinator", "one-machine", "exclusive")},
+    "address": functools.partial(address, bed=systemd_bed, peers=()),
+    "postgresql": functools.partial(database, bed=systemd_bed, example=machines.Database),
 }
 
 

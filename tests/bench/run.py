@@ -43,6 +43,10 @@ def listed(convert, allowed, what):
     return parse
 
 
+def modes_of(options):
+    return failover.ON_SYSTEMD if options.systemd else MODES.get(options.name, {})
+
+
 def parse_options():
     parser = argparse.ArgumentParser(prog="./run bench", description=__doc__)
     parser.add_argument("--binaries", help="where muster and muster-hello lie")
@@ -56,10 +60,14 @@ def parse_options():
                         type=listed(str, lambda mode: any(mode in modes for modes in MODES.values()), "modes"),
                         help="; ".join(f"{name}: of {', '.join(modes)}" for name, modes in MODES.items()))
     parser.add_argument("--plain", action="store_true", help="masters: without TLS, both systems")
+    parser.add_argument("--systemd", action="store_true",
+                        help="failover: on nodes with a real systemd and the shipped units, without peers")
     options = parser.parse_args()
     if options.trials is not None and options.trials < 1:
         parser.error("--trials: at least 1")
-    modes = MODES.get(options.name, {})
+    if options.systemd and options.name != "failover":
+        parser.error("--systemd is for failover")
+    modes = modes_of(options)
     if not set(options.only or []) <= set(modes):
         parser.error(f"--only: {options.name} has the modes {', '.join(modes) or '(none)'}")
     if options.nodes and options.name != "membership":
@@ -79,7 +87,7 @@ def measure(options):
         return metrics.measure(say, options.trials, options.only)
     figures = Figures()
     if options.name in ("failover", "health"):
-        modes = MODES[options.name]
+        modes = modes_of(options)
         parts = [modes[mode] for mode in options.only or modes]
     else:
         parts = [importlib.import_module(name).run for name in ([options.name] if options.name else NAMES)]

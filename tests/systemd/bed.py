@@ -47,12 +47,17 @@ class Nodes(unittest.TestCase):
         return run(HERE / "bed.sh", cls.directory, *command, **options)
 
     @classmethod
+    def missing_libraries(cls, *binaries):
+        """Paths of those that they need and the small system lacks."""
+        needed = map(pathlib.Path, re.findall(r"=> (/\S+)", run("ldd", *binaries)))
+        paths = {str(library.parent.resolve() / library.name) for library in needed}  # /lib is a link
+        return sorted(path for path in paths if not (cls.directory / "rootfs" / path[1:]).exists())
+
+    @classmethod
     def copy_libraries(cls, binary, disk):
-        for library in map(pathlib.Path, re.findall(r"=> (/\S+)", run("ldd", binary))):
-            place = str(library.parent.resolve() / library.name)[1:]  # /lib is a link
-            if not (cls.directory / "rootfs" / place).exists():
-                (disk / place).parent.mkdir(parents=True, exist_ok=True)
-                shutil.copy(library, disk / place)
+        for path in cls.missing_libraries(binary):
+            (disk / path[1:]).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(path, disk / path[1:])
 
     def runs(self, node, pid):
         return subprocess.run([HERE / "bed.sh", self.directory, "sh", node, "test", "-d", f"/proc/{pid}"],

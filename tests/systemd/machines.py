@@ -1,0 +1,163 @@
+"""How do the trials of a Lan run under a real systemd? Its hosts boot (bed.sh), and the shipped units run muster.
+
+All nodes see the cluster's directory. One that is killed has lost its power: nothing leaves it any more, and it
+boots again with a new network stack. But what it wrote without fsync survives.
+"""
+import concurrent.futures
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import sysconfig
+import time
+
+import bed
+import cluster as harness
+import lan
+import postgresql
+
+HELLO, MEMBER = "/usr/local/bin/muster-hello", "/usr/local/bin/postgresql-member.sh"
+FIRST_BOOT = "systemd-sysusers; systemd-tmpfiles --create muster.conf; systemctl enable --quiet --now muster"
+
+
+def lent():
+    """What workers see of this machine, to run Python and PostgreSQL. The query of pg_rewind is compiled with LLVM."""
+    if not (postgresql.PROGRAMS / "postgres").exists():
+        raise harness.Broken("PostgreSQL is not there: ./run deps installs it")
+    programs = [sys.executable, postgresql.PROGRAMS / "postgres", postgresql.PROGRAMS / "psql",
+                *postgresql.PROGRAMS.parent.glob("lib/llvmjit.so")]
+    return [sys.executable, sysconfig.get_path("stdlib"), "/usr/lib/postgresql", "/usr/share/postgresql",
+            *bed.Nodes.missing_libraries(*programs)]
+
+
+class Agent:
+    """The main process of a node's muster.service, with what a Cluster asks of a Popen."""
+    returncode = None
+
+    def __init__(self, process):
+        self.process = os.open(process, os.O_DIRECTORY)
+
+    def send_signal(self, number):
+        signal.pidfd_send_signal(self.process, number)
+
+    def poll(self):
+        try:
+            self.send_signal(0)
+        except ProcessLookupError:
+            self.returncode = "unknown"
+        return self.returncode
+
+
+class Machines(lan.Lan):
+    """One at a time in a MUSTER_BED."""
+    busy_percent = 80  # as shipped
+    parent = "/run"  # a node empties its /tmp when it boots
+
+    def __init__(self, **keys):
+        if os.geteuid() != 0:
+            raise harness.Broken("only root can boot nodes with systemd")
+        bed.Nodes.bed("wipe")  # after a run that was killed
+        bed.run(bed.HERE / "rootfs.sh", bed.Nodes.directory)
+        self.lent, self.booted = lent(), set()
+        super().__init__(**keys)
+        for node in self.nodes.values():
+            self.install(node, self.disk(node.name))
+        self.hello = HELLO
+
+    @staticmethod
+    def disk(name):
+        return bed.Nodes.directory / name / "upper"
+
+    def config_text(self, node, **changes):
+        return super().config_text(node, **{"data_dir": "/var/lib/muster", **changes})
+
+    def install(self, node, disk):
+        bed.run(bed.ROOT / "run", "install", disk)
+        files = {"/etc/muster/muster.yaml": node.config, HELLO: self.hello,
+                 MEMBER: disk / "usr/share/doc/muster/postgresql-member.sh"}
+        for path, source in files.items():
+            (disk / path[1:]).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(source, disk / path[1:])
+        (disk / MEMBER[1:]).chmod(0o755)
+        for program in (bed.BINARY, self.hello):
+            bed.Nodes.copy_libraries(program, disk)
+
+    @staticmethod
+    def shell(name, script):
+        return bed.Nodes.bed("sh", name, "sh", "-ec", script)
+
+    def boot(self, name):
+        mounts = [] if self.nodes[name].master else [f"--bind-ro={path}" for path in self.lent]
+        bed.Nodes.bed("start", name, self.hosts[name].path, f"--bind={self.directory}", *mounts)
+        script = "" if name in self.booted else f"{FIRST_BOOT}\n"
+        self.booted.add(name)
+        pid = self.shell(name, script + "systemctl show --value --property=MainPID muster").strip()
+        if pid == "0":
+            raise harness.Broken(f"muster.service does not run\n{self.tail(name, lines=40)}")
+        self.nodes[name].agent = Agent(bed.first_process(name) / "root/proc" / pid)
+        self.nodes[name].wanted = True
+
+    def start(self, *names):
+        """Boots those named, or all, that are off. Returns when their agents run."""
+        off = [name for name in names or self.nodes if not self.nodes[name].agent]
+        for name in self.booted.intersection(off):
+            bed.Nodes.bed("kill", name)  # waits for its last process
+            self.replace_host(name)
+        with concurrent.futures.ThreadPoolExecutor(len(self.nodes)) as threads:
+            list(threads.map(self.boot, off))
+        return self
+
+    def plug(self, name):
+        """One that is off gets its cable when it boots."""
+        if self.nodes[name].agent:
+            super().plug(name)
+
+    def kill_node(self, *names):
+        """What `bed.sh kill` does, without a program in between, whose start would be measured."""
+        running = [self.nodes[name] for name in names if self.nodes[name].agent]
+        groups = [(bed.Nodes.directory / node.name / "cg2").read_text().strip() for node in running]
+        at = time.monotonic(), time.time()
+        for node in running:
+            self.cut(node.name)
+        for node, group in zip(running, groups):
+            pathlib.Path(group, "cgroup.kill").write_text("1")
+            os.close(node.agent.process)
+            node.agent, node.wanted = None, False
+        return at
+
+    def fetch_logs(self):
+        """From the journals, also of nodes that are off."""
+        for node in self.nodes.values():
+            with open(node.log, "wb") as log:
+                subprocess.run(["journalctl", "--directory", self.disk(node.name) / "var/log/journal", "--merge",
+                                "--output=short-precise", "--unit=muster*"], stdout=log, stderr=log, check=False)
+
+    def tail(self, *names, lines=12):
+        self.fetch_logs()
+        return super().tail(*names, lines=lines)
+
+    def close(self):
+        if self not in harness.Cluster.opened:
+            return
+        with contextlib.ExitStack() as then:
+            then.callback(super().close)
+            then.callback(bed.Nodes.bed, "wipe")
+            self.kill_node(*self.nodes)
+            self.fetch_logs()
+
+
+class Database(postgresql.Database):
+    """Set up as FAILOVER.md says: each member has its data on its node's own disk."""
+
+    def prepare(self):
+        for node in self.cluster.nodes.values():
+            if not node.master:
+                self.cluster.shell(node.name, "useradd --system --create-home --home-dir /var/lib/postgresql postgres")
+        self.cluster.shell("n4", f"cd /; runuser -u postgres -- env -i PATH=/usr/bin {MEMBER} init {lan.NETWORK}0/24")
+        return MEMBER
+
+    def close(self):
+        """The data goes with the nodes."""

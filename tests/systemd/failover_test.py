@@ -1,0 +1,59 @@
+#!/usr/bin/python3
+"""Do work and addresses move under the shipped units, and never exist twice? A trial of each of the bench's kinds.
+
+No time is judged but the limit of a trial, 20 s.
+"""
+import contextlib
+import functools
+import sys
+import unittest
+
+import bed
+
+sys.path += [str(bed.HERE.parent / "bench"), str(bed.HERE.parent / "e2e")]
+import failover  # noqa: E402
+import machines  # noqa: E402
+from figures import Figures  # noqa: E402
+
+
+class Failover(unittest.TestCase):
+    """Three masters and three workers for all."""
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = failover.systemd_bed()
+        cls.addClassCleanup(cls.cluster.close)
+
+    def trial(self, mode, **keys):
+        """The largest value of each figure."""
+        figures = Figures()
+        failover.ON_SYSTEMD[mode](figures, 1, print, bed=lambda: contextlib.nullcontext(self.cluster.restore()), **keys)
+        return {name: row["max"] for name, row in figures.summaries().items()}
+
+    def test_a_worker_loses_its_power(self):
+        self.assertIn("worker_killed_to_ready", self.trial("killed"))
+
+    def test_a_worker_is_cut_off(self):
+        self.assertIn("worker_cut_to_ready", self.trial("cut"))
+
+    def test_an_agent_is_frozen(self):
+        self.assertIn("worker_frozen_to_ready", self.trial("frozen"))
+
+    def test_the_coordinator_dies_with_a_copy(self):
+        self.assertIn("coordinator_with_copy_killed_to_ready", self.trial("one-machine"))
+
+    def test_exclusive_copies_never_overlap(self):
+        self.assertEqual(self.trial("exclusive")["exclusive_overlaps"], 0)
+        holder = self.cluster.wait_for(lambda: self.cluster.instances("only")[0]["node"], "a copy")
+        self.assertEqual(self.cluster.node_records()[holder]["fencers"], ["systemd"])
+
+    def test_an_address_is_never_answered_by_two(self):
+        self.assertEqual(self.trial("address")["address_answered_by_two"], 0)
+
+    def test_postgresql_loses_no_write(self):
+        patient = functools.partial(machines.Database, lease="4s")  # a busy machine shall not depose the next primary
+        self.assertEqual(self.trial("postgresql", example=patient)["postgresql_writes_lost"], 0)
+        self.assertIn("pg_rewind: Done!", self.cluster.muster("logs", "db").stdout)
+
+
+if __name__ == "__main__":
+    bed.main()

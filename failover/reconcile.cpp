@@ -38,12 +38,6 @@ const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision
   return record.spec;
 }
 
-std::optional<IpAddress> floating_ip(const WorkloadSpec& spec) {
-  const auto prefix =
-      spec.floating_address ? parse_prefix(spec.floating_address->ip) : std::nullopt;
-  return prefix ? std::optional(prefix->ip) : std::nullopt;
-}
-
 std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Placements& copies,
                                             const CopiesBy* by_workload) {
   std::vector<rpc::Assignment> items;

@@ -4,13 +4,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "base/cluster_state.h"
 #include "base/command.h"
-#include "base/ip_address.h"
 #include "base/rpc.h"
 #include "failover/copies_by.h"
 
@@ -21,9 +19,6 @@ inline constexpr std::string_view kAdopted = "adopted";
 
 // What copies of this revision run, as far as that is known.
 [[nodiscard]] const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision);
-
-// Without the length of its prefix; nothing: it has none.
-[[nodiscard]] std::optional<IpAddress> floating_ip(const WorkloadSpec& spec);
 
 // Everything that the node of these copies must run or stop: its whole list, ordered by instance.
 // An agent stops what it runs and does not find here. The spec counts only when the agent sees the

@@ -14,7 +14,8 @@ HERE=${MUSTER_ADDRESS:-}
 
 ask() { psql -XAtq -h "$1" -c "$2"; }
 is_primary() { [ "$(ask "$1" 'select pg_is_in_recovery()' 2>/dev/null)" = f ]; }
-source_at() { echo "host=$1 application_name=member connect_timeout=2"; }
+# Without the last setting a standby stays with a dead primary for seconds, and commits of the next one wait for it.
+source_at() { echo "host=$1 application_name=member connect_timeout=2 tcp_user_timeout=1500"; }
 
 # How far a server is, as a text that sorts so: its timeline and its place in the log. A standby knows that
 # only when it has read all of the log on its own disk, and asks for more.

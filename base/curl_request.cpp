@@ -8,14 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-
 #include "base/error.h"
 #include "base/hosts.h"
 #include "base/ip_address.h"
 #include "base/posix_route.h"
+#include "base/posix_socket.h"
 #include "base/version.h"
 
 namespace muster {
@@ -220,10 +217,9 @@ int CurlRequest::on_socket(void* self, curl_socket_t made, curlsocktype /*purpos
     return one.first == "Connection" && one.second == "close";
   });
   if (closes && asked.unix_socket.empty() && asked.url.starts_with("http:")) {
-    // tcp(7): the request ends the handshake, which saves both sides a packet. But the answer is
-    // acknowledged 40 ms late, too: who writes it in parts waits for that, unless it closes.
-    const int off = 0;
-    ::setsockopt(made, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
+    // It saves both sides a packet. But the answer is acknowledged 40 ms late, too: who writes it
+    // in parts waits for that, unless it closes.
+    delay_acknowledgements(made);
   }
   return CURL_SOCKOPT_OK;
 }

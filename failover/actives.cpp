@@ -68,7 +68,7 @@ std::string why_give_way(const ClusterState& state, const WorkloadRecord& record
 }  // namespace
 
 Succession succession(const ClusterState& state, const WorkloadRecord& record,
-                      const Placements& copies) {
+                      const Placements& copies, WallTime at) {
   const std::string preferred = record.spec.group ? record.spec.group->prefer : "";
   const auto rank = [&](const Placement* copy) {
     return std::tuple(copy->failed_promotions, vacated(state, *copy),
@@ -86,13 +86,13 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
     if (best == nullptr || rank(copy) < rank(best)) best = copy;
   }
   const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
-  // So the first active one is not whichever wins the race of their starts.
   if (active == nullptr && awaited != nullptr) {
     if (awaited->node == preferred) {
       return {{}, "the copy on " + preferred + ", which is preferred, starts"};
     }
-    if (best != nullptr && rank(awaited) < rank(best)) {
-      return {{}, instance_text(*awaited) + ", which is first in line, starts"};
+    const WallTime until = awaited->placed_at + kFirstInLineFor;
+    if (best != nullptr && rank(awaited) < rank(best) && at >= awaited->placed_at && at < until) {
+      return {{}, instance_text(*awaited) + ", which is first in line, starts", until};
     }
   }
   if (best == nullptr && active == nullptr) {

@@ -4,6 +4,7 @@
 // the one before has been demoted or has ended.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 
@@ -16,7 +17,12 @@ namespace muster::failover {
 struct Succession {
   std::optional<Activate> activate{};  // nothing: it stays as it is
   std::string wait{};                  // why no copy is active, for people; empty: one is
+  WallTime again{};                    // as Plan::again
 };
+
+// While none is active, a better candidate is waited for so long after it was placed: the first
+// active one is then not whichever wins a race. The preferred one for as long as it starts.
+inline constexpr std::chrono::seconds kFirstInLineFor{10};
 
 // The active one stays while it is ready, and else as long as there is no candidate: a ready
 // standby. It gives way in order (Activate::forced is false) when its node is vacated, when it is
@@ -24,6 +30,6 @@ struct Succession {
 // the fewest promotions; then is of the wanted revision; is the preferred one; is the oldest.
 // `copies`: all of the workload. Pre: has_active(record.spec).
 [[nodiscard]] Succession succession(const ClusterState& state, const WorkloadRecord& record,
-                                    const Placements& copies);
+                                    const Placements& copies, WallTime at);
 
 }  // namespace muster::failover

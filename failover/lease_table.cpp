@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/floating_ip.h"
 #include "failover/lease.h"
 #include "failover/reconcile.h"
 

@@ -185,7 +185,8 @@ std::string Planning::activate(const WorkloadRecord& record) {
   if (!has_active(spec) || beside_.version < Activate::kKind.since) return "";
   if (spec.replicas == 0 && !spec.on_every_node) return "";
   const Placements& copies = occupancy_.copies_of(spec.name);
-  Succession next = succession(before_, record, copies);
+  Succession next = succession(before_, record, copies, at_);
+  if (next.again != WallTime{}) look_again(next.again);
   if (!next.activate) return std::move(next.wait);
   Activate& wanted = *next.activate;
   for (const Placement* copy : copies) {

@@ -1,13 +1,11 @@
 #include "workloads/sd_lease_unit.h"
 
-#include <cstddef>
 #include <cstdlib>
 #include <string>
-#include <string_view>
 
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <systemd/sd-daemon.h>
+
+#include "base/posix_socket.h"
 
 namespace muster::workloads {
 
@@ -20,17 +18,7 @@ void promise_systemd(Duration time) {
   const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(time).count();
   const std::string lines = "WATCHDOG_USEC=" + std::to_string(micros) + "\nWATCHDOG=1";
   const char* const named = ::secure_getenv("NOTIFY_SOCKET");
-  const std::string_view name = named == nullptr ? "" : named;
-  sockaddr_un to{};
-  if (name.empty() || name.size() > sizeof to.sun_path) return;
-  to.sun_family = AF_UNIX;
-  name.copy(to.sun_path, name.size());
-  if (name.front() == '@') to.sun_path[0] = '\0';  // unix(7): an abstract one
-  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
-  const Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  // When it is lost, the promise before this one holds.
-  ::sendto(socket.get(), lines.data(), lines.size(), MSG_NOSIGNAL,
-           reinterpret_cast<const sockaddr*>(&to), size);
+  if (named != nullptr) offer_datagram(named, lines);  // when it is lost, the one before holds
 }
 
 }  // namespace muster::workloads

@@ -1,7 +1,7 @@
 // The part of Master that stands behind the coordinator's leases, and gives its office up in time.
 #include "agent/core/master.h"
+#include "base/floating_ip.h"
 #include "base/quantity.h"
-#include "failover/reconcile.h"
 
 namespace muster::agent {
 namespace {
@@ -24,7 +24,7 @@ bool Master::on_confirmed(std::uint64_t read, bool leads) {
 }
 
 Status Master::check_lease(const WorkloadSpec& spec) const {
-  const std::optional<IpAddress> ip = failover::floating_ip(spec);
+  const std::optional<IpAddress> ip = floating_ip(spec);
   if (ip && ip == options_.own_address) {
     return fail(Code::Conflict, "floatingAddress: " + ip->text() +
                                     " is the address of the coordinator: take another");

@@ -2,9 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/ip_address.h"
+#include "base/floating_ip.h"
 #include "base/quantity.h"
-#include "failover/reconcile.h"
 #include "failover/state/applying.h"
 
 namespace muster::failover {

@@ -108,6 +108,8 @@ TEST_F(GroupPlanTest, MembersShareNoNodeAndOneIsMadeActiveWhenItIsReady) {
             "n1: instance 1 of db is there, and the members of a group share no node");
   EXPECT_TRUE(waits("db", "no copy is ready to be made active"));
   is(2, Phase::Ready);
+  EXPECT_EQ(turn().again, wall + 10s) << "instance 1 is first in line";
+  wall += 10s;
   turn();
   EXPECT_EQ(active(), 2U);
   EXPECT_TRUE(waits("db", "instance 2 on n2 is being made active"));

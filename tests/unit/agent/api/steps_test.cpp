@@ -49,7 +49,7 @@ TEST_F(Steps, OfAnExclusiveCopyThatIsMovedBehindABrake) {
       "1000 instance 1 of db on n1 placed: room\n"
       "  n2: 1 % more reserved\n"
       "7 instance 1: a quorum of the masters has committed that\n"
-      "2993 n2 accuses n1\n"
+      "2993 n1: n2 accuses n1\n"
       "1000 n1 failed: confirmed by n3\n"
       "1000 the brake is engaged: 1 of 2 failed\n"
       "1000 the brake is released\n"

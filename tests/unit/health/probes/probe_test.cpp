@@ -107,19 +107,18 @@ TEST_F(ProbeTest, ThousandsThatBeganTogetherAreAskedAllOverThePeriod) {
   EXPECT_LT(*std::max_element(asked.begin(), asked.end()), 200);
 }
 
-TEST_F(ProbeTest, ThousandsWakeTheirAgent25TimesASecondAndEachKeepsItsPeriod) {
+TEST_F(ProbeTest, ThousandsWakeTheirAgent5TimesASecondAndEachKeepsItsPeriod) {
   std::set<Duration> moments;  // of the period
   for (int copy = 0; copy < 5000; ++copy) {
     make(ProbeRole::Liveness, spec(), true);
     answer({true});
     ASSERT_LE(probe->deadline(), now + seconds(10));
-    ASSERT_GT(probe->deadline(), now + milliseconds(9960));
+    ASSERT_GT(probe->deadline(), now + milliseconds(9800));
     answer({true});
     ASSERT_EQ(probe->deadline(), now + seconds(10));
     moments.insert((now - Instant{}) % seconds(10));
   }
-  EXPECT_LE(moments.size(), 250U);
-  EXPECT_GT(moments.size(), 225U);
+  EXPECT_EQ(moments.size(), 50U);
 }
 
 TEST_F(ProbeTest, ACheckThatIsLateOrMadeAgainLeavesTheNextOnesWhereTheyWere) {

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Measures what muster promises. Without a name: a part of failover, coordinator, idle and adoption.
 
-By name only: failover measures work and addresses that move, against keepalived and Pacemaker, as root, in 45
+By name only: failover measures work and addresses that move, against keepalived and Pacemaker, as root, in 50
 minutes; membership against serf, in 45; masters against etcd, in 25; metrics against node_exporter, in 5; health
 probes, restarts, units and an upgrade, in 10.
 """

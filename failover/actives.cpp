@@ -105,15 +105,16 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
                              : !trouble.empty() ? instance_text(*active) + " " + trouble
                              : best != nullptr  ? why_give_way(state, record, *active, *best)
                                                 : "";
-  if (reason.empty()) {
+  if (active != nullptr && reason.empty()) {
     const InstanceStatus& status = active->status;
     if (status.standing == Standing::Active) return {};
     return {{},
             instance_text(*active) + " is being made active" +
                 (status.why.empty() ? "" : ": " + status.why)};
   }
-  Activate activate{best->instance, reason,
-                    !trouble.empty() && (active->lost || active->wanted == Wanted::Run)};
+  Activate activate{
+      best->instance, reason,
+      active != nullptr && !trouble.empty() && (active->lost || active->wanted == Wanted::Run)};
   for (const Placement* copy : copies) {
     constexpr std::size_t kGroundsMax = 16;
     if (copy == best || copy == active || activate.grounds.size() == kGroundsMax) continue;

@@ -32,7 +32,7 @@ std::set<NodeName> Assigning::follow(const ClusterState& state) {
       if (is != nullptr) index->add(is->second);
     }
     if (was != nullptr && is != nullptr && assigned(was->second) == assigned(is->second)) return;
-    concerns((is != nullptr ? is : was)->second);
+    if (const auto* copy = is != nullptr ? is : was) concerns(copy->second);
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
     const NodeName& name = (is != nullptr ? is : was)->first;

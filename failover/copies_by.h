@@ -31,9 +31,9 @@ class CopiesBy {
   }
 
   [[nodiscard]] const Placements& of(const std::string& name) const {
-    static const Placements kNone;
+    static const Placements none;
     const Placements* found = lists_.find(name);
-    return found == nullptr ? kNone : *found;
+    return found == nullptr ? none : *found;
   }
   void add(const Placement& copy) {
     Placements& list = lists_[copy.*key_];

@@ -93,7 +93,7 @@ void Planning::plan_for(const WorkloadRecord& record) {
 bool Planning::decide(CommandBody body, const Placements& changes) {
   auto& about = state_.placements;
   for (const Placement* copy : changes) about.put(copy->instance, *copy);
-  const Placements were = changes;  // which may be a list of occupancy_
+  const Placements were(changes.begin(), changes.end());  // which may be a list of occupancy_
   Command command{std::move(body), at_, {}};
   const bool fits = apply(state_, state_.index, command).has_value();
   if (fits) out_.commands.push_back(std::move(command.body));

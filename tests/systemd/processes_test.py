@@ -30,7 +30,12 @@ class Processes(bed.Bed):
         print(f"systemd-analyze security of a node that takes workloads: {exposure}")
         self.assertLessEqual(float(exposure), 4.0)
         # A user's setuid program, and a container of their own.
-        free = "passwd --status; unshare --map-root-user --mount --pid --fork id"
+        # With a /proc of its own, unless the node lets no user have that, as systemd-nspawn of Debian 13.
+        container = "unshare --map-root-user --mount-proc --pid --fork id"
+        if "uid=0" not in self.shell(f"runuser -u nobody -- {container} || true"):
+            print("this node lets no user mount /proc")
+            container = container.replace("--mount-proc", "--mount")
+        free = f"passwd --status; {container}"
         self.place("free", f"{free}; ulimit -n; ls /var/lib/muster; echo the end >/dev/stderr; exec sleep 1d",
                    user="nobody", postStart=["sh", "-ec", free],
                    readiness={"exec": {"command": ["sh", "-ec", free]}, "periodSeconds": 0.5, "timeoutSeconds": 10})

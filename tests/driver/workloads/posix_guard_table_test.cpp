@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/driver/temp_dir.h"
 #include "workloads/posix_overdue.h"
 #include "workloads/protobuf_launch.h"
 
@@ -20,6 +21,15 @@ ProcessStart guarded_sleeper() {
   start.command = {"sleep", "60"};
   start.output = STDERR_FILENO;
   return start;
+}
+
+// Returns when its exec is over, so that it is found by these variables.
+Process marked_sleeper(std::map<std::string, std::string> env) {
+  ProcessStart start = guarded_sleeper();
+  start.env = std::move(env);
+  const Process process = start_process(start).value();
+  EXPECT_TRUE(eventually([&] { return !find_by_environment(start.env).empty(); }));
+  return process;
 }
 
 // Keepers of this version read what every later agent writes.
@@ -68,14 +78,10 @@ TEST(GuardedStart, NoProgramBeginsAfterItsTimeAlsoThroughTheLauncher) {
 TEST(OverdueCopies, FindsACopyWhosePidNobodyToldAndNotThatOfAnotherAgent) {
   const std::string cluster = "overdue-" + std::to_string(::getpid());
   const auto begin = [&](const char* agent) {
-    ProcessStart start = guarded_sleeper();
-    start.env = {{"MUSTER_CLUSTER", cluster},
-                 {"MUSTER_NODE", "n"},
-                 {"MUSTER_INSTANCE_ID", "7"},
-                 {"MUSTER_AGENT_ID", agent}};
-    const Process process = start_process(start).value();
-    while (find_by_environment(start.env).empty()) ::usleep(1000);  // its exec is not over yet
-    return process;
+    return marked_sleeper({{"MUSTER_CLUSTER", cluster},
+                           {"MUSTER_NODE", "n"},
+                           {"MUSTER_INSTANCE_ID", "7"},
+                           {"MUSTER_AGENT_ID", agent}});
   };
   const Process own = begin("a");
   const Process stranger = begin("b");
@@ -94,11 +100,7 @@ TEST(OverdueCopies, FindsACopyWhosePidNobodyToldAndNotThatOfAnotherAgent) {
 TEST(OverdueCopies, KillsThePromotionOfThatCopyAlone) {
   const std::string agent = "promotes-" + std::to_string(::getpid());
   const auto begin = [&](const char* instance) {
-    ProcessStart start = guarded_sleeper();
-    start.env = {{"MUSTER_AGENT_ID", agent}, {kPromotingVariable, instance}};
-    const Process process = start_process(start).value();
-    while (find_by_environment(start.env).empty()) ::usleep(1000);  // its exec is not over yet
-    return process;
+    return marked_sleeper({{"MUSTER_AGENT_ID", agent}, {kPromotingVariable, instance}});
   };
   const Process own = begin("7");
   const Process other = begin("8");

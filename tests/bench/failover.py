@@ -103,21 +103,13 @@ def watch(cluster, known, wanted, started_at):
             if len(found) == wanted:
                 started = time.monotonic() - started_at
         if len(found) == wanted:
-            waiting = [p for p in found.values() if not answers(cluster, p)]
+            waiting = [p for p in found.values() if not lan.serves(cluster.nodes[p.node].address)]
             if not waiting:
                 ready = time.monotonic() - started_at
                 return started, ready
         harness.pause(0.002)
     raise harness.Failure(f"{len(found)} of {wanted} replacements within {LIMIT:g} s\n"
                           + cluster.summary() + cluster.tail())
-
-
-def answers(cluster, process):
-    try:
-        return harness.request(cluster.nodes[process.node].address, "GET", "/readyz", port=8080,
-                               timeout=0.2).status == 200
-    except OSError:
-        return False
 
 
 def a_worker(cluster):

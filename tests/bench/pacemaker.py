@@ -12,6 +12,7 @@ import time
 from xml.etree import ElementTree
 
 import cluster as harness
+import lan
 
 MOST_TRIALS, LIMIT, PORT = 10, 120.0, 8080
 HOSTS = ("p1", "p2", "p3")
@@ -143,12 +144,7 @@ class Pacemaker:
 
 
 def serving(cluster, names):
-    def answers(name):
-        try:
-            return harness.request(cluster.hosts[name].address, "GET", "/readyz", port=PORT, timeout=0.2).status == 200
-        except OSError:
-            return False
-    return list(filter(answers, names))
+    return [name for name in names if lan.serves(cluster.hosts[name].address)]
 
 
 def trial(cluster, names, period, context):

@@ -44,6 +44,14 @@ def new_namespace():
         os.close(before)
 
 
+def serves(address):
+    """Whether muster-hello is ready there, on port 8080."""
+    try:
+        return harness.request(address, "GET", "/readyz", port=8080, timeout=0.2).status == 200
+    except OSError:
+        return False
+
+
 def possible():
     tried = new_namespace()
     if tried is not None:

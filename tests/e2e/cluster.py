@@ -8,6 +8,7 @@ MUSTER_BINARY chooses the agent, MUSTER_HELLO the service, MUSTER_TIME_SCALE str
 deadline (sanitizers), MUSTER_KEEP_LOGS=1 leaves the work directory behind.
 """
 import atexit
+import contextlib
 import json
 import os
 import pathlib
@@ -43,6 +44,14 @@ class Node:
 
     def alive(self):
         return self.agent is not None and self.agent.poll() is None
+
+    def of_logs(self, ask):
+        """ask(path) of each file with output of its copies, but of none that is rotated away."""
+        answers = []
+        for path in (self.data / "logs").glob("*.log*"):
+            with contextlib.suppress(FileNotFoundError):
+                answers.append(ask(path))
+        return answers
 
     def __repr__(self):
         return self.name

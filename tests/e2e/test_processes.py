@@ -204,20 +204,13 @@ class Outputs(OneNode):
     def test_a_burst_stays_within_its_bound_and_goes_on_without_the_agent(self):
         self.run_copy("noisy", ["/bin/sh", "-c",
                                 "i=0; while :; do seq $i $((i+9999)); i=$((i+10000)); done"])
-        logs = self.node.data / "logs"
         largest = 0
 
         def sample(seconds):
             nonlocal largest
             end = time.monotonic() + seconds
             while time.monotonic() < end:
-                sizes = []
-                for path in logs.glob("*.log*"):
-                    try:
-                        sizes.append(path.stat().st_size)
-                    except FileNotFoundError:
-                        pass  # it was renamed
-                largest = max(largest, sum(sizes))
+                largest = max(largest, sum(stat.st_size for stat in self.node.of_logs(os.stat)))
         sample(0.5)
         self.cluster.kill_agent("n1")
         newest = self.newest()
@@ -231,8 +224,8 @@ class Outputs(OneNode):
         self.assertEqual(kept, list(range(kept[0], kept[0] + len(kept))))
 
     def newest(self):
-        newest = max((self.node.data / "logs").glob("*.log"), key=lambda path: path.stat().st_mtime)
-        return newest.stat().st_mtime_ns
+        stats = self.cluster.wait_for(lambda: self.node.of_logs(os.stat), "a file of output")
+        return max(stat.st_mtime_ns for stat in stats)
 
     def test_why_a_job_failed_can_be_read_until_its_time_is_over(self):
         copy = self.run_copy("migrate", ["/bin/sh", "-c", "echo cannot lock table; exit 3"],

@@ -111,10 +111,10 @@ class Live(ReloadCase):
     def test_whether_workloads_are_taken_and_what_they_may_print(self):
         self.take("logs: {max_bytes: 1KiB, keep: 1}\n", "logs.max_bytes", "logs.keep", name="n2")
         self.cluster.apply(CHATTER)
-        logs = self.cluster.nodes["n2"].data / "logs"
-        self.cluster.wait_for(lambda: any("5000" in file.read_text() for file in logs.glob("*.log")),
+        node = self.cluster.nodes["n2"]
+        self.cluster.wait_for(lambda: any(node.of_logs(lambda file: "5000" in file.read_text())),
                               "the last line", 20)
-        self.assertLessEqual(sum(file.stat().st_size for file in logs.glob("*.log*")), 2 * 1024)
+        self.assertLessEqual(sum(node.of_logs(lambda file: file.stat().st_size)), 2 * 1024)
         self.cluster.wait_for(lambda: self.cluster.settled("talk"), "it to be ready", 20)
         self.take("allow_workloads: false\n", "logs.max_bytes", "logs.keep", "allow_workloads", name="n2")
         self.cluster.wait_for(lambda: not self.cluster.node_records()["n2"]["takes_workloads"],
@@ -123,7 +123,7 @@ class Live(ReloadCase):
         self.cluster.wait_for(lambda: not self.cluster.processes("talk"), "it to end", 20)
         self.take("logs: {keep_ended: 0s, max_ended_bytes: 0}\n",
                   "logs.keep_ended", "logs.max_ended_bytes", "allow_workloads", name="n2")
-        self.cluster.wait_for(lambda: not list(logs.glob("*.log*")), "what it printed to be removed", 30, 0.1)
+        self.cluster.wait_for(lambda: not node.of_logs(str), "what it printed to be removed", 30, 0.1)
 
     def test_how_an_agent_goes_and_how_long_it_is_remembered(self):
         self.take("leave_on_terminate: true\n", "leave_on_terminate", name="n2")

@@ -22,6 +22,7 @@ namespace {
 
 // Programs go on while a relay is replaced.
 constexpr int kPipeBytes = 256 * 1024;
+constexpr mode_t kPipeMode = 0666;
 constexpr std::string_view kConmonLine = "\n\nconmon\n";
 constexpr std::size_t kNameBytesMax = 4096;
 
@@ -37,6 +38,17 @@ Descriptor unread(const std::string& path) {
   const bool free = pipe.good() && ::fstat(pipe.get(), &info) == 0 && S_ISFIFO(info.st_mode) &&
                     ::flock(pipe.get(), LOCK_EX | LOCK_NB) == 0;
   return free ? std::move(pipe) : Descriptor();
+}
+
+// Whether there is a pipe as open() makes it, which nobody has open for reading or for writing.
+bool is_idle_pipe(const std::string& path) {
+  struct stat info {};
+  if (::lstat(path.c_str(), &info) != 0 || info.st_mode != (S_IFIFO | kPipeMode)) return false;
+  const Descriptor writing(::open(path.c_str(), O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
+  if (writing.good() || errno != ENXIO) return false;  // ENXIO: it has no reader
+  const Descriptor reading = unread(path);
+  char byte = 0;
+  return reading.good() && ::read(reading.get(), &byte, 1) == 0;  // 0: nor a writer
 }
 
 Descriptor open_pipe_of(const std::string& log_path) {
@@ -78,12 +90,15 @@ Result<Descriptor> PosixOutputs::open(InstanceId instance, const std::string& wo
   if (Status named = write_name(instance, text); !named) {
     return tl::unexpected<Error>(named.error());
   }
-  // A new one each time: what an earlier process left may still write into the one before.
+  // A new one where what an earlier process left may still write into the one before. Else that
+  // serves again: a change of the directory waits for the disk while that is busy.
   const std::string pipe = path(instance, ".pipe");
-  release_writer(pipe);
-  ::unlink(pipe.c_str());
-  if (::mkfifo(pipe.c_str(), 0600) != 0 || ::chmod(pipe.c_str(), 0666) != 0) {
-    return output_error("cannot make " + pipe);
+  if (form != OutputForm::Plain || !is_idle_pipe(pipe)) {
+    release_writer(pipe);
+    ::unlink(pipe.c_str());
+    if (::mkfifo(pipe.c_str(), 0600) != 0 || ::chmod(pipe.c_str(), kPipeMode) != 0) {
+      return output_error("cannot make " + pipe);
+    }
   }
   const Descriptor reading = unread(pipe);
   Descriptor writing(::open(pipe.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));

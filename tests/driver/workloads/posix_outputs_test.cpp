@@ -40,6 +40,15 @@ class Outputs : public testing::Test {
     started_.push_back(process.value_or(Process{}));
     return started_.back();
   }
+  // Keeps hold of the pipe that is there now, neither as a reader nor as a writer.
+  Descriptor pin_pipe() const {
+    return Descriptor(::open(dir_.file("17.pipe").c_str(), O_PATH | O_CLOEXEC));
+  }
+  static bool is_linked(const Descriptor& file) {
+    struct stat info {};
+    EXPECT_EQ(::fstat(file.get(), &info), 0);
+    return info.st_nlink > 0;
+  }
   // Ids of relays that write here.
   std::vector<std::int64_t> relays() const {
     std::vector<std::int64_t> found;
@@ -197,6 +206,47 @@ TEST_F(Outputs, ThatNobodyWritesIntoAnyMoreKeepNoRelay) {
     EXPECT_EQ(relays().size(), 1U);
   }
   EXPECT_TRUE(eventually([&] { return relays().empty(); }));
+}
+
+// To remove or make a file waits for a busy disk, and the restart with it.
+TEST_F(Outputs, OfARestartGoThroughTheSamePipe) {
+  PosixOutputs outputs(OUTPUT_RELAY, options());
+  std::string said;
+  for (const std::string word : {"one", "two", "three"}) {
+    const Descriptor before = pin_pipe();
+    const Process process = run(outputs, "echo " + word + " >/dev/stderr");
+    EXPECT_TRUE(said.empty() || is_linked(before)) << word;
+    ASSERT_TRUE(eventually([&] { return !is_running(process.pid, process.start_time); }));
+    await_last_output(dir_.file("17.log"));
+    EXPECT_EQ(log(), said += word + "\n");
+    ASSERT_TRUE(eventually([&] {  // the relay's lock goes a moment before its end of the pipe
+      const int flags = O_WRONLY | O_NONBLOCK | O_CLOEXEC;
+      return !Descriptor(::open(dir_.file("17.pipe").c_str(), flags)).good();
+    }));
+  }
+}
+
+TEST_F(Outputs, GetANewPipeWhileSomebodyHasTheOneBefore) {
+  PosixOutputs outputs(OUTPUT_RELAY, options());
+  const std::string pipe = dir_.file("17.pipe");
+  for (const int access : {O_RDONLY, O_WRONLY, O_RDWR}) {
+    ::unlink(pipe.c_str());
+    ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
+    ASSERT_EQ(::chmod(pipe.c_str(), 0666), 0);
+    Descriptor both(::open(pipe.c_str(), O_RDWR | O_CLOEXEC));  // else opening one end waits
+    const Descriptor left(::open(pipe.c_str(), access | O_CLOEXEC));
+    both.reset();
+    EXPECT_TRUE(outputs.open(kCopy, "web"));
+    EXPECT_FALSE(is_linked(left)) << access;
+  }
+}
+
+TEST_F(Outputs, GetANewPipeWhenAProgramHasChangedTheModeOfTheOneBefore) {
+  PosixOutputs outputs(OUTPUT_RELAY, options());
+  ASSERT_EQ(::mkfifo(dir_.file("17.pipe").c_str(), 0600), 0);
+  const Descriptor before = pin_pipe();
+  EXPECT_TRUE(outputs.open(kCopy, "web"));
+  EXPECT_FALSE(is_linked(before));
 }
 
 TEST_F(Outputs, AreWrittenWhenTheyAreAskedFor) {

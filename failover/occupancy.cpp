@@ -79,7 +79,7 @@ void Occupancy::take_back() {
     if (is != nullptr) remove(*is);
     if (was != nullptr) add(*was);
   }
-  for (const NodeName& node : std::exchange(distrusted_, {})) loads_[node].flaps = false;
+  brakes_.reset();
   promised_.clear();
   supposed_.clear();
 }
@@ -197,9 +197,20 @@ void Occupancy::promise(const WorkloadSpec& spec, const NodeName& node) {
   change_load(node, [&](Load& load) { hold(load, copy); });
 }
 
-void Occupancy::distrust(const NodeName& node) {
-  loads_[node].flaps = true;
-  distrusted_.push_back(node);
+void Occupancy::distrust_flapping(const Brakes& brakes, WallTime at) {
+  brakes_ = brakes;
+  at_ = at;
+}
+
+bool Occupancy::flaps(const Load& load) const {
+  return brakes_ && flapping_until(load.node->setbacks, *brakes_, at_) > at_;
+}
+
+std::vector<const NodeRecord*> Occupancy::closed() const {
+  std::vector<const NodeRecord*> nodes;
+  nodes.reserve(closed_.size());
+  for (const auto& [name, load] : closed_) nodes.push_back(load->node);
+  return nodes;
 }
 
 const Placement* Occupancy::bad_neighbour(const Load& load, const WorkloadSpec& spec) const {

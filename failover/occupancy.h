@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/brakes.h"
 #include "base/cluster_state.h"
 #include "failover/by_name.h"
 #include "failover/copies_by.h"
@@ -66,8 +67,8 @@ class Occupancy {
   void suppose_gone(const Placement& copy);
   // Keeps room for a copy that is to come: nothing else is placed in it.
   void promise(const WorkloadSpec& spec, const NodeName& node);
-  // It gets a copy only when no other node can take that.
-  void distrust(const NodeName& node);
+  // A node whose flap budget is spent `at` that time gets a copy only when no other can take that.
+  void distrust_flapping(const Brakes& brakes, WallTime at);
 
   // What `look` returns while these copies are not there.
   template <class Look>
@@ -85,6 +86,8 @@ class Occupancy {
   [[nodiscard]] const Placements& copies_on(const NodeName& node) const {
     return loads_.at(node).copies;
   }
+  // The nodes that take no copies at all, by name. All others are alive and as usual.
+  [[nodiscard]] std::vector<const NodeRecord*> closed() const;
 
   // Why a node of the state cannot take one more copy; nothing: it can. And that of all nodes.
   [[nodiscard]] std::optional<std::string> why_not(const NodeRecord& node,
@@ -120,8 +123,7 @@ class Occupancy {
     std::uint64_t cpu_millis = 0;
     std::uint64_t memory_bytes = 0;
     Placements copies{};
-    bool open = false;  // it takes copies at all
-    bool flaps = false;
+    bool open = false;                   // it takes copies at all
     std::vector<std::uint16_t> ports{};  // of its copies, which a choice then need not read
     Ranking::iterator place{};           // while it is open
   };
@@ -133,7 +135,8 @@ class Occupancy {
   };
 
   [[nodiscard]] static std::uint64_t reserved(const Load& load);  // as in Rank
-  void take_back();                                               // what was supposed
+  [[nodiscard]] bool flaps(const Load& load) const;
+  void take_back();  // what was supposed
   void follow_node(const NodeName& name, const NodeRecord* record);
   void note_rules(const WorkloadRecord& record, bool holds);
   void add(const Placement& copy);
@@ -167,7 +170,8 @@ class Occupancy {
   std::deque<Placement> supposed_;
   std::vector<std::pair<const Placement*, const Placement*>> swapped_;  // was, is; null: none
   std::deque<Placement> promised_;
-  std::vector<NodeName> distrusted_;
+  std::optional<Brakes> brakes_;  // by which nodes are distrusted
+  WallTime at_{};
 };
 
 }  // namespace muster::failover

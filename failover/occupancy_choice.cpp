@@ -122,7 +122,7 @@ class Occupancy::Choosing {
   [[nodiscard]] Score score_of(const Load& load) const {
     const NodeInfo& node = load.node->info;
     Score score{std::count(errand_.given_up_on.begin(), errand_.given_up_on.end(), node.name),
-                load.flaps,
+                nodes_.flaps(load),
                 std::count_if(spec_.affinity.begin(), spec_.affinity.end(),
                               [&](const Constraint& wish) { return !fulfils(load, wish); })};
     if (packs_) return score;

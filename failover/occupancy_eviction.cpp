@@ -60,7 +60,7 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec,
       highest = std::max(highest, std::uint64_t{priority_of(*copy)} + 1);
       leased += copy->leased() ? 1U : 0U;
     }
-    const Harm harm{highest, victims->size(), leased, load.flaps};
+    const Harm harm{highest, victims->size(), leased, flaps(load)};
     if (best && least <= harm) return;
     least = harm;
     best = Eviction{node.name, std::move(*victims)};

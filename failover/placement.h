@@ -58,7 +58,8 @@ struct Circumstances {
 class Planner {
  public:
   // No commands: nothing is to be done now. Earlier plans change nothing but the cost, which is
-  // that of the nodes, of what differs from the last state, and of the workloads that wait.
+  // that of what differs from the last state, of the nodes that take no copies, and of the
+  // workloads that wait.
   [[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside = {});
 
  private:

@@ -17,12 +17,16 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
     if (is->second.spec.on_every_node) everywhere_.insert(is->first);
     changed_.push_back(&is->second);
   });
+  const bool all = changed_.size() == state.workloads.size();  // then no name need be kept
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     if (was != nullptr) note(was->second, false);
     if (is != nullptr) note(is->second, true);
+    if (all) return;
+    if (was != nullptr) keep(was->second.workload);
+    if (is != nullptr) keep(is->second.workload);
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* /*was*/, const auto* is) {
-    if (is == nullptr) return;
+    if (all || is == nullptr) return;
     for (const Placement* copy : occupancy.copies_on(is->first)) keep(copy->workload);
   });
   for (const std::string& name : everywhere_) {
@@ -36,7 +40,6 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
 }
 
 void Agenda::note(const Placement& copy, bool there) {
-  keep(copy.workload);
   if (!there) {
     departing_.erase(copy.instance);
     if (copy.replaces != 0) moves_.erase(moves_.find(copy.placed_at));

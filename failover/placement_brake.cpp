@@ -32,18 +32,29 @@ struct Toll {
 
 // With an engaged brake: what has failed since counts, however long ago. Without: what has failed
 // lately. Times that a wrong clock has put far ahead are not recent, and release nothing.
-Toll toll_of(const ClusterState& state, WallTime at, const Circumstances& beside,
-             const std::optional<Brake>& brake) {
+Toll toll_of(const ClusterState& state, const Occupancy& occupancy, WallTime at,
+             const Circumstances& beside, const std::optional<Brake>& brake) {
   const auto within = std::chrono::ceil<std::chrono::milliseconds>(beside.brakes.within);
   const WallTime released = state.brake_released < at + within ? state.brake_released : WallTime{};
   std::set<NodeName> first;
   if (brake) first.insert(brake->nodes.begin(), brake->nodes.end());
   Toll toll;
-  for (const auto& [name, node] : state.nodes) {
+  for (const NodeName& name : beside.suspected) {
+    const auto found = state.nodes.find(name);
+    if (found == state.nodes.end()) continue;
+    const NodeRecord& node = found->second;
+    if (node.state == NodeState::Alive && node.maintenance == Maintenance::None && !node.parting) {
+      ++toll.suspected;
+    }
+  }
+  const std::vector<const NodeRecord*> closed = occupancy.closed();
+  toll.alive = state.nodes.size() - closed.size();
+  for (const NodeRecord* record : closed) {
+    const NodeRecord& node = *record;
+    const NodeName& name = node.info.name;
     const bool counts = node.maintenance == Maintenance::None;
     if (node.state == NodeState::Alive) {
       if (counts) ++toll.alive;
-      if (counts && !node.parting && beside.suspected.contains(name)) ++toll.suspected;
       continue;
     }
     const bool past = node.since < at + within;
@@ -72,12 +83,13 @@ WallTime lingers_until(const ClusterState& state, const Brake& brake, WallTime a
 
 }  // namespace
 
-Braking braking(const ClusterState& state, WallTime at, const Circumstances& beside) {
+Braking braking(const ClusterState& state, const Occupancy& occupancy, WallTime at,
+                const Circumstances& beside) {
   Braking out;
   if (beside.version < SetBrake::kKind.since) return out;  // nobody could release it
   const Brakes& brakes = beside.brakes;
   if (state.brake) {
-    Toll toll = toll_of(state, at, beside, state.brake);
+    Toll toll = toll_of(state, occupancy, at, beside, state.brake);
     if (toll.is_over(brakes)) return {{}, kEngaged, std::move(toll.older)};
     const WallTime until = lingers_until(state, *state.brake, at);
     if (!toll.failed.empty() && at < until) return {{}, kEngaged, std::move(toll.older), until};
@@ -85,7 +97,7 @@ Braking braking(const ClusterState& state, WallTime at, const Circumstances& bes
                           toll.failed.empty() ? "no node is missing any more"
                                               : "only " + toll.text() + " are still missing"};
   }
-  Toll toll = toll_of(state, at, beside, std::nullopt);
+  Toll toll = toll_of(state, occupancy, at, beside, std::nullopt);
   if (toll.is_over(brakes)) {
     std::string reason = toll.text() + " have failed within " + duration_text(brakes.within);
     return {SetBrake{std::move(toll.failed), std::move(reason)}, kEngaged, std::move(toll.older)};

@@ -27,7 +27,8 @@ struct Braking {
 };
 
 // The verdicts on one dead switch take a while: as long as the suspected nodes would engage the
-// brake by failing, it holds without being engaged.
-[[nodiscard]] Braking braking(const ClusterState& state, WallTime at, const Circumstances& beside);
+// brake by failing, it holds without being engaged. Pre: `occupancy` is of `state`.
+[[nodiscard]] Braking braking(const ClusterState& state, const Occupancy& occupancy, WallTime at,
+                              const Circumstances& beside);
 
 }  // namespace muster::failover

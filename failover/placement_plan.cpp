@@ -17,13 +17,14 @@ Planning::Planning(const ClusterState& state, WallTime at, const Circumstances& 
       agenda_(agenda),
       at_(at),
       beside_(beside),
-      braking_(braking(before_, at, beside)) {
+      braking_(braking(before_, occupancy, at, beside)) {
   state_.placements.clear();
-  for (const auto& [name, node] : before_.nodes) {
-    if (node.vacates()) nodes_.vacated.insert(name);
-    if (node.cut_off) nodes_.cut_off.insert(name);
-    if (flapping_until(node.setbacks, beside.brakes, at) > at) occupancy_.distrust(name);
+  state_.decisions.clear();
+  for (const NodeRecord* node : occupancy_.closed()) {
+    if (node->vacates()) nodes_.vacated.insert(node->info.name);
+    if (node->cut_off) nodes_.cut_off.insert(node->info.name);
   }
+  occupancy_.distrust_flapping(beside.brakes, at);
 }
 
 Plan Planning::run() {
@@ -103,6 +104,8 @@ bool Planning::decide(CommandBody body, const Placements& changes) {
   }
   for (const auto& [id, copy] : about) occupancy_.suppose(copy);
   about.clear();
+  // Nobody reads them here. One stays, or the list would begin a new chunk for the next.
+  while (state_.decisions.size() > 1) state_.decisions.pop_front();
   unsettled_ = true;
   copies_.reset();
   return fits;

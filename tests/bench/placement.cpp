@@ -96,7 +96,7 @@ void bench() {
   std::printf("ms of processor for a plan, medians of %u; nodes x workloads\n%-24s%14s%16s%8s\n",
               kTrials, "", "100 x 1,000", "1,000 x 10,000", "ratio");
   for (std::size_t i = 0; i < kCases.size(); ++i) {
-    std::printf("%-24s%14.2f%16.2f%8.1f\n", kCases.at(i), median(of_small.at(i)),
+    std::printf("%-24s%14.3f%16.3f%8.1f\n", kCases.at(i), median(of_small.at(i)),
                 median(of_large.at(i)), median(ratios.at(i)));
   }
 }

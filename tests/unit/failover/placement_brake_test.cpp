@@ -49,7 +49,8 @@ TEST_F(BrakeTest, WhatWasReleasedDoesNotEngageItAgain) {
 TEST_F(BrakeTest, ItTakesBothTheShareAndTheNumber) {
   fail_all({"n1", "n2", "n3"});
   const auto engages = [&](std::uint32_t percent, std::uint32_t least) {
-    return braking(state, wall, {.brakes{.percent = percent, .nodes = least}}).change.has_value();
+    return braking(state, Occupancy(state), wall, {.brakes{.percent = percent, .nodes = least}})
+        .change.has_value();
   };
   EXPECT_TRUE(engages(42, 3));
   EXPECT_FALSE(engages(43, 3));

@@ -30,6 +30,12 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 find_library(CIVETWEB_LIBRARY civetweb REQUIRED)
+find_path(MUSTACHE_HEADER kainjow/mustache.hpp REQUIRED)
+# Archives: for one function, every agent would else map a dozen shared libraries.
+foreach(part time time_zone civil_time strings strings_internal int128 raw_logging_internal base throw_delegate)
+  find_library(ABSL_${part} libabsl_${part}.a REQUIRED)
+  list(APPEND ABSL_ARCHIVES ${ABSL_${part}})
+endforeach()
 
 # For tests: the consensus library from its source, with its assertions on, in the package's place.
 set(MUSTER_RAFT_SOURCE "" CACHE PATH "unpacked source of libraft 0.22.1")
@@ -164,7 +170,7 @@ muster_folder(health PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto)
 muster_folder(identity PURE_LINK base_core DRIVER_LINK base OpenSSL::SSL OpenSSL::Crypto)
 muster_folder(workloads PURE_LINK base_core DRIVER_LINK base)
 muster_folder(failover PURE_LINK workloads_core ${MUSTER_RAFT} DRIVER_LINK base OpenSSL::Crypto)
-muster_folder(alerting PURE_LINK base_core DRIVER_LINK base)
+muster_folder(alerting PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto ${ABSL_ARCHIVES})
 muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core alerting_core
               DRIVER_LINK collector health identity workloads failover alerting ${CIVETWEB_LIBRARY}
               PkgConfig::SPDLOG PkgConfig::RE2 PkgConfig::CRYPT Threads::Threads)

@@ -1,16 +1,9 @@
 #include "alerting/alert.h"
 
-#include <string_view>
-
-#include "base/ids.h"
-
 namespace muster::alerting {
-namespace {
 
-constexpr std::string_view kHexDigits = "0123456789abcdef";
-
-// As Go's %q does for what can be in a label; bytes above 0x7f stay as they are.
 std::string go_quoted(std::string_view text) {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
   std::string out = "\"";
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
@@ -34,25 +27,17 @@ std::string go_quoted(std::string_view text) {
   return out + '"';
 }
 
-}  // namespace
-
-std::string hex16(std::uint64_t value) {
-  std::string out(16, '0');
-  for (auto digit = out.rbegin(); digit != out.rend(); ++digit, value >>= 4) {
-    *digit = kHexDigits[value & 0xf];
-  }
-  return out;
+Alert alert_of(const AlertRecord& record) {
+  return {.labels = record.labels,
+          .annotations = record.annotations,
+          .starts_at = record.starts_at,
+          .source = record.source == AlertSource::Unsaid ? AlertSource::Cluster : record.source,
+          .acknowledged_until = record.acknowledged ? record.acknowledged->until : WallTime{},
+          .generator_url = record.generator_url};
 }
 
-std::string fingerprint(const Labels& labels) {
-  std::uint64_t hash = kFnvOffset;
-  for (const auto& [name, value] : labels) {
-    hash = fnv1a64(name, hash);
-    hash = fnv1a64("\xff", hash);
-    hash = fnv1a64(value, hash);
-    hash = fnv1a64("\xff", hash);
-  }
-  return hex16(hash);
+AlertRecord record_of(const Alert& alert) {
+  return {alert.labels, alert.annotations, alert.starts_at};
 }
 
 Labels group_labels(const Labels& labels, const std::vector<std::string>& group_by) {
@@ -64,8 +49,8 @@ Labels group_labels(const Labels& labels, const std::vector<std::string>& group_
   return group;
 }
 
-std::string group_key(const Labels& group) {
-  std::string key = "{}:{";
+std::string group_key(const Labels& group, std::string_view route) {
+  std::string key = std::string(route) + ":{";
   for (const auto& [name, value] : group) {
     if (key.back() != '{') key += ", ";
     key += name + "=" + go_quoted(value);

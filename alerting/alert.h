@@ -4,35 +4,38 @@
 // fingerprints and group keys are Alertmanager's, so that its receivers work unchanged.
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "base/alert_record.h"
 #include "base/time.h"
 
 namespace muster::alerting {
 
-using Labels = std::map<std::string, std::string>;
+using Labels = AlertTexts;
 
 struct Alert {
   Labels labels;       // with alertname; names match [a-zA-Z_][a-zA-Z0-9_]*
   Labels annotations;  // summary and description
   WallTime starts_at{};
-  bool muted = false;  // by a silence: it fires, and nobody is told
+  bool muted = false;  // it fires, and nobody is told: alerting/muting.h
+  AlertSource source = AlertSource::Cluster;
+  WallTime acknowledged_until{};  // before that nobody is reminded of it, and it does not escalate
+  std::string generator_url{};
   bool operator==(const Alert&) const = default;
 };
-
-// FNV-1a 64 over the sorted labels, each as name 0xFF value 0xFF, in 16 hexadecimal digits.
-[[nodiscard]] std::string fingerprint(const Labels& labels);
+[[nodiscard]] Alert alert_of(const AlertRecord& record);
+// As it is raised: its texts and its start.
+[[nodiscard]] AlertRecord record_of(const Alert& alert);
 
 // The labels of `labels` that are named in `group_by`.
 [[nodiscard]] Labels group_labels(const Labels& labels, const std::vector<std::string>& group_by);
 
-// {}:{alertname="NodeFailed"}: what Alertmanager calls a group of its root route.
-[[nodiscard]] std::string group_key(const Labels& group);
+// {}:{alertname="NodeFailed"}: what Alertmanager calls a group of the route with this key.
+[[nodiscard]] std::string group_key(const Labels& group, std::string_view route = "{}");
 
-// 16 lower-case hexadecimal digits.
-[[nodiscard]] std::string hex16(std::uint64_t value);
+// As Go's %q does for what can be in a label; bytes above 0x7f stay as they are.
+[[nodiscard]] std::string go_quoted(std::string_view text);
 
 }  // namespace muster::alerting

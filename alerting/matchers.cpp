@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <tuple>
 
-#include "alerting/rules.h"
 #include "base/ids.h"
 #include "base/problem.h"
 
@@ -28,16 +28,6 @@ bool in_identifier(char c) {
 
 tl::unexpected<Error> wrong(std::string text) {
   return fail(Code::InvalidArgument, std::move(text));
-}
-
-template <class List>
-std::string listed(const List& all) {
-  std::string text;
-  for (const std::string_view one : all) {
-    text += text.empty() ? "" : ", ";
-    text += one;
-  }
-  return text;
 }
 
 bool is_quoted(std::string_view value) { return value.starts_with('"'); }
@@ -90,19 +80,43 @@ Status check_bare(const WrittenMatcher& written) {
                written.label + "!~web* for names, in which * stands for any text");
 }
 
-// Nodes, workloads and clusters are called what valid_name() says.
-Status check_name(const Matcher& matcher) {
+// Who means a regular expression after ~ silences nothing.
+Status check_pattern(const Matcher& matcher) {
   const std::string& value = matcher.value;
-  const bool any =
-      matcher.label == "alertname" || matcher.label == "severity" || matcher.label == "zone";
-  if (any || value.empty()) return {};
-  const std::string none = "no " + matcher.label + " can be called " + in_quotes(value);
-  if (matcher.kind == MatchKind::Equal && !valid_name(value)) return wrong(none);
-  const auto fits = [](char c) { return c == '*' || valid_name(std::string{'a', c, 'a'}); };
-  if (matcher.kind == MatchKind::Like && !std::all_of(value.begin(), value.end(), fits)) {
-    return wrong(none + ": after ~ only * is special; a regular expression follows =~");
+  if (matcher.kind != MatchKind::Like || value.find_first_of(kRegexSigns) == value.npos) return {};
+  if (matcher.label == "alertname" || matcher.label == "severity" || matcher.label == "zone")
+    return {};
+  return wrong("no " + matcher.label + " can be called " + in_quotes(value) +
+               ": after ~ only * is special; a regular expression follows =~");
+}
+
+// With its value out of its quotes, and tried if it is a regular expression.
+Result<Matcher> made(const WrittenMatcher& written, MatchKind kind, const WholeMatch& whole_match) {
+  if (!valid_label_name(written.label)) {
+    return wrong(in_quotes(written.label) + " is no name of a label: letters, digits and _");
   }
-  return {};
+  Matcher matcher{written.label, kind, written.value};
+  if (is_quoted(written.value)) {
+    auto value = unquoted(written.value);
+    if (!value) return tl::unexpected(value.error());
+    matcher.value = std::move(*value);
+  }
+  if (kind == MatchKind::Regex || kind == MatchKind::NotRegex) {
+    const Result<bool> tried = whole_match("", matcher.value);
+    if (!tried) return tl::unexpected(tried.error());
+  }
+  return matcher;
+}
+
+// Up to the first comma that stands in no quotes.
+std::size_t length_of_first(std::string_view text) {
+  bool quoted = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == ',' && !quoted) return i;
+    if (text[i] == '"') quoted = !quoted;
+    if (text[i] == '\\') ++i;
+  }
+  return text.size();
 }
 
 }  // namespace
@@ -130,23 +144,88 @@ Result<WrittenMatcher> take_apart(std::string_view text) {
 Result<Matcher> read_matcher(const WrittenMatcher& written, const WholeMatch& whole_match) {
   const auto kind = kind_of(written.op, is_quoted(written.value));
   if (!kind) return wrong("op: expected one of ==, !=, =~, !~, ~, found " + in_quotes(written.op));
-  if (std::find(kAlertLabels.begin(), kAlertLabels.end(), written.label) == kAlertLabels.end()) {
-    return wrong("no alert has a label " + in_quotes(written.label) + ": there are " +
-                 listed(kAlertLabels));
-  }
   if (Status clear = check_bare(written); !clear) return tl::unexpected(clear.error());
-  Matcher matcher{written.label, *kind, written.value};
-  if (is_quoted(written.value)) {
-    auto value = unquoted(written.value);
-    if (!value) return tl::unexpected(value.error());
-    matcher.value = std::move(*value);
-  }
-  if (*kind == MatchKind::Regex || *kind == MatchKind::NotRegex) {
-    const Result<bool> tried = whole_match("", matcher.value);
-    if (!tried) return tl::unexpected(tried.error());
-  }
-  if (Status named = check_name(matcher); !named) return tl::unexpected(named.error());
+  Result<Matcher> matcher = made(written, *kind, whole_match);
+  if (!matcher) return matcher;
+  if (Status plain = check_pattern(*matcher); !plain) return tl::unexpected(plain.error());
   return matcher;
+}
+
+Result<Matchers> read_matchers(std::string_view text, const WholeMatch& whole_match) {
+  text = trimmed(text);
+  if (text.starts_with('{') && text.ends_with('}')) text = text.substr(1, text.size() - 2);
+  Matchers matchers;
+  while (!trimmed(text).empty()) {
+    const std::string_view one = text.substr(0, length_of_first(text));
+    text.remove_prefix(std::min(text.size(), one.size() + 1));
+    const auto written = take_apart(one);
+    if (!written || written->op == "~" || written->op == "==") {
+      return wrong(in_quotes(trimmed(one)) +
+                   R"(: expected LABEL="VALUE", LABEL!="VALUE", LABEL=~"REGEX" or LABEL!~"REGEX")");
+    }
+    auto matcher =
+        made(*written, kind_of(written->op, true).value_or(MatchKind::Equal), whole_match);
+    if (!matcher) return tl::unexpected(matcher.error());
+    matchers.push_back(std::move(*matcher));
+  }
+  return matchers;
+}
+
+std::string matchers_text(Matchers matchers) {
+  std::sort(matchers.begin(), matchers.end(), [](const Matcher& a, const Matcher& b) {
+    return std::tie(a.label, a.value, a.kind) < std::tie(b.label, b.value, b.kind);
+  });
+  std::string text = "{";
+  for (const Matcher& one : matchers) {
+    if (text.size() > 1) text += ',';
+    text += one.label;
+    text += one.kind == MatchKind::Equal ? "=" : write_matcher(one).op;
+    text += in_double_quotes(one.value);
+  }
+  return text + "}";
+}
+
+// Greedy with one way back, to behind the last star: linear where recursion would be exponential.
+bool like(std::string_view text, std::string_view pattern) {
+  std::size_t t = 0;
+  std::size_t p = 0;
+  std::size_t star = pattern.npos;
+  std::size_t taken = 0;  // how much of the text the last star had when it was met
+  while (t < text.size()) {
+    if (p < pattern.size() && pattern[p] == '*') {
+      star = p++;
+      taken = t;
+    } else if (p < pattern.size() && pattern[p] == text[t]) {
+      ++p;
+      ++t;
+    } else if (star != pattern.npos) {
+      p = star + 1;
+      t = ++taken;
+    } else {
+      return false;
+    }
+  }
+  return pattern.find_first_not_of('*', p) == pattern.npos;
+}
+
+bool matches(const Matcher& matcher, std::string_view value, const WholeMatch& whole_match) {
+  switch (matcher.kind) {
+    case MatchKind::Equal: return value == matcher.value;
+    case MatchKind::NotEqual: return value != matcher.value;
+    case MatchKind::Like: return like(value, matcher.value);
+    case MatchKind::NotLike: return !like(value, matcher.value);
+    case MatchKind::Regex:
+    case MatchKind::NotRegex: break;
+  }
+  if (!whole_match) return false;
+  const Result<bool> fits = whole_match(value, matcher.value);
+  return fits && *fits == (matcher.kind == MatchKind::Regex);
+}
+
+bool matches(const Matchers& matchers, const Labels& labels, const WholeMatch& whole_match) {
+  return std::all_of(matchers.begin(), matchers.end(), [&](const Matcher& matcher) {
+    return matches(matcher, text_in(labels, matcher.label), whole_match);
+  });
 }
 
 WrittenMatcher write_matcher(const Matcher& matcher) {

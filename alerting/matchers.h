@@ -4,13 +4,15 @@
 //   node=w17   node!=w17                    the whole text; == is = as well
 //   node=~"w[0-9]+"   node!~"w[0-9]+"       RE2, of the whole text
 //   node~w*    node!~w*                     * stands for any text
-// So !~ means RE2 when its value is in quotes. Labels and names that no alert can have are refused.
+// So !~ means RE2 when its value is in quotes.
 #pragma once
 
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "alerting/alert.h"
 #include "base/cluster_state.h"
 #include "base/error.h"
 
@@ -33,6 +35,23 @@ struct WrittenMatcher {
 // InvalidArgument, in words for who wrote it.
 [[nodiscard]] Result<Matcher> read_matcher(const WrittenMatcher& written,
                                            const WholeMatch& whole_match);
+
+using Matchers = std::vector<Matcher>;
+
+// Alertmanager's notation alone, in which !~ always is RE2: one matcher, or several with commas
+// between them, in braces or not. InvalidArgument, in words for who wrote it.
+[[nodiscard]] Result<Matchers> read_matchers(std::string_view text, const WholeMatch& whole_match);
+// {node="a",team=~"db|web"}: as Alertmanager writes them in the key of a route.
+[[nodiscard]] std::string matchers_text(Matchers matchers);
+
+// `pattern` with * for any text, also for none; everything else is itself.
+[[nodiscard]] bool like(std::string_view text, std::string_view pattern);
+// Never with a regular expression that `whole_match` does not take; without that, with none.
+[[nodiscard]] bool matches(const Matcher& matcher, std::string_view value,
+                           const WholeMatch& whole_match);
+// All of them, also when there is none; a label that is missing is empty.
+[[nodiscard]] bool matches(const Matchers& matchers, const Labels& labels,
+                           const WholeMatch& whole_match);
 
 // So that read_matcher() gives the same again.
 [[nodiscard]] WrittenMatcher write_matcher(const Matcher& matcher);

@@ -1,9 +1,8 @@
 #include "alerting/payload.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
-
-#include <nlohmann/json.hpp>
 
 #include "base/ids.h"
 #include "base/json_text.h"
@@ -11,15 +10,55 @@
 namespace muster::alerting {
 namespace {
 
-using nlohmann::json;
+// JSON is written as it goes: the tree of 10,000 alerts would take ten times the memory of its
+// text.
+void add_text(std::string& out, const char* before, std::string_view text) {
+  out += before;
+  append_json_string(out, text);
+}
 
-// The labels and values that all alerts of the notification share.
-Labels common(const std::vector<NotifiedAlert>& alerts, Labels Alert::*of) {
-  if (alerts.empty()) return {};
-  Labels shared = alerts.front().alert.*of;
-  for (const NotifiedAlert& notified : alerts) {
+void add_object(std::string& out, const char* before, const Labels& labels) {  // {} and never null
+  out.append(before).append(1, '{');
+  for (const auto& [name, value] : labels) {
+    add_text(out, out.back() == '{' ? "" : ",", name);
+    add_text(out, ":", value);
+  }
+  out += '}';
+}
+
+// Without the brace at its end.
+void begin_alert(std::string& out, const NotifiedAlert& one, const std::string& external_url) {
+  add_object(out, out.back() == '[' ? R"({"labels":)" : R"(,{"labels":)", one.alert.labels);
+  add_object(out, R"(,"annotations":)", one.alert.annotations);
+  add_text(out, R"(,"startsAt":)", rfc3339(one.alert.starts_at));
+  const std::string& own = one.alert.generator_url;
+  add_text(out, R"(,"generatorURL":)", own.empty() ? external_url : own);
+}
+
+// The digits at `at`; -1: there are others.
+int number_at(std::string_view text, std::size_t at, std::size_t digits) {
+  int value = 0;
+  if (at + digits > text.size()) return -1;
+  for (const char c : text.substr(at, digits)) {
+    if (c < '0' || c > '9') return -1;
+    value = value * 10 + (c - '0');
+  }
+  return value;
+}
+
+}  // namespace
+
+std::size_t Notification::firing() const {
+  return static_cast<std::size_t>(std::count_if(
+      alerts.begin(), alerts.end(), [](const NotifiedAlert& one) { return one.firing; }));
+}
+
+Labels common(const Notification& notification, Labels Alert::*of) {
+  if (notification.alerts.empty()) return {};
+  Labels shared = notification.alerts.front().alert.*of;
+  for (const NotifiedAlert& notified : notification.alerts) {
     const Labels& own = notified.alert.*of;
-    std::erase_if(shared, [&](const auto& entry) {
+    shared.erase_if([&](const auto& entry) {
       const auto found = own.find(entry.first);
       return found == own.end() || found->second != entry.second;
     });
@@ -27,13 +66,48 @@ Labels common(const std::vector<NotifiedAlert>& alerts, Labels Alert::*of) {
   return shared;
 }
 
-json object(const Labels& labels) {  // {} and never null
-  json out = json::object();
-  for (const auto& [name, value] : labels) out[name] = value;
-  return out;
+Notification cut_to(Notification notification, std::size_t most) {
+  std::vector<NotifiedAlert>& alerts = notification.alerts;
+  if (alerts.size() <= most) return notification;
+  notification.truncated += alerts.size() - most;
+  // What fires is told again, an end never. But one that fires says what the group does.
+  const std::size_t firing = notification.firing();
+  const std::size_t ends = std::min(alerts.size() - firing, most - (firing > 0 ? 1 : 0));
+  alerts.resize(firing + ends);
+  alerts.erase(alerts.begin() + static_cast<std::ptrdiff_t>(most - ends),
+               alerts.begin() + static_cast<std::ptrdiff_t>(firing));
+  return notification;
 }
 
-}  // namespace
+std::optional<WallTime> from_rfc3339(std::string_view text) {
+  using namespace std::chrono;
+  constexpr std::size_t kFixed = 19;  // 2026-11-20T23:59:01
+  if (text.size() <= kFixed || text[4] != '-' || text[7] != '-' || (text[10] | 0x20) != 't' ||
+      text[13] != ':' || text[16] != ':') {
+    return std::nullopt;
+  }
+  const std::array parts{number_at(text, 0, 4),  number_at(text, 5, 2),  number_at(text, 8, 2),
+                         number_at(text, 11, 2), number_at(text, 14, 2), number_at(text, 17, 2)};
+  if (std::find(parts.begin(), parts.end(), -1) != parts.end()) return std::nullopt;
+  const year_month_day date{year(parts[0]), month(static_cast<unsigned>(parts[1])),
+                            day(static_cast<unsigned>(parts[2]))};
+  if (!date.ok() || parts[3] > 23 || parts[4] > 59 || parts[5] > 60) return std::nullopt;
+  WallTime at =
+      sys_days(date) + hours(parts[3]) + minutes(parts[4]) + std::chrono::seconds(parts[5]);
+  text.remove_prefix(kFixed);
+  if (text.starts_with('.')) {
+    text.remove_prefix(1);
+    for (int worth = 100; number_at(text, 0, 1) >= 0; worth /= 10, text.remove_prefix(1)) {
+      at += milliseconds(worth * number_at(text, 0, 1));
+    }
+  }
+  if (text == "Z" || text == "z") return at;
+  const int hour = number_at(text, 1, 2);
+  const int minute = number_at(text, 4, 2);
+  if (text.size() != 6 || text[3] != ':' || hour < 0 || minute < 0) return std::nullopt;
+  if (text[0] != '+' && text[0] != '-') return std::nullopt;
+  return at - (text[0] == '+' ? 1 : -1) * (hours(hour) + minutes(minute));
+}
 
 std::string rfc3339(WallTime time) {
   const auto day = std::chrono::floor<std::chrono::days>(time);
@@ -68,33 +142,36 @@ std::string idempotency_key(const Notification& notification, WallTime repeat_of
 }
 
 std::string to_json(const Notification& notification) {
-  json alerts = json::array();
-  bool firing = false;
-  for (const NotifiedAlert& notified : notification.alerts) {
-    firing = firing || notified.firing;
-    alerts.push_back({
-        {"status", notified.firing ? "firing" : "resolved"},
-        {"labels", object(notified.alert.labels)},
-        {"annotations", object(notified.alert.annotations)},
-        {"startsAt", rfc3339(notified.alert.starts_at)},
-        {"endsAt", notified.firing ? "0001-01-01T00:00:00Z" : rfc3339(notified.ends_at)},
-        {"generatorURL", notification.external_url},
-        {"fingerprint", notified.fingerprint},
-    });
+  std::string out = R"({"version":"4")";
+  add_text(out, R"(,"receiver":)", notification.receiver);
+  add_text(out, R"(,"status":)", notification.firing() > 0 ? "firing" : "resolved");
+  add_text(out, R"(,"notification_reason":)", notification.reason);
+  add_object(out, R"(,"groupLabels":)", notification.group_labels);
+  add_object(out, R"(,"commonLabels":)", common(notification, &Alert::labels));
+  add_object(out, R"(,"commonAnnotations":)", common(notification, &Alert::annotations));
+  add_text(out, R"(,"externalURL":)", notification.external_url);
+  add_text(out, R"(,"groupKey":)", notification.group_key);
+  out += R"(,"truncatedAlerts":)" + std::to_string(notification.truncated) + R"(,"alerts":[)";
+  for (const NotifiedAlert& one : notification.alerts) {
+    begin_alert(out, one, notification.external_url);
+    add_text(out, R"(,"status":)", one.firing ? "firing" : "resolved");
+    add_text(out, R"(,"endsAt":)", one.firing ? "0001-01-01T00:00:00Z" : rfc3339(one.ends_at));
+    add_text(out, R"(,"fingerprint":)", one.fingerprint);
+    out += '}';
   }
-  const json body = {
-      {"version", "4"},
-      {"receiver", notification.receiver},
-      {"status", firing ? "firing" : "resolved"},
-      {"alerts", std::move(alerts)},
-      {"groupLabels", object(notification.group_labels)},
-      {"commonLabels", object(common(notification.alerts, &Alert::labels))},
-      {"commonAnnotations", object(common(notification.alerts, &Alert::annotations))},
-      {"externalURL", notification.external_url},
-      {"groupKey", notification.group_key},
-      {"truncatedAlerts", notification.truncated},
-  };
-  return write_json(body);
+  out += "]}";
+  return out;
+}
+
+std::string to_postable_json(const Notification& notification) {
+  std::string out = "[";
+  for (const NotifiedAlert& one : notification.alerts) {
+    begin_alert(out, one, notification.external_url);
+    add_text(out, R"(,"endsAt":)", rfc3339(one.ends_at));
+    out += '}';
+  }
+  out += ']';
+  return out;
 }
 
 }  // namespace muster::alerting

@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "alerting/alert.h"
@@ -15,7 +17,7 @@ struct NotifiedAlert {
   Alert alert;
   std::string fingerprint;
   bool firing = true;
-  WallTime ends_at{};  // when not firing
+  WallTime ends_at{};  // when not firing; to an Alertmanager also when it fires
 };
 
 struct Notification {
@@ -28,6 +30,10 @@ struct Notification {
   // Equal for every attempt at telling the same thing, whichever coordinator makes it. Receivers
   // get it as the header Idempotency-Key and may drop what they have seen.
   std::string idempotency_key;
+  std::string reason = "first notification";  // in Alertmanager's words
+  WallTime at{};                              // when it is sent
+
+  [[nodiscard]] std::size_t firing() const;  // how many of `alerts`
 };
 
 // Which alerts, in which state and since when, to whom. `repeat_of`: when they were told last, for
@@ -37,7 +43,17 @@ struct Notification {
 // Never fails: bytes that are not UTF-8 are replaced.
 [[nodiscard]] std::string to_json(const Notification& notification);
 
+// The body of POST /api/v2/alerts.
+[[nodiscard]] std::string to_postable_json(const Notification& notification);
+
+// The labels, or annotations, that all of its alerts have with the same value.
+[[nodiscard]] Labels common(const Notification& notification, Labels Alert::*of);
+// Without those beyond the first `most`, which `truncated` counts; ends stay before what fires.
+[[nodiscard]] Notification cut_to(Notification notification, std::size_t most);
+
 // 2026-11-20T23:59:01.123Z
 [[nodiscard]] std::string rfc3339(WallTime time);
+// Of any such time, with or without fractions, in any zone. Nothing: it is none.
+[[nodiscard]] std::optional<WallTime> from_rfc3339(std::string_view text);
 
 }  // namespace muster::alerting

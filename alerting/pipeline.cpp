@@ -1,381 +1,301 @@
 #include "alerting/pipeline.h"
 
 #include <algorithm>
-#include <iterator>
 
 namespace muster::alerting {
-namespace {
 
-constexpr WallTime kNotYetByAll{};  // AlertRecord::notified_at while a receiver has not accepted
-
-bool succeeded(int status) { return status >= 200 && status < 300; }
-bool worth_a_retry(int status) {
-  return status == 0 || status == 408 || status == 425 || status == 429 || status >= 500;
+// Gives it a seat in each flow that it is routed to and has none in.
+void Pipeline::seat(Alerts::iterator alert) {
+  Tracked& tracked = alert->second;
+  std::erase_if(tracked.flows, [&](std::uint64_t number) {
+    const auto found = flows_.find(number);
+    if (found == flows_.end()) return true;
+    const auto own = found->second.seats.find(alert->first);
+    return own == found->second.seats.end() || !own->second.retired;
+  });
+  for (Way& way : ways_of(*options_.document, tracked.alert.labels, options_.whole_match)) {
+    tracked.flows.push_back(way.flow);
+    Flow& flow = flows_[way.flow];
+    flow.way = std::move(way);
+    flow.seats.try_emplace(alert->first, Seat{&tracked});
+  }
+  touch(tracked);
 }
 
-}  // namespace
-
-bool is_final(int status) {
-  return status == 301 || status == 308 ||
-         (status >= 400 && status < 500 && !worth_a_retry(status));
+void Pipeline::touch(const Tracked& tracked) {
+  touched_.insert(tracked.flows.begin(), tracked.flows.end());
+  for (const std::uint64_t number : tracked.flows) flows_.at(number).has_ends |= !tracked.firing;
+  if (!tracked.flows.empty()) deadline_ = Instant::min();
 }
 
-Pipeline::Pipeline(PipelineOptions options)
-    : options_(std::move(options)),
-      deliveries_(options_.receivers.size(), 0),
-      stats_(options_.receivers.size()),
-      next_id_(options_.first_delivery) {}
-
-Pipeline::Group& Pipeline::group_of(const Labels& labels) {
-  Labels of = group_labels(labels, options_.group_by);
-  const auto [at, fresh] = groups_.try_emplace(group_key(of));
-  if (fresh) {
-    at->second.labels = std::move(of);
-    at->second.flows.resize(options_.receivers.size());
+void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTime wall,
+                       Instant now) {
+  wall_ = wall;
+  const auto alert = alerts_.emplace(id, Tracked{alert_of(record)}).first;
+  seat(alert);
+  for (const std::uint64_t number : alert->second.flows) {
+    Flow& flow = flows_.at(number);
+    const Route& route = *flow.way.route;
+    // It has waited for its group under the last coordinator.
+    const Duration waited = std::clamp<WallTime::duration>(
+        wall - record.starts_at, {}, std::chrono::ceil<WallTime::duration>(route.group_wait));
+    flow.news_at = std::min(flow.news_at.value_or(kNever), now - waited);
+    AlertTold told{number, record.starts_at, record.notified_at};
+    const auto found = std::find_if(record.told.begin(), record.told.end(),
+                                    [&](const AlertTold& one) { return one.flow == number; });
+    const bool old = record.source == AlertSource::Unsaid && flow.way.after == Duration{0};
+    if (!old && found == record.told.end()) continue;
+    if (!old) told = *found;
+    const bool accepted = told.accepted_at != WallTime{};
+    flow.seats.at(id) = {&alert->second, true, accepted, !accepted, told.since};
+    if (told.accepted_at <= flow.accepted_at) continue;
+    flow.accepted_at = told.accepted_at;
+    const Duration ago = std::clamp<WallTime::duration>(
+        wall - told.accepted_at, {}, std::chrono::ceil<WallTime::duration>(route.repeat_interval));
+    flow.reminder_at = now + (route.repeat_interval - ago);
   }
-  return at->second;
+  if (record.over) end(id, record.ends_at, now);
 }
 
-void Pipeline::restore(const std::map<std::string, AlertRecord>& told, WallTime wall, Instant now) {
-  anchor_ = {now, wall};
-  for (const auto& [id, record] : told) {
-    Group& group = group_of(record.labels);
-    Tracked tracked;
-    tracked.alert = {record.labels, record.annotations, record.starts_at};
-    tracked.replicated = true;
-    tracked.complete = record.notified_at != kNotYetByAll;
-    for (Flow& flow : group.flows) {
-      flow.perhaps.insert(id);
-      if (!tracked.complete) continue;
-      flow.accepted.insert(id);
-      flow.accepted_at = std::max(flow.accepted_at, record.notified_at);
-      const Duration ago =
-          std::clamp<Duration>(wall - record.notified_at, Duration{0}, options_.repeat_interval);
-      flow.reminder_at = std::min(flow.reminder_at, now + (options_.repeat_interval - ago));
-    }
-    if (group.alerts.emplace(id, std::move(tracked)).second) ++tracked_;
-  }
-  for (auto& [key, group] : groups_) refresh(group, now);
-  conclude();
+void Pipeline::put(const std::string& id, const Alert& alert) {
+  const auto [at, fresh] = alerts_.try_emplace(id, Tracked{alert});
+  if (fresh) return seat(at);
+  Tracked& tracked = at->second;
+  const bool matters = alert.muted != tracked.alert.muted ||
+                       alert.acknowledged_until != tracked.alert.acknowledged_until;
+  // One that is back before its end was told cannot have begun before that end; if it could, its
+  // notification would look like a repeat of the earlier one.
+  const WallTime starts_at =
+      tracked.firing ? tracked.alert.starts_at : std::max(alert.starts_at, tracked.ends_at);
+  tracked.alert = alert;
+  tracked.alert.starts_at = starts_at;
+  if (!std::exchange(tracked.firing, true)) return seat(at);
+  if (matters) touch(tracked);
 }
 
-// What was due by the old intervals is due by the new ones.
-void Pipeline::repace(Flow& flow, const PipelineOptions& next) const {
-  if (flow.reminder_at != kNever) {
-    flow.reminder_at += next.repeat_interval - options_.repeat_interval;
-  }
-  const bool waits_for_retry = flow.failures > 0;
-  if (flow.not_before != Instant::min() && !waits_for_retry) {
-    flow.not_before += next.group_interval - options_.group_interval;
+void Pipeline::end(const std::string& id, WallTime at, Instant now) {
+  const auto found = alerts_.find(id);
+  if (found == alerts_.end() || !found->second.firing) return;
+  Tracked& tracked = found->second;
+  tracked.firing = false;
+  tracked.ends_at = std::max(at, tracked.alert.starts_at);
+  tracked.resolved_at = now;
+  if (!tracked.flows.empty()) return touch(tracked);
+  effects_.emplace_back(Forgotten{id});
+  alerts_.erase(found);
+}
+
+void Pipeline::mute(const std::function<bool(const Alert&)>& muted) {
+  for (auto& [id, tracked] : alerts_) {
+    if (!tracked.firing) continue;
+    const bool is = muted(tracked.alert);
+    if (std::exchange(tracked.alert.muted, is) != is) touch(tracked);
   }
 }
 
-void Pipeline::configure(PipelineOptions options, Instant now) {
-  constexpr std::size_t kGone = static_cast<std::size_t>(-1);
-  std::vector<std::size_t> place(options_.receivers.size(), kGone);  // of each old one
-  std::vector<int> deliveries(options.receivers.size(), 0);
-  std::vector<ReceiverStats> stats(options.receivers.size());
-  for (std::size_t was = 0; was < place.size(); ++was) {
-    for (std::size_t is = 0; is < options.receivers.size(); ++is) {
-      if (options.receivers[is].name != options_.receivers[was].name) continue;
-      place[was] = is;
-      deliveries[is] = deliveries_[was];
-      stats[is] = stats_[was];
-    }
+void Pipeline::carry_over(Flow was) {
+  const std::uint64_t number = was.way.flow;
+  const Integration* to = integration_like(*options_.document, *was.way.to);
+  if (to == nullptr) {
+    if (was.sending) stop_sending(was);
+    return;
   }
-  for (auto& [key, group] : groups_) {
-    std::vector<Flow> flows(options.receivers.size());
-    for (std::size_t was = 0; was < place.size(); ++was) {
-      if (place[was] == kGone) continue;
-      repace(group.flows[was], options);
-      flows[place[was]] = std::move(group.flows[was]);
-    }
-    group.flows = std::move(flows);
+  Flow& flow = flows_[number];
+  if (flow.way.to == nullptr) {
+    flow.way = was.way;
+    flow.way.to = to;
+    flow.way.route = &options_.document->route;
   }
-  for (auto at = under_way_.begin(); at != under_way_.end();) {
-    std::size_t& receiver = at->second.second;
-    receiver = place[receiver];
-    at = receiver == kGone ? under_way_.erase(at) : std::next(at);
+  // What was due by the old intervals is due by the new ones.
+  const Route& route = *flow.way.route;
+  if (was.reminder_at != kNever)
+    was.reminder_at += route.repeat_interval - was.way.route->repeat_interval;
+  if (was.not_before != Instant::min() && was.failures == 0) {
+    was.not_before += route.group_interval - was.way.route->group_interval;
   }
-  deliveries_ = std::move(deliveries);
-  stats_ = std::move(stats);
-  options_ = std::move(options);
-  for (auto& [key, group] : groups_) refresh(group, now);
-  conclude();
+  for (auto& [id, seat] : was.seats) {
+    seat.retired = !flow.seats.contains(id);
+    if (seat.retired && !seat.perhaps) continue;
+    if (seat.retired) seat.tracked->flows.push_back(number);
+    flow.seats[id] = seat;
+  }
+  was.way = std::move(flow.way);
+  was.seats = std::move(flow.seats);
+  was.has_ends = true;
+  flow = std::move(was);
+  touched_.insert(number);
 }
 
-void Pipeline::set_active(const std::vector<Alert>& alerts, WallTime wall, Instant now) {
-  anchor_ = {now, wall};
-  std::set<std::string> active;
-  for (const Alert& alert : alerts) {
-    const std::string id = fingerprint(alert.labels);
-    if (!active.insert(id).second) continue;
-    Group& group = group_of(alert.labels);
-    const auto known = group.alerts.find(id);
-    if (known == group.alerts.end()) {
-      if (alert.muted) continue;  // as if it had not begun
-      if (tracked_ >= options_.alerts_max) {
-        ++dropped_;
-        continue;
-      }
-      group.alerts.emplace(id, Tracked{.alert = alert});
-      ++tracked_;
+void Pipeline::configure(DeliveryOptions options) {
+  const DeliveryOptions before = std::exchange(options_, std::move(options));
+  for (auto& [number, flow] : flows_) schedule(flow, kNever);
+  std::map<std::uint64_t, Flow> old = std::exchange(flows_, {});
+  touched_.clear();
+  for (auto alert = alerts_.begin(); alert != alerts_.end(); ++alert) seat(alert);
+  for (auto& [number, was] : old) carry_over(std::move(was));
+  std::erase_if(alerts_, [&](const auto& entry) {
+    const bool done = !entry.second.firing && entry.second.flows.empty();
+    if (done) effects_.emplace_back(Forgotten{entry.first});
+    return done;
+  });
+  deadline_ = Instant::min();
+}
+
+void Pipeline::release(Flow& flow) {
+  if (!std::exchange(flow.has_ends, false)) return;
+  std::vector<std::string> unheard;
+  std::vector<std::string> forgotten;
+  for (auto at = flow.seats.begin(); at != flow.seats.end();) {
+    Tracked& tracked = *at->second.tracked;
+    if (tracked.firing || (at->second.perhaps && flow.way.to->send_resolved)) {
+      flow.has_ends |= !tracked.firing;
+      ++at;
       continue;
     }
-    Tracked& tracked = known->second;
-    tracked.alert.annotations = alert.annotations;
-    tracked.alert.muted = alert.muted;
-    if (tracked.firing) continue;
-    // It is back before its end was told. It cannot have begun before that end; if it could, its
-    // notification would look like a repeat of the earlier one.
-    tracked.alert.starts_at = std::max(alert.starts_at, tracked.ends_at);
-    tracked.firing = true;
-    tracked.complete = false;
+    if (at->second.perhaps || at->second.announced) unheard.emplace_back(at->first);
+    std::erase(tracked.flows, flow.way.flow);
+    if (tracked.flows.empty()) forgotten.emplace_back(at->first);
+    at = flow.seats.erase(at);
   }
-  resolve_missing(active, wall, now);
-  for (auto& [key, group] : groups_) refresh(group, now);
-  conclude();
-}
-
-void Pipeline::resolve_missing(const std::set<std::string>& active, WallTime wall, Instant now) {
-  for (auto& [key, group] : groups_) {
-    for (auto& [id, tracked] : group.alerts) {
-      if (!tracked.firing || active.contains(id)) continue;
-      tracked.firing = false;
-      tracked.ends_at = std::max(wall, tracked.alert.starts_at);
-      tracked.resolved_at = now;
-    }
+  note(flow, Telling::Over, std::move(unheard));
+  for (std::string& id : forgotten) {
+    alerts_.erase(id);
+    effects_.emplace_back(Forgotten{std::move(id)});
   }
 }
 
-bool Pipeline::untold(const std::string& fingerprint, const Tracked& tracked, const Flow& flow) {
-  if (!tracked.firing) return flow.perhaps.contains(fingerprint);  // muted or not: it is over
-  return !tracked.alert.muted && !flow.accepted.contains(fingerprint);
-}
-
-bool Pipeline::to_remind(const Group& group, const Flow& flow) {
-  return std::any_of(flow.accepted.begin(), flow.accepted.end(), [&](const std::string& id) {
-    const auto tracked = group.alerts.find(id);
-    return tracked != group.alerts.end() && !tracked->second.alert.muted;
-  });
-}
-
-// Sets every flow's `due` from what is to be told.
-void Pipeline::refresh(Group& group, Instant now) {
-  for (Flow& flow : group.flows) {
-    const bool news = std::any_of(group.alerts.begin(), group.alerts.end(), [&](const auto& entry) {
-      return untold(entry.first, entry.second, flow);
-    });
-    if (!news) {
-      flow.news_at.reset();
-    } else if (!flow.news_at) {
-      flow.news_at = now;
-    }
-    if (flow.in_flight) {
-      flow.due = flow.in_flight->sent_at + options_.delivery_timeout;
-    } else if (flow.news_at) {
-      flow.due = std::max(*flow.news_at + options_.group_wait, flow.not_before);
-    } else if (to_remind(group, flow)) {
-      flow.due = std::max(flow.reminder_at, flow.not_before);
-    } else {
-      flow.due = kNever;
-    }
+WallTime Pipeline::told_from(const Flow& flow, const Seat& seat, std::string_view id) const {
+  const Alert& alert = seat.tracked->alert;
+  if (alert.muted || seat.retired) return WallTime::max();
+  if (flow.way.after == Duration{0} || seat.perhaps) return WallTime{};
+  WallTime first = WallTime::max();
+  bool anybody = false;
+  for (const std::uint64_t number : seat.tracked->flows) {
+    const Flow& other = flows_.at(number);
+    if (other.way.route != flow.way.route || other.way.after != Duration{0}) continue;
+    if (other.seats.at(id).retired) continue;
+    anybody = true;
+    const WallTime since = other.seats.at(id).since;
+    if (since != WallTime{}) first = std::min(first, since);
   }
+  if (!anybody) first = alert.starts_at;
+  if (first == WallTime::max()) return first;
+  return std::max(first + std::chrono::ceil<WallTime::duration>(flow.way.after),
+                  alert.acknowledged_until);
 }
 
-Instant Pipeline::earliest_due() const {
-  Instant next = kNever;
-  for (const auto& [key, group] : groups_) {
-    for (std::size_t i = 0; i < group.flows.size(); ++i) {
-      const Flow& flow = group.flows[i];
-      const bool must_wait = !flow.in_flight && deliveries_[i] >= options_.deliveries_max;
-      if (!must_wait) next = std::min(next, flow.due);
-    }
+bool Pipeline::is_news(const Flow& flow, const Seat& seat, std::string_view id) const {
+  if (!seat.tracked->firing) return seat.perhaps;  // muted or not: it is over
+  return !seat.accepted && told_from(flow, seat, id) <= wall_;
+}
+
+Instant Pipeline::due_of(Flow& flow, Instant now) const {
+  // Wall time is looked at again soon enough: the clock may be set meanwhile.
+  const auto instant_of = [&](WallTime at) {
+    if (at == WallTime::max()) return kNever;
+    return now + std::clamp<WallTime::duration>(at - wall_, {}, std::chrono::minutes(1));
+  };
+  bool news = false;
+  WallTime escalates = WallTime::max();
+  WallTime reminds = WallTime::max();
+  for (const auto& [id, seat] : flow.seats) {
+    news = is_news(flow, seat, id);
+    if (news) break;
+    const Alert& alert = seat.tracked->alert;
+    if (!seat.accepted) escalates = std::min(escalates, told_from(flow, seat, id));
+    if (seat.accepted && !alert.muted && !seat.retired)
+      reminds = std::min(reminds, alert.acknowledged_until);
   }
-  return next;
+  if (!news) flow.news_at.reset();
+  if (news && !flow.news_at) flow.news_at = now;
+  const Route& route = *flow.way.route;
+  const Duration wait = flow.way.after == Duration{0} ? route.group_wait : Duration{0};
+  const Instant wanted =
+      flow.news_at ? *flow.news_at + wait : std::max(flow.reminder_at, instant_of(reminds));
+  const Instant due = std::max(wanted, flow.not_before);
+  if (due > now) return news ? due : std::min(due, instant_of(escalates));
+  if (is_open(*options_.document, route, wall_)) return due;
+  return instant_of(std::chrono::floor<std::chrono::minutes>(wall_) + std::chrono::minutes(1));
 }
 
-void Pipeline::tick(Instant now, WallTime wall) {
-  anchor_ = {now, wall};
+void Pipeline::schedule(Flow& flow, Instant due) {
+  Lane& lane = lanes_[flow.way.to->name];
+  lane.queue.erase({flow.due, flow.way.flow});
+  flow.due = due;
+  if (due != kNever) lane.queue.emplace(due, flow.way.flow);
+}
+
+// After every change: what follows from it is found out once, not whenever asked.
+void Pipeline::conclude(Instant now) {
+  for (const std::uint64_t number : std::exchange(touched_, {})) {
+    Flow& flow = flows_.at(number);
+    if (flow.sending) continue;  // its end touches it
+    release(flow);
+    schedule(flow, flow.seats.empty() ? kNever : due_of(flow, now));
+    if (flow.seats.empty()) flows_.erase(number);
+  }
+  deadline_ = kNever;
+  for (const auto& [name, lane] : lanes_) {
+    if (lane.queue.empty() || lane.sending >= options_.deliveries_max) continue;
+    deadline_ = std::min(deadline_, std::max(lane.queue.begin()->first, lane.paused_until));
+  }
+  for (const auto& [id, one] : under_way_) deadline_ = std::min(deadline_, one.give_up_at);
+}
+
+void Pipeline::tick(WallTime wall, Instant now) {
   if (now < deadline_) return;
-  for (auto& [key, group] : groups_) {
-    for (std::size_t i = 0; i < group.flows.size(); ++i) {
-      Flow& flow = group.flows[i];
-      if (flow.due > now) continue;
-      if (flow.in_flight) {
-        end_delivery(key, i, {}, now);  // the driver owes an answer: as good as none
-      } else if (deliveries_[i] < options_.deliveries_max) {
-        send(key, group, i, now);
-      }
-    }
-    refresh(group, now);
+  wall_ = wall;
+  for (const auto& [id, one] : std::map(under_way_)) {
+    // The driver owes an answer: as good as none.
+    if (one.give_up_at <= now) end_delivery(flows_.at(one.flow), {0, {}, "no answer"}, now);
   }
-  conclude();
-}
-
-void Pipeline::send(const std::string& key, Group& group, std::size_t receiver, Instant now) {
-  Flow& flow = group.flows[receiver];
-  std::vector<std::string> chosen;  // news first: when there are too many, it must get in
-  for (const bool news : {true, false}) {
-    for (const auto& [id, tracked] : group.alerts) {
-      if (untold(id, tracked, flow) != news) continue;
-      if (!news && (!tracked.firing || tracked.alert.muted)) continue;
-      chosen.push_back(id);
+  conclude(now);
+  for (auto& [name, lane] : lanes_) {
+    while (!lane.queue.empty() && lane.queue.begin()->first <= now && lane.paused_until <= now &&
+           lane.sending < options_.deliveries_max) {
+      Flow& flow = flows_.at(lane.queue.begin()->second);
+      const Instant due = due_of(flow, now);
+      schedule(flow, due > now ? due : kNever);
+      if (due <= now) begin_sending(flow, now);
     }
   }
-  if (chosen.empty()) return;
-  const std::size_t kept = std::min(chosen.size(), options_.notified_alerts_max);
-
-  const Receiver& to = options_.receivers[receiver];
-  InFlight sent;
-  sent.id = next_id_++;
-  sent.sent_at = now;
-  sent.reminder = !flow.news_at;
-  Notification notification;
-  notification.receiver = to.name;
-  notification.group_labels = group.labels;
-  notification.group_key = key;
-  notification.truncated = chosen.size() - kept;
-  notification.external_url = options_.external_url;
-  chosen.resize(kept);
-  std::sort(chosen.begin(), chosen.end());
-  for (const bool firing : {true, false}) {
-    for (const std::string& id : chosen) {
-      const Tracked& tracked = group.alerts.at(id);
-      if (tracked.firing != firing) continue;
-      notification.alerts.push_back({tracked.alert, id, firing, tracked.ends_at});
-      (firing ? sent.firing : sent.resolved).push_back(id);
-      if (firing) flow.perhaps.insert(id);
-    }
-  }
-  notification.idempotency_key =
-      idempotency_key(notification, sent.reminder ? flow.accepted_at : WallTime{});
-  effects_.emplace_back(Deliver{sent.id, to.name, to.url, to.headers, std::move(notification)});
-  under_way_[sent.id] = {key, receiver};
-  ++deliveries_[receiver];
-  flow.not_before = now + options_.group_interval;
-  flow.in_flight = std::move(sent);
-}
-
-void Pipeline::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, Instant now) {
-  const auto found = under_way_.find(id);
-  if (found == under_way_.end()) return;
-  const auto [key, receiver] = found->second;
-  end_delivery(key, receiver, outcome, now);
-  refresh(groups_.at(key), now);
-  conclude();
-}
-
-// The caller refreshes afterwards.
-void Pipeline::end_delivery(const std::string& key, std::size_t receiver,
-                            const DeliveryOutcome& outcome, Instant now) {
-  Group& group = groups_.at(key);
-  Flow& flow = group.flows[receiver];
-  const InFlight told = std::move(*flow.in_flight);
-  flow.in_flight.reset();
-  under_way_.erase(told.id);
-  --deliveries_[receiver];
-  if (succeeded(outcome.status)) {
-    ++stats_[receiver].accepted;
-    on_told(group, flow, told, now);
-  } else if (is_final(outcome.status)) {
-    ++stats_[receiver].rejected;
-    on_told(group, flow, told, now);
-  } else {
-    on_failed(group, receiver, told, outcome, now);
-  }
-}
-
-void Pipeline::on_told(Group& group, Flow& flow, const InFlight& told, Instant now) {
-  flow.failures = 0;
-  flow.accepted_at = anchor_.wall_at(now);
-  flow.reminder_at = now + options_.repeat_interval;
-  for (const std::string& id : told.resolved) {
-    flow.perhaps.erase(id);
-    flow.accepted.erase(id);
-  }
-  flow.accepted.insert(told.firing.begin(), told.firing.end());
-  for (const std::string& id : told.firing) replicate(group, id, told.reminder, now);
-}
-
-void Pipeline::on_failed(Group& group, std::size_t receiver, const InFlight& told,
-                         const DeliveryOutcome& outcome, Instant now) {
-  Flow& flow = group.flows[receiver];
-  Duration delay = back_off(flow.failures++);
-  if (outcome.retry_after) {
-    delay = std::max(delay, std::min(*outcome.retry_after, options_.retry_after_max));
-  }
-  if (worth_a_retry(outcome.status)) {
-    ++stats_[receiver].retried;
-    flow.not_before = now + delay;
-  } else {
-    ++stats_[receiver].rejected;
-    flow.not_before = std::max(told.sent_at + options_.group_interval, now + delay);
-  }
-  for (const std::string& id : told.resolved) {
-    const Tracked& tracked = group.alerts.at(id);
-    if (tracked.firing || now - tracked.resolved_at < options_.resolved_kept_for) continue;
-    ++stats_[receiver].given_up;
-    flow.perhaps.erase(id);
-    flow.accepted.erase(id);
-  }
-}
-
-void Pipeline::replicate(Group& group, const std::string& fingerprint, bool reminder, Instant now) {
-  Tracked& tracked = group.alerts.at(fingerprint);
-  const bool by_all = std::all_of(group.flows.begin(), group.flows.end(), [&](const Flow& flow) {
-    return flow.accepted.contains(fingerprint);
-  });
-  const bool completes = by_all && (!tracked.complete || reminder);
-  if (tracked.replicated && !completes) return;
-  tracked.replicated = true;
-  tracked.complete = by_all;
-  effects_.emplace_back(
-      Firing{fingerprint,
-             {tracked.alert.labels, tracked.alert.annotations, tracked.alert.starts_at,
-              by_all ? anchor_.wall_at(now) : kNotYetByAll}});
-}
-
-// In whole numbers, so that a replay gives the same moments on every machine.
-Duration Pipeline::back_off(int failures) const {
-  Duration delay = options_.retry_initial;
-  for (int i = 0; i < failures && delay < options_.retry_cap; ++i) {
-    delay = delay * options_.retry_growth_percent / 100;
-  }
-  return std::min(delay, options_.retry_cap);
-}
-
-// Whatever resolved and need not be told to anyone any more; then groups without alerts.
-void Pipeline::forget_what_is_over() {
-  for (auto& [key, group] : groups_) {
-    for (auto at = group.alerts.begin(); at != group.alerts.end();) {
-      const auto& [id, tracked] = *at;
-      const bool over = !tracked.firing && std::none_of(group.flows.begin(), group.flows.end(),
-                                                        [&fingerprint = id](const Flow& flow) {
-                                                          return flow.perhaps.contains(fingerprint);
-                                                        });
-      if (!over) {
-        ++at;
-        continue;
-      }
-      if (tracked.replicated) effects_.emplace_back(Resolved{id});
-      at = group.alerts.erase(at);
-      --tracked_;
-    }
-  }
-  std::erase_if(groups_, [](const auto& entry) {
-    return entry.second.alerts.empty() &&
-           std::none_of(entry.second.flows.begin(), entry.second.flows.end(),
-                        [](const Flow& flow) { return flow.in_flight.has_value(); });
-  });
-}
-
-// After every change: what follows from it for all groups is found out once, not whenever asked.
-void Pipeline::conclude() {
-  forget_what_is_over();
-  deadline_ = earliest_due();
+  conclude(now);
 }
 
 std::vector<PipelineEffect> Pipeline::take_effects() { return std::exchange(effects_, {}); }
+
+void Pipeline::each_firing(
+    const std::function<void(const std::string&, const Alert&)>& visit) const {
+  for (const auto& [id, tracked] : alerts_) {
+    if (tracked.firing) visit(id, tracked.alert);
+  }
+}
+
+void Pipeline::note_all(const std::function<bool(const std::string&)>& which) {
+  for (const auto& [id, tracked] : alerts_) {
+    if (!which(id)) continue;
+    for (const std::uint64_t number : tracked.flows) {
+      const Flow& flow = flows_.at(number);
+      const Seat& seat = flow.seats.at(id);
+      if (!seat.perhaps && !seat.announced) continue;
+      effects_.emplace_back(Note{.what = seat.accepted ? Telling::Accepted : Telling::Begins,
+                                 .flow = number,
+                                 .fingerprints = {id},
+                                 .at = seat.accepted ? flow.accepted_at : seat.since});
+    }
+  }
+}
+
+std::optional<AlertRecord> Pipeline::in_old_words(const std::string& id) const {
+  const auto found = alerts_.find(id);
+  if (found == alerts_.end()) return std::nullopt;
+  AlertRecord record = record_of(found->second.alert);
+  for (const std::uint64_t number : found->second.flows) {
+    const Flow& flow = flows_.at(number);
+    if (!flow.seats.at(id).accepted) return record_of(found->second.alert);
+    record.notified_at = std::max(record.notified_at, flow.accepted_at);
+  }
+  return record;
+}
 
 }  // namespace muster::alerting

@@ -36,6 +36,12 @@ bool behind_brake(const ClusterState& state, const NodeName& name, const NodeRec
          std::find(nodes.begin(), nodes.end(), name) != nodes.end();
 }
 
+bool was_told(const ClusterState& state, const Alert& alert) {
+  const auto found = state.alerts.find(fingerprint(alert.labels));
+  if (found == state.alerts.end() || found->second.over) return false;
+  return found->second.source == AlertSource::Unsaid || !found->second.told.empty();
+}
+
 class Evaluation {
  public:
   Evaluation(const ClusterState& state, WallTime now, const RuleOptions& options)
@@ -245,13 +251,9 @@ void Evaluation::node_failed() {
             "no member of the cluster reaches " + name + " since " + "it was declared failed; " +
                 (lost.empty() ? std::string("no workload ran there")
                               : "workloads that ran there: " + joined(lost)));
-    alert.labels["node"] = name;
-    // To Alertmanager a label without a value is no label at all.
-    if (!node.info.zone.empty()) alert.labels["zone"] = node.info.zone;
+    alert.labels = node_failed_labels(options_.cluster, node.info);
     // One that was told stays, muted: its end would say that the node is back.
-    if (behind_brake(state_, name, node) && !state_.alerts.contains(fingerprint(alert.labels))) {
-      alerts_.pop_back();
-    }
+    if (behind_brake(state_, name, node) && !was_told(state_, alert)) alerts_.pop_back();
   }
 }
 
@@ -384,16 +386,23 @@ std::vector<Alert> evaluate(const ClusterState& state, WallTime now, const RuleO
 }
 
 std::string_view muted_by(const ClusterState& state, const Labels& labels) {
-  const auto value = [&](const char* label) {
-    const auto found = labels.find(label);
-    return found == labels.end() ? std::string() : found->second;
-  };
-  const std::string name = value("alertname");
+  const std::string_view name = text_in(labels, "alertname");
   if (name == "QuorumLost") return {};  // its node is the one that tells
-  const auto node = state.nodes.find(value(name == "CoordinatorChanged" ? "from" : "node"));
+  const auto node =
+      state.nodes.find(text_in(labels, name == "CoordinatorChanged" ? "from" : "node"));
   if (node == state.nodes.end()) return {};
   if (node->second.maintenance != Maintenance::None) return "maintenance";
   return name == "NodeFailed" && behind_brake(state, node->first, node->second) ? "brake" : "";
+}
+
+Labels node_failed_labels(const std::string& cluster, const NodeInfo& node) {
+  Labels labels{{"alertname", "NodeFailed"},
+                {"severity", "critical"},
+                {"cluster", cluster},
+                {"node", node.name}};
+  // To Alertmanager a label without a value is no label at all.
+  if (!node.zone.empty()) labels["zone"] = node.zone;
+  return labels;
 }
 
 Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since) {

@@ -57,6 +57,8 @@ struct RuleOptions {
 // about, or "brake" for a NodeFailed that was told before the brake engaged. Empty: it does not.
 [[nodiscard]] std::string_view muted_by(const ClusterState& state, const Labels& labels);
 
+[[nodiscard]] Labels node_failed_labels(const std::string& cluster, const NodeInfo& node);
+
 // What a master says of itself when it cannot reach a quorum; there is no ClusterState to trust.
 // `master` is the node's name.
 [[nodiscard]] Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since);

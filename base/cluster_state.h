@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/access.h"
+#include "base/alert_record.h"
 #include "base/cow_list.h"
 #include "base/cow_map.h"
 #include "base/ids.h"
@@ -27,8 +28,9 @@ namespace muster {
 // The newest format of the state, and of the commands that lead to it, that is read. 1: before
 // keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
-// before exclusive workloads, groups, drains, brakes and the record of decisions.
-inline constexpr std::uint32_t kStateVersion = 6;
+// before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
+// kAlertingSince.
+inline constexpr std::uint32_t kStateVersion = 7;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.
@@ -66,6 +68,7 @@ struct NodeInfo {  // what an agent says of itself when it registers
   // Who ends its leased copies when its agent cannot: "keeper" or "systemd", and "watchdog".
   std::vector<std::string> fencers{};
   std::map<std::string, std::string> volumes{};  // data that lies there: directories, by name
+  Duration history_keep{0};                      // 0: it keeps no history, and so runs no rules
   bool operator==(const NodeInfo&) const = default;
 };
 
@@ -213,15 +216,6 @@ struct Brake {
   bool operator==(const Brake&) const = default;
 };
 
-// An alert that receivers were told of, so that the next coordinator can resolve it.
-struct AlertRecord {
-  std::map<std::string, std::string> labels;  // with alertname
-  std::map<std::string, std::string> annotations;
-  WallTime starts_at{};
-  WallTime notified_at{};
-  bool operator==(const AlertRecord&) const = default;
-};
-
 // Which alerts nobody wants to hear of for a while.
 enum class MatchKind {
   Equal,
@@ -260,7 +254,7 @@ struct ClusterState {
   CowMap<std::string, WorkloadRecord> workloads;
   CowMap<InstanceId, Placement> placements;
   SharedMap<std::string, std::vector<std::string>> unplaceable;  // workload -> "node: reason"
-  SharedMap<std::string, AlertRecord> alerts;                    // by fingerprint
+  CowMap<std::string, AlertRecord> alerts;                       // by fingerprint
   SharedMap<std::string, SilenceRecord> silences;                // by id
   CowList<EventRecord> events;
   std::uint64_t next_event = 1;
@@ -281,6 +275,7 @@ struct ClusterState {
   std::optional<Brake> brake;
   WallTime brake_released{};    // by an operator: failures until then engage it no more
   CowList<Decision> decisions;  // oldest first; since version 6
+  AlertDocument alerting;
   bool operator==(const ClusterState&) const = default;
 };
 // These many are remembered however old they are, and more while they are younger than agents go on

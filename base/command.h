@@ -12,24 +12,13 @@
 #include <variant>
 #include <vector>
 
+#include "base/alert_commands.h"
 #include "base/cluster_state.h"
+#include "base/command_kind.h"
 #include "base/compiled_once.h"
 #include "base/identity.h"
 
 namespace muster {
-
-// What is to be known of a kind of command: each has its kKind.
-struct CommandKind {
-  int field;              // its number in Command of base/wire/wire.proto
-  std::string_view name;  // where it is counted, and in the golden log
-  // The least role of a client that may have it proposed; nothing: no client may. Authorities have
-  // none: their keys never leave the masters.
-  std::optional<Role> role{};
-  std::uint32_t since = kCommandVersion;  // the least Command::version that has it
-  bool changes_facts = false;             // applying it may change what every agent has to know
-  // Applying it changes nothing that placements and alerts rest on.
-  bool leaves_plan = false;
-};
 
 struct CoordinatorElected {  // the first command of every coordinator
   static constexpr CommandKind kKind{.field = 16, .name = "coordinator-elected"};
@@ -107,17 +96,6 @@ struct MarkUnplaceable {  // empty: placeable again
   std::string workload;
   std::vector<std::string> reasons;
   bool operator==(const MarkUnplaceable&) const = default;
-};
-struct AlertFiring {
-  static constexpr CommandKind kKind{.field = 17, .name = "alert-firing"};
-  std::string fingerprint;
-  AlertRecord alert;
-  bool operator==(const AlertFiring&) const = default;
-};
-struct AlertResolved {
-  static constexpr CommandKind kKind{.field = 18, .name = "alert-resolved"};
-  std::string fingerprint;
-  bool operator==(const AlertResolved&) const = default;
 };
 
 struct ClusterFormed {  // once: a state that has an id keeps it
@@ -407,7 +385,8 @@ using CommandBody = CompiledOnce<std::variant<
     UseJoinToken, RecordCertificate, RevokeNode, PutAuthority, RetireAuthority, PutGossipKeys,
     PutSilence, DeleteSilence, RecordUserCertificate, RevokeUserCertificates, ForgetNode,
     RestartWorkload, NodeCutOff, NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload,
-    SetBrake, ReleaseBrake, Acknowledge, NoteCommit>>;
+    SetBrake, ReleaseBrake, Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts,
+    NoteTelling, AcknowledgeAlert>>;
 extern template class CompiledOnce<CommandBody::Variant>;
 
 template <class... Bodies>

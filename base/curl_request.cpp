@@ -120,6 +120,7 @@ bool CurlRequest::prepare() {
     const std::string& key = request_.key_file;
     set(CURLOPT_SSLKEY, key.empty() ? request_.certificate_file.c_str() : key.c_str());
   }
+  if (request_.keep_certificate) set(CURLOPT_CERTINFO, 1L);
   set(CURLOPT_ERRORBUFFER, error_.data());
   set(CURLOPT_USERAGENT, "muster/" MUSTER_VERSION);
   set(CURLOPT_HEADERFUNCTION, &CurlRequest::on_header);
@@ -263,7 +264,22 @@ std::optional<HttpOutcome> CurlRequest::take_early_outcome() {
   return early;
 }
 
+void CurlRequest::note_certificates() {
+  constexpr std::string_view kEnds = "Expire date:";
+  curl_certinfo* shown = nullptr;
+  if (curl_easy_getinfo(easy_.get(), CURLINFO_CERTINFO, &shown) != CURLE_OK || !shown) return;
+  for (int i = 0; i < shown->num_of_certs; ++i) {
+    for (const curl_slist* line = shown->certinfo[i]; line != nullptr; line = line->next) {
+      if (!std::string_view(line->data).starts_with(kEnds)) continue;
+      const WallTime ends{std::chrono::seconds(curl_getdate(line->data + kEnds.size(), nullptr))};
+      WallTime& first = outcome_.certificate_ends;
+      if (ends > WallTime{} && (first == WallTime{} || ends < first)) first = ends;
+    }
+  }
+}
+
 bool CurlRequest::finish(CURLcode code) {
+  if (request_.keep_certificate) note_certificates();
   if (!request_.connect_only) note_status();
   if (code != CURLE_OK && !outcome_.truncated) {
     outcome_.body.clear();

@@ -61,6 +61,7 @@ class CurlRequest {
   void note_status();                           // into outcome_, with what belongs to it
   [[nodiscard]] bool good() const;              // the answer's status is 2xx
   [[nodiscard]] bool no_room(int error) const;  // on this machine, for a connection
+  void note_certificates();
   void fail_with(CURLcode code);
 
   std::uint64_t id_;

@@ -37,6 +37,7 @@ struct HttpRequest {
   bool http2 = false;            // nothing else is spoken, also without TLS: gRPC
   bool connect_only = false;     // a TCP connection to the URL's host and port, nothing sent
   std::size_t body_bytes_max = std::size_t{1} << 20;  // of the answer; the rest is not read
+  bool keep_certificate = false;                      // HttpOutcome::certificate_ends
   std::string keep_header;  // its value goes into HttpOutcome::header, also that of a trailer
   // Of a 2xx answer nothing else matters: it is handed over as soon as its headers are there. For
   // CurlTransfers; what follows is read and dropped while `timeout` lasts.
@@ -61,6 +62,7 @@ struct HttpOutcome {
   // Who answered did not prove to be the URL's host, to those in ca_file or whom the machine
   // trusts.
   bool unproved = false;
+  WallTime certificate_ends{};  // the first to end of those that the server showed; 0: none
 };
 
 // Blocks the calling thread until the answer is there or the timeout has passed.

@@ -17,7 +17,9 @@ namespace muster {
 // Text that is not UTF-8 is written with U+FFFD where it is not. `indent`: blanks a level; -1: all
 // in one line.
 [[nodiscard]] std::string write_json(const nlohmann::json& value);
-// The same with an escape for every character beyond ASCII.
+// `text` as a string of JSON behind `out`, for what is too large to be made a tree first.
+void append_json_string(std::string& out, std::string_view text);
+// As write_json(), with an escape for every character beyond ASCII.
 [[nodiscard]] std::string write_ascii_json(const nlohmann::json& value, int indent = -1);
 
 }  // namespace muster

@@ -1,9 +1,11 @@
 #include "base/posix_file.h"
 
 #include <cerrno>
+#include <cstdio>
 #include <filesystem>
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 namespace muster {
 
@@ -29,6 +31,24 @@ bool write_all(int file, std::string_view bytes) {
     bytes.remove_prefix(static_cast<std::size_t>(wrote));
   }
   return true;
+}
+
+bool replace_file(const std::string& path, std::string_view bytes) {
+  const std::string draft = path + ".new";
+  const Descriptor file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
+  return file.good() && write_all(file.get(), bytes) && ::fsync(file.get()) == 0 &&
+         ::rename(draft.c_str(), path.c_str()) == 0 && sync_directory(directory_of(path));
+}
+
+bool read_file(const std::string& path, std::size_t most, std::string& into) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0) return false;
+  if (!S_ISREG(status.st_mode)) {  // opening a device may set something off
+    errno = S_ISDIR(status.st_mode) ? EISDIR : EINVAL;
+    return false;
+  }
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  return file.good() && read_up_to(file.get(), most, into);
 }
 
 std::string directory_of(const std::string& path) {

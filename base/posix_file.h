@@ -39,6 +39,11 @@ class Descriptor {
 // False: not all of it is written.
 [[nodiscard]] bool write_all(int file, std::string_view bytes);
 
+// All of `bytes` under this name, durably, or what was there before. False: it is not written.
+[[nodiscard]] bool replace_file(const std::string& path, std::string_view bytes);
+// A regular file's first `most` bytes. False: it is none, or cannot be read.
+[[nodiscard]] bool read_file(const std::string& path, std::size_t most, std::string& into);
+
 // "." for a name without a directory.
 [[nodiscard]] std::string directory_of(const std::string& path);
 // Makes durable what was made, renamed or removed in it.

@@ -234,11 +234,25 @@ struct CertifyUser {
   std::string authorization;  // as in Write
   bool operator==(const CertifyUser&) const = default;
 };
+// Coordinator to agents of kAlertingSince: after each registration, and when it changes.
+struct AlertRules {
+  std::string text;  // alerting::Document::for_nodes
+  bool operator==(const AlertRules&) const = default;
+};
+// Agent to a coordinator of kAlertingSince: all that fires there, as soon as that is known after a
+// registration; then what changes. Of each alert its texts and its start count.
+struct NodeAlerts {
+  bool whole = false;
+  std::vector<AlertRecord> firing{};
+  std::vector<std::string> ended{};  // fingerprints
+  bool operator==(const NodeAlerts&) const = default;
+};
 // Parting: agent to coordinator, and back when the masters know.
-using Frame = CompiledOnce<
-    std::variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments,
-                 Write, WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts,
-                 FactsInstalled, Join, Renew, Rotate, CertifyUser, Parting>>;
+using Frame =
+    CompiledOnce<std::variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport,
+                              Assignments, Write, WriteReply, Read, ReadReply, Consensus,
+                              ChangeMasters, Facts, FactsInstalled, Join, Renew, Rotate,
+                              CertifyUser, Parting, AlertRules, NodeAlerts>>;
 
 }  // namespace muster::rpc
 

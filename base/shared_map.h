@@ -51,6 +51,9 @@ class SharedMap {
     return own().emplace(std::forward<Arguments>(arguments)...).second;
   }
   bool insert(const value_type& entry) { return own().insert(entry).second; }
+  void insert(const_iterator /*anywhere*/, std::pair<Key, Value> entry) {
+    emplace(std::move(entry));
+  }
   std::size_t erase(const Key& key) { return contains(key) ? own().erase(key) : 0; }
   template <class Predicate>
   std::size_t erase_if(const Predicate& ends) {

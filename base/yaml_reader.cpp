@@ -123,6 +123,11 @@ bool YamlNode::is_blank() const {
 
 void YamlNode::wrong(std::string_view what) const { tree_->add(at_, {path_, std::string(what)}); }
 
+bool YamlNode::require(std::string_view how) const {
+  if (!present()) wrong("is missing: " + std::string(how));
+  return present();
+}
+
 void YamlNode::mismatch(std::string_view expected) const {
   Item& item = tree_->items[item_];
   if (!std::exchange(item.complained, true)) {

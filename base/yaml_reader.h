@@ -82,6 +82,15 @@ class YamlNode {
     return true;
   }
 
+  // It is a secret: json() shows kConcealed in its place, unless told otherwise.
+  void conceal() const;
+  static constexpr std::string_view kConcealed = "<secret>";
+  // All that is here as JSON, which reads as YAML to the same; null when it is not there. Makes no
+  // key known.
+  [[nodiscard]] std::string json(bool with_secrets = false) const;
+
+  // Records a problem unless it is there; `how` says what to write. False: it is not.
+  bool require(std::string_view how) const;
   // Records a problem here; of a key that is not there, at the mapping that lacks it.
   void wrong(std::string_view what) const;
 

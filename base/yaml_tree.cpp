@@ -134,7 +134,10 @@ class TreeBuilder final : public YAML::EventHandler {
            tree_.items[open_.back().item].kind == YamlTree::Kind::Map;
   }
   void refuse_as_key(const YAML::Mark& mark, const char* what) const {
-    if (awaits_key()) throw Refusal(mark, std::string("a key must be a word, found ") + what);
+    if (!awaits_key()) return;
+    const bool braces = std::string_view(what) == "a mapping";
+    throw Refusal(mark, std::string("a key must be a word, found ") + what +
+                            (braces ? ": a text that begins with {{ needs quotes" : ""));
   }
   static void refuse_tag(const YAML::Mark& mark, const std::string& tag) {
     // "?" and "!" are what yaml-cpp gives to values without a tag: plain and quoted ones.

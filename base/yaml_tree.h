@@ -31,6 +31,7 @@ struct YamlTree {
     std::vector<std::size_t> items;       // List
     std::vector<Entry> entries;           // Map, in the file's order
     bool opened = false;                  // List, Map: somebody reads what is in it
+    bool concealed = false;               // a secret
     bool complained = false;              // its type was found wrong: once is enough
     std::vector<std::string> asked;       // Map: the keys that it could have
     std::span<const ForeignKey> foreign;  // Map: keys of other tools

@@ -190,6 +190,7 @@ Status Parser::sample(std::string_view rest) {
     if (!taken) return tl::unexpected(taken.error());
     labels = std::move(*taken);
   }
+  if (rest.ends_with('\r')) return wrong("ends in a carriage return: save it with LF, not CRLF");
   const auto value = parse_float(next_field(rest));
   if (!value) return wrong("does not hold a number");
   if (!next_field(rest).empty()) return wrong("has a timestamp, which a scrape gives itself");

@@ -111,9 +111,23 @@ constexpr std::array kOthers{
     SeriesKind{"muster_members_alive", ""},
     SeriesKind{"muster_members_suspect", ""},
     SeriesKind{"muster_members_failed", ""},
+    SeriesKind{"units_failed", ""},
+    SeriesKind{"mount_hung", ""},
 };
 
-constexpr std::size_t kKinds = kPlain.size() + kNetwork.size() + kDisks.size() + kOthers.size();
+struct Labelled {  // one series for each sample, called by a label of it
+  SeriesKind kind;
+  std::string_view family;
+  std::string_view label;
+};
+constexpr std::array kLabelled{
+    Labelled{{"probe_time", "s"}, "muster_probe_last_seconds", "workload"},
+    Labelled{{"probe_failing", ""}, "muster_probe_failing", "workload"},
+    Labelled{{"certificate_left", "s"}, "muster_certificate_left_seconds", "of"},
+};
+
+constexpr std::size_t kKinds =
+    kPlain.size() + kNetwork.size() + kDisks.size() + kOthers.size() + kLabelled.size();
 
 constexpr std::array<SeriesKind, kKinds> all_kinds() {
   std::array<SeriesKind, kKinds> kinds{};
@@ -122,6 +136,7 @@ constexpr std::array<SeriesKind, kKinds> all_kinds() {
   for (const Plain& plain : kPlain) kinds[at++] = plain.kind;
   for (const PerDevice& one : kNetwork) kinds[at++] = one.kind;
   for (const PerDevice& one : kDisks) kinds[at++] = one.kind;
+  for (const Labelled& one : kLabelled) kinds[at++] = one.kind;
   return kinds;
 }
 constexpr std::array kAllKinds = all_kinds();
@@ -152,10 +167,8 @@ bool passing_disk(std::string_view device) {
 }
 bool stacked_disk(std::string_view device) { return begins_with_any(device, {"dm-", "md"}); }
 
-// Of outside text; a comma would end it in a query. Nothing when it is too long to be typed.
-std::optional<std::string> series_name(std::string_view kind, std::string_view device) {
-  constexpr std::size_t kDeviceBytesMax = 100;
-  if (device.empty() || device.size() > kDeviceBytesMax) return std::nullopt;
+// Of outside text; a comma would end it in a query.
+std::string series_name(std::string_view kind, std::string_view device) {
   std::string name(kind);
   name += ':';
   for (const char c : device) {
@@ -188,9 +201,13 @@ class Pass {
     filesystems();
     temperature();
     members();
+    hung_mounts();
+    failed_units();
+    for (const Labelled& one : kLabelled) labelled(one);
   }
 
   Measured measured;
+  Measured beyond;
   std::map<std::string, double> counters;
 
  private:
@@ -219,6 +236,21 @@ class Pass {
   }
   void put(std::string_view series, std::optional<double> value) {
     if (value) measured.insert_or_assign(std::string(series), static_cast<float>(*value));
+  }
+
+  // The history keeps the first devices of a kind, unless one is too long to be typed. True: it is
+  // among those, which `taken` has.
+  bool put(std::string_view kind, std::string_view device, std::optional<double> value,
+           std::set<std::string_view>& taken) {
+    constexpr std::size_t kDeviceBytesMax = 100;
+    if (device.empty()) return false;
+    const bool room = taken.size() < SeriesReader::kDevicesMax || taken.contains(device);
+    const bool kept = room && device.size() <= kDeviceBytesMax;
+    if (kept) taken.insert(device);
+    if (value)
+      (kept ? measured : beyond)
+          .insert_or_assign(series_name(kind, device), static_cast<float>(*value));
+    return kept;
   }
 
   void cpu() {
@@ -258,15 +290,10 @@ class Pass {
       bool any = false;
       for (const Sample& sample : family->samples) {
         const std::string_view device = label(sample, "device");
-        if (passing(device) ||
-            (taken.size() >= SeriesReader::kDevicesMax && !taken.contains(device)))
-          continue;
-        const auto name = series_name(kind.kind.name, device);
-        if (!name) continue;
-        taken.insert(device);
-        const auto value = rate(*name, sample.value);
-        put(*name, value);
-        if (!value || stacked(device)) continue;
+        if (passing(device)) continue;
+        const auto value = rate(series_name(kind.kind.name, device), sample.value);
+        const bool kept = put(kind.kind.name, device, value, taken);
+        if (!kept || !value || stacked(device)) continue;
         any = true;
         total += *value;
       }
@@ -280,19 +307,42 @@ class Pass {
     std::map<std::string_view, double> available = by_mount("node_filesystem_avail_bytes");
     std::map<std::string_view, double> files = by_mount("node_filesystem_files");
     std::map<std::string_view, double> files_free = by_mount("node_filesystem_files_free");
-    std::size_t count = 0;
+    std::set<std::string_view> mounts;
     for (const auto& [mount, bytes] : size) {
-      const auto used = series_name("filesystem_used", mount);
-      if (bytes <= 0 || !used || ++count > SeriesReader::kDevicesMax) continue;
+      if (bytes <= 0) continue;
       // As df says: of what others than root can use.
       const double taken = bytes - free[mount];
       const double usable = taken + available[mount];
-      if (usable > 0) put(*used, taken / usable);
-      put(*series_name("filesystem_available", mount), available[mount]);
-      if (files[mount] > 0) {
-        put(*series_name("filesystem_inodes_used", mount), 1 - files_free[mount] / files[mount]);
-      }
+      if (usable > 0) put("filesystem_used", mount, taken / usable, mounts);
+      put("filesystem_available", mount, available[mount], mounts);
+      if (files[mount] > 0)
+        put("filesystem_inodes_used", mount, 1 - files_free[mount] / files[mount], mounts);
     }
+  }
+  // Where the reason is not said (compat_1_5), any error counts.
+  void hung_mounts() {
+    const Family* family = find("node_filesystem_device_error");
+    if (family == nullptr) return;
+    std::set<std::string_view> mounts;
+    for (const Sample& sample : family->samples) {
+      const std::string_view why = label(sample, "device_error");
+      const bool hung = sample.value > 0 && (why.empty() || why == "mountpoint timeout");
+      put("mount_hung", label(sample, "mountpoint"), hung ? 1 : 0, mounts);
+    }
+  }
+  void failed_units() {
+    const Family* family = find("node_systemd_units");
+    if (family == nullptr) return;
+    for (const Sample& sample : family->samples) {
+      if (label(sample, "state") == "failed") put("units_failed", sample.value);
+    }
+  }
+  void labelled(const Labelled& one) {
+    const Family* family = find(one.family);
+    if (family == nullptr) return;
+    std::set<std::string_view> taken;
+    for (const Sample& sample : family->samples)
+      put(one.kind.name, label(sample, one.label), sample.value, taken);
   }
   std::map<std::string_view, double> by_mount(std::string_view name) const {
     std::map<std::string_view, double> values;
@@ -340,25 +390,28 @@ const SeriesKind* kind_of(std::string_view series) {
   const auto one_a_device = [&](const PerDevice& one) { return named(one.kind); };
   const bool per_device = std::any_of(kNetwork.begin(), kNetwork.end(), one_a_device) ||
                           std::any_of(kDisks.begin(), kDisks.end(), one_a_device) ||
-                          name.starts_with("filesystem_");
+                          std::any_of(kLabelled.begin(), kLabelled.end(),
+                                      [&](const Labelled& one) { return named(one.kind); }) ||
+                          name.starts_with("filesystem_") || name == "mount_hung";
   if (per_device == (name.size() == series.size())) return nullptr;
   const auto* found = std::find_if(kAllKinds.begin(), kAllKinds.end(), named);
   return found == kAllKinds.end() ? nullptr : found;
 }
 
 bool feeds_history(std::string_view collector) {
-  constexpr std::array<std::string_view, 17> kFeeding{
-      "conntrack", "cpu",     "diskstats",    "filefd",  "filesystem", "hwmon",
-      "loadavg",   "meminfo", "netdev",       "netstat", "pressure",   "sockstat",
-      "softnet",   "stat",    "thermal_zone", "timex",   "vmstat"};
+  constexpr std::array<std::string_view, 18> kFeeding{
+      "systemd",  "conntrack", "cpu",     "diskstats",    "filefd",  "filesystem",
+      "hwmon",    "loadavg",   "meminfo", "netdev",       "netstat", "pressure",
+      "sockstat", "softnet",   "stat",    "thermal_zone", "timex",   "vmstat"};
   return std::find(kFeeding.begin(), kFeeding.end(), collector) != kFeeding.end();
 }
 
-Measured SeriesReader::read(const Families& families, Instant at) {
+Measured SeriesReader::read(const Families& families, Instant at, Measured* beyond) {
   Pass pass(families, before_, before_.empty() ? 0 : seconds(at - before_at_));
   pass.run();
   before_ = std::move(pass.counters);
   before_at_ = at;
+  if (beyond != nullptr) *beyond = std::move(pass.beyond);
   return std::move(pass.measured);
 }
 

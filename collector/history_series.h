@@ -32,12 +32,13 @@ struct SeriesKind {
 
 class SeriesReader {
  public:
-  // Of network devices, disks and mount points each; those that come first.
+  // Of network devices, disks, mount points, workloads and files each; those that come first.
   static constexpr std::size_t kDevicesMax = 16;
 
   // What is measured at the moment `at`. A rate is there from the second reading on, and not when
   // its counter began anew; what a machine does not have is left out.
-  [[nodiscard]] Measured read(const Families& families, Instant at);
+  // `beyond`, if given, gets the series of the devices that the history has no room for.
+  [[nodiscard]] Measured read(const Families& families, Instant at, Measured* beyond = nullptr);
 
  private:
   std::map<std::string, double> before_;  // counters of the reading before

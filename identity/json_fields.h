@@ -26,6 +26,7 @@ inline constexpr std::size_t kJsonValuesMax = 16384;
 template <class Json>
 class JsonGate {
  public:
+  explicit JsonGate(std::size_t values_max) : values_max_(values_max) {}
   [[nodiscard]] const std::string& why() const { return why_; }  // it was not let in
 
   // --- what nlohmann::json::sax_parse() calls; false ends it ---
@@ -56,8 +57,8 @@ class JsonGate {
     return false;
   }
   bool value() {
-    return ++values_ <= kJsonValuesMax ||
-           refuse("more than " + std::to_string(kJsonValuesMax) + " values");
+    return ++values_ <= values_max_ ||
+           refuse("more than " + std::to_string(values_max_) + " values");
   }
   bool open() {
     if (open_.size() == kJsonDepthMax) {
@@ -72,6 +73,7 @@ class JsonGate {
   }
 
   std::vector<std::set<std::string>> open_;  // the keys of each object that has not ended yet
+  std::size_t values_max_;
   std::size_t values_ = 0;
   std::string why_;
 };
@@ -79,8 +81,9 @@ class JsonGate {
 // What somebody else has written; is_discarded() when it is no JSON or not let in: then `why`, if
 // it is given, says what is wrong with it.
 template <class Json>
-[[nodiscard]] Json parse_json(std::string_view text, std::string* why = nullptr) {
-  JsonGate<Json> gate;
+[[nodiscard]] Json parse_json(std::string_view text, std::string* why = nullptr,
+                              std::size_t values_max = kJsonValuesMax) {
+  JsonGate<Json> gate(values_max);
   if (Json::sax_parse(text, &gate)) return read_json(text);
   if (why != nullptr) *why = gate.why();
   return Json(Json::value_t::discarded);

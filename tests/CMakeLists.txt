@@ -31,6 +31,8 @@ foreach(folder IN LISTS MUSTER_FOLDERS)
   endif()
 endforeach()
 
+target_link_libraries(unit_alerting PRIVATE failover_core)  # its commands are applied to a real state
+
 # The lists of fields are held against wire.proto.
 target_link_libraries(driver_base PRIVATE muster_wire)
 target_compile_definitions(driver_base PRIVATE WIRE_PROTO="${PROJECT_SOURCE_DIR}/base/wire/wire.proto")
@@ -47,6 +49,8 @@ target_compile_definitions(driver_collector PRIVATE FIXTURES="${CMAKE_CURRENT_SO
 set_source_files_properties(
   driver/agent/config/yaml_config_test.cpp driver/workloads/yaml_workload_test.cpp
   PROPERTIES COMPILE_DEFINITIONS EXAMPLES="${PROJECT_SOURCE_DIR}/systemd")
+# The built-in rules are held against Prometheus' own.
+target_compile_definitions(driver_agent PRIVATE PROMETHEUS_RULES="${PROJECT_SOURCE_DIR}/dashboards/prometheus")
 # The table of roles is held against the routes.
 target_compile_definitions(driver_agent PRIVATE SECURITY_PAGE="${PROJECT_SOURCE_DIR}/docs/SECURITY.md")
 add_executable(golden_log_append driver/failover/state/golden_append.cpp)
@@ -114,7 +118,13 @@ endforeach()
 add_test(NAME sim.leases COMMAND muster-sim --mode leases --seeds 1..100 --seconds 60)
 add_test(NAME sim.leases.without_margin COMMAND muster-sim --mode leases --seeds 1..200 --seconds 60
                                                 --without-margin --until-violation)
-set_tests_properties(sim.leases sim.leases.without_margin PROPERTIES LABELS sim TIMEOUT ${patience})
+add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
+# An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
+foreach(seed 559 1675 2824 4858)
+  add_test(NAME sim.alerts.${seed} COMMAND muster-sim --mode alerts --seed ${seed} --seconds 45)
+  set_tests_properties(sim.alerts.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
+endforeach()
+set_tests_properties(sim.alerts sim.leases sim.leases.without_margin PROPERTIES LABELS sim TIMEOUT ${patience})
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 add_test(NAME sim.consensus.one COMMAND muster-sim --mode consensus --masters 1 --seeds 1..100)
 set_tests_properties(sim.consensus.one PROPERTIES LABELS sim TIMEOUT ${patience})
@@ -182,6 +192,7 @@ endif()
 option(MUSTER_FUZZ "build the fuzzers" OFF)
 # What a fuzzer is linked with, where that is not the default, and drivers that it reaches besides.
 set(fuzz_libraries agent_core health identity)
+set(alerts_libraries agent)
 set(collectors_libraries collector_core)
 set(history_libraries collector_core base)
 set(history_drivers ${PROJECT_SOURCE_DIR}/collector/sqlite_history.cpp)

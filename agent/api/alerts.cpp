@@ -1,43 +1,254 @@
 #include "agent/api/alerts.h"
 
+#include <algorithm>
+#include <set>
+#include <tuple>
 #include <utility>
-#include <vector>
 
 #include <nlohmann/json.hpp>
 
 #include "agent/api/json.h"
+#include "alerting/intake.h"
+#include "alerting/routing.h"
 #include "alerting/rules.h"
-#include "alerting/silences.h"
+#include "base/json_text.h"
+#include "base/problem.h"
+#include "base/quantity.h"
 
 namespace muster::agent {
+namespace {
 
 using nlohmann::json;
 
-ApiResponse alert_list(const ViewRead& read) {
-  const View& view = read.view;
-  const ClusterState& state = read.state();
+std::string_view state_of(const ShownAlert& one, WallTime now) {
+  if (!one.muted.silenced_by.empty()) return "silenced";
+  if (!one.muted.inhibited_by.empty()) return "inhibited";
+  return now < one.alert.acknowledged_until ? "acknowledged" : "active";
+}
+
+json alert_json(const ShownAlert& one, WallTime now) {
+  const alerting::Alert& alert = one.alert;
+  json acknowledged;
+  if (one.record != nullptr && one.record->acknowledged && now < alert.acknowledged_until) {
+    const AlertAcknowledgement& said = *one.record->acknowledged;
+    acknowledged = {{"until", rfc3339(said.until)}, {"by", said.by}, {"comment", said.comment}};
+  }
+  return {
+      {"labels", alert.labels},
+      {"annotations", alert.annotations},
+      {"fingerprint", one.id},
+      {"source", to_text(alert.source)},
+      {"state", one.state},
+      {"starts", rfc3339(alert.starts_at)},
+      {"starts_ms", alert.starts_at.time_since_epoch().count()},
+      {"silenced_by", one.muted.silenced_by.empty() ? json() : json(one.muted.silenced_by.front())},
+      {"inhibited_by", one.muted.inhibited_by},
+      {"acknowledged", std::move(acknowledged)}};
+}
+
+json ways_json(const ShownAlert& one, const View& view) {
+  const MasterView& master = *view.master;
+  json ways = json::array();
+  for (const alerting::Way& way :
+       alerting::ways_of(*master.document, one.alert.labels, master.whole_match)) {
+    AlertTold told;
+    for (const AlertTold& known :
+         one.record != nullptr ? one.record->told : std::vector<AlertTold>()) {
+      if (known.flow == way.flow) told = known;
+    }
+    ways.push_back({{"receiver", way.to->receiver},
+                    {"way", way.to->name},
+                    {"route", way.route->key},
+                    {"open", alerting::is_open(*master.document, *way.route, view.now)},
+                    {"after", way.after == Duration{0} ? json() : json(duration_text(way.after))},
+                    {"first_tried", time_json(told.since)},
+                    {"told", time_json(told.problem.empty() ? told.accepted_at : WallTime{})},
+                    {"refused", time_json(told.problem.empty() ? WallTime{} : told.accepted_at)},
+                    {"problem", told.problem}});
+  }
+  return ways;
+}
+
+json nodes_without_rules(const ClusterState& state) {
+  json nodes = json::array();
+  for (const auto& [name, node] : state.nodes) {
+    if (node.state != NodeState::Alive || node.info.history_keep > Duration{0}) continue;
+    const bool old = node.info.state_version < kAlertingSince;
+    nodes.push_back(
+        {{"node", name},
+         {"why", old ? "its agent is too old" : "it keeps no history (history.interval: 0s)"}});
+  }
+  return nodes;
+}
+
+}  // namespace
+
+std::vector<ShownAlert> alerts_now(const View& view) {
+  const MasterView& master = *view.master;
+  const ClusterState& state = *master.state;
   alerting::RuleOptions options;
   options.cluster = view.cluster;
-  options.brakes = view.master->brakes;
-  std::vector<alerting::Alert> firing = alerting::evaluate(state, view.now, options);
-  if (view.master->quorum_lost && view.master->leaderless_since) {
-    firing.push_back(
-        alerting::quorum_lost(view.cluster, view.self.name, *view.master->leaderless_since));
+  options.brakes = master.brakes;
+  std::vector<alerting::Alert> own = alerting::evaluate(state, view.now, options);
+  if (master.quorum_lost && master.leaderless_since) {
+    own.push_back(alerting::quorum_lost(view.cluster, view.self.name, *master.leaderless_since));
+  }
+  std::vector<ShownAlert> all;
+  for (alerting::Alert& alert : own) {
+    ShownAlert& one = all.emplace_back(ShownAlert{fingerprint(alert.labels), std::move(alert)});
+    const auto kept = state.alerts.find(one.id);
+    if (kept == state.alerts.end() || kept->second.over) continue;
+    one.record = &kept->second;
+    one.alert.acknowledged_until = alerting::alert_of(kept->second).acknowledged_until;
+  }
+  for (const auto& [id, record] : state.alerts) {
+    const bool fires = record.source == AlertSource::Node ||
+                       (record.source == AlertSource::Outside && view.now < record.ends_at);
+    if (fires && !record.over) all.push_back({id, alerting::alert_of(record), &record});
+  }
+  alerting::Muting muting(state, master.document, master.whole_match, view.now);
+  for (const ShownAlert& one : all) muting.add_firing(one.id, one.alert.labels);
+  using Key = std::tuple<std::string_view, std::string_view, std::string_view, std::size_t>;
+  std::vector<Key> order;
+  for (ShownAlert& one : all) {
+    one.muted = muting.of(one.alert);
+    one.state = state_of(one, view.now);
+    const alerting::Labels& labels = one.alert.labels;
+    order.emplace_back(text_in(labels, "alertname"), text_in(labels, "node"),
+                       text_in(labels, "workload"), order.size());
+  }
+  std::sort(order.begin(), order.end());
+  std::vector<ShownAlert> sorted;
+  sorted.reserve(all.size());
+  for (const Key& key : order) sorted.push_back(std::move(all[std::get<std::size_t>(key)]));
+  return sorted;
+}
+
+Result<alerting::Matchers> filter_of(const ViewRead& read) {
+  alerting::Matchers all;
+  for (const std::string& text : read.query.all("filter")) {
+    const auto some = alerting::read_matchers(text, read.master().whole_match);
+    if (!some) return fail(Code::InvalidArgument, "filter: " + some.error().text);
+    all.insert(all.end(), some->begin(), some->end());
+  }
+  return all;
+}
+
+ApiResponse alert_list(const ViewRead& read) {
+  const auto filter = filter_of(read);
+  if (!filter) return problem(filter.error());
+  const std::string state = read.query.text("state");
+  if (!state.empty() &&
+      std::find(kAlertStates.begin(), kAlertStates.end(), state) == kAlertStates.end()) {
+    return problem(Error{
+        Code::InvalidArgument,
+        "state: expected active, acknowledged, inhibited or silenced, found " + in_quotes(state)});
   }
   json list = json::array();
-  for (const alerting::Alert& alert : firing) {
-    std::string silence =
-        alerting::silenced_by(state.silences, alert.labels, view.now, view.master->whole_match);
-    if (silence.empty()) silence = alerting::muted_by(state, alert.labels);
-    list.push_back({{"labels", alert.labels},
-                    {"annotations", alert.annotations},
-                    {"fingerprint", alerting::fingerprint(alert.labels)},
-                    {"starts", rfc3339(alert.starts_at)},
-                    {"starts_ms", alert.starts_at.time_since_epoch().count()},
-                    {"silenced_by", silence.empty() ? json() : json(silence)}});
+  for (const ShownAlert& one : alerts_now(read.view)) {
+    if (!state.empty() && one.state != state) continue;
+    if (alerting::matches(*filter, one.alert.labels, read.master().whole_match))
+      list.push_back(alert_json(one, read.view.now));
   }
-  // Time alone begins and ends some of them: there is no index to wait for.
-  return ok_json({{"alerts", std::move(list)}, {"stale", !view.master->has_leader}});
+  return indexed(ok_json({{"alerts", std::move(list)},
+                          {"without_rules", nodes_without_rules(read.state())},
+                          {"stale", !read.master().has_leader},
+                          {"index", read.state().index}}),
+                 read.state());
+}
+
+json alert_details(const View& view, const std::string& id) {
+  json details;
+  for (const ShownAlert& one : alerts_now(view)) {
+    if (id.empty() || !one.id.starts_with(id)) continue;
+    if (!details.is_null()) return {};
+    details = alert_json(one, view.now);
+    details["ways"] = ways_json(one, view);
+  }
+  return details;
+}
+
+ApiResponse one_alert(const ViewRead& read) {
+  json details = alert_details(read.view, read.name);
+  if (details.is_null()) {
+    const std::vector<ShownAlert> all = alerts_now(read.view);
+    const bool several = std::any_of(all.begin(), all.end(), [&](const ShownAlert& one) {
+      return one.id.starts_with(read.name);
+    });
+    const char* why = several ? " is how the ids of several alerts begin"
+                              : " is not the id of an alert that fires";
+    return problem(
+        Error{Code::NotFound, in_quotes(read.name) + why + ": `muster alerts` lists them"});
+  }
+  details["stale"] = !read.master().has_leader;
+  return ok_json(details);
+}
+
+ApiResponse alert_document(const ViewRead& read) {
+  const AlertDocument& kept = read.state().alerting;
+  return ok_json(
+      {{"document", kept.text.empty() ? json() : read_json(read.master().document->shown)},
+       {"revision", kept.revision},
+       {"applied_at", time_json(kept.applied_at)},
+       {"applied_by", kept.applied_by},
+       {"over_max", duration_text(alerting::reading_for(read.state()).over_max)},
+       {"stale", !read.master().has_leader}});
+}
+
+Result<alerting::Labels> labels_in(const std::vector<std::string>& words) {
+  alerting::Labels labels;
+  for (const std::string& word : words) {
+    const std::size_t sign = word.find('=');
+    if (sign == word.npos || !valid_label_name(word.substr(0, sign))) {
+      return fail(Code::InvalidArgument, in_quotes(word) + ": expected LABEL=VALUE");
+    }
+    std::string value = word.substr(sign + 1);
+    if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
+      value = value.substr(1, value.size() - 2);
+    if (!value.empty()) labels[word.substr(0, sign)] = std::move(value);
+  }
+  return labels;
+}
+
+json routes_json(const alerting::Document& document, const alerting::Labels& labels,
+                 const alerting::WholeMatch& whole_match, WallTime now) {
+  json routes = json::array();
+  for (const alerting::Route* route : alerting::routes_of(document, labels, whole_match)) {
+    json escalate = json::array();
+    for (const alerting::Escalation& step : route->escalate) {
+      escalate.push_back({{"after", duration_text(step.after)},
+                          {"receiver", document.receivers[step.receiver].name}});
+    }
+    for (const std::size_t receiver : route->receivers) {
+      routes.push_back({{"receiver", document.receivers[receiver].name},
+                        {"route", route->key},
+                        {"group", alerting::group_of(*route, labels)},
+                        {"open", alerting::is_open(document, *route, now)},
+                        {"escalate", escalate}});
+    }
+  }
+  return {{"routes", std::move(routes)}};
+}
+
+ApiResponse alert_routes(const ViewRead& read) {
+  const auto labels = labels_in(read.query.all("label[]"));
+  if (!labels) return problem(labels.error());
+  return ok_json(
+      routes_json(*read.master().document, *labels, read.master().whole_match, read.view.now));
+}
+
+ApiResponse test_receiver(Request& request) {
+  return request.read({std::string(kTestPath), request.name, request.caller});
+}
+
+ApiResponse test_response(const NodeName& from, const TestOutcomes& outcomes) {
+  json ways = json::array();
+  for (const auto& [name, outcome] : outcomes) {
+    ways.push_back({{"way", name},
+                    {"accepted", alerting::succeeded(outcome.status)},
+                    {"problem", outcome.error}});
+  }
+  return ok_json({{"from", from}, {"ways", std::move(ways)}});
 }
 
 }  // namespace muster::agent

@@ -62,6 +62,8 @@ void Changes::observe(const std::shared_ptr<const View>& view) {
   note(Topic::UserCertificates,
        differs(&ClusterState::user_certificates) || differs(&ClusterState::authorities));
   note(Topic::Silences, differs(&ClusterState::silences));
+  note(Topic::Alerts, nodes || differs(&ClusterState::alerts) || differs(&ClusterState::silences) ||
+                          differs(&ClusterState::alerting));
   note(Topic::Masters, differs(&ClusterState::masters) || differs(&ClusterState::coordinator) ||
                            differs(&ClusterState::certificates));
   note(Topic::GossipKeys, differs(&ClusterState::gossip_keys));

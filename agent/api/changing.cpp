@@ -235,18 +235,43 @@ ApiResponse revoke_user(Request& request) {
   return propose_only(request, RevokeUserCertificates{request.name, ""});
 }
 
-ApiResponse make_silence(Request& request) {
-  auto put = parse_silence(request.body, made_id(request.id), request.now, request.whole_match());
-  if (!put) return problem(put.error());
-  put->silence.created_by = request.caller.actor.name;
+Result<std::pair<std::string, Outcome>> propose_silence(Request& request, std::string_view body,
+                                                        const std::string& by) {
+  auto put = parse_silence(body, made_id(request.id), request.now, request.whole_match());
+  if (!put) return tl::unexpected(put.error());
+  const bool proved = request.agent.authenticate != nullptr;
+  put->silence.created_by = proved || by.empty() ? request.caller.actor.name : by;
   const std::string id = put->id;
   request.subject = "silence " + id;
-  const auto outcome = request.propose(std::move(*put));
-  return outcome ? made_response(id, *outcome) : problem(outcome.error());
+  return request.propose(std::move(*put)).map([&](const Outcome& outcome) {
+    return std::pair(id, outcome);
+  });
+}
+
+ApiResponse make_silence(Request& request) {
+  const auto made = propose_silence(request, request.body, "");
+  return made ? made_response(made->first, made->second) : problem(made.error());
 }
 
 ApiResponse delete_silence(Request& request) {
   return propose_only(request, DeleteSilence{request.name});
+}
+
+// --- alerts ---
+ApiResponse put_alert_document(Request& request) {
+  if (request.body.empty())
+    return problem(Error{Code::InvalidArgument, "body: expected a document in YAML"});
+  return propose_only(request, PutAlertDocument{std::move(request.body)});
+}
+
+ApiResponse delete_alert_document(Request& request) {
+  return propose_only(request, PutAlertDocument{});
+}
+
+ApiResponse acknowledge_alert(Request& request) {
+  auto command = parse_acknowledgement(request.name, request.body);
+  if (!command) return problem(command.error());
+  return propose_only(request, std::move(*command));
 }
 
 }  // namespace muster::agent

@@ -36,5 +36,13 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse revoke_user(Request& request);         // all of a user
 [[nodiscard]] ApiResponse make_silence(Request& request);
 [[nodiscard]] ApiResponse delete_silence(Request& request);
+// Of such a body; gives its id. `by` counts where nobody proves who asks.
+[[nodiscard]] Result<std::pair<std::string, Outcome>> propose_silence(Request& request,
+                                                                      std::string_view body,
+                                                                      const std::string& by);
+
+[[nodiscard]] ApiResponse put_alert_document(Request& request);
+[[nodiscard]] ApiResponse delete_alert_document(Request& request);
+[[nodiscard]] ApiResponse acknowledge_alert(Request& request);
 
 }  // namespace muster::agent

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "agent/api/access.h"
+#include "agent/api/alertmanager.h"
 #include "agent/api/alerts.h"
 #include "agent/api/api.h"
 #include "agent/api/changing.h"
@@ -23,6 +24,9 @@ constexpr std::size_t kValueBytes = std::size_t{512} << 10;
 constexpr std::size_t kSmall = std::size_t{64} << 10;
 constexpr std::size_t kSpecs = std::size_t{1} << 20;
 
+constexpr std::size_t kPosted = std::size_t{4} << 20;
+
+constexpr std::string_view kAmFilters = "filter,receiver,active,silenced,inhibited";
 constexpr std::string_view kListing = "stale,index,wait";
 constexpr std::string_view kOwnListing = "index,wait";
 
@@ -121,7 +125,21 @@ constexpr std::array kRoutes{
           FromAgent{revoke_certificate}},
     Route{"POST", "/v1/users/{name}/revoke", Source::Change, kAdmin, "", FromAgent{revoke_user},
           kSmall},
-    Route{"GET", "/v1/alerts", Source::Cluster, kViewer, "stale", FromView{alert_list}},
+    Route{"GET", "/v1/alerts", Source::Cluster, kViewer, "stale,index,wait,filter,state",
+          FromView{alert_list, Topic::Alerts}},
+    Route{"GET", "/v1/alerts/document", Source::Cluster, kViewer, "stale",
+          FromView{alert_document}},
+    Route{"PUT", "/v1/alerts/document", Source::Change, kAdmin, "", FromAgent{put_alert_document},
+          kAlertDocumentBytesMax},
+    Route{"DELETE", "/v1/alerts/document", Source::Change, kAdmin, "",
+          FromAgent{delete_alert_document}},
+    Route{"GET", "/v1/alerts/routes", Source::Cluster, kViewer, "stale,label[]",
+          FromView{alert_routes}},
+    Route{"GET", "/v1/alerts/{id}", Source::Cluster, kViewer, "stale", FromView{one_alert}},
+    Route{"POST", "/v1/alerts/{id}/acknowledge", Source::Change, kOperator, "",
+          FromAgent{acknowledge_alert}, kSmall},
+    Route{"POST", "/v1/receivers/{name}/test", Source::Operation, kAdmin, "",
+          FromAgent{test_receiver}, kSmall},
     Route{"GET", "/v1/silences", Source::Cluster, kViewer, kListing,
           FromView{silence_list, Topic::Silences}},
     Route{"POST", "/v1/silences", Source::Change, kOperator, "", FromAgent{make_silence}, kSmall},
@@ -142,6 +160,23 @@ constexpr std::array kRoutes{
           kSmall},
     Route{"GET", "/v1/rotations", Source::Cluster, kViewer, "", FromView{rotation_list}},
     Route{"GET", "/v1/snapshot", Source::Operation, kAdmin, "", FromAgent{save_snapshot}},
+    Route{"GET", "/alertmanager/api/v2/status", Source::Cluster, kViewer, "", FromView{am_status}},
+    Route{"GET", "/alertmanager/api/v2/receivers", Source::Cluster, kViewer, "",
+          FromView{am_receivers}},
+    Route{"GET", "/alertmanager/api/v2/alerts", Source::Cluster, kViewer, kAmFilters,
+          FromView{am_alerts}},
+    Route{"POST", "/alertmanager/api/v2/alerts", Source::Change, kOperator, "",
+          FromAgent{am_post_alerts}, kPosted},
+    Route{"GET", "/alertmanager/api/v2/alerts/groups", Source::Cluster, kViewer, kAmFilters,
+          FromView{am_groups}},
+    Route{"GET", "/alertmanager/api/v2/silences", Source::Cluster, kViewer, "filter",
+          FromView{am_silences}},
+    Route{"POST", "/alertmanager/api/v2/silences", Source::Change, kOperator, "",
+          FromAgent{am_post_silence}, kSmall},
+    Route{"GET", "/alertmanager/api/v2/silence/{id}", Source::Cluster, kViewer, "",
+          FromView{am_silence}},
+    Route{"DELETE", "/alertmanager/api/v2/silence/{id}", Source::Change, kOperator, "",
+          FromAgent{delete_silence}},
 };
 
 // It is answered from where it says, and what waits says for what. (That somebody answers at all is

@@ -29,9 +29,10 @@ enum class Topic {
   UserCertificates,
   Silences,
   Masters,
-  GossipKeys
+  GossipKeys,
+  Alerts
 };
-inline constexpr std::size_t kTopics = 11;
+inline constexpr std::size_t kTopics = 12;
 
 // Where the answer comes from.
 enum class Source {

@@ -88,10 +88,13 @@ json workload_steps(const ClusterState& state, const std::string& workload,
   return timed(steps);
 }
 
-json alert_steps(const ClusterState& state, const std::string& name) {
+json alert_steps(const ClusterState& state, const std::string& name, const std::string& id) {
+  const auto is_meant = [&](const Decision& one) {
+    return id.empty() || (!one.grounds.empty() && one.grounds.back() == "alert/" + id);
+  };
   std::set<std::string> about;
   for (const Decision& decision : state.decisions) {
-    if (decision.event.subject == "alert/" + name)
+    if (decision.event.subject == "alert/" + name && is_meant(decision))
       about.insert(decision.grounds.begin(), decision.grounds.end());
   }
   const auto key_of = [](const EventRecord& event, const std::string& whose) {
@@ -111,6 +114,7 @@ json alert_steps(const ClusterState& state, const std::string& name) {
       if (latest.size() > kCausesMax) latest.pop_front();
       continue;
     }
+    if (!is_meant(decision)) continue;
     const bool brake = name.starts_with("Brake");
     for (const std::string& subject :
          brake ? std::vector<std::string>{"cluster"} : decision.grounds) {

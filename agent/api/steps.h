@@ -20,6 +20,7 @@ inline constexpr std::size_t kStepsMax = 1000;
 [[nodiscard]] nlohmann::json workload_steps(const ClusterState& state, const std::string& workload,
                                             const std::string& instance);
 // When alerts of this name fired and were over, each after what last happened to what it is about.
-[[nodiscard]] nlohmann::json alert_steps(const ClusterState& state, const std::string& name);
+[[nodiscard]] nlohmann::json alert_steps(const ClusterState& state, const std::string& name,
+                                         const std::string& id = {});
 
 }  // namespace muster::agent

@@ -3,6 +3,7 @@
 // One immutable copy, published by the control thread after every batch that changed something.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <map>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "agent/api/command_kinds.h"
+#include "alerting/document.h"
 #include "alerting/matchers.h"
 #include "base/brakes.h"
 #include "base/cluster_state.h"
@@ -84,14 +86,28 @@ struct MasterView {  // only on masters
   std::shared_ptr<const ClusterState> state;  // never null
   std::shared_ptr<const Waits> waits;         // null: only the coordinator knows
   alerting::WholeMatch whole_match{};         // for silences; any thread
+  std::string external_url{};                 // that its notifications name
   Brakes brakes{};                            // as this master is set
+  // For alerts: the one in force, of the state or of muster.yaml. Never null.
+  std::shared_ptr<const alerting::Document> document = std::make_shared<const alerting::Document>();
 };
+
+struct Probed {  // what the last probes of a copy found
+  Duration took{};
+  bool failed = false;
+  WallTime certificate_ends{};  // 0: none was shown
+};
+[[nodiscard]] inline Probed worse_of(const Probed& a, const Probed& b) {
+  const auto [first, last] = std::minmax(a.certificate_ends, b.certificate_ends);
+  return {std::max(a.took, b.took), a.failed || b.failed, first == WallTime{} ? last : first};
+}
 
 struct InstanceView {  // what this agent runs itself
   InstanceStatus status;
   std::string workload;
   std::string log_path;
   std::uint64_t start_time = 0;  // of status.pid, in ticks since boot
+  std::optional<Probed> probed{};
 };
 
 struct View {

@@ -6,8 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "agent/api/alerts.h"
 #include "agent/api/json.h"
 #include "agent/api/steps.h"
+#include "alerting/node/builtin_rules.h"
 #include "alerting/rules.h"
 #include "base/problem.h"
 #include "failover/state/decisions.h"
@@ -238,15 +240,34 @@ std::vector<std::string> explain(const MemberEvent& event, const WallAnchor& clo
 }
 
 ApiResponse why_alert(const ViewRead& read) {
-  const auto& names = alerting::kAlertNames;
-  if (std::find(names.begin(), names.end(), read.name) == names.end()) {
+  const MasterView& master = read.master();
+  std::set<std::string> names(alerting::kAlertNames.begin(), alerting::kAlertNames.end());
+  for (const alerting::NodeRule& rule : alerting::all_rules(master.document->nodes))
+    names.insert(rule.alert);
+  // By its id, also when it is over; or all of a name.
+  constexpr std::size_t kIdDigitsMin = 4;
+  const json alert = names.contains(read.name) ? json() : alert_details(read.view, read.name);
+  std::string id = alert.is_null() ? "" : alert["fingerprint"].get<std::string>();
+  std::string name = alert.is_null() ? "" : alert["labels"].value("alertname", "");
+  if (names.contains(read.name)) name = read.name;
+  for (auto one = master.state->decisions.rbegin();
+       name.empty() && id.empty() && one != master.state->decisions.rend(); ++one) {
+    const std::string& subject = one->event.subject;
+    if (!subject.starts_with("alert/")) continue;
+    const std::string wanted = "alert/" + read.name;
+    const bool by_id = read.name.size() >= kIdDigitsMin && !one->grounds.empty() &&
+                       one->grounds.back().starts_with(wanted);
+    if (by_id) id = one->grounds.back().substr(subject.find('/') + 1);
+    if (by_id || subject == wanted) name = subject.substr(subject.find('/') + 1);
+  }
+  if (name.empty() && id.empty()) {
     return problem(404, "not found",
-                   "no alert is called " + in_quotes(read.name) + ": there are " +
+                   "no alert is called " + in_quotes(read.name) + " or has this id: there are " +
                        listed({names.begin(), names.end()}));
   }
-  const MasterView& master = read.master();
-  const json body{{"name", read.name},
-                  {"events", alert_steps(*master.state, read.name)},
+  const json body{{"name", name},
+                  {"alert", alert},
+                  {"events", alert_steps(*master.state, name, id)},
                   {"stale", !master.has_leader},
                   {"index", master.state->index}};
   return indexed(ok_json(body), *master.state);

@@ -306,6 +306,16 @@ Result<PutSilence> parse_silence(std::string_view body, const std::string& other
   return put;
 }
 
+Result<AcknowledgeAlert> parse_acknowledgement(const std::string& id, std::string_view body) {
+  auto fields = Fields::parse(body.empty() ? "{}" : body, {"duration", "comment"});
+  if (!fields) return tl::unexpected<Error>(fields.error());
+  const auto time = fields->duration("duration", std::chrono::hours(1), kSilenceMax);
+  if (!time) return tl::unexpected<Error>(time.error());
+  auto comment = fields->text("comment", false, kCommentBytesMax);
+  if (!comment) return tl::unexpected<Error>(comment.error());
+  return AcknowledgeAlert{id.substr(0, kIdBytesMax), *time, std::move(*comment)};
+}
+
 Result<NodeName> parse_master(std::string_view body, bool may_be_empty) {
   if (body.empty() && may_be_empty) return NodeName();
   auto fields = Fields::parse(body, {"name"});

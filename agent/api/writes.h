@@ -46,6 +46,10 @@ namespace muster::agent {
                                                WallTime now,
                                                const alerting::WholeMatch& whole_match);
 
+// {"duration": "2h", "comment"}; without a duration, or without a body, for an hour.
+[[nodiscard]] Result<AcknowledgeAlert> parse_acknowledgement(const std::string& id,
+                                                             std::string_view body);
+
 // {"name": "n4"}; an empty body where `may_be_empty` is no name.
 [[nodiscard]] Result<NodeName> parse_master(std::string_view body, bool may_be_empty);
 

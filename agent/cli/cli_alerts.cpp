@@ -1,11 +1,18 @@
-// muster alerts: what is wrong with the cluster now.
-#include <optional>
+// muster alerts: what is wrong with the cluster now, and who has heard of it.
+#include "agent/cli/cli_alerts.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <map>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
-#include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_output.h"
 #include "agent/cli/text_table.h"
 #include "base/json_text.h"
 
@@ -14,34 +21,157 @@ namespace {
 
 using nlohmann::json;
 
-std::string silence_text(const json& alert) {
-  const std::string silence = text(alert, "silenced_by");
-  return silence.empty() ? "-" : silence;
+constexpr std::size_t kIdDigits = 10;  // of thousands of alerts, two hardly ever share so many
+constexpr std::size_t kNodesNamed = 10;
+
+struct AlertArguments {
+  std::vector<std::string> filters;
+  std::string state;
+  std::string id;
+  std::string duration = "1h";
+  std::string comment;
+  std::string receiver;
+};
+
+std::string without_rules_text(const json& body) {
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const json& one : objects(body, "without_rules"))
+    by_reason[text(one, "why")].push_back(text(one, "node"));
+  std::string out;
+  for (const auto& [why, nodes] : by_reason) {
+    for (std::size_t i = 0; i < std::min(nodes.size(), kNodesNamed); ++i)
+      out += (i == 0 ? "" : ", ") + nodes[i];
+    if (nodes.size() > kNodesNamed)
+      out += " and " + std::to_string(nodes.size() - kNodesNamed) + " more";
+    out += (nodes.size() == 1 ? " runs no rules: " : " run no rules: ") + why + "\n";
+  }
+  return out;
 }
 
-std::optional<std::string> alerts_text(const std::string& answer) {
-  const json body = read_json(answer);
-  if (!field(body, "alerts").is_array()) return std::nullopt;
+std::string alerts_text(const json& body) {
   const std::string head =
       yes(body, "stale") ? "STALE: no quorum; this is how it was when the quorum was lost\n" : "";
   const auto alerts = objects(body, "alerts");
-  if (alerts.empty()) return head + "nothing fires\n";
-  TextTable table({"ALERT", "SEVERITY", "FOR", "SILENCE", "WHAT"});
+  if (alerts.empty()) return head + "nothing fires\n" + without_rules_text(body);
+  TextTable table({"ALERT", "SEVERITY", "FOR", "SILENCE", "STATE", "ID", "WHAT"});
   for (const json& alert : alerts) {
     const json& labels = field(alert, "labels");
-    table.add({text(labels, "alertname"), text(labels, "severity"), age(alert, "starts_ms"),
-               silence_text(alert), text(field(alert, "annotations"), "summary")});
+    table.add({word(labels, "alertname"), word(labels, "severity"), age(alert, "starts_ms"),
+               word(alert, "silenced_by"), word(alert, "state"),
+               text(alert, "fingerprint").substr(0, kIdDigits),
+               text(field(alert, "annotations"), "summary")});
   }
-  return head + table.text();
+  return head + table.text() + without_rules_text(body);
+}
+
+Exit list(const Target& target, const AlertArguments& from) {
+  std::string query = from.state.empty() ? "" : "&state=" + percent_encoded(from.state);
+  for (const std::string& filter : from.filters) query += "&filter=" + percent_encoded(filter);
+  return show(target, "/v1/alerts" + (query.empty() ? "" : "?" + query.substr(1)), alerts_text);
+}
+
+Exit show_one(const Target& target, const AlertArguments& from) {
+  return show(target, "/v1/alerts/" + percent_encoded(from.id),
+              [](const json& body) { return stale_line(body) + alert_text(body); });
+}
+
+Exit acknowledge(const Target& target, const AlertArguments& from) {
+  const json body{{"duration", from.duration}, {"comment", from.comment}};
+  const std::string path = "/v1/alerts/" + percent_encoded(from.id) + "/acknowledge";
+  return say_field(target, AgentClient(target).post(path, write_json(body)), "result");
+}
+
+Exit test(const Target& target, const AlertArguments& from) {
+  std::string name = percent_encoded(from.receiver);
+  for (std::size_t at = name.find('/'); at != name.npos; at = name.find('/'))
+    name.replace(at, 1, "%2F");
+  const auto answer = AgentClient(target).post("/v1/receivers/" + name + "/test", "");
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
+  const json body = read_json(*answer);
+  bool all = true;
+  std::string out;
+  for (const json& way : objects(body, "ways")) {
+    const std::string problem = text(way, "problem");
+    all = all && yes(way, "accepted");
+    out += text(way, "way") + (yes(way, "accepted") ? " took it" : " did not take it") + " from " +
+           text(body, "from") + (problem.empty() ? "" : ": " + problem) + "\n";
+  }
+  std::fputs((target.json() ? *answer : out).c_str(), stdout);
+  return all ? Exit::Done : Exit::Failed;
+}
+
+std::string told_text(const json& way, const json& alert) {
+  const std::string why = text(way, "problem").empty() ? "" : ": " + text(way, "problem");
+  if (field(way, "told").is_string()) return "told at " + moment(way, "told");
+  if (field(way, "refused").is_string()) return "REFUSED at " + moment(way, "refused") + why;
+  if (field(way, "first_tried").is_string())
+    return "tried since " + moment(way, "first_tried") + why;
+  const std::string state = text(alert, "state");
+  if (state != "active" && (state != "acknowledged" || field(way, "after").is_string()))
+    return "not while it is " + state;
+  if (!yes(way, "open")) return "not now: its time intervals";
+  return field(way, "after").is_string() ? "not yet: after " + text(way, "after") : "not told";
 }
 
 }  // namespace
 
+std::string alert_text(const json& alert) {
+  std::string out = "alert " + text(alert, "fingerprint") + " fires since " +
+                    moment(alert, "starts") + " (" + text(alert, "source") + "), and is " +
+                    text(alert, "state") + "\n";
+  for (const char* kind : {"labels", "annotations"}) {
+    const json& texts = field(alert, kind);
+    for (auto one = texts.begin(); texts.is_object() && one != texts.end(); ++one) {
+      out += "  " + shown(one.key()) + ": " + text(texts, one.key().c_str()) + "\n";
+    }
+  }
+  if (const std::string by = text(alert, "silenced_by"); !by.empty())
+    out += "silenced by " + by + "\n";
+  if (const std::string by = words_in(alert, "inhibited_by"); !by.empty() && by != "-")
+    out += "inhibited by " + by + "\n";
+  if (const json& said = field(alert, "acknowledged"); said.is_object()) {
+    const std::string by = text(said, "by");
+    const std::string comment = text(said, "comment");
+    out += "acknowledged until " + moment(said, "until") + (by.empty() ? "" : " by " + by) +
+           (comment.empty() ? "" : ": " + comment) + "\n";
+  }
+  const auto ways = objects(alert, "ways");
+  if (ways.empty()) return out + "no receiver is there for it\n";
+  TextTable table({"TO", "ROUTE", "STATE"});
+  for (const json& way : ways)
+    table.add({text(way, "way"), text(way, "route"), told_text(way, alert)});
+  return out + "\n" + table.text();
+}
+
 void add_alerts(CLI::App& app, Chosen& chosen) {
-  CLI::App* alerts = add_word(
-      app, chosen, "alerts", "what is wrong with the cluster now",
-      [](const Target& target) { return print_answer(target, "/v1/alerts", alerts_text); });
+  const auto from = std::make_shared<AlertArguments>();
+  CLI::App* alerts = add_word(app, chosen, "alerts",
+                              "what is wrong with the cluster now, and who is told", from, list);
   add_watch(*alerts, chosen);
+  alerts
+      ->add_option("--filter", from->filters,
+                   R"(only those that match, such as 'node=~"w.*"'; one --filter for each)")
+      ->type_name("MATCHER")
+      ->allow_extra_args(false);
+  alerts
+      ->add_option("--state", from->state, "only active, acknowledged, inhibited or silenced ones")
+      ->type_name("STATE");
+  add_word(*alerts, chosen, "show", "one alert, and who has been told of it", from, show_one)
+      ->add_option("id", from->id, "or how it begins")
+      ->required();
+  CLI::App* ack =
+      add_word(*alerts, chosen, "ack",
+               "no reminders and no escalation until it ends, or the time does", from, acknowledge);
+  ack->add_option("id", from->id, "or how it begins")->required();
+  ack->add_option("--for", from->duration, "how long")
+      ->type_name("DURATION")
+      ->capture_default_str();
+  ack->add_option("--comment", from->comment, "why, for others")->type_name("TEXT");
+  add_word(*alerts, chosen, "test", "have the coordinator send a made-up alert", from, test)
+      ->add_option("receiver", from->receiver, "its name")
+      ->required();
+  add_alert_document(*alerts, chosen);
+  add_preview(*alerts, chosen);
 }
 
 }  // namespace muster::agent

@@ -224,4 +224,24 @@ std::string stale_line(const json& body) {
                             : "";
 }
 
+void print_differences(const std::vector<Difference>& all) {
+  for (const Difference& one : all) {
+    const std::string path = shown(one.path);
+    if (!one.before.empty()) std::printf("  - %s: %s\n", path.c_str(), shown(one.before).c_str());
+    if (!one.after.empty()) std::printf("  + %s: %s\n", path.c_str(), shown(one.after).c_str());
+  }
+}
+
+json differences_json(const std::vector<Difference>& all) {
+  json changes = json::array();
+  for (const Difference& one : all) {
+    changes.push_back(
+        {{"path", one.path}, {"before", read_json(one.before)}, {"after", read_json(one.after)}});
+    for (const char* key : {"before", "after"}) {
+      if (changes.back()[key].is_discarded()) changes.back()[key] = nullptr;
+    }
+  }
+  return changes;
+}
+
 }  // namespace muster::agent

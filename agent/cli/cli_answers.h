@@ -14,6 +14,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "agent/cli/cli_client.h"
+#include "agent/cli/text_difference.h"
 
 namespace muster::agent {
 
@@ -53,6 +54,9 @@ Exit print_answer(const Target& target, const std::string& path,
 // The same for an answer that is an object.
 Exit show(const Target& target, const std::string& path,
           const std::function<std::string(const nlohmann::json&)>& text_of);
+// Two lines for each, with - and +; the same for programs.
+void print_differences(const std::vector<Difference>& all);
+[[nodiscard]] nlohmann::json differences_json(const std::vector<Difference>& all);
 // A line that says so of an answer that no quorum stands behind; else nothing.
 [[nodiscard]] std::string stale_line(const nlohmann::json& body);
 

@@ -55,23 +55,13 @@ Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
 
 void print_plan(const Plan& plan) {
   std::printf("workload %s %s\n", plan.name.c_str(), plan.what.c_str());
-  for (const Difference& one : plan.differences) {
-    const std::string path = shown(one.path);
-    if (!one.before.empty()) std::printf("  - %s: %s\n", path.c_str(), shown(one.before).c_str());
-    if (!one.after.empty()) std::printf("  + %s: %s\n", path.c_str(), shown(one.after).c_str());
-  }
+  print_differences(plan.differences);
 }
 
 json plan_json(const Plan& plan) {
-  json changes = json::array();
-  for (const Difference& one : plan.differences) {
-    changes.push_back(
-        {{"path", one.path}, {"before", read_json(one.before)}, {"after", read_json(one.after)}});
-    for (const char* key : {"before", "after"}) {
-      if (changes.back()[key].is_discarded()) changes.back()[key] = nullptr;
-    }
-  }
-  return {{"name", plan.name}, {"result", plan.what}, {"differences", std::move(changes)}};
+  return {{"name", plan.name},
+          {"result", plan.what},
+          {"differences", differences_json(plan.differences)}};
 }
 
 Exit show_plans(const Target& target, const std::vector<WorkloadSpec>& specs) {

@@ -26,8 +26,6 @@ using nlohmann::json;
 
 constexpr std::size_t kColumns = 80;
 constexpr std::size_t kRows = 20;  // with the two lines above the plot
-constexpr std::size_t kBytesMax = std::size_t{64} << 20;
-constexpr Duration kPatience = std::chrono::seconds(10);
 
 struct HistoryArguments {
   std::string node;
@@ -35,33 +33,6 @@ struct HistoryArguments {
   std::string since = "1h";
   std::string step;
 };
-
-// The agent of the node that is meant, and how that one is.
-struct Meant {
-  Target agent;
-  std::string state;
-};
-Result<Meant> agent_of(const Target& target, const std::string& node) {
-  const auto members = member_addresses(AgentClient(target), kPatience);
-  if (!members) return tl::unexpected<Error>(members.error());
-  const auto found = std::find_if(members->begin(), members->end(),
-                                  [&](const MemberAddress& member) { return member.name == node; });
-  if (found == members->end() || found->http.empty()) {
-    return fail(Code::NotFound,
-                "no member is called " + in_quotes(node) + ": see \"muster members\"");
-  }
-  return Meant{target.at(found->http), found->state};
-}
-
-// A node that is known to have failed is not one whose agent was forgotten.
-Result<std::string> ask(const Meant& meant, const std::string& node, const std::string& path) {
-  auto answer = AgentClient(meant.agent).download(path, kBytesMax, kPatience);
-  if (!answer && answer.error().code == Code::Unavailable && meant.state != "alive") {
-    answer.error().text = shown(node) + " is " + shown(meant.state) +
-                          ", as its members see it: what it remembers can be read when it is back";
-  }
-  return answer;
-}
 
 Result<std::string> list_text(const std::string& answer) {
   const json body = read_json(answer);
@@ -115,7 +86,7 @@ Exit show(const Target& target, const HistoryArguments& from) {
            "&since=" + percent_encoded(from.since);
     if (!from.step.empty()) path += "&step=" + percent_encoded(from.step);
   }
-  const auto answer = ask(*meant, from.node, path);
+  const auto answer = ask_agent(*meant, path);
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
   const Result<std::string> text = target.json()         ? *answer
                                    : from.metric.empty() ? list_text(*answer)

@@ -1,16 +1,22 @@
 #include "agent/cli/cli_series.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
+#include "agent/cli/cli_output.h"
 #include "base/json_text.h"
+#include "base/problem.h"
 
 namespace muster::agent {
 namespace {
 
 using nlohmann::json;
+
+constexpr std::size_t kBytesMax = std::size_t{64} << 20;
+constexpr Duration kPatience = std::chrono::seconds(10);
 
 std::string text_of(const json& object, const char* key) {
   const auto found = object.find(key);
@@ -36,7 +42,6 @@ std::vector<float> values_of(const json& object, const char* key) {
 }  // namespace
 
 Result<std::vector<MemberAddress>> member_addresses(const AgentClient& client, Duration patience) {
-  constexpr std::size_t kBytesMax = std::size_t{64} << 20;
   const auto answer = client.download("/v1/members", kBytesMax, patience);
   if (!answer) return tl::unexpected<Error>(answer.error());
   const json body = read_json(*answer);
@@ -51,6 +56,28 @@ Result<std::vector<MemberAddress>> member_addresses(const AgentClient& client, D
     members.push_back(std::move(member));
   }
   return members;
+}
+
+Result<Meant> agent_of(const Target& target, const std::string& node) {
+  const auto members = member_addresses(AgentClient(target), kPatience);
+  if (!members) return tl::unexpected<Error>(members.error());
+  const auto found = std::find_if(members->begin(), members->end(),
+                                  [&](const MemberAddress& member) { return member.name == node; });
+  if (found == members->end() || found->http.empty()) {
+    return fail(Code::NotFound,
+                "no member is called " + in_quotes(node) + ": see \"muster members\"");
+  }
+  return Meant{node, target.at(found->http), found->state};
+}
+
+// A node that is known to have failed is not one whose agent was forgotten.
+Result<std::string> ask_agent(const Meant& meant, const std::string& path) {
+  auto answer = AgentClient(meant.agent).download(path, kBytesMax, kPatience);
+  if (!answer && answer.error().code == Code::Unavailable && meant.state != "alive") {
+    answer.error().text = shown(meant.node) + " is " + shown(meant.state) +
+                          ", as its members see it: what it remembers can be read when it is back";
+  }
+  return answer;
 }
 
 Result<HistoryRead> parse_history(const std::string& answer) {

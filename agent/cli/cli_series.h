@@ -1,6 +1,6 @@
 // How does the command line read a node's history?
 //
-// Driver (an agent's API), for cli_history.cpp and cli_top.cpp.
+// Driver (an agent's API), for cli_history.cpp, cli_preview.cpp and cli_top.cpp.
 #pragma once
 
 #include <map>
@@ -21,6 +21,16 @@ struct MemberAddress {
 // All members as the agent that is asked sees them, by name: needs no quorum.
 [[nodiscard]] Result<std::vector<MemberAddress>> member_addresses(const AgentClient& client,
                                                                   Duration patience);
+
+struct Meant {  // the agent of a node, and how that one is
+  NodeName node;
+  Target agent;
+  std::string state;
+};
+// NotFound: there is no such member.
+[[nodiscard]] Result<Meant> agent_of(const Target& target, const std::string& node);
+// GET `path`, whose answer may be large.
+[[nodiscard]] Result<std::string> ask_agent(const Meant& meant, const std::string& path);
 
 // What an answer of GET /v1/history holds. Internal when it is none; values that are none are NaN.
 [[nodiscard]] Result<HistoryRead> parse_history(const std::string& answer);

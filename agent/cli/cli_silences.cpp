@@ -1,4 +1,5 @@
 // muster silence: alerts that nobody wants to hear of for a while.
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "agent/cli/text_table.h"
 #include "agent/config/re2_whole_match.h"
 #include "alerting/matchers.h"
+#include "alerting/node/builtin_rules.h"
 #include "alerting/rules.h"
 #include "alerting/silences.h"
 #include "base/json_text.h"
@@ -61,11 +63,35 @@ Result<Matcher> matcher_of(const std::string& text) {
 
 void warn(const std::string& text) { std::fprintf(stderr, "muster: warning: %s\n", text.c_str()); }
 
-void say_doubts(const SilenceRecord& silence) {
+// Whether what fires, or a rule, has such a label. An agent that does not say is as good as none.
+bool is_met(const Target& target, const Matcher& matcher, const alerting::WholeMatch& whole_match) {
+  const auto fits = [&](const json& texts, const std::string& key) {
+    const std::string value = text(texts, key.c_str());
+    return !value.empty() && alerting::matches(matcher, value, whole_match);
+  };
+  const auto ask = [&](const char* path) {
+    return read_json(AgentClient(target).get(path).value_or("{}"));
+  };
+  const bool of_name = matcher.label == "alertname";
+  for (const alerting::NodeRule& rule : alerting::builtin_rules()) {
+    if (of_name && alerting::matches(matcher, rule.alert, whole_match)) return true;
+  }
+  const json applied = ask("/v1/alerts/document");
+  for (const json& rule : objects(field(applied, "document"), "rules")) {
+    if (of_name ? fits(rule, "alert") : fits(field(rule, "labels"), matcher.label)) return true;
+  }
+  const json listed = ask("/v1/alerts");
+  const auto alerts = objects(listed, "alerts");
+  return std::any_of(alerts.begin(), alerts.end(),
+                     [&](const json& one) { return fits(field(one, "labels"), matcher.label); });
+}
+
+void say_doubts(const Target& target, const SilenceRecord& silence) {
   const alerting::WholeMatch whole_match = make_whole_match();
   for (const Matcher& matcher : silence.matchers) {
     const std::string doubt = alerting::doubt_of(matcher, whole_match);
-    if (!doubt.empty()) warn(doubt);
+    if (!doubt.empty() && !is_met(target, matcher, whole_match))
+      warn("nothing that fires and no rule matches, and " + doubt);
   }
   if (alerting::matches_the_unlabelled(silence, whole_match)) {
     warn("this silences every alert that has no " + silence.matchers.front().label + " as well");
@@ -73,9 +99,9 @@ void say_doubts(const SilenceRecord& silence) {
 }
 
 std::string alerts_there_are() {
-  std::string text = "Alerts:";
+  std::string text = "Alerts of the cluster itself:";
   for (const std::string_view name : alerting::kAlertNames) text += " " + std::string(name);
-  text += "\nLabels:";
+  text += "\nTheir labels:";
   for (const std::string_view label : alerting::kAlertLabels) text += " " + std::string(label);
   return text;
 }
@@ -94,7 +120,7 @@ Exit add(const Target& target, const SilenceArguments& from) {
   const json body{
       {"matchers", std::move(matchers)}, {"duration", from.duration}, {"comment", from.comment}};
   const auto added = AgentClient(target).post("/v1/silences", write_json(body));
-  if (added) say_doubts(silence);
+  if (added) say_doubts(target, silence);
   return say_field(target, added, "id");
 }
 

@@ -9,6 +9,7 @@
 
 #include "agent/api/query.h"
 #include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_alerts.h"
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
@@ -104,11 +105,9 @@ std::string why_workload_text(const json& body) {
 std::string why_alert_text(const json& body) {
   std::string out;
   for (const json& step : objects(body, "events")) out += step_text(step);
-  if (out.empty())
-    out = text(body, "name") +
-          " has not been told of, as far as the record goes back: only what goes to a receiver is "
-          "on it\n";
-  return stale_line(body) + out;
+  if (out.empty()) out = text(body, "name") + " has not fired, as far as the record goes back\n";
+  const json& alert = field(body, "alert");
+  return stale_line(body) + (alert.is_object() ? alert_text(alert) + "\n" : "") + out;
 }
 
 Exit why_workload(const Target& target, const std::string& name) {
@@ -133,11 +132,11 @@ void add_why(CLI::App& app, Chosen& chosen) {
       ->add_option("name", *name, "the workload")
       ->type_name(kWorkloadName)
       ->required();
-  add_word(*why, chosen, "alert", "before each alert of this name",
+  add_word(*why, chosen, "alert", "to an alert, or before each one of a name",
            [name](const Target& target) {
              return show(target, "/v1/why/alert/" + percent_encoded(*name), why_alert_text);
            })
-      ->add_option("name", *name, "such as NodeFailed")
+      ->add_option("name", *name, "an id of `muster alerts`, or a name such as NodeFailed")
       ->type_name("ALERT")
       ->required();
   const auto instance = std::make_shared<std::uint64_t>();

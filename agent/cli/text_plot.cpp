@@ -18,41 +18,6 @@ constexpr float kNone = std::numeric_limits<float>::quiet_NaN();
 constexpr std::size_t kLabelWidth = 11;  // of the axis of values
 constexpr std::size_t kRowsALabel = 4;
 
-constexpr int kDigits = 3;  // that count
-
-std::string number(double value, int digits) {
-  const double size = std::fabs(value);
-  const int before = size >= 99.95 ? 3 : size >= 9.995 ? 2 : 1;
-  char text[40];
-  std::snprintf(text, sizeof text, "%.*f", value == 0 ? 0 : digits - before, value);
-  return text;
-}
-
-std::string scaled(double value, int digits, double base, const std::vector<const char*>& units) {
-  std::size_t unit = 0;
-  for (; std::fabs(value) >= base && unit + 1 < units.size(); ++unit) value /= base;
-  return number(value, digits) + units[unit];
-}
-
-std::string text_of(double value, std::string_view unit, int digits) {
-  if (!std::isfinite(value)) return "-";
-  if (unit == "ratio") return number(value * 100, digits) + " %";
-  if (unit == "bytes") {
-    return scaled(value, digits, 1024, {" B", " KiB", " MiB", " GiB", " TiB", " PiB"});
-  }
-  if (unit == "bytes/s") {
-    return scaled(value, digits, 1024, {" B/s", " KiB/s", " MiB/s", " GiB/s", " TiB/s"});
-  }
-  if (unit == "1/s") return scaled(value, digits, 1000, {"/s", "k/s", "M/s", "G/s"});
-  if (unit == "s") {
-    const double size = std::fabs(value);
-    if (size == 0 || size >= 1) return number(value, digits) + " s";
-    return size >= 1e-3 ? number(value * 1e3, digits) + " ms" : number(value * 1e6, digits) + " us";
-  }
-  if (unit == "celsius") return number(value, digits) + " C";
-  return scaled(value, digits, 1000, {"", "k", "M", "G", "T"});
-}
-
 struct Bucket {
   float mean = kNone, low = kNone, high = kNone;
 };
@@ -117,21 +82,21 @@ std::size_t row_of(double value, const Axis& axis, std::size_t rows) {
 
 // Of each row, the lowest first; most have none. Their digits tell them apart, where there is room.
 std::vector<std::string> labels_of(const Axis& axis, std::string_view unit, std::size_t rows) {
-  constexpr int kDigitsMax = 5;
+  constexpr int kValueDigitsMax = 5;
   std::vector<std::string> labels(rows);
-  for (int digits = kDigits; digits <= kDigitsMax; ++digits) {
+  for (int digits = kValueDigits; digits <= kValueDigitsMax; ++digits) {
     std::vector<std::string> tried(rows);
     std::set<std::string> different;
     std::size_t longest = 0;
     std::size_t labelled = 0;
     for (std::size_t row = 0; row < rows; ++row) {
       if ((rows - 1 - row) % kRowsALabel != 0 && row != 0) continue;
-      tried[row] = text_of(axis.value(row, rows), unit, digits);
+      tried[row] = value_text(axis.value(row, rows), unit, digits);
       longest = std::max(longest, tried[row].size());
       different.insert(tried[row]);
       ++labelled;
     }
-    if (digits > kDigits && longest > kLabelWidth - 1) return labels;
+    if (digits > kValueDigits && longest > kLabelWidth - 1) return labels;
     labels = std::move(tried);
     if (different.size() == labelled) return labels;
   }
@@ -154,10 +119,6 @@ void end_line(std::string& out, std::string line) {
 }
 
 }  // namespace
-
-std::string value_text(double value, std::string_view unit) {
-  return text_of(value, unit, kDigits);
-}
 
 std::string sparkline(const std::vector<float>& values, std::size_t width, float most,
                       bool blocks) {

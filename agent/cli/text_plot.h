@@ -10,13 +10,10 @@
 #include <vector>
 
 #include "base/time.h"
+#include "base/value_text.h"
 #include "collector/history_block.h"
 
 namespace muster::agent {
-
-// "12.3 %", "1.5 GiB", "340 KiB/s", "7.00/s", "2.1 ms", "45 C", "1.25"; by the units of
-// collector/history_series.h. "-" for what is no number.
-[[nodiscard]] std::string value_text(double value, std::string_view unit);
 
 // The last `width` parts of `values`, each the mean of what falls into it; a blank for a gap.
 // `most` is what fills a character; 0: the largest of them.

@@ -7,6 +7,7 @@
 
 #include "agent/config/failover_config.h"
 #include "agent/config/membership_settings.h"
+#include "agent/config/urls.h"
 #include "base/hosts.h"
 #include "base/ip_address.h"
 #include "base/quantity.h"
@@ -23,7 +24,6 @@ using std::chrono::seconds;
 using workloads::valid_host;
 
 constexpr std::size_t kReceiversMax = 16;
-constexpr std::size_t kUrlBytesMax = 2048;
 constexpr std::size_t kSocketBytesMax = 107;  // unix(7)
 constexpr std::size_t kPathBytesMax = 1024;
 constexpr std::uint32_t kCpuMillisMax = 1'000'000'000;             // parse_cpu()'s own
@@ -34,15 +34,6 @@ bool on_loopback(const std::string& address) { return parse_ip(address) && is_lo
 // Whoever listens at `wide` is at `host`, too.
 bool covers(const std::string& wide, const std::string& host) {
   return wide == host || wide == "::" || (wide == "0.0.0.0" && !is_ipv6(host));
-}
-
-// What is wrong with an address of IPv6 in it. A zone may be there: it is this node's own.
-std::string url_problem(std::string_view behind_scheme) {
-  std::string_view at = behind_scheme.substr(0, behind_scheme.find_first_of("/?#"));
-  at.remove_prefix(at.rfind('@') + 1);  // npos + 1 is 0
-  const bool zoned = at.starts_with('[') && at.find('%') < at.find(']') && at.find(']') < at.size();
-  const std::string why = zoned ? "" : brackets_problem(at);
-  return why.empty() ? why : in_quotes(at) + " " + why;
 }
 
 class Check {
@@ -366,12 +357,10 @@ class Check {
 
   void receiver(const std::string& path, const AlertReceiver& receiver) {
     name(path + ".name", receiver.name);
-    const std::string& url = receiver.url;
-    const std::size_t scheme = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : 0;
-    if (scheme == 0 || url.size() == scheme || url[scheme] == '/' || url.size() > kUrlBytesMax ||
-        !one_line_text(url) || url.find(' ') != std::string::npos) {
-      add(path + ".url", in_quotes(url) + " is not a URL that begins with http:// or https://");
-    } else if (std::string why = url_problem(url.substr(scheme)); !why.empty()) {
+    if (!is_http_url(receiver.url)) {
+      add(path + ".url",
+          in_quotes(receiver.url) + " is not a URL that begins with http:// or https://");
+    } else if (std::string why = url_problem(receiver.url); !why.empty()) {
       add(path + ".url", std::move(why));
     }
     if (receiver.headers.size() > workloads::kHeadersMax) {

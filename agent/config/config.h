@@ -99,6 +99,7 @@ struct AlertsConfig {
   Duration group_wait = std::chrono::milliseconds(500);  // before the first message of a group
   Duration group_interval = std::chrono::seconds(5);     // between messages of a changing group
   Duration repeat_interval = std::chrono::hours(4);      // between messages of an unchanged group
+  bool builtin_rules = true;                             // nodes run them
 };
 
 // What workloads print. One copy uses at most max_bytes x (keep + 1) of disk.

@@ -131,11 +131,12 @@ class Renewal {
   }
 
   void section(AlertsConfig& running, const AlertsConfig& read) {
-    auto& [receivers, group_wait, group_interval, repeat_interval] = running;
+    auto& [receivers, group_wait, group_interval, repeat_interval, builtin_rules] = running;
     live("alerts.receivers", receivers, read.receivers);
     live("alerts.group_wait", group_wait, read.group_wait);
     live("alerts.group_interval", group_interval, read.group_interval);
     live("alerts.repeat_interval", repeat_interval, read.repeat_interval);
+    live("alerts.builtin_rules", builtin_rules, read.builtin_rules);
   }
 
   void section(SnapshotsConfig& running, const SnapshotsConfig& read) {

@@ -11,7 +11,7 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kKeptMax = 256;  // patterns; then it begins anew
+constexpr std::size_t kKeptMax = 4096;  // patterns; then it begins anew
 
 using Compiled = Result<std::shared_ptr<const RE2>>;
 

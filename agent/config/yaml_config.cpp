@@ -47,10 +47,6 @@ void read_texts(const YamlNode& from, std::size_t max, std::map<std::string, std
   for (const auto& [name, value] : from.entries(max)) value.read(out[name]);
 }
 
-void require(const YamlNode& node, std::string_view how) {
-  if (!node.present()) node.wrong("is missing: " + std::string(how));
-}
-
 void read_node(const YamlNode& from, NodeConfig& out) {
   read_name(from.key("name"), out.name);
   from.key("zone").read(out.zone);
@@ -74,8 +70,8 @@ void read_masters(const YamlNode& from, std::vector<MasterConfig>& out) {
     MasterConfig& master = out.emplace_back();
     const YamlNode name = item.key("name");
     const YamlNode rpc = item.key("rpc");
-    require(name, "write the master's node name");
-    require(rpc, "write host:port");
+    name.require("write the master's node name");
+    rpc.require("write host:port");
     read_name(name, master.name);
     rpc.read_address(master.rpc);
     item.key("gossip").read_address(master.gossip);
@@ -123,8 +119,8 @@ void read_alerts(const YamlNode& from, AlertsConfig& out) {
     AlertReceiver& receiver = out.receivers.emplace_back();
     const YamlNode name = item.key("name");
     const YamlNode url = item.key("url");
-    require(name, "a receiver is called by it");
-    require(url, "write http://... or https://...");
+    name.require("a receiver is called by it");
+    url.require("write http://... or https://...");
     name.read(receiver.name);
     url.read(receiver.url);
     read_texts(item.key("headers"), workloads::kHeadersMax, receiver.headers);
@@ -132,6 +128,7 @@ void read_alerts(const YamlNode& from, AlertsConfig& out) {
   from.key("group_wait").read_duration(out.group_wait);
   from.key("group_interval").read_duration(out.group_interval);
   from.key("repeat_interval").read_duration(out.repeat_interval);
+  from.key("builtin_rules").read(out.builtin_rules);
 }
 
 Config read_config(const YamlNode& root, const ConfigContext& context) {

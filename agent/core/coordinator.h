@@ -100,7 +100,7 @@ class Coordinator {
   // --- what it decides from ---
   void on_sighting(const NodeName& node, const Sighting& sighting);
   void on_quorum_back(Instant now);  // on every master
-  void note(CommandBody body);       // to be proposed with the next batch (alerts)
+  void note(CommandBody body);       // to be proposed with the next batch
   // Commands are written for masters that read this (agent/core/common_version.h), and wait if they
   // cannot be.
   void write_for(std::uint32_t version) { written_for_ = version; }
@@ -112,6 +112,8 @@ class Coordinator {
   // What agents must know from now on: sent to all that are registered. On every master: the reply
   // to a Hello has its cluster and its masters.
   void set_facts(rpc::Facts facts);
+  // Likewise the rules that they run, to those that know of rules.
+  void set_alert_rules(const std::string& text);
   // After commands were applied, or the role began: sends what agents do not know yet.
   void on_state(const ClusterState& state);
   void on_batch_done(std::uint64_t batch);
@@ -123,6 +125,7 @@ class Coordinator {
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] std::vector<CoordinatorEffect> take_effects();
 
+  [[nodiscard]] NodeName registered_on(StreamId stream) const;  // empty: nobody is
   [[nodiscard]] std::size_t agents() const { return agents_.size(); }
   // failover::Plan::waits of the last plan; null while this is not the coordinator.
   [[nodiscard]] const std::shared_ptr<const Waits>& waits() const { return waits_; }
@@ -179,6 +182,7 @@ class Coordinator {
   void refuse_contenders(const Agent& holder, Instant now);
   void take_contenders(Instant now);
   void reply_all();
+  void send_rules(StreamId stream, const Agent& agent);
   [[nodiscard]] std::vector<std::string> images_for(const NodeName& node) const;
   void push_assignments(const ClusterState& state);
   void push_assignments(const ClusterState& state, StreamId stream, Agent& agent,
@@ -242,6 +246,7 @@ class Coordinator {
   std::vector<CommandBody> notes_;
   std::optional<NoteCommit> commit_;  // of such a batch, for the next one; `last` 0: not dated yet
   rpc::Facts facts_;
+  rpc::AlertRules rules_;
   std::map<NodeName, std::vector<std::string>> ahead_;  // images that nodes are to pull ahead
   // While it is active:
   std::unique_ptr<failover::Planner> planner_;

@@ -70,6 +70,22 @@ void Coordinator::set_facts(rpc::Facts facts) {
   }
 }
 
+void Coordinator::send_rules(StreamId stream, const Agent& agent) {
+  const bool runs =
+      agent.info.state_version >= kAlertingSince && agent.info.history_keep > Duration{0};
+  if (agent.registered && runs) effects_.emplace_back(SendFrame{stream, rules_});
+}
+
+void Coordinator::set_alert_rules(const std::string& text) {
+  if (std::exchange(rules_.text, text) == text || !active_) return;
+  for (const auto& [stream, agent] : agents_) send_rules(stream, agent);
+}
+
+NodeName Coordinator::registered_on(StreamId stream) const {
+  const auto found = agents_.find(stream);
+  return found != agents_.end() && found->second.registered ? found->second.node : NodeName();
+}
+
 bool Coordinator::on_facts_installed(StreamId stream, const rpc::FactsInstalled& installed) {
   const auto found = agents_.find(stream);
   if (found == agents_.end() || !found->second.registered) return false;

@@ -100,6 +100,7 @@ void Coordinator::take(StreamId stream, Agent& agent, const rpc::Register& regis
   agent.installed.reset();
   agent.facts_told = facts_.revision;
   effects_.emplace_back(SendFrame{stream, facts_});
+  send_rules(stream, agent);
   if (!hear(agent.said, registration.instances)) cut_boundless(stream);
 }
 

@@ -12,7 +12,7 @@
 
 #include "agent/core/instance.h"
 #include "agent/core/streams.h"
-#include "alerting/pipeline.h"
+#include "alerting/delivery.h"
 #include "base/cluster_state.h"
 #include "base/command.h"
 #include "base/compiled_once.h"
@@ -60,6 +60,9 @@ struct StoreCertificate {          // for that key; answered by one CertificateS
 struct RetireMaster {  // this node is no master any more: its log is put aside
   std::string why;
 };
+struct RunRules {    // from now on; answered by a RulesEvaluated for each measurement
+  std::string text;  // alerting::Document::for_nodes
+};
 enum class Level { Info, Warning, Error };
 struct Subject {  // whom a line of the log is about; each is a field in systemd's journal
   // May hold a stranger's words.
@@ -93,7 +96,7 @@ using Effect = CompiledOnce<
                  StartProcess, SignalProcess, WatchProcess, RunCheck, RunHook, EndHook,
                  alerting::Deliver, WriteDone, ReadDone, AnswerRead, EncodeSnapshot, SaveClusterId,
                  SaveMasters, InstallFacts, MakeCertificateRequest, StoreCertificate, RetireMaster,
-                 Notice, Measured, Halt, Guard, Unguard, HoldAddress, DropAddress>>;
+                 Notice, Measured, Halt, Guard, Unguard, HoldAddress, DropAddress, RunRules>>;
 
 }  // namespace muster::agent
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "agent/core/renewing.h"
-#include "alerting/pipeline.h"
+#include "alerting/delivery.h"
 #include "base/brakes.h"
 #include "base/command.h"
 #include "base/compiled_once.h"
@@ -156,7 +156,8 @@ struct CheckEnded {
   health::ProbeRole role = health::ProbeRole::Liveness;
   std::uint64_t id = 0;
   health::CheckResult result = health::CheckResult::NotMade;
-  std::string text;  // for people
+  std::string text;             // for people
+  WallTime certificate_ends{};  // of what the server showed; 0: nothing
 };
 struct HookEnded {  // of a RunHook
   InstanceId instance = 0;
@@ -180,6 +181,9 @@ struct FencersChanged {  // NodeInfo::fencers
 struct DeliveryEnded {
   std::uint64_t id = 0;
   alerting::DeliveryOutcome outcome;
+};
+struct RulesEvaluated {
+  std::vector<AlertRecord> firing;  // all, at most kAlertsOfNodeMax
 };
 struct WriteRequested {  // answered by one WriteDone
   std::uint64_t request = 0;
@@ -223,7 +227,7 @@ struct SettingsChanged {               // what may change while an agent runs
   std::uint32_t busy_percent = 80;     // likewise
   bool takes_workloads = true;         // NodeInfo
   Duration forget_after{};             // CoordinatorOptions
-  alerting::PipelineOptions alerts{};  // MasterOptions
+  alerting::DeliveryOptions alerts{};  // MasterOptions
   Brakes brakes{};                     // CoordinatorOptions
 };
 struct DriverChanged {  // NodeInfo::drivers
@@ -242,7 +246,7 @@ using Event = CompiledOnce<std::variant<
     ProcessExited, CheckEnded, HookEnded, DeliveryEnded, WriteRequested, ReadRequested,
     MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested, WallRead,
     SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick, AddressChanged,
-    FencersChanged>>;
+    FencersChanged, RulesEvaluated>>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

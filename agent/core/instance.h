@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "agent/api/view.h"
 #include "agent/core/events.h"
 #include "agent/core/tenure.h"
 #include "base/cluster_state.h"
@@ -147,6 +148,7 @@ class Instance {
   [[nodiscard]] const WorkloadSpec& spec() const { return assignment_.spec; }
   [[nodiscard]] std::uint64_t start_time() const { return start_time_; }  // of status().pid
   // Nothing of it runs and nothing of it will.
+  [[nodiscard]] std::optional<Probed> probed() const;  // nothing: no probe has had an answer
   [[nodiscard]] bool over() const { return std::holds_alternative<Over>(stage_); }
   // Its state could not be written and is written again later.
   [[nodiscard]] bool unsaved() const { return save_retry_at_ != kNever; }
@@ -182,7 +184,8 @@ class Instance {
     Instant asked_at{};
     std::string answer{};  // the last one, for people; empty: it passed, without a warning
     health::CheckResult result = health::CheckResult::Passed;  // the last one
-    std::string_view excuse{};  // why its failure does not count; empty: it does
+    std::string_view excuse{};       // why its failure does not count; empty: it does
+    std::optional<Probed> probed{};  // by the last one that was made
   };
 
   [[nodiscard]] bool runs() const;       // something of it may be there

@@ -109,6 +109,9 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
     check->answer = result != CheckResult::Passed || may_warn ? event.text : "";
     check->result = result;
   }
+  if (result != CheckResult::NotMade) {
+    check->probed = {now - check->asked_at, result == CheckResult::Failed, event.certificate_ends};
+  }
   context_.effects.emplace_back(
       ProbeCounted{assignment_.spec.name, event.role, result, now - check->asked_at});
   const std::string_view excuse = context_.busy.excuse(check->asked_at);
@@ -116,6 +119,15 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
   check->excuse = check->probe.held() ? excuse : "";
   take_check_effects(check, event.role, now);
   tell_checks(now);
+}
+
+std::optional<Probed> Instance::probed() const {
+  std::optional<Probed> worst;
+  for (const std::optional<Check>* one : {&startup_, &liveness_, &readiness_}) {
+    const std::optional<Probed> last = *one ? (*one)->probed : std::nullopt;
+    if (last) worst = worse_of(worst.value_or(*last), *last);
+  }
+  return worst;
 }
 
 std::string Instance::unready() const {

@@ -5,7 +5,6 @@
 
 #include "agent/api/command_kinds.h"
 #include "agent/core/common_version.h"
-#include "alerting/silences.h"
 #include "base/overloaded.h"
 #include "base/problem.h"
 #include "failover/state/commands.h"
@@ -15,13 +14,11 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kEvaluateEvery = std::chrono::seconds(1);
 // Writes make thousands of ticks a second.
 constexpr Duration kDisksEvery = std::chrono::milliseconds(100);
 constexpr std::size_t kGatheredMax = 256;
 constexpr Duration kKnockEvery = std::chrono::milliseconds(10);
-constexpr Duration kKnockFor = std::chrono::milliseconds(200);    // then silence alone counts
-constexpr std::uint64_t kOwnDeliveries = std::uint64_t{1} << 62;  // ids of the second pipeline
+constexpr Duration kKnockFor = std::chrono::milliseconds(200);  // then silence alone counts
 
 std::vector<raft::Server> servers(const std::map<NodeName, Address>& masters) {
   std::vector<raft::Server> list;
@@ -38,9 +35,11 @@ MasterId own_id(const raft::Stored& stored, bool empty, bool founds, const NodeI
   return !empty || founds ? master_id(self.name) : master_id(self.name, self.boot);
 }
 
-alerting::PipelineOptions own(alerting::PipelineOptions options) {
-  options.first_delivery = kOwnDeliveries;
-  return options;
+alerting::DeliveryOptions alerting_of(const MasterOptions& options) {
+  alerting::DeliveryOptions own = options.alerts;
+  own.whole_match = options.whole_match;
+  own.last_delivery = std::make_shared<std::uint64_t>(0);
+  return own;
 }
 
 std::vector<RotationView> views_of(const Rotations& rotations) {
@@ -80,7 +79,7 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
       hello_(std::move(hello)),
       links_(hello_, electorate_.others(), ids),
       coordinator_(options_.coordinator, self_),
-      own_alerts_(own(options_.alerts)),
+      alerting_(alerting_of(options_)),
       state_(std::make_shared<ClusterState>()),
       leaderless_since_(now - (options_.leaderless ? options_.leaderless->watched : Duration{})),
       leaderless_at_(options_.leaderless
@@ -128,6 +127,9 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     coordinator_.on_heartbeat(stream, *beat, now, wall_.wall_at(now));
   } else if (const auto* report = std::get_if<rpc::StatusReport>(&frame)) {
     coordinator_.on_status(stream, *report, now);
+  } else if (const auto* alerts = std::get_if<rpc::NodeAlerts>(&frame)) {
+    const NodeName node = coordinator_.registered_on(stream);
+    if (coordinating_ && !node.empty()) coordinating_->alerts->of_node(node, *alerts);
   } else if (const auto* write = std::get_if<rpc::Write>(&frame)) {
     write_from(stream, *write, vouched, now);
   } else if (const auto* read = std::get_if<rpc::Read>(&frame)) {
@@ -221,12 +223,6 @@ void Master::on_sighting(const NodeName& node, const Sighting& sighting) {
   coordinator_.on_sighting(node, sighting);
 }
 
-void Master::on(const DeliveryEnded& event, Instant now) {
-  own_alerts_.on_delivery(event.id, event.outcome, now);  // each knows its own
-  if (coordinating_) coordinating_->alerts.on_delivery(event.id, event.outcome, now);
-  settle(now);
-}
-
 // What cannot be read back must never get into the log: it would stop every master.
 Result<std::string> Master::encoded(const Command& command) const {
   std::string bytes = codec_.encode_command(command);
@@ -265,6 +261,8 @@ void Master::submit(const Origin& origin, const Command& command, Instant now) {
   if (const Status ok = check_readable(stamped.body, common); !ok) {
     return finish(origin, tl::unexpected(ok.error()));
   }
+  if (const Status ok = prepare_alerts(stamped); !ok)
+    return finish(origin, tl::unexpected(ok.error()));
   stamped.version = version_for(stamped.body, common.version);
   Result<std::string> bytes = encoded(stamped);
   if (!bytes) return finish(origin, tl::unexpected(bytes.error()));
@@ -344,6 +342,7 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                  },
                  // One that was lost is due again after a while; one that was renewed lives on.
                  [](const OwnExpiry&) {},
+                 [&](const OwnAlerting& own) { on_alerts_written(own, result.has_value()); },
                  [&](const Issued& issued) {
                    tell(issued.to, issuing_.answer(issued.number, *state_, result));
                  },
@@ -415,33 +414,12 @@ void Master::watch_leader(Instant now) {
   evaluate_alerts(now);
 }
 
-void Master::evaluate_alerts(Instant now) {
-  next_evaluation_ = now + kEvaluateEvery;
-  step_due_ = true;
-  rotation_due_ = true;
-  const WallTime wall = wall_.wall_at(now);
-  std::vector<alerting::Alert> own_firing;
-  if (quorum_lost_) {
-    own_firing.push_back(alerting::quorum_lost(options_.rules.cluster, self_, leaderless_at_));
-  }
-  const std::map<std::string, SilenceRecord>& silences = std::as_const(*state_).silences;
-  alerting::mute(own_firing, silences, wall, options_.whole_match);
-  own_alerts_.set_active(own_firing, wall, now);
-  if (!coordinating_) return;
-  if (now >= coordinating_->clocks_due) look_at_clocks(now);
-  yield_lead(now);
-  options_.rules.brakes = coordinator_.brakes();
-  std::vector<alerting::Alert> firing = alerting::evaluate(*state_, wall, options_.rules);
-  alerting::mute(firing, silences, wall, options_.whole_match);
-  coordinating_->alerts.set_active(firing, wall, now);
-}
-
 Instant Master::deadline() const {
   Instant next = std::min({engine_->deadline(), coordinator_.deadline(), disk_.deadline(),
-                           next_evaluation_, own_alerts_.deadline(), gathered_at_, knock_at_});
+                           next_evaluation_, own_alert_.deadline(), gathered_at_, knock_at_});
   if (forming_) next = std::min(next, forming_->greet_at);
   if (coordinating_) {
-    next = std::min({next, coordinating_->leases.deadline(), coordinating_->alerts.deadline()});
+    next = std::min({next, coordinating_->leases.deadline(), coordinating_->alerts->deadline()});
   }
   if (leader_.empty() && !quorum_lost_) {
     next = std::min(next, leaderless_since_ + options_.quorum_patience);
@@ -471,6 +449,8 @@ MasterView Master::view() const {
   view.brakes = coordinator_.brakes();
   if (coordinating_) view.rotations = views_of(coordinating_->rotations);
   view.state = state_;
+  view.external_url = alerting_.external_url;
+  view.document = alerting_.document;
   view.whole_match = options_.whole_match;
   return view;
 }

@@ -27,8 +27,8 @@
 #include "agent/core/log_disk.h"
 #include "agent/core/master_links.h"
 #include "agent/core/streams.h"
-#include "alerting/matchers.h"
-#include "alerting/pipeline.h"
+#include "alerting/dispatcher.h"
+#include "alerting/lone_alert.h"
 #include "alerting/rules.h"
 #include "base/cluster_state.h"
 #include "base/ip_address.h"
@@ -42,14 +42,16 @@ namespace muster::agent {
 struct MasterOptions {
   failover::RaftOptions raft;
   CoordinatorOptions coordinator;
-  alerting::PipelineOptions alerts;
+  alerting::DeliveryOptions alerts;        // its document: of muster.yaml, until one is applied
+  alerting::ReadDocument read_document{};  // none: none can be
   alerting::RuleOptions rules;
   // All with which the cluster begins, with this one. Without this one: it joins a cluster that
   // there is already, and these are masters of it.
   std::map<NodeName, Address> masters;
   bool secured = false;
   Sha256 sha256;
-  alerting::WholeMatch whole_match{};  // for silences; none: no regular expression matches
+  alerting::WholeMatch
+      whole_match{};  // for silences and routes; none: no regular expression matches
   // Writes that come at the same moment are proposed together, by the tick that deadline() then
   // asks for: one entry's cost of messages and of disk for all of them.
   bool gather = false;
@@ -111,6 +113,7 @@ class Master {
   void on(const SnapshotEncoded& event, Instant now);
   void on(const DeliveryEnded& event, Instant now);
   void on(const SettingsChanged& event, Instant now);
+  void on_own_rules_evaluated(Instant now);
   void on_sighting(const NodeName& node, const Sighting& sighting);
   // Writes and reads of this node's own clients, whom it has checked. Pre: active(). A write and a
   // change end in one WriteDone, a read in one AnswerRead or one ReadDone.
@@ -142,6 +145,10 @@ class Master {
   // not known of any moment since its start.
   [[nodiscard]] std::optional<Instant> leader_contact() const { return engine_->leader_contact(); }
   [[nodiscard]] bool disk_failing() const { return disk_.failing(); }
+  // It coordinates, and too few disks keep what is agreed on: alerts are told without a record.
+  [[nodiscard]] bool is_unwritable() const {
+    return coordinating_ && coordinating_->unwritable_since != kNever;
+  }
   [[nodiscard]] const Electorate& electorate() const { return electorate_; }
   [[nodiscard]] MasterId id() const { return id_; }
   // Whether `name`, with the log `id`, is a master, as far as is known here.
@@ -174,17 +181,24 @@ class Master {
   struct OwnStep {};      // towards the masters that there should be
   struct OwnRotation {};  // the next step of one
   struct OwnExpiry {};    // of a named lease
-  struct Issued {         // records a certificate that was signed
+  struct OwnAlerting {    // one of the commands of the dispatcher of this term
+    raft::Term term;
+  };
+  struct Issued {  // records a certificate that was signed
     std::uint64_t number;
     std::variant<LocalWrite, RemoteWrite> to;
   };
-  using Origin =
-      std::variant<LocalWrite, RemoteWrite, InBatch, OwnStep, OwnRotation, OwnExpiry, Issued>;
+  using Origin = std::variant<LocalWrite, RemoteWrite, InBatch, OwnStep, OwnRotation, OwnExpiry,
+                              OwnAlerting, Issued>;
 
   // What it has only while it is the coordinator.
   struct Coordinating {
     failover::NamedLeases leases;
-    alerting::Pipeline alerts;
+    std::unique_ptr<alerting::Dispatcher> alerts;  // never null
+    raft::Term term = 0;
+    std::uint32_t version = 0;             // in which alerts are written down; it never falls
+    std::size_t alerts_open = 0;           // of its commands that are proposed
+    std::optional<bool> alerts_written{};  // all of those that are done
     std::map<std::uint64_t, std::size_t> batches{};  // proposals still open
     ClockWatch clocks{};
     Instant clocks_due{};
@@ -208,7 +222,6 @@ class Master {
   bool drain_engine(Instant now);
   bool drain_links(Instant now);
   bool drain_coordinator(Instant now);
-  void drain_alerts();
   void expire_leases(Instant now);
 
   void on(const failover::Applied& applied);
@@ -282,7 +295,15 @@ class Master {
   bool on_confirmed(std::uint64_t read, bool leads);  // false: it is another read
   [[nodiscard]] Status check_lease(const WorkloadSpec& spec) const;
   void yield_lead(Instant now);
+  // master_alerts.cpp
+  void follow_document();
   void evaluate_alerts(Instant now);
+  [[nodiscard]] std::uint32_t alerts_version() const;
+  bool step_alerts(Instant now);  // false: nothing was proposed
+  void on_alerts_written(const OwnAlerting& origin, bool done);
+  // Of a client's command: refuses a document that cannot be read, gives posted alerts their end.
+  [[nodiscard]] Status prepare_alerts(Command& command) const;
+
   void hint(const NodeName& node, Instant now);
   void knock(Instant now);
   void emit(Effect effect) { effects_.emplace_back(std::move(effect)); }
@@ -305,7 +326,11 @@ class Master {
   Coordinator coordinator_;
   std::optional<Coordinating> coordinating_;
   std::optional<Forming> forming_;
-  alerting::Pipeline own_alerts_;  // QuorumLost
+  alerting::DeliveryOptions alerting_;  // in force
+  // Which document that is of: AlertDocument::revision and applied_at. Nothing: it is to be made
+  // anew.
+  std::optional<std::pair<std::uint64_t, WallTime>> document_;
+  alerting::LoneAlert own_alert_{alerting_};  // QuorumLost
   std::shared_ptr<ClusterState> state_;
   std::array<std::uint64_t, kCommandKinds> commands_{};  // applied, by kind
   bool state_changed_ = false;

@@ -35,22 +35,22 @@ std::optional<Notice> notice_of_decision(const Command& command, const ClusterSt
 // In this order until nobody has anything left to say: what consensus agreed on is applied, the
 // coordinator decides on the new state and proposes, consensus takes the proposal.
 void Master::settle(Instant now) {
+  bool proposed = false;
   do {
     drain_links(now);
     publish_facts();
+    follow_document();
     if (std::exchange(state_changed_, false)) {
       coordinator_.on_state(*state_);
       if (coordinating_) evaluate_alerts(now);
     }
-    own_alerts_.tick(now, wall_.wall_at(now));
-    if (coordinating_) coordinating_->alerts.tick(now, wall_.wall_at(now));
-    drain_alerts();
+    proposed = step_alerts(now);
     step_electorate(now);
     step_rotation(now);
     expire_leases(now);
     coordinator_.write_for(common_version(*state_, electorate_.masters()).version);
     coordinator_.step(*state_, wall_.wall_at(now), now);
-  } while (drain_coordinator(now) || drain_engine(now) || state_changed_);
+  } while (drain_coordinator(now) || drain_engine(now) || state_changed_ || proposed);
   drain_links(now);
 }
 
@@ -128,26 +128,6 @@ void Master::propose_batch(const ProposeBatch& batch, Instant now) {
   }
   if (commands.empty()) return coordinator_.on_batch_done(batch.batch);
   propose(std::move(commands), now);
-}
-
-void Master::drain_alerts() {
-  for (alerting::PipelineEffect& effect : own_alerts_.take_effects()) {
-    // QuorumLost: there is nobody to replicate it with.
-    if (auto* deliver = std::get_if<alerting::Deliver>(&effect)) emit(std::move(*deliver));
-  }
-  if (!coordinating_) return;
-  for (alerting::PipelineEffect& effect : coordinating_->alerts.take_effects()) {
-    std::visit(Overloaded{
-                   [&](alerting::Deliver& deliver) { emit(std::move(deliver)); },
-                   [&](alerting::Firing& firing) {
-                     coordinator_.note(AlertFiring{firing.fingerprint, firing.alert});
-                   },
-                   [&](alerting::Resolved& resolved) {
-                     coordinator_.note(AlertResolved{resolved.fingerprint});
-                   },
-               },
-               effect);
-  }
 }
 
 // Not a part of the coordinator's batches: a lease that ends changes no plan.
@@ -259,19 +239,14 @@ void Master::learn_leader() {
 void Master::on(const SettingsChanged& event, Instant now) {
   coordinator_.forget_after(event.forget_after, now);
   coordinator_.set_brakes(event.brakes);
-  const std::uint64_t first = options_.alerts.first_delivery;
   options_.alerts = event.alerts;
-  options_.alerts.first_delivery = first;
-  own_alerts_.configure(event.alerts, now);
-  if (coordinating_) coordinating_->alerts.configure(event.alerts, now);
+  if (std::as_const(*state_).alerting.text.empty()) document_.reset();
   settle(now);
 }
 
 void Master::step_down() {
   emit(Notice{Level::Warning, "this node is not the coordinator any more"});
   coordinator_.end();
-  // Late answers to its deliveries are none to those of the next time.
-  options_.alerts.first_delivery = coordinating_->alerts.next_delivery();
   coordinating_.reset();
 }
 
@@ -284,11 +259,15 @@ void Master::take_over(raft::Term term, Instant now) {
   refresh_electorate();
   facts_due_ = true;
   publish_facts();
+  follow_document();
   coordinator_.begin(term, engine_->election_reason(), now);
   effects_.emplace_back(Leading{term});
+  const std::uint32_t version = alerts_version();
   coordinating_.emplace(
-      Coordinating{failover::NamedLeases(*state_, now), alerting::Pipeline(options_.alerts)});
-  coordinating_->alerts.restore(state_->alerts, wall_.wall_at(now), now);
+      Coordinating{failover::NamedLeases(*state_, now),
+                   std::make_unique<alerting::Dispatcher>(alerting_, self_, *state_, version,
+                                                          wall_.wall_at(now), now),
+                   term, version});
   if (state_->id.empty()) {
     char id[33];
     std::snprintf(id, sizeof id, "%016llx%016llx", static_cast<unsigned long long>(rng_.next()),

@@ -178,6 +178,12 @@ void Node::on(const AddressChanged& event, Instant now) {
            : Notice{Level::Warning, address + " is not taken: " + event.why});
 }
 
+void Node::on(const RulesEvaluated& event, Instant now) {
+  alerts_.on_evaluated(event.firing);
+  send_alerts();
+  if (master_) master_->on_own_rules_evaluated(now);
+}
+
 void Node::register_anew() {
   if (!session_.registered()) return;  // the next registration says it
   reports_.clear();                    // the registration says everything
@@ -270,7 +276,7 @@ std::shared_ptr<const View> Node::view(Instant now) const {
         view->instances.end(), id,
         InstanceView{instance.status(), instance.spec().name,
                      in_journal ? "" : options_.log_dir + "/" + std::to_string(id) + ".log",
-                     instance.start_time()});
+                     instance.start_time(), instance.probed()});
   }
   view->settled = supervisor_.heard();
   view->images = images_;

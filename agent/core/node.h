@@ -21,6 +21,7 @@
 #include "agent/core/events.h"
 #include "agent/core/hand_overs.h"
 #include "agent/core/master.h"
+#include "agent/core/own_alerts.h"
 #include "agent/core/questions.h"
 #include "agent/core/renewing.h"
 #include "agent/core/session.h"
@@ -124,6 +125,7 @@ class Node {
   void on(const DriverChanged& event, Instant now);
   void on(const FencersChanged& event, Instant now);
   void on(const AddressChanged& event, Instant now);
+  void on(const RulesEvaluated& event, Instant now);
   void on(const LeaveRequested& event, Instant now);
   void on(const RestartRequested& event, Instant now);
   void on(const Tick& event, Instant now);
@@ -191,6 +193,7 @@ class Node {
   void send_register();
   void register_anew();  // NodeInfo has changed
   void send_reports();
+  void send_alerts();
   [[nodiscard]] std::shared_ptr<const MemberViews> member_views() const;
   void emit(Effect effect);
 
@@ -222,6 +225,7 @@ class Node {
     Instant said{};
   };
   std::map<NodeName, Refusal> refusals_;  // of peers, as the log has them
+  OwnAlerts alerts_{options_.info.history_keep > Duration{0}};
   Questions questions_;
   HandOvers hand_overs_;
   std::map<InstanceId, InstanceStatus> reports_;  // changed, not sent yet

@@ -175,6 +175,14 @@ void Node::send_register() {
   // One that does not know yet whether to found or to join has no log to be added with.
   registered_id_ = master_ && !master_->forming() ? master_->id() : MasterId{0};
   session_.send(rpc::Register{options_.info, supervisor_.statuses(), registered_id_});
+  alerts_.on_registered();
+  send_alerts();
+}
+
+// An older coordinator would cut the stream.
+void Node::send_alerts() {
+  if (!session_.registered() || session_.peer_reads() < kAlertingSince) return;
+  if (auto news = alerts_.take_news()) session_.send(std::move(*news));
 }
 
 // What changed goes up as one report; while nobody is there to hear it, the next registration

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/api/alertmanager.h"
 #include "agent/api/secrets.h"
 #include "base/problem.h"
 #include "base/quantity.h"
@@ -46,6 +47,14 @@ Duration with_jitter(Duration wait) {
   return wait + wait * (ticks / 64 % 64) / (16 * 64);
 }
 
+// The clients of Alertmanager write a blank as forms do.
+std::string query_of(const Exchange& exchange) {
+  if (!exchange.path().starts_with(kAlertmanagerPath)) return std::string(exchange.query());
+  std::string query;
+  for (const char c : exchange.query()) query += c == '+' ? "%20" : std::string(1, c);
+  return query;
+}
+
 // An agent that has just started, or whose coordinator died, knows another one within a second or
 // so.
 bool electing(const View& view) {
@@ -74,6 +83,8 @@ int Handlers::serve(Exchange& exchange, bool close) {
     response.with("Retry-After", "1");
   }
   if (response.status >= 400) response.body = without_secrets(std::move(response.body));
+  if (response.status >= 400 && exchange.path().starts_with(kAlertmanagerPath))
+    response = am_problem(std::move(response));
   audit(exchange, trail, response.status);
   if (!trail.streamed) exchange.answer(response, close || waiters_->stopping());
   return response.status;
@@ -108,7 +119,7 @@ ApiResponse Handlers::answer(Exchange& exchange, AuditTrail& trail) {
                    "write its address, localhost or its node's name");
   }
   if (auto refused = authorize(exchange, route, trail)) return std::move(*refused);
-  auto query = Query::parse(exchange.query());
+  auto query = Query::parse(query_of(exchange));
   if (!query) return problem(query.error());
   const bool strict = exchange.path().starts_with("/v1/");
   if (const std::string other = query->unknown(route.query); strict && !other.empty()) {

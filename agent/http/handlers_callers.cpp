@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/api/alertmanager.h"
 #include "agent/api/secrets.h"
 #include "agent/http/handlers.h"
 #include "base/problem.h"
@@ -64,7 +65,8 @@ std::string who_joins(const std::string& body) {
 // plain agent answers whoever asks: so it answers under no name but its own. Health and metrics are
 // left out: they are scraped under any name, and tell nothing that is secret.
 bool Handlers::misdirected(const Exchange& exchange, const Route& route) {
-  if (ports_.authenticate || !route.path.starts_with("/v1/")) return false;
+  const bool is_api = route.path.starts_with("/v1/") || route.path.starts_with(kAlertmanagerPath);
+  if (ports_.authenticate || !is_api) return false;
   const std::string_view host = exchange.header("Host");
   if (host.empty() || numeric(host.substr(0, host.rfind(':'))) || numeric(host)) return false;
   const std::string_view name = host.substr(0, host.find(':'));

@@ -29,6 +29,13 @@ void Scrapes::note(const collector::PosixGathering::Gathered& gathered) {
   note_locked(gathered);
 }
 
+Families Scrapes::own() {
+  const std::lock_guard lock(mutex_);
+  process_ = measure_();
+  instruments_.read(own_);
+  return own_.families();
+}
+
 void Scrapes::note_locked(const collector::PosixGathering::Gathered& gathered) {
   if (!gathered.first) return;
   for (const auto& line : news_.of(*gathered.report)) say_(line);

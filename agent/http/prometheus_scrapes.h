@@ -37,6 +37,8 @@ class Scrapes {
   // Says and counts what is new in a collection, whoever asked for it: only the first to get it
   // does.
   void note(const collector::PosixGathering::Gathered& gathered);
+  // What a scrape says of muster itself, now: for rules.
+  [[nodiscard]] Families own();
 
  private:
   static constexpr std::size_t kFormats = 2;

@@ -17,9 +17,11 @@ constexpr Duration kLeast = std::chrono::seconds(1);  // between measurements, w
 }  // namespace
 
 AsioHistory::AsioHistory(asio::io_context& context, collector::SqliteHistory history,
-                         const collector::HistoryOptions& options, Collect collect, Say say)
+                         const collector::HistoryOptions& options, Collect collect,
+                         Evaluate evaluate, Say say)
     : options_(options),
       collect_(std::move(collect)),
+      evaluate_(std::move(evaluate)),
       say_(std::move(say)),
       timer_(context),
       history_(std::move(history)) {}
@@ -31,7 +33,12 @@ void AsioHistory::start() {
 
 void AsioHistory::hurry() {
   hurried_ = true;
-  const auto soon = std::max(asio::steady_timer::clock_type::now(), begun_ + kLeast);
+  measure_within(Duration::zero());
+}
+
+void AsioHistory::measure_within(Duration time) {
+  wanted_ = true;
+  const auto soon = std::max(asio::steady_timer::clock_type::now() + time, begun_ + kLeast);
   if (timer_.expiry() <= soon) return;
   timer_.expires_at(soon);
   wait();
@@ -52,7 +59,7 @@ void AsioHistory::wait() {
     if (!measuring_.exchange(true)) {
       begun_ = now;
       asio::post(thread_, [this] { measure(); });
-    } else if (hurried_) {
+    } else if (wanted_) {
       next = now + std::min(kLeast, options_.interval);
     }
     timer_.expires_at(std::max(next, now));
@@ -62,10 +69,14 @@ void AsioHistory::wait() {
 
 void AsioHistory::measure() {
   const bool hurried = hurried_.exchange(false);
+  wanted_ = false;
   const WallTime at = wall_now();
   const Families families = collect_(at);
   const Instant now = control_now();
-  const collector::Measured measured = reader_.read(families, now);
+  collector::Measured all;
+  const collector::Measured measured = reader_.read(families, now, &all);
+  all.insert(measured.begin(), measured.end());
+  evaluate_(at, all, families);
   {
     const std::lock_guard lock(mutex_);
     history_.add(at, measured);
@@ -113,6 +124,28 @@ Result<HistoryRead> AsioHistory::read(const HistoryQuery& query) {
     read.series.push_back({name, std::string(kind == nullptr ? "" : kind->unit), column});
   }
   return read;
+}
+
+std::vector<std::pair<WallTime, double>> AsioHistory::recorded(const std::string& series,
+                                                               const alerting::Measure& measure,
+                                                               WallTime now, Duration step) {
+  const auto each = std::chrono::ceil<WallTime::duration>(step);
+  const std::lock_guard lock(mutex_);
+  const auto grid =
+      history_.read(series, now - std::chrono::ceil<WallTime::duration>(measure.over), now, each);
+  if (!grid) return {};
+  const collector::Column column = grid->column();
+  const bool least = measure.take == alerting::Take::Min;
+  const std::vector<float>& values = least                                 ? column.low
+                                     : measure.take == alerting::Take::Max ? column.high
+                                                                           : column.mean;
+  std::vector<std::pair<WallTime, double>> points;
+  WallTime at = WallTime(WallTime::duration(grid->from_ms())) + each / 2;
+  for (const float value : values) {
+    if (std::isfinite(value)) points.emplace_back(at, value);
+    at += each;
+  }
+  return points;
 }
 
 Result<std::set<std::string>> AsioHistory::series() {

@@ -16,6 +16,7 @@
 #include <asio/thread_pool.hpp>
 
 #include "agent/api/history.h"
+#include "alerting/node_rule.h"
 #include "base/error.h"
 #include "base/sample.h"
 #include "base/time.h"
@@ -26,19 +27,24 @@ namespace muster::agent {
 
 class AsioHistory {
  public:
-  // Both are called on the thread of the history. `collect` is told the time that its measurement
+  // All are called on the thread of the history. `collect` is told the time that its measurement
   // will have; while it does not return, measurements are left out.
   using Collect = std::function<Families(WallTime at)>;
+  // Each measurement, with the series of every device, before it is recorded.
+  using Evaluate = std::function<void(WallTime at, const collector::Measured&, const Families&)>;
   using Say = std::function<void(const collector::HistoryNotice&)>;
 
   // Pre: options.interval > 0.
   AsioHistory(asio::io_context& context, collector::SqliteHistory history,
-              const collector::HistoryOptions& options, Collect collect, Say say);
+              const collector::HistoryOptions& options, Collect collect, Evaluate evaluate,
+              Say say);
 
   void start();
   // Measures and writes now, or a second after the last measurement: there is something that is to
   // survive a crash. By the control thread.
   void hurry();
+  // The next measurement comes within this time, but a second after the last at least. Likewise.
+  void measure_within(Duration time);
   // Writes what is not written yet. No other call may come after it but reads.
   void stop();
 
@@ -46,6 +52,10 @@ class AsioHistory {
   // recorded of; DataLoss when the file is damaged, which is then put aside with the next write.
   [[nodiscard]] Result<HistoryRead> read(const HistoryQuery& query);
   [[nodiscard]] Result<std::set<std::string>> series();
+  // alerting::EvaluatorOptions::recorded. Of a file that cannot be read nothing: flush() tells.
+  [[nodiscard]] std::vector<std::pair<WallTime, double>> recorded(const std::string& series,
+                                                                  const alerting::Measure& measure,
+                                                                  WallTime now, Duration step);
 
  private:
   void wait();
@@ -54,10 +64,12 @@ class AsioHistory {
 
   collector::HistoryOptions options_;
   Collect collect_;
+  Evaluate evaluate_;
   Say say_;
   asio::steady_timer timer_;
   asio::steady_timer::time_point begun_{};  // the last measurement
   std::atomic<bool> measuring_ = false;
+  std::atomic<bool> wanted_ = false;   // one is, soon, also if one runs now
   std::atomic<bool> hurried_ = false;  // the next measurement is to be written
   collector::SeriesReader reader_;     // of the history's thread
   Instant flush_at_{};                 // likewise

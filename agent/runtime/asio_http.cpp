@@ -7,6 +7,7 @@
 #include <asio/post.hpp>
 
 #include "agent/api/access.h"
+#include "agent/api/alerts.h"
 #include "agent/api/api.h"
 #include "agent/api/plans.h"
 #include "agent/core/credentials.h"
@@ -99,16 +100,15 @@ void AsioHttp::act(ReadDone& effect) {
 
 void AsioHttp::act(AnswerRead& effect) {
   const auto view = behind_.views.read();
-  if (effect.read.path == kPlanPath) {
-    return plans_.answer(std::move(effect.read.query), view,
-                         [this, stream = effect.stream, id = effect.read.id,
-                          request = effect.request](ApiResponse answer) {
-                           if (stream != 0)
-                             return reply(stream, {id, answer.status, packed(answer)});
-                           if (auto waiting = reads_.extract(request))
-                             waiting.mapped()(ReadAnswer(std::move(answer)));
-                         });
-  }
+  const auto later = [this, stream = effect.stream, id = effect.read.id,
+                      request = effect.request](ApiResponse answer) {
+    if (stream != 0) return reply(stream, {id, answer.status, packed(answer)});
+    if (auto waiting = reads_.extract(request)) waiting.mapped()(ReadAnswer(std::move(answer)));
+  };
+  if (effect.read.path == kPlanPath)
+    return plans_.answer(std::move(effect.read.query), view, later);
+  if (effect.read.path == kTestPath)
+    return behind_.notifications.test(*view, effect.read.query, later);
   if (effect.stream != 0) return held_reads_.answer(effect.stream, effect.read, view);
   if (auto waiting = reads_.extract(effect.request)) waiting.mapped()(ReadAnswer(view));
 }

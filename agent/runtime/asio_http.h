@@ -26,6 +26,7 @@
 #include "agent/runtime/asio_identity.h"
 #include "agent/runtime/asio_metrics.h"
 #include "agent/runtime/asio_network.h"
+#include "agent/runtime/asio_notifications.h"
 #include "agent/runtime/asio_plans.h"
 #include "agent/runtime/posix_audit.h"
 #include "base/published.h"
@@ -45,6 +46,7 @@ class AsioHttp {
     AsioIdentity& identity;
     AsioMetrics& metrics;
     AsioNetwork& network;
+    AsioNotifications& notifications;
     Happened happened;
   };
   explicit AsioHttp(Behind behind);

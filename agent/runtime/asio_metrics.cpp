@@ -1,6 +1,10 @@
 #include "agent/runtime/asio_metrics.h"
 
+#include <algorithm>
+#include <set>
 #include <utility>
+
+#include <asio/post.hpp>
 
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/history_families.h"
@@ -21,10 +25,12 @@ std::shared_ptr<const std::vector<collector::Copy>> copies_of(const View& view) 
   return copies;
 }
 
-std::vector<std::string> collectors_of_history(const std::vector<collector::Collector>& all) {
+// With those of `more` that there are.
+std::vector<std::string> collectors_of_history(const std::vector<collector::Collector>& all,
+                                               const std::set<std::string>& more) {
   std::vector<std::string> names;
   for (const collector::Collector& one : all) {
-    if (collector::feeds_history(one.name)) names.push_back(one.name);
+    if (collector::feeds_history(one.name) || more.contains(one.name)) names.push_back(one.name);
   }
   return names;
 }
@@ -34,8 +40,10 @@ std::vector<std::string> collectors_of_history(const std::vector<collector::Coll
 AsioMetrics::AsioMetrics(const Config& config, asio::io_context& io,
                          collector::Instruments& instruments, const Published<View>& views,
                          const AsioNetwork& network, collector::CollectorOptions collectors,
-                         std::optional<collector::SqliteHistory> history)
-    : views_(views),
+                         std::optional<collector::SqliteHistory> history, Happened happened)
+    : io_(io),
+      happened_(std::move(happened)),
+      views_(views),
       network_(network),
       instruments_(instruments),
       host_fs_(std::make_shared<const collector::PosixHostFs>(host_roots(config.metrics))),
@@ -44,10 +52,13 @@ AsioMetrics::AsioMetrics(const Config& config, asio::io_context& io,
                [this] { return measured(); },
                [](const collector::ErrorNews::Line& line) {
                  say(line.good ? Level::Info : Level::Warning, line.text);
-               }) {
+               }),
+      rules_(config, *own_fs_,
+             [this](const auto&... asked) { return history_->recorded(asked...); }) {
   if (!history) return;
   history_ = std::make_unique<AsioHistory>(
       io, std::move(*history), config.history, [this](WallTime at) { return recorded(at); },
+      [this](const auto&... measured) { evaluate(measured...); },
       [](const collector::HistoryNotice& notice) {
         say(notice.trouble ? Level::Warning : Level::Info, notice.text);
       });
@@ -57,11 +68,13 @@ std::shared_ptr<const AsioMetrics::Collecting> AsioMetrics::collecting(
     const MetricsConfig& metrics, collector::CollectorOptions options) const {
   std::vector<collector::Collector> all =
       chosen(collector::all_collectors(completed(std::move(options))), metrics);
-  std::vector<std::string> of_history = collectors_of_history(all);
+  std::vector<std::string> of_history = collectors_of_history(all, {});
+  std::vector<std::string> of_builtin =
+      collectors_of_history(all, {"bonding", "mdadm", "textfile"});
   return std::make_shared<const Collecting>(
       Collecting{std::make_shared<collector::PosixGathering>(watched_host_, std::move(all),
                                                              relay_limits(metrics)),
-                 std::move(of_history)});
+                 std::move(of_history), std::move(of_builtin)});
 }
 
 std::shared_ptr<const void> AsioMetrics::exchange(const MetricsConfig& metrics,
@@ -86,7 +99,13 @@ void AsioMetrics::start() {
 }
 
 void AsioMetrics::stop() {
-  if (history_) history_->stop();
+  if (!history_) return;
+  history_->stop();
+  rules_.save(true);
+}
+
+void AsioMetrics::act(RunRules& effect) {
+  if (history_ && rules_.set(effect.text)) history_->measure_within(Duration::zero());
 }
 
 void AsioMetrics::published(const View& view) {
@@ -116,14 +135,39 @@ Families AsioMetrics::recorded(WallTime at) {
     families.insert(families.end(), more.begin(), more.end());
   };
   if (const auto own = recorded_process_.measure()) add(*own);
+  rules_.prepare();
+  rules_.add_certificates(at, families);
   const auto collecting = collecting_.read();
-  if (collecting->of_history.empty()) return families;
-  const auto gathered = collecting->gathering->gather(collecting->of_history, kPatience);
-  if (gathered) {
-    scrapes_.note(*gathered);
-    add(gathered->report->families);
+  const bool all = rules_.reads_metrics();
+  const std::vector<std::string>& some =
+      rules_.reads_builtin() ? collecting->of_builtin : collecting->of_history;
+  if (all || !some.empty()) {
+    if (const auto gathered =
+            collecting->gathering->gather(all ? std::vector<std::string>() : some, kPatience)) {
+      scrapes_.note(*gathered);
+      add(gathered->report->families);
+    }
+  }
+  if (all) add(scrapes_.own());
+  const bool has_units = std::find(some.begin(), some.end(), "systemd") != some.end();
+  if (const auto failed = has_units ? std::nullopt : failed_units_.count()) {
+    families.push_back(
+        {"node_systemd_units", "", MetricType::Gauge, {{{{"state", "failed"}}, double(*failed)}}});
   }
   return families;
+}
+
+void AsioMetrics::evaluate(WallTime at, const collector::Measured& series,
+                           const Families& families) {
+  const Instant begun = control_now();
+  auto evaluated = rules_.evaluate(at, series, families);
+  if (!evaluated) return;
+  instruments_.observe("muster_rule_evaluation_seconds", seconds(control_now() - begun));
+  asio::post(io_, [this, found = std::move(*evaluated)]() mutable {
+    if (found.due) history_->measure_within(*found.due);
+    happened_(RulesEvaluated{std::move(found.firing)});
+  });
+  rules_.save(false);
 }
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// What does this agent measure, for scrapes and for its history?
+// What does this agent measure, for scrapes, for its history and for its rules?
 //
 // A driver (Asio around the collectors). Started and stopped by the control thread; asked by any.
 #pragma once
@@ -16,6 +16,7 @@
 #include "agent/http/prometheus_scrapes.h"
 #include "agent/runtime/asio_history.h"
 #include "agent/runtime/asio_network.h"
+#include "agent/runtime/posix_rules.h"
 #include "agent/runtime/prometheus_measures.h"
 #include "base/published.h"
 #include "collector/own_process.h"
@@ -23,6 +24,7 @@
 #include "collector/posix_host_fs.h"
 #include "collector/posix_watched_host.h"
 #include "collector/prometheus_exposition.h"
+#include "collector/sdbus_failed_units.h"
 #include "collector/sqlite_history.h"
 
 namespace muster::agent {
@@ -33,10 +35,11 @@ class AsioMetrics {
   AsioMetrics(const Config& config, asio::io_context& io, collector::Instruments& instruments,
               const Published<View>& views, const AsioNetwork& network,
               collector::CollectorOptions collectors,
-              std::optional<collector::SqliteHistory> history);
+              std::optional<collector::SqliteHistory> history, Happened happened);
 
   void start();
   void stop();  // writes what is not written yet; nobody may ask any more
+  void act(RunRules& effect);
   void published(const View& view);
   // Other collectors, with other options, from now on; who is collecting ends as it began. What
   // they replace goes with the last who holds it, which may take a moment.
@@ -53,6 +56,7 @@ class AsioMetrics {
   struct Collecting {
     std::shared_ptr<collector::PosixGathering> gathering;  // never null
     std::vector<std::string> of_history;                   // by name: those that it is made of
+    std::vector<std::string> of_builtin;  // those, and what the built-in rules read beside
   };
   [[nodiscard]] std::shared_ptr<const Collecting> collecting(
       const MetricsConfig& metrics, collector::CollectorOptions options) const;
@@ -60,7 +64,11 @@ class AsioMetrics {
   [[nodiscard]] collector::CollectorOptions completed(collector::CollectorOptions options) const;
   [[nodiscard]] Families measured();             // of muster itself, at a scrape
   [[nodiscard]] Families recorded(WallTime at);  // on the thread of the history
+  void evaluate(WallTime at, const collector::Measured& series,
+                const Families& families);  // likewise
 
+  asio::io_context& io_;
+  Happened happened_;
   const Published<View>& views_;
   const AsioNetwork& network_;
   collector::Instruments& instruments_;
@@ -80,7 +88,9 @@ class AsioMetrics {
   collector::OwnProcess recorded_process_{own_fs_};
   Scrapes scrapes_;
   std::optional<std::pair<WallTime, bool>> leaderless_;  // of the last view, and whether for long
-  std::unique_ptr<AsioHistory> history_;                 // null: none is kept
+  collector::SdbusFailedUnits failed_units_;             // of the history's thread
+  PosixRules rules_;
+  std::unique_ptr<AsioHistory> history_;  // null: none is kept
 };
 
 }  // namespace muster::agent

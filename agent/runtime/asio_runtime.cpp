@@ -6,6 +6,7 @@
 #include <asio/post.hpp>
 
 #include "agent/config/re2_whole_match.h"
+#include "agent/config/yaml_alerts.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_left_behind.h"
 #include "agent/runtime/asio_wiring.h"
@@ -47,14 +48,15 @@ Runtime::Runtime(const Config& config, Prepared prepared,
                 [this](const Event& event) { happened(event); }),
       network_(io_, instruments_, [this](const Event& event) { happened(event); }),
       metrics_(config_, io_, instruments_, views_, network_, std::move(prepared.collectors),
-               std::move(prepared.history)),
+               std::move(prepared.history), [this](const Event& event) { happened(event); }),
       strain_(io_, metrics_.host(), since_boot,
               [this](const health::Strain& strain) { happened(Strained{strain}); }),
       workloads_(io_, std::move(prepared.around), [this](const Event& event) { happened(event); }),
+      notifications_(io_, instruments_, [this](const Event& event) { happened(event); }),
       node_(prepared.options, std::move(prepared.recovered), protobuf_codec(), wall_now(),
             control_now()),
       http_({config_, io_, storage_.disk(), instruments_, views_, identity_, metrics_, network_,
-             [this](const Event& event) { happened(event); }}) {
+             notifications_, [this](const Event& event) { happened(event); }}) {
   views_.publish(node_.view(control_now()));
 }
 
@@ -199,21 +201,6 @@ void Runtime::act(AnswerRead& effect) {
   http_.act(effect);
 }
 
-void Runtime::act(alerting::Deliver& effect) {
-  webhook_.deliver(effect, [this, id = effect.id,
-                            receiver = effect.receiver](const alerting::DeliveryOutcome& out) {
-    const bool good = out.status >= 200 && out.status < 300;
-    instruments_.count("muster_alerts_notifications_total",
-                       {{"receiver", receiver}, {"outcome", good ? "accepted" : "failed"}});
-    if (!good) {
-      const char* next = alerting::is_final(out.status) ? "; it is not sent again" : "";
-      say(Level::Warning,
-          "receiver " + receiver + " did not take a notification: " + out.error + next);
-    }
-    asio::post(io_, [this, id, out] { happened(DeliveryEnded{id, out}); });
-  });
-}
-
 void Runtime::act(Notice& effect) {
   say(effect.level, effect.text, effect.about);
   noticed_ = true;
@@ -252,6 +239,7 @@ int start_and_run(const Config& config, ConfigSource source) {
     return exit_code(sealer.error());
   }
   prepared->options.master.whole_match = make_whole_match();
+  prepared->options.master.read_document = read_alert_document;
   const std::shared_ptr<void> lock = prepared->lock;
   Runtime runtime(config, std::move(*prepared), *sealer, std::move(source));
   if (const Status opened = runtime.open(); !opened) {

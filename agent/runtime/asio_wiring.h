@@ -21,6 +21,7 @@
 #include "agent/runtime/asio_identity.h"
 #include "agent/runtime/asio_metrics.h"
 #include "agent/runtime/asio_network.h"
+#include "agent/runtime/asio_notifications.h"
 #include "agent/runtime/asio_notify.h"
 #include "agent/runtime/asio_runtime.h"
 #include "agent/runtime/asio_start.h"
@@ -28,8 +29,6 @@
 #include "agent/runtime/asio_strain.h"
 #include "agent/runtime/asio_workloads.h"
 #include "agent/runtime/posix_reload_words.h"
-#include "alerting/curl_webhook.h"
-#include "base/curl_transfers.h"
 #include "base/published.h"
 
 namespace muster::agent {
@@ -73,7 +72,6 @@ class Runtime {
   void act(SaveClusterId& effect);
   void act(WriteDone& effect);
   void act(AnswerRead& effect);
-  void act(alerting::Deliver& effect);
   void act(Notice& effect);
   void act(Measured& effect);
   void act(Halt& effect);
@@ -88,6 +86,10 @@ class Runtime {
       workloads_.act(effect);
     } else if constexpr (requires { identity_.act(effect); }) {
       identity_.act(effect);
+    } else if constexpr (requires { metrics_.act(effect); }) {
+      metrics_.act(effect);
+    } else if constexpr (requires { notifications_.act(effect); }) {
+      notifications_.act(effect);
     } else {
       http_.act(effect);
     }
@@ -113,8 +115,7 @@ class Runtime {
   AsioMetrics metrics_;
   AsioStrain strain_;
   AsioWorkloads workloads_;
-  CurlTransfers webhooks_;
-  alerting::CurlWebhook webhook_{webhooks_};
+  AsioNotifications notifications_;
   Node node_;
   AsioHttp http_;
   Instant publish_at_ = kNever;

@@ -102,9 +102,10 @@ AsioWorkloads::EndProgram AsioWorkloads::run_beside(const RunCheck& order, Posix
 }
 
 void AsioWorkloads::act(RunCheck& effect) {
-  const auto tell = [this, instance = effect.instance, role = effect.role, id = effect.id](
+  const auto ends = std::make_shared<WallTime>();  // of a certificate
+  const auto tell = [this, instance = effect.instance, role = effect.role, id = effect.id, ends](
                         health::CheckResult result, std::string text) {
-    asio::post(io_, [this, event = CheckEnded{instance, role, id, result, std::move(text)}] {
+    asio::post(io_, [this, event = CheckEnded{instance, role, id, result, std::move(text), *ends}] {
       happened_(event);
     });
   };
@@ -117,7 +118,7 @@ void AsioWorkloads::act(RunCheck& effect) {
     return;
   }
   effect.probe.timeout = effect.timeout;
-  prober_.check(std::move(effect.probe), tell);
+  prober_.check(std::move(effect.probe), tell, [at = ends.get()](WallTime shown) { *at = shown; });
 }
 
 void AsioWorkloads::act(RunHook& effect) {

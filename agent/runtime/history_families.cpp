@@ -6,6 +6,35 @@
 #include <string>
 
 namespace muster::agent {
+namespace {
+
+void add_probes(const View& view, WallTime at, Families& families) {
+  std::map<std::string_view, Probed> worst;
+  for (const auto& [id, copy] : view.instances) {
+    if (!copy.probed) continue;
+    Probed& known = worst.try_emplace(copy.workload, *copy.probed).first->second;
+    known = worse_of(known, *copy.probed);
+  }
+  Family time{"muster_probe_last_seconds", "", MetricType::Gauge, {}};
+  Family failing{"muster_probe_failing", "", MetricType::Gauge, {}};
+  Family left{kCertificateFamily, "", MetricType::Gauge, {}};
+  for (const auto& [name, probed] : worst) {
+    const std::string workload(name);
+    time.samples.push_back({{{"workload", workload}}, seconds(probed.took)});
+    failing.samples.push_back({{{"workload", workload}}, probed.failed ? 1.0 : 0.0});
+    if (probed.certificate_ends == WallTime{}) continue;
+    left.samples.push_back(certificate_sample(workload, probed.certificate_ends, at));
+  }
+  for (Family* one : {&time, &failing, &left}) {
+    if (!one->samples.empty()) families.push_back(std::move(*one));
+  }
+}
+
+}  // namespace
+
+Sample certificate_sample(const std::string& of, WallTime ends, WallTime now) {
+  return {{{"of", of}}, std::chrono::duration<double>(ends - now).count()};
+}
 
 Families history_families(const View& view, WallTime at) {
   using gossip::MemberState;
@@ -25,6 +54,7 @@ Families history_families(const View& view, WallTime at) {
                      "How far this agent distrusts its own judgement.",
                      MetricType::Gauge,
                      {{{}, static_cast<double>(view.health_score)}}}};
+  add_probes(view, at, families);
   if (!view.master) return families;
   double leaderless = 0;
   if (const auto since = view.master->leaderless_since) {

@@ -30,18 +30,27 @@ NodeInfo node_info(const Config& config, const Circumstances& here) {
   info.boot = here.boot;
   info.drivers = here.drivers;
   info.volumes = config.node.volumes;
+  if (config.history.interval > Duration{0}) info.history_keep = config.history.keep;
   return info;
 }
 
-alerting::PipelineOptions pipeline(const Config& config) {
-  alerting::PipelineOptions options;
+alerting::DeliveryOptions pipeline(const Config& config) {
+  const auto document = std::make_shared<alerting::Document>();
   for (const AlertReceiver& receiver : config.alerts.receivers) {
-    options.receivers.push_back(
-        {receiver.name, receiver.url, {receiver.headers.begin(), receiver.headers.end()}});
+    document->route.receivers.push_back(document->receivers.size());
+    const alerting::Integration webhook{
+        .receiver = receiver.name,
+        .name = receiver.name + "/webhook[0]",
+        .url = {receiver.url},
+        .headers = {receiver.headers.begin(), receiver.headers.end()}};
+    document->receivers.push_back({receiver.name, {webhook}});
   }
-  options.group_wait = config.alerts.group_wait;
-  options.group_interval = config.alerts.group_interval;
-  options.repeat_interval = config.alerts.repeat_interval;
+  document->route.group_wait = config.alerts.group_wait;
+  document->route.group_interval = config.alerts.group_interval;
+  document->route.repeat_interval = config.alerts.repeat_interval;
+  document->nodes.builtin = config.alerts.builtin_rules;
+  if (!config.alerts.builtin_rules) document->for_nodes = R"({"builtin_rules": false})";
+  alerting::DeliveryOptions options{document};
   options.external_url =
       (config.secured() ? "https://" : "http://") + config.advertised_http().text();
   return options;

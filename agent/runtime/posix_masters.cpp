@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <string_view>
 #include <system_error>
 
@@ -50,12 +49,7 @@ Status save_masters(const std::string& path, const std::vector<rpc::MasterAddres
   for (const rpc::MasterAddress& master : masters) {
     text += master.name + " " + master.rpc.text() + "\n";
   }
-  const std::string draft = path + ".new";
-  const Descriptor file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
-  if (!file.good() || !write_all(file.get(), text) || ::fsync(file.get()) != 0 ||
-      ::rename(draft.c_str(), path.c_str()) != 0 || !sync_directory(directory_of(path))) {
-    return failure("write", path);
-  }
+  if (!replace_file(path, text)) return failure("write", path);
   return {};
 }
 

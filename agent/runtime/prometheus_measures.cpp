@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/api/alerts.h"
 #include "failover/placement.h"
 
 namespace muster::agent {
@@ -51,7 +52,18 @@ void measure_state(collector::Instruments& to, const MasterView& master) {
     wanted.push_back({{{"workload", name}}, double(failover::wanted_copies(state, record.spec))});
   }
   to.replace("muster_workload_wanted", wanted);
-  to.set("muster_alerts_firing", {}, static_cast<double>(state.alerts.size()));
+}
+
+void measure_alerts(collector::Instruments& to, const View& view) {
+  const std::vector<ShownAlert> alerts = alerts_now(view);
+  Series by_state;
+  for (const std::string_view state : kAlertStates) {
+    const auto count = std::count_if(alerts.begin(), alerts.end(),
+                                     [&](const ShownAlert& one) { return one.state == state; });
+    by_state.push_back({{{"state", std::string(state)}}, static_cast<double>(count)});
+  }
+  to.replace("muster_alerts", by_state);
+  to.set("muster_alerts_firing", {}, static_cast<double>(alerts.size()));
 }
 
 void measure_failover(collector::Instruments& to, const ClusterState& state) {
@@ -170,8 +182,8 @@ void Measures::forget_mastery() {
         "muster_master_lag_entries", "muster_master_last_contact_seconds",
         "muster_master_certificate_expiry_timestamp_seconds", "muster_nodes",
         "muster_workload_instances", "muster_workload_wanted", "muster_alerts_firing",
-        "muster_workload_active", "muster_workload_unmanaged", "muster_node_maintenance",
-        "muster_brake_engaged"}) {
+        "muster_alerts", "muster_workload_active", "muster_workload_unmanaged",
+        "muster_node_maintenance", "muster_brake_engaged"}) {
     to_.replace(name, {});
   }
 }
@@ -212,6 +224,7 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   to_.set("muster_raft_has_leader", {}, view.master->has_leader ? 1 : 0);
   measure_masters(to_, view);
   measure_state(to_, *view.master);
+  measure_alerts(to_, view);
   measure_failover(to_, *view.master->state);
 }
 

@@ -78,6 +78,31 @@ MESSAGE(AlertFiring,
 MESSAGE(AlertResolved,
         "alert_resolved",
         field(1, "fingerprint", &T::fingerprint, Text{kLabelBytesMax}));
+MESSAGE(PutAlertDocument,
+        "put_alert_document",
+        field(1, "text", &T::text, Text{kAlertDocumentBytesMax}));
+MESSAGE(ChangeAlerts,
+        "change_alerts",
+        field(1, "source", &T::source, Later{}),
+        list(2, "firing", &T::firing, kAlertsAtOnceMax),
+        list(3, "ended", &T::ended, kAlertsMax, Text{kLabelBytesMax}),
+        list(4, "forgotten", &T::forgotten, kAlertsMax, Text{kLabelBytesMax}));
+MESSAGE(PostAlerts, "post_alerts", list(1, "alerts", &T::alerts, kAlertsAtOnceMax));
+ENUMERATORS(Telling, Begins, Accepted, Over, Failed);
+MESSAGE(NoteTelling,
+        "note_telling",
+        field(1, "what", &T::what),
+        field(2, "flow", &T::flow, Fixed{}),
+        list(3, "fingerprints", &T::fingerprints, kAlertsMax, Text{kLabelBytesMax}),
+        field(4, "receiver", &T::receiver, Text{kLabelBytesMax}),
+        field(5, "escalates", &T::escalates),
+        field(6, "why", &T::why, Text{kTextBytesMax}),
+        field(7, "at_ms", &T::at));
+MESSAGE(AcknowledgeAlert,
+        "acknowledge_alert",
+        field(1, "id", &T::id, Text{kLabelBytesMax}),
+        field(2, "time_ns", &T::time),
+        field(3, "comment", &T::comment, Text{kTextBytesMax}));
 MESSAGE(PutSilence,
         "put_silence",
         field(1, "id", &T::id, Text{kLabelBytesMax}),

@@ -212,6 +212,16 @@ MESSAGE(rpc::CertifyUser,
         field(6, "by", &T::by, Optional{}),
         field(7, "authorization", &T::authorization, Text{kLabelBytesMax}));
 
+// --- rules and what they find ---
+
+MESSAGE(rpc::AlertRules, "alert_rules", field(1, "text", &T::text, Text{kBundleBytesMax}));
+
+MESSAGE(rpc::NodeAlerts,
+        "node_alerts",
+        field(1, "whole", &T::whole),
+        list(2, "firing", &T::firing, kAlertsOfNodeMax),
+        list(3, "ended", &T::ended, kAlertsOfNodeMax, Text{kLabelBytesMax}));
+
 inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(nullptr),
                                                  as<rpc::Heartbeat>(1),
                                                  as<rpc::HeartbeatAck>(2),
@@ -232,7 +242,9 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<rpc::Renew>(17),
                                                  as<rpc::Rotate>(18),
                                                  as<rpc::CertifyUser>(19),
-                                                 as<Parting>(20));
+                                                 as<Parting>(20),
+                                                 as<rpc::AlertRules>(21),
+                                                 as<rpc::NodeAlerts>(22));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

@@ -23,6 +23,7 @@ ENUMERATORS(Phase, Pending, Starting, Running, Ready, Backoff, Done, Stopping, S
 ENUMERATORS(Wanted, Run, Stop);
 ENUMERATORS(Maintenance, None, Cordoned, Draining);
 ENUMERATORS(Standing, Standby, Promoting, Active, Demoting, Unfit);
+ENUMERATORS(AlertSource, Unsaid, Cluster, Node, Outside);
 ENUMERATORS(MatchKind, Equal, NotEqual, Like, NotLike, Regex, NotRegex);
 ENUMERATORS(Code,
             InvalidArgument,
@@ -59,7 +60,8 @@ MESSAGE(NodeInfo,
         list(14, "drivers", &T::drivers, kTextsMax, Text{kLabelBytesMax}),
         list(15, "limits", &T::limits, kTextsMax, Text{kLabelBytesMax}),
         list(16, "fencers", &T::fencers, kTextsMax, Text{kLabelBytesMax}),
-        pairs(17, "volumes", &T::volumes));
+        pairs(17, "volumes", &T::volumes),
+        field(18, "history_keep_ns", &T::history_keep));
 
 MESSAGE(Setback,
         "setback",
@@ -155,12 +157,38 @@ MESSAGE(Brake,
         field(1, "since_ms", &T::since),
         list(2, "nodes", &T::nodes, kNodesMax, Name{}));
 
+MESSAGE(AlertTold,
+        "alert_told",
+        field(1, "flow", &T::flow, Fixed{}),
+        field(2, "since_ms", &T::since),
+        field(3, "accepted_at_ms", &T::accepted_at),
+        field(4, "problem", &T::problem, Text{kTextBytesMax}));
+
+MESSAGE(AlertAcknowledgement,
+        "alert_acknowledgement",
+        field(1, "until_ms", &T::until),
+        field(2, "by", &T::by, Text{kLabelBytesMax}),
+        field(3, "comment", &T::comment, Text{kTextBytesMax}));
+
+MESSAGE(AlertDocument,
+        "alert_document",
+        field(1, "text", &T::text, Text{kAlertDocumentBytesMax}),
+        field(2, "revision", &T::revision),
+        field(3, "applied_at_ms", &T::applied_at),
+        field(4, "applied_by", &T::applied_by, Text{kLabelBytesMax}));
+
 MESSAGE(AlertRecord,
         "alert_record",
         pairs(1, "labels", &T::labels),
         pairs(2, "annotations", &T::annotations),
         field(3, "starts_at_ms", &T::starts_at),
-        field(4, "notified_at_ms", &T::notified_at));
+        field(4, "notified_at_ms", &T::notified_at),
+        field(5, "source", &T::source, Later{}),
+        field(6, "over", &T::over),
+        field(7, "ends_at_ms", &T::ends_at),
+        field(8, "generator_url", &T::generator_url, Text{kTextBytesMax}),
+        field(9, "acknowledged", &T::acknowledged),
+        list(10, "told", &T::told, kRecordsMost));
 
 struct AlertEntry {};
 MESSAGE(AlertEntry,
@@ -273,6 +301,7 @@ MESSAGE(ClusterState,
         field(31, "brake", &T::brake),
         field(32, "brake_released_ms", &T::brake_released),
         list(33, "decisions", &T::decisions, 4 * kDecisionsMax),
+        field(34, "alerting", &T::alerting, Optional{}),
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::requests));

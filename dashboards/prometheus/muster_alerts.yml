@@ -1,5 +1,5 @@
 # What is wrong with a cluster, or with an agent's view of it. The coordinator itself tells its receivers of failed
-# nodes and workloads within a second (docs/MONITORING.md, "Alerts"): these see what it cannot, itself included.
+# nodes and workloads within a second (docs/ALERTING.md): these see what it cannot, itself included.
 # Severity is info, warning or critical.
 groups:
   - name: muster.cluster

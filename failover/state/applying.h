@@ -65,6 +65,13 @@ class Applying {
   // commands_alerts.cpp
   Said operator()(const AlertFiring& c);
   Said operator()(const AlertResolved& c);
+  Said operator()(const PutAlertDocument& c);
+  Said operator()(const ChangeAlerts& c);
+  Said operator()(const PostAlerts& c);
+  Said operator()(const NoteTelling& c);
+  Said operator()(const AcknowledgeAlert& c);
+
+  // commands_silences.cpp
   Said operator()(const PutSilence& c);
   Said operator()(const DeleteSilence& c);
 
@@ -114,6 +121,13 @@ class Applying {
   void add_setback(std::vector<Setback>& setbacks, std::string what) const;
   // Forgets the former specs that no copy runs any more.
   void prune_former(const std::string& workload);
+  // commands_alerts.cpp
+  // Each adds to `changed` what has begun or ended by it. False: there is no room for it.
+  bool raise(const AlertRecord& alert, AlertSource source, std::vector<AlertRecord>& changed);
+  void end(const std::string& id, AlertSource source, WallTime at,
+           std::vector<AlertRecord>& changed);
+  void alert_events(const char* kind, const std::string& verb,
+                    const std::vector<AlertRecord>& alerts);
   void key_changed(std::string key, bool prefix);
   void drop_key(const std::string& key);
   // The lease, when `holder` has it under this token.

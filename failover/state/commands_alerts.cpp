@@ -1,49 +1,56 @@
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/problem.h"
+#include "base/quantity.h"
 #include "failover/state/applying.h"
+#include "failover/state/decisions.h"
 
 namespace muster::failover {
 namespace {
 
-Status check_silence(const PutSilence& c, WallTime at) {
-  if (Status ok = check_text("the silence's id", c.id, kIdBytesMax); !ok) return ok;
-  const SilenceRecord& silence = c.silence;
-  if (silence.matchers.empty() || silence.matchers.size() > kMatchersMax) {
-    return fail(Code::InvalidArgument, "a silence has 1 to " + std::to_string(kMatchersMax) +
-                                           " matchers, this one has " +
-                                           std::to_string(silence.matchers.size()));
+// Of more alerts of one name that one command changes, one event speaks for all.
+constexpr std::size_t kAlertEventsMax = 8;
+constexpr std::size_t kWordsBytesMax = 1024;
+
+std::string name_of(const AlertRecord& alert) {
+  return std::string(text_in(alert.labels, "alertname").substr(0, kIdBytesMax));
+}
+
+std::vector<std::string> subjects_of(const AlertRecord& alert) {
+  std::vector<std::string> subjects;
+  for (const char* label : {"node", "workload"}) {
+    const std::string value(text_in(alert.labels, label));
+    if (valid_name(value)) subjects.push_back(label + ("/" + value));
   }
-  for (const Matcher& matcher : silence.matchers) {
-    if (Status ok = check_text("a matcher's label", matcher.label, kIdBytesMax); !ok) return ok;
-    if (Status ok = check_comment("a matcher's value", matcher.value, kCommentBytesMax); !ok) {
-      return ok;
-    }
-  }
-  if (silence.ends <= silence.starts || silence.ends <= at) {
-    return fail(Code::InvalidArgument, "the silence would be over before it begins");
-  }
-  return check_comment("the comment", silence.comment, kCommentBytesMax);
+  return subjects;
+}
+
+std::string words_of(const AlertRecord& alert, bool fires) {
+  std::string text(text_in(alert.annotations, "summary"));
+  if (fires) text.append("; ").append(text_in(alert.annotations, "description"));
+  return text;
 }
 
 // Its grounds are the subjects that it is about.
 Decision decision_on(const AlertRecord& alert, bool fires, std::uint64_t sequence, WallTime at) {
-  const auto of = [](const std::map<std::string, std::string>& texts, const char* key) {
-    const auto found = texts.find(key);
-    return found == texts.end() ? std::string() : found->second;
-  };
-  const std::string name = of(alert.labels, "alertname").substr(0, kIdBytesMax);
-  std::string text = name + (fires ? " fires: " : " is over: ") + of(alert.annotations, "summary");
-  if (fires) text += "; " + of(alert.annotations, "description");
-  Decision decision{{sequence, at, fires ? "alert-firing" : "alert-resolved", "alert/" + name,
-                     text.substr(0, kEventTextBytesMax)},
-                    {},
-                    {}};
-  for (const char* label : {"node", "workload"}) {
-    const std::string value = of(alert.labels, label);
-    if (valid_name(value)) decision.grounds.push_back(label + ("/" + value));
-  }
-  return decision;
+  const std::string name = name_of(alert);
+  const std::string text = name + (fires ? " fires: " : " is over: ") + words_of(alert, fires);
+  return {{sequence, at, fires ? "alert-firing" : "alert-resolved", "alert/" + name,
+           text.substr(0, kEventTextBytesMax)},
+          {},
+          subjects_of(alert)};
+}
+
+// Whoever wrote them, an event is one line.
+std::string one_line(std::string text) {
+  if (text.ends_with("; ")) text.resize(text.size() - 2);
+  text.resize(std::min(text.size(), kWordsBytesMax));
+  text.resize(utf8_length(text));
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return (c >= 0 && c < ' ') || c == 0x7f; }, ' ');
+  return text;
 }
 
 }  // namespace
@@ -52,7 +59,7 @@ Applying::Said Applying::operator()(const AlertFiring& c) {
   if (!std::as_const(state_).alerts.contains(c.fingerprint)) {
     record(decision_on(c.alert, true, state_.next_event - 1, at_));
   }
-  state_.alerts[c.fingerprint] = c.alert;
+  state_.alerts.put(c.fingerprint, c.alert);
   return "alert noted";
 }
 
@@ -65,31 +72,175 @@ Applying::Said Applying::operator()(const AlertResolved& c) {
   return "alert resolved";
 }
 
-Applying::Said Applying::operator()(const PutSilence& c) {
-  if (Status ok = check_silence(c, at_); !ok) return tl::unexpected(ok.error());
-  const bool fresh = !state_.silences.contains(c.id);
-  if (fresh && state_.silences.size() >= kSilencesMax) {  // what is over makes room
-    state_.silences.erase_if([&](const auto& entry) { return entry.second.ends <= at_; });
-  }
-  if (fresh && state_.silences.size() >= kSilencesMax) {
-    return fail(Code::Exhausted, "there are " + std::to_string(kSilencesMax) +
-                                     " silences, more are not allowed: delete one first");
-  }
-  SilenceRecord& silence = state_.silences[c.id];
-  silence = c.silence;
-  if (silence.created_by.empty()) silence.created_by = by_.name;
-  std::string text = "silence " + c.id + (fresh ? " was made" : " was changed");
-  event("silence-put", "silence/" + c.id, text + on_behalf());
+Applying::Said Applying::operator()(const PutAlertDocument& c) {
+  AlertDocument& document = state_.alerting;
+  if (c.text == document.text) return "the document for alerts is unchanged";
+  document = {c.text, document.revision + 1, at_, by_.name};
+  const std::string text =
+      c.text.empty()
+          ? "the document for alerts is withdrawn: muster.yaml counts again"
+          : "the document for alerts is at revision " + std::to_string(document.revision);
+  event("alerts-applied", "cluster", text + on_behalf());
   return text;
 }
 
-Applying::Said Applying::operator()(const DeleteSilence& c) {
-  if (state_.silences.erase(c.id) == 0) {
-    return fail(Code::NotFound,
-                "no silence has the id " + quoted(c.id) + ": `muster silence list` lists them");
+void Applying::alert_events(const char* kind, const std::string& verb,
+                            const std::vector<AlertRecord>& alerts) {
+  std::map<std::string, std::vector<const AlertRecord*>> by_name;
+  for (const AlertRecord& alert : alerts) by_name[name_of(alert)].push_back(&alert);
+  for (const auto& [name, same] : by_name) {
+    const bool many = same.size() > kAlertEventsMax;
+    for (const AlertRecord* alert : same) {
+      std::string text = name;
+      text.append(" ").append(verb);
+      if (many) text.append(", with ").append(std::to_string(same.size() - 1)).append(" more");
+      const std::string words = one_line(words_of(*alert, verb == "fires"));
+      if (!words.empty()) text.append(": ").append(words);
+      std::vector<std::string> grounds = subjects_of(*alert);
+      grounds.push_back("alert/" + fingerprint(alert->labels));
+      event(kind, "alert/" + one_line(name), one_line(std::move(text)), std::move(grounds));
+      if (many) break;
+    }
   }
-  event("silence-deleted", "silence/" + c.id, "silence " + c.id + " was deleted" + on_behalf());
-  return "silence " + c.id + " is deleted";
+}
+
+bool Applying::raise(const AlertRecord& alert, AlertSource source,
+                     std::vector<AlertRecord>& changed) {
+  const std::string id = fingerprint(alert.labels);
+  const auto& alerts = std::as_const(state_).alerts;
+  const auto found = alerts.find(id);
+  const bool outside = source == AlertSource::Outside;
+  // Whatever others post, there is room for what muster finds itself.
+  const std::size_t room = outside ? kAlertsKeptMax : 2 * kAlertsKeptMax;
+  if (found == alerts.end() && alerts.size() >= room && source != AlertSource::Cluster)
+    return false;
+  AlertRecord next = found == alerts.end() ? AlertRecord{alert.labels, {}} : found->second;
+  const bool begins = found == alerts.end() || next.over;
+  if (outside && !begins && next.source != source) return true;
+  // Not before its last end: its notification would look like a repeat of the one before.
+  if (begins) next.starts_at = std::max(alert.starts_at, next.ends_at);
+  next.source = source;
+  next.over = false;
+  next.ends_at = outside ? alert.ends_at : WallTime{};
+  if (next.annotations != alert.annotations) next.annotations = alert.annotations;
+  next.generator_url = alert.generator_url;
+  if (begins) changed.push_back(next);
+  if (begins || next != found->second) state_.alerts.put(id, std::move(next));
+  return true;
+}
+
+void Applying::end(const std::string& id, AlertSource source, WallTime at,
+                   std::vector<AlertRecord>& changed) {
+  const auto& alerts = std::as_const(state_).alerts;
+  const auto found = alerts.find(id);
+  if (found == alerts.end() || found->second.over) return;
+  const AlertSource whose = found->second.source;
+  if (whose != source && (whose != AlertSource::Unsaid || source != AlertSource::Cluster)) return;
+  changed.push_back(found->second);
+  if (found->second.told.empty() && whose != AlertSource::Unsaid) {
+    state_.alerts.erase(id);
+    return;
+  }
+  AlertRecord& alert = *state_.alerts.edit(id);
+  alert.over = true;
+  alert.ends_at = std::max(at, alert.starts_at);
+  alert.acknowledged.reset();
+}
+
+Applying::Said Applying::operator()(const ChangeAlerts& c) {
+  const auto& alerts = std::as_const(state_).alerts;
+  std::vector<AlertRecord> changed;
+  for (const std::string& id : c.ended) {
+    const auto found = alerts.find(id);
+    if (found == alerts.end()) continue;
+    const bool expires = c.source == AlertSource::Outside;
+    if (expires && found->second.ends_at > at_) continue;
+    end(id, c.source, expires ? found->second.ends_at : at_, changed);
+  }
+  alert_events("alert-resolved", "is over", std::exchange(changed, {}));
+  for (const std::string& id : c.forgotten) {
+    const auto found = alerts.find(id);
+    if (found != alerts.end() && found->second.over) state_.alerts.erase(id);
+  }
+  std::size_t refused = 0;
+  for (const AlertRecord& alert : c.firing) refused += raise(alert, c.source, changed) ? 0 : 1;
+  alert_events("alert-firing", "fires", changed);
+  if (refused > 0) {
+    event("alerts-dropped", "cluster",
+          std::to_string(refused) + " alerts of nodes are not kept: there are too many");
+  }
+  return "alerts noted";
+}
+
+Applying::Said Applying::operator()(const PostAlerts& c) {
+  for (const AlertRecord& alert : c.alerts) {
+    if (Status ok = check_alert(alert); !ok) return tl::unexpected(ok.error());
+  }
+  std::vector<AlertRecord> begun;
+  std::vector<AlertRecord> ended;
+  std::size_t refused = 0;
+  for (const AlertRecord& alert : c.alerts) {
+    if (alert.ends_at <= at_) {
+      end(fingerprint(alert.labels), AlertSource::Outside, alert.ends_at, ended);
+    } else if (!raise(alert, AlertSource::Outside, begun)) {
+      ++refused;
+    }
+  }
+  alert_events("alert-resolved", "is over", ended);
+  alert_events("alert-firing", "fires", begun);
+  // The others are taken all the same: else what fires could not be renewed, or ended.
+  if (refused == 0) return std::string(kAllAlertsTaken);
+  return std::to_string(refused) + " new alerts are not taken: a cluster keeps " +
+         std::to_string(kAlertsKeptMax) + " at most";
+}
+
+Applying::Said Applying::operator()(const NoteTelling& c) {
+  if (c.what == Telling::Failed) {
+    event("notification-failed", "receiver/" + c.receiver,
+          one_line("receiver " + c.receiver + " did not take a notification: " + c.why));
+  }
+  std::vector<AlertRecord> escalated;
+  for (const std::string& id : c.fingerprints) {
+    AlertRecord* alert = state_.alerts.edit(id);
+    if (alert == nullptr) continue;
+    if (alert->source == AlertSource::Unsaid) alert->source = AlertSource::Cluster;
+    std::vector<AlertTold>& all = alert->told;
+    auto told = std::find_if(all.begin(), all.end(),
+                             [&](const AlertTold& one) { return one.flow == c.flow; });
+    if (c.what == Telling::Failed) {
+      if (told != all.end() && told->accepted_at == WallTime{}) told->problem = c.why;
+      continue;
+    }
+    if (c.what == Telling::Over) {
+      if (told != all.end()) all.erase(told);
+      if (alert->over && all.empty()) state_.alerts.erase(id);
+      continue;
+    }
+    if (told == all.end()) {
+      if (all.size() >= kAlertToldMax) all.erase(all.begin());
+      told = all.insert(all.end(), {c.flow, c.at, {}});
+      if (c.escalates) escalated.push_back(*alert);
+    }
+    told->accepted_at = c.what == Telling::Accepted ? c.at : WallTime{};
+    told->problem = c.why;
+  }
+  alert_events("alert-escalated", "goes on to " + c.receiver, escalated);
+  return "noted";
+}
+
+Applying::Said Applying::operator()(const AcknowledgeAlert& c) {
+  if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
+    return tl::unexpected(ok.error());
+  }
+  const auto id = alert_meant(state_, c.id);
+  if (!id) return tl::unexpected(id.error());
+  AlertRecord& alert = *state_.alerts.edit(*id);
+  alert.acknowledged = {at_ + std::chrono::duration_cast<std::chrono::milliseconds>(c.time),
+                        by_.name, c.comment};
+  const std::string verb = "is acknowledged for " + duration_text(c.time);
+  alert_events("alert-acknowledged",
+               verb + on_behalf() + (c.comment.empty() ? "" : " (" + c.comment + ")"), {alert});
+  return "alert " + *id + " " + verb;
 }
 
 }  // namespace muster::failover

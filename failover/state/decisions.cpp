@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/problem.h"
+
 namespace muster::failover {
 
 std::string workload_of(const EventRecord& event) {
@@ -40,6 +42,22 @@ std::vector<Decision> decisions_about(
     return a.event.sequence < b.event.sequence;
   });
   return found;
+}
+
+Result<std::string> alert_meant(const ClusterState& state, const std::string& id) {
+  std::string meant;
+  for (auto at = state.alerts.lower_bound(id);
+       !id.empty() && at != state.alerts.end() && at->first.starts_with(id); ++at) {
+    if (at->second.over) continue;
+    if (!meant.empty()) {
+      return fail(Code::InvalidArgument,
+                  "several alerts have an id that begins with " + in_quotes(id) + ": write more");
+    }
+    meant = at->first;
+  }
+  if (!meant.empty()) return meant;
+  return fail(Code::NotFound,
+              "no alert that fires has the id " + in_quotes(id) + ": `muster alerts` lists them");
 }
 
 }  // namespace muster::failover

@@ -21,4 +21,8 @@ namespace muster::failover {
     const ClusterState& state,
     const std::function<bool(const EventRecord&, const std::string&)>& wanted);
 
+// The fingerprint of the alert that fires and whose own begins with `id`. NotFound: there is none;
+// InvalidArgument: there are several.
+[[nodiscard]] Result<std::string> alert_meant(const ClusterState& state, const std::string& id);
+
 }  // namespace muster::failover

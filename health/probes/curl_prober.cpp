@@ -83,7 +83,7 @@ void ask_grpc(const ProbeSpec& spec, HttpRequest& request) {
 
 }  // namespace
 
-std::uint64_t CurlProber::check(ProbeSpec spec, Done done) {
+std::uint64_t CurlProber::check(ProbeSpec spec, Done done, std::function<void(WallTime)> shown) {
   CHECK(spec.kind != ProbeKind::Exec);
   HttpRequest request;
   request.url = url_of(spec);
@@ -103,12 +103,16 @@ std::uint64_t CurlProber::check(ProbeSpec spec, Done done) {
     request.follow_same_host_redirects = true;
     request.verify_tls = false;  // a probe asks whether it answers, not who it is
   }
+  request.keep_certificate = shown && request.url.starts_with("https:");
   std::string url = request.url;
-  return transfers_.start(std::move(request), [spec = std::move(spec), url = std::move(url),
-                                               done = std::move(done)](HttpOutcome outcome) {
-    auto [result, text] = judge(spec, url, outcome);
-    done(result, std::move(text));
-  });
+  return transfers_.start(std::move(request),
+                          [spec = std::move(spec), url = std::move(url), done = std::move(done),
+                           shown = std::move(shown)](HttpOutcome outcome) {
+                            if (outcome.certificate_ends != WallTime{})
+                              shown(outcome.certificate_ends);
+                            auto [result, text] = judge(spec, url, outcome);
+                            done(result, std::move(text));
+                          });
 }
 
 }  // namespace muster::health

@@ -25,7 +25,8 @@ class CurlProber {
 
   // Pre: spec.kind is Http, Tcp or Grpc, host and port are filled in. `done` is called exactly once
   // unless cancelled, at the latest soon after spec.timeout. Returns the id for cancel().
-  std::uint64_t check(ProbeSpec spec, Done done);
+  // `shown` is called just before it, when the server has shown a certificate: with its end.
+  std::uint64_t check(ProbeSpec spec, Done done, std::function<void(WallTime)> shown = {});
   void cancel(std::uint64_t id) { transfers_.cancel(id); }
 
  private:

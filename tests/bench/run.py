@@ -3,7 +3,7 @@
 
 By name only: failover measures work and addresses that move, against keepalived and Pacemaker, as root, in 50
 minutes; membership against serf, in 45; masters against etcd, in 25; metrics against node_exporter, in 5; health
-probes, restarts, units and an upgrade, in 10.
+probes, restarts, units and an upgrade, in 10; alerts against Alertmanager, in 15.
 """
 import argparse
 import importlib
@@ -13,6 +13,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "e2e")]
 
+import alerts  # noqa: E402
 import cluster as harness  # noqa: E402
 import failover  # noqa: E402
 import health  # noqa: E402
@@ -23,7 +24,7 @@ from figures import Figures  # noqa: E402
 
 NAMES = ("failover", "coordinator", "idle", "adoption")
 MODES = {"failover": failover.MODES, "health": health.MODES, "membership": membership.MODES, "masters": masters.MODES,
-         "metrics": metrics.MODES}
+         "metrics": metrics.MODES, "alerts": alerts.MODES}
 
 
 def say(text):
@@ -86,7 +87,7 @@ def measure(options):
     if options.name == "metrics":
         return metrics.measure(say, options.trials, options.only)
     figures = Figures()
-    if options.name in ("failover", "health"):
+    if options.name in ("failover", "health", "alerts"):
         modes = modes_of(options)
         parts = [modes[mode] for mode in options.only or modes]
     else:

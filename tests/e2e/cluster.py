@@ -117,6 +117,7 @@ class Cluster:
         ]
         if self.receivers:
             lines += ["alerts:", f"  group_wait: {self.group_wait}", "  group_interval: 500ms",
+                      "  builtin_rules: false",  # of the machine that all tests share
                       "  receivers:"]
             for name, url in self.receivers:
                 lines.append(f"    - {{name: {name}, url: \"{url}\"}}")

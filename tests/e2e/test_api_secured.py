@@ -9,7 +9,9 @@ import time
 import urllib.parse
 
 import cluster as harness
+from alerting import API, stamp
 from described import Described
+from receiver import Receiver
 from system import Response
 from test_secured import SecuredCase
 
@@ -99,7 +101,8 @@ class SecuredApi(Described, SecuredCase):
                 answer = self.answer_to(method, self.path_of(template), token=token)
                 self.assertEqual(answer.status, 403, f"{role}: {method} {template}")
                 self.described(template, method, answer)
-                self.assertIn(operation["x-role"], json.loads(answer.body)["detail"])
+                told = json.loads(answer.body)  # a text where Alertmanager's clients read one
+                self.assertIn(operation["x-role"], told if isinstance(told, str) else told["detail"])
 
     def test_a_new_token_is_good_at_masters_before_the_leaders_next_heartbeat(self):
         refused = 0
@@ -138,6 +141,7 @@ class SecuredApi(Described, SecuredCase):
         self.workloads()
         self.maintenance()
         self.keys_and_leases()
+        self.alerts()
         self.streams()
         self.tokens()
         self.user_certificates()
@@ -154,7 +158,8 @@ class SecuredApi(Described, SecuredCase):
                 plain = "{" not in template and template not in (
                     "/v1/watch", "/v1/events/stream", "/v1/snapshot")
                 if method == "GET" and plain:
-                    query = {"/v1/history": "?series=load1", "/v1/plan": "?node_fails=n4"}.get(template, "")
+                    query = {"/v1/history": "?series=load1", "/v1/plan": "?node_fails=n4",
+                             "/v1/alerts/routes": "?label[]=team%3Ddb"}.get(template, "")
                     self.check("GET", template, node=node, query=query)
             self.check("GET", "/v1/why/node/{name}", node=node, name="n4")
         leader = self.coordinator()
@@ -220,6 +225,26 @@ class SecuredApi(Described, SecuredCase):
             "duration": "1h", "comment": "as described"})
         self.assertEqual(len(self.body("GET", "/v1/silences")["silences"]), 1)
         self.check("DELETE", "/v1/silences/{id}", id=silence["id"])
+
+    def alerts(self):
+        receiver = Receiver()
+        self.addCleanup(receiver.close)
+        self.check("PUT", "/v1/alerts/document", "builtin_rules: false\nroute: {receiver: hook}\n"
+                   f"receivers: [{{name: hook, webhook_configs: [{{url: '{receiver.root}/alerts'}}]}}]\n")
+        self.check("POST", "/v1/receivers/{name}/test", name="hook", node="n4")
+        self.check("POST", API + "/alerts", [{"labels": {"alertname": "Posted"}}], node="n4")
+        self.wait(lambda: receiver.alerts("Posted", "firing"), "it to be told")
+        made = self.body("POST", API + "/silences", {
+            "matchers": [{"name": "alertname", "value": "Post.*", "isRegex": True}], "startsAt": stamp(0),
+            "endsAt": stamp(600), "createdBy": "somebody else", "comment": "as described"})["silenceID"]
+        self.assertNotEqual(self.body("GET", API + "/silence/{id}", id=made)["createdBy"], "somebody else")
+        alert = self.body("GET", API + "/alerts", query="?filter=alertname%3DPosted")[0]["fingerprint"]
+        self.check("POST", "/v1/alerts/{id}/acknowledge", {"duration": "1h", "comment": "mine"}, id=alert)
+        self.check("GET", "/v1/alerts/{id}", id=alert[:8], node="n4")
+        for path in ("/v1/alerts", "/v1/alerts/document", API + "/alerts/groups", API + "/silences"):
+            self.check("GET", path)
+        self.check("DELETE", API + "/silence/{id}", id=made)
+        self.check("DELETE", "/v1/alerts/document")
 
     def streams(self):
         for node in ("n2", "n4"):

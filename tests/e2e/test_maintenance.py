@@ -138,7 +138,7 @@ class Maintenance(OperatorCase):
         since = time.time()
         self.cluster.kill_node("n4")
         self.assertEqual(self.wait(lambda: self.alerts("NodeFailed"), "n4 to fail")[0]["silenced_by"], "maintenance")
-        self.assertRegex(self.muster("alerts"), r"NodeFailed .* maintenance +node n4 failed")
+        self.assertRegex(self.muster("alerts"), r"NodeFailed .* maintenance +silenced +\w+ +node n4 failed")
         self.wait(lambda: self.receiver.alerts("WorkloadUnplaceable", "firing", since, workload="old"), "another alert")
         self.assertEqual(self.receiver.alerts("NodeFailed", "firing", since), [])
         self.cluster.start("n4").wait_whole(workloads=False)

@@ -58,12 +58,16 @@ class Silences(ClusterCase):
         self.assertIn('alertname==NodeFailed node==n1 zone!~"a|b"', listed)
 
     def test_what_can_match_nothing_is_refused_with_what_there_is(self):
-        for matcher, why in (("instance=n1", "workload"), ("node=db~1", "db~1"), ("node~n1|n2", "=~"),
-                             ("workload!~web.*", "regular expression"), ('node=~"("', "RE2")):
+        for matcher, why in (("node~n1|n2", "=~"), ("workload!~web.*", "regular expression"), ('node=~"("', "RE2")):
             with self.subTest(matcher=matcher):
                 refused = self.cluster.muster("silence", "add", matcher)
                 self.assertEqual(refused.returncode, 2, refused.stdout)
                 self.assertIn(why, refused.stderr)
+        for matcher, why in (("instance=n1", "workload"), ("node=db~1", "db~1"), ("NodeFaild", "NodeFailed")):
+            with self.subTest(matcher=matcher):  # an alert that is posted may have it
+                doubted = self.cluster.muster("silence", "add", matcher)
+                self.assertEqual(self.cluster.muster("silence", "end", doubted.stdout.strip()).returncode, 0)
+                self.assertRegex(doubted.stderr, f"warning: .*{why}")
         for matcher in ('workload=~".*"', 'workload=~"web|"'):
             wide = self.cluster.muster("silence", "add", matcher)
             self.assertEqual(wide.returncode, 1, wide.stdout)

@@ -1,4 +1,5 @@
 """Is there anything in the product that no end-to-end test uses? Runs last, tells of whole runs."""
+import re
 import unittest
 
 import used
@@ -28,6 +29,13 @@ class EverythingIsUsed(unittest.TestCase):
 
     def test_every_key_of_a_workload_is_in_one_that_is_placed(self):
         self.nothing_left(used.keys(WORKLOAD), used.keys_used("apply", used.specs), 30)
+
+    def test_every_key_of_the_document_for_alerts_is_in_one_that_is_applied(self):
+        def plain(paths):  # each kind of receiver reads these with the same code, as each route does its own
+            return {re.sub(r"^.*\.(http_config|send_resolved|timeout)|^rules\.and(?=\.)|^route(\.routes)+(?=\.)",
+                           lambda found: found[1] or found[0].split(".")[0], path) for path in paths}
+        there = used.keys({"builtin_rules": True}, ("alerts", "check"))
+        self.nothing_left(plain(there), plain(used.keys_used("apply")), 100)
 
     def test_every_alert_reaches_a_receiver(self):
         self.nothing_left(used.alerts(), used.alerts_told, 4)

@@ -104,7 +104,7 @@ def watch():
     def taken(self, headers, body):
         status = take(self, headers, body)
         if status < 300:
-            alerts_told.update(one["labels"]["alertname"] for one in json.loads(body)["alerts"])
+            alerts_told.update(one["labels"].get("alertname") for one in json.loads(body)["alerts"])
         return status
 
     Receiver.take = taken
@@ -223,7 +223,7 @@ def put(document, path, value, lists):
     place[last] = value
 
 
-def keys(around):
+def keys(around, command=("validate", "-f")):
     """The keys of a file, by what is said of one that is none; `around` is a file of that kind."""
     found, lists, level = set(), set(), [""]
     with tempfile.TemporaryDirectory(prefix="muster-keys-") as directory:
@@ -240,11 +240,12 @@ def keys(around):
                 file.write_text(json.dumps(document))
                 for path, names in re.findall(
                         r" (\S*)" + NO_KEY + r": unknown key, the keys here are (.*)",
-                        said("validate", "-f", file)):
+                        said(*command, file)):
                     path = re.sub(r"\[\d+\]", "", path)
                     if isinstance(value, list) and path:
                         lists.add(path.strip("."))
-                    below += [path + name for name in names.split(", ")]
+                    if not path.endswith("routes."):  # they are routes again, without end
+                        below += [path + name for name in names.split(", ")]
             level = sorted(set(below) - found)
             found |= set(below)
     return found

@@ -182,6 +182,7 @@ int run(const Arguments& arguments) {
     return usage_error("at most 1000 whole agents, --nodes without a seed runs more memberships");
   SeedOptions options;
   if (arguments.mode == "consensus") options.mode = Mode::Consensus;
+  if (arguments.mode == "alerts") options.mode = Mode::Alerts;
   if (arguments.mode == "leases") options.mode = Mode::Leases;
   options.without_margin = arguments.without_margin;
   options.nodes = arguments.nodes;
@@ -232,8 +233,9 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 60'000));
   app.add_option("--mode", arguments.mode,
                  "agents: whole ones; leases: with exclusive workloads, groups and addresses;\n"
+                 "alerts: with rules that fire and receivers that fail;\n"
                  "consensus: of masters nothing but that, and much more of it")
-      ->check(CLI::IsMember({"agents", "leases", "consensus"}))
+      ->check(CLI::IsMember({"agents", "leases", "alerts", "consensus"}))
       ->capture_default_str();
   app.add_option("--crowds", arguments.crowds, "of those memberships, one after another")
       ->check(CLI::Range(1, 1000));

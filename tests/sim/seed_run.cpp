@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "alarms.h"
+
 namespace muster::sim {
 namespace {
 
@@ -113,6 +115,8 @@ class SeedRun {
     Client client(*world_, rng_.next(), options_.mode == Mode::Leases);
     const Instant begun = world_->now();
     const Instant calm = begun + options_.time * 2 / 3;
+    std::optional<Alarms> alarms;
+    if (options_.mode == Mode::Alerts) alarms.emplace(*world_, rng_.next());
     start_agents();
     client.begin();
     if (go_on(begun + rng_.below(std::chrono::seconds(10)))) {
@@ -120,7 +124,9 @@ class SeedRun {
       if (go_on(calm)) {
         client.end();
         faults.end();
-        converge(calm, begun + options_.time);
+        if (alarms) alarms->calm();
+        if (alarms) hear_out(*alarms);
+        if (!alarms) converge(calm, begun + options_.time);
       }
     }
     client.end();
@@ -130,7 +136,9 @@ class SeedRun {
 
  private:
   std::set<Fault> draw() {
-    const std::set<Fault> drawn = draw_faults(all_faults(), rng_);
+    std::set<Fault> drawn = draw_faults(all_faults(), rng_);
+    // Silences and what was posted end by the wall clock: an hour later, after a jump.
+    if (options_.mode == Mode::Alerts) drawn.erase(Fault::ClockJump);
     return options_.faults ? *options_.faults : drawn;
   }
 
@@ -177,6 +185,21 @@ class SeedRun {
     }
     if (!differ.empty()) return missed("who agrees stays so while nothing happens", differ);
     world_->check_acknowledged();
+  }
+
+  void hear_out(Alarms& alarms) {
+    const auto comes = [&](const char* rule, std::string (Alarms::*wrong)() const) {
+      const Instant end = world_->now() + std::chrono::seconds(90);
+      // For three looks in a row: nothing that is late may undo it.
+      for (int right = 0; right < 3; right = (alarms.*wrong)().empty() ? right + 1 : 0) {
+        if (world_->now() >= end) return missed(rule, (alarms.*wrong)()), false;
+        if (!go_on(world_->now() + std::chrono::seconds(1))) return false;
+      }
+      return true;
+    };
+    if (!comes("what fires is told", &Alarms::untold_begin)) return;
+    alarms.end_all();
+    comes("whoever was told of a begin is told of its end", &Alarms::untold_end);
   }
 
   void missed(const std::string& rule, const std::string& what) {

@@ -18,6 +18,7 @@ namespace muster::sim {
 enum class Mode {
   Agents,     // whole agents
   Leases,     // the same with exclusive workloads, groups, addresses and drains
+  Alerts,     // the same as Agents with alerts that come and go: alarms.h
   Consensus,  // masters, of which nothing runs but their consensus: quorum_run.h
 };
 

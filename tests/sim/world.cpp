@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/wire/protobuf_codec.h"
+#include "tests/unit/alerting/documents.h"
 
 namespace muster::sim {
 namespace {
@@ -42,7 +43,7 @@ agent::NodeOptions options_of(HostId id, const WorldOptions& world) {
     node.master.raft.snapshot_threshold = 20;
     node.master.raft.snapshot_trailing = 5;
   }
-  node.master.alerts.receivers = {{"people", "http://10.255.0.1/", {}}};
+  node.master.alerts.document = alerting::webhooks_to({"people"});
   return node;
 }
 
@@ -219,11 +220,20 @@ void World::act(HostId id, Host& /*host*/, agent::Notice& effect) {
 }
 
 void World::act(HostId id, Host& host, alerting::Deliver& effect) {
-  delivered_.push_back({now(), effect.notification});
-  alerting::DeliveryOutcome ok;
-  ok.status = 200;
-  post(id, host.life, std::chrono::milliseconds(5), agent::DeliveryEnded{effect.id, ok});
+  const Answer answer = receivers ? receivers() : Answer{};
+  for (const alerting::NotifiedAlert& one : effect.notification.alerts) {
+    if (!trace_.on()) break;
+    trace_.add(now(), names_[id],
+               "-- tells " + effect.notification.receiver + (one.firing ? " +" : " -") +
+                   one.fingerprint + ": " + std::to_string(answer.status));
+  }
+  const bool unrecorded = host.node->master() != nullptr && host.node->master()->is_unwritable();
+  if (answer.taken) delivered_.push_back({now(), effect.notification, unrecorded});
+  post(id, host.life, answer.after, agent::DeliveryEnded{effect.id, {answer.status, {}, {}}});
 }
+
+// Whoever wants rules to fire says so with happen().
+void World::act(HostId /*id*/, Host& /*host*/, agent::RunRules& /*effect*/) {}
 
 // --- questions ---
 

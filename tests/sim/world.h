@@ -45,9 +45,16 @@ struct WorldOptions {
   bool without_margin = false;
 };
 
+struct Answer {  // of a receiver
+  bool taken = true;
+  int status = 200;
+  Duration after = std::chrono::milliseconds(5);
+};
+
 struct Delivered {
   Instant at{};
   alerting::Notification notification;
+  bool unrecorded = false;  // the masters' disks were full
 };
 
 class World {
@@ -100,6 +107,12 @@ class World {
   std::uint64_t change_masters(const NodeName& node, rpc::MasterChange change,
                                const NodeName& master);  // likewise
   [[nodiscard]] std::optional<Result<Outcome>> write_result(std::uint64_t request) const;
+
+  // --- alerts ---
+  void happen(const NodeName& name, agent::Event event) {
+    arrive(id_of(name), host(name).life, std::move(event));
+  }
+  std::function<Answer()> receivers;  // none: they take everything
 
   // --- questions ---
   [[nodiscard]] const std::vector<NodeName>& names() const { return names_; }
@@ -241,6 +254,7 @@ class World {
   void act(HostId id, Host& host, agent::HoldAddress& effect);
   void act(HostId id, Host& host, agent::DropAddress& effect);
   void act(HostId id, Host& host, alerting::Deliver& effect);
+  void act(HostId id, Host& host, agent::RunRules& effect);
   void act(HostId id, Host& host, agent::WriteDone& effect);
   void act(HostId id, Host& host, agent::ReadDone& effect);
   void act(HostId id, Host& host, agent::AnswerRead& effect);

@@ -92,6 +92,18 @@ class Units(bed.Bed):
 
     # --- the examples ---
 
+    def test_a_rule_counts_the_units_that_have_failed(self):
+        def firing():
+            alerts = json.loads(self.muster("alerts", "--filter", "alertname=UnitsFailed", "-o", "json"))["alerts"]
+            return [one["annotations"]["summary"] for one in alerts]
+        self.n2("systemctl reset-failed; ! systemctl start broken.service")
+        self.addCleanup(self.muster, "alerts", "withdraw")
+        self.muster("alerts", "apply", "-f", "-",
+                    input="rules: [{alert: UnitsFailed, series: units_failed, above: 0, nodes: [node=n2]}]")
+        self.assertEqual(self.wait_for("the rule to fire", firing, 40), ["units_failed on n2: 1"])
+        self.n2("systemctl reset-failed")
+        self.wait_for("its end", lambda: not firing(), 40)
+
     def test_postgresql_runs_as_the_unit_that_a_node_has(self):
         text = (EXAMPLES / "postgresql.yaml").read_text().replace("role == database", "role == worker")
         self.apply(text, "--wait", "--timeout", "20s")

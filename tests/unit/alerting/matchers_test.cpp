@@ -51,10 +51,7 @@ TEST(Matchers, AreThoseOfAlertmanagerAndOurOwn) {
 
 TEST(Matchers, WhatNoAlertCanHaveIsRefused) {
   const std::pair<const char*, const char*> all[] = {
-      {"instance=n1", "there are alertname, cluster"},
-      {"node=db~1", "no node can be called \"db~1\""},
       {"node~n1|n2", "a regular expression follows =~"},
-      {"workload~Web*", "no workload can be called \"Web*\""},
       {"node=~\"(\"", "no pattern: ("},
       {"node!~\"(\"", "no pattern: ("},
       {"node=\"n1", "begins with a quote"},
@@ -68,6 +65,23 @@ TEST(Matchers, WhatNoAlertCanHaveIsRefused) {
     ASSERT_FALSE(matcher) << text;
     EXPECT_NE(matcher.error().text.find(why), std::string::npos) << matcher.error().text;
   }
+}
+
+TEST(Matchers, WhatOnlyTheAlertsOfOthersCanHaveIsDoubted) {
+  EXPECT_NE(doubt_of(read("instance=n1").value(), kRegex).find("there are alertname cluster"),
+            std::string::npos);
+  EXPECT_EQ(doubt_of(read("node=db:9100").value(), kRegex), "no node can be called \"db:9100\"");
+}
+
+TEST(Matchers, AlertmanagersAreReadAndWrittenAsItDoes) {
+  const auto again = [](const char* text) {
+    return read_matchers(text, kRegex).map(matchers_text).value_or("refused");
+  };
+  EXPECT_EQ(again(R"({ team =~ "a,b" , node!=n1,})"), R"({node!="n1",team=~"a,b"})");
+  EXPECT_EQ(again("a!~web.*"), R"({a!~"web.*"})");
+  EXPECT_EQ(again(R"(a="x\"y")"), R"({a="x\"y"})");
+  for (const char* text : {"NodeFailed", "a~b*", "a==b", "a=~(", "1a=b"})
+    EXPECT_EQ(again(text), "refused") << text;
 }
 
 TEST(Matchers, AnAlertThatThereIsNotIsDoubted) {

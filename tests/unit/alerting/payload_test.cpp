@@ -36,6 +36,7 @@ TEST(PayloadTest, HasExactlyTheShapeOfVersion4) {
   const json body = json::parse(to_json(notification({alert("n1", true), alert("n2", false)})));
   EXPECT_EQ(body, json::parse(R"({
     "version": "4", "receiver": "ops", "status": "firing",
+    "notification_reason": "first notification",
     "groupKey": "{}:{alertname=\"NodeFailed\"}", "truncatedAlerts": 0,
     "externalURL": "http://127.0.0.1:7948",
     "groupLabels": {"alertname": "NodeFailed"},

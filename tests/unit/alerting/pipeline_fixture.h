@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "alerting/pipeline.h"
+#include "documents.h"
 
 namespace muster::alerting {
 
@@ -27,36 +29,55 @@ inline std::string id_of(const Alert& alert) { return fingerprint(alert.labels);
 
 // The test is the driver: time moves, and deliveries end, only when it says so.
 struct PipelineTest : testing::Test {
-  explicit PipelineTest(std::vector<std::string> names = {"ops"}) {
-    for (const std::string& name : names) {
-      options.receivers.push_back({name, "http://" + name + "/", {{"X-Key", name}}});
-    }
-    pipeline.emplace(options);
+  explicit PipelineTest(const std::vector<std::string>& names = {"ops"})
+      : document(*webhooks_to(names)) {
+    begin_anew();
   }
 
+  void begin_anew() {
+    options.document = std::make_shared<Document>(document);
+    pipeline.emplace(options);
+  }
+  void configure() {
+    options.document = std::make_shared<Document>(document);
+    pipeline->configure(options);
+    tick();
+  }
+  void fail_over() {
+    begin_anew();
+    for (const auto& [id, record] : replicated) pipeline->restore(id, record, wall(), now);
+  }
+  void tick() {
+    pipeline->tick(wall(), now);
+    drain();
+  }
   [[nodiscard]] WallTime wall() const {
     return kWall + std::chrono::duration_cast<milliseconds>(now - begin);
   }
   void active(const std::vector<Alert>& alerts) {
-    pipeline->set_active(alerts, wall(), now);
-    drain();
+    std::set<std::string> ended;
+    pipeline->each_firing([&](const std::string& id, const Alert& /*alert*/) { ended.insert(id); });
+    for (const Alert& alert : alerts) {
+      ended.erase(id_of(alert));
+      pipeline->put(id_of(alert), alert);
+    }
+    for (const std::string& id : ended) pipeline->end(id, wall(), now);
+    tick();
   }
   // Moves to the next deadline, when there is one not later than `limit` from now; else to there.
   bool advance(Duration limit) {
     const Instant end = now + limit;
     if (pipeline->deadline() > end) {
       now = end;
-      pipeline->tick(now, wall());
-      drain();
+      tick();
       return false;
     }
     now = std::max(now, pipeline->deadline());
-    pipeline->tick(now, wall());
-    drain();
+    tick();
     return true;
   }
   void answer(std::uint64_t id, int status, std::optional<Duration> retry_after = {}) {
-    pipeline->on_delivery(id, {status, retry_after, ""}, now);
+    pipeline->on_delivery(id, {status, retry_after, ""}, wall(), now);
     drain();
   }
   // The next notification, which must come within `limit`.
@@ -79,17 +100,35 @@ struct PipelineTest : testing::Test {
     }
     return sent.empty();
   }
+  // Each note is written at once.
   void drain() {
-    for (PipelineEffect& effect : pipeline->take_effects()) {
-      if (auto* deliver = std::get_if<Deliver>(&effect)) sent.push_back(std::move(*deliver));
-      if (auto* on = std::get_if<Firing>(&effect)) {
-        ++firings;
-        replicated[on->fingerprint] = on->alert;
-      }
-      if (auto* off = std::get_if<Resolved>(&effect)) {
-        EXPECT_EQ(replicated.erase(off->fingerprint), 1U);
+    for (auto effects = pipeline->take_effects(); !effects.empty();
+         effects = pipeline->take_effects()) {
+      for (PipelineEffect& effect : effects) {
+        if (auto* deliver = std::get_if<Deliver>(&effect)) sent.push_back(std::move(*deliver));
+        if (auto* off = std::get_if<Forgotten>(&effect)) replicated.erase(off->fingerprint);
+        if (auto* note = std::get_if<Note>(&effect)) write(*note);
       }
     }
+  }
+  void write(const Note& note) {
+    notes.push_back(note);
+    if (note.what == Telling::Failed) return;
+    for (const std::string& id : note.fingerprints) {
+      if (!replicated.contains(id) && note.what == Telling::Over) continue;
+      if (!replicated.contains(id)) replicated[id] = pipeline->in_old_words(id).value();
+      replicated[id].source = AlertSource::Cluster;
+      std::vector<AlertTold>& all = replicated[id].told;
+      const auto same = [&](const AlertTold& one) { return one.flow == note.flow; };
+      if (std::none_of(all.begin(), all.end(), same)) all.push_back({note.flow, note.at});
+      std::find_if(all.begin(), all.end(), same)->accepted_at =
+          note.what == Telling::Accepted ? note.at : WallTime{};
+      if (note.what == Telling::Over) std::erase_if(all, same);
+    }
+    if (note.what == Telling::Begins && writable) pipeline->on_noted(note.flow, wall(), now);
+  }
+  [[nodiscard]] WallTime accepted_at(const std::string& node) const {
+    return replicated.at(id_of(node_failed(node))).told.at(0).accepted_at;
   }
   static std::vector<std::string> told(const Deliver& deliver) {  // "+n1": fires, "-n1": is over
     std::vector<std::string> out;
@@ -105,11 +144,13 @@ struct PipelineTest : testing::Test {
 
   const Instant begin{seconds(100)};
   Instant now = begin;
-  PipelineOptions options;
+  Document document;
+  DeliveryOptions options;
+  bool writable = true;
+  std::vector<Note> notes;
   std::optional<Pipeline> pipeline;
   std::vector<Deliver> sent;
   std::map<std::string, AlertRecord> replicated;  // as ClusterState.alerts would be
-  int firings = 0;
 };
 
 }  // namespace muster::alerting

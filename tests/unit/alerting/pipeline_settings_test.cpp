@@ -4,21 +4,15 @@
 namespace muster::alerting {
 namespace {
 
-struct PipelineSettings : PipelineTest {
-  void configure() {
-    pipeline->configure(options, now);
-    drain();
-  }
-  static Receiver receiver(const std::string& name) { return {name, "http://" + name + "/", {}}; }
-};
+using PipelineSettings = PipelineTest;
 
 TEST_F(PipelineSettings, ANewReceiverHearsOfWhatFiresAndTheOthersNothingAgain) {
   active({node_failed("n1")});
   answer(next().id, 200);
-  options.receivers.insert(options.receivers.begin(), receiver("dev"));
+  document = *webhooks_to({"dev", "ops"});
   configure();
   const Deliver fresh = next(seconds(1));
-  EXPECT_EQ(fresh.receiver, "dev");
+  EXPECT_EQ(fresh.to->receiver, "dev");
   EXPECT_EQ(told(fresh), Told{"+n1"});
   answer(fresh.id, 200);
   EXPECT_TRUE(quiet_for(hours(3)));
@@ -30,15 +24,15 @@ TEST_F(PipelineSettings, ANewReceiverHearsOfWhatFiresAndTheOthersNothingAgain) {
 TEST_F(PipelineSettings, OneThatIsGoneHearsNothingAndHoldsNothingUp) {
   active({node_failed("n1")});
   const Deliver unanswered = next();
-  options.receivers = {receiver("dev")};
+  document = *webhooks_to({"dev"});
   configure();
   const Deliver other = next();
-  EXPECT_EQ(other.receiver, "dev");
+  EXPECT_EQ(other.to->receiver, "dev");
   answer(unanswered.id, 500);
   answer(other.id, 200);
   active({});
   const Deliver over = next();
-  EXPECT_EQ(over.receiver, "dev");
+  EXPECT_EQ(over.to->receiver, "dev");
   answer(over.id, 200);
   EXPECT_EQ(pipeline->tracked(), 0U);
   EXPECT_TRUE(quiet_for(hours(5)));
@@ -47,15 +41,15 @@ TEST_F(PipelineSettings, OneThatIsGoneHearsNothingAndHoldsNothingUp) {
 TEST_F(PipelineSettings, ADeliveryThatIsUnderWayEndsAtItsReceiver) {
   active({node_failed("n1")});
   const Deliver sent_before = next();
-  options.receivers.insert(options.receivers.begin(), receiver("dev"));
-  options.receivers.back().url = "http://moved/";
+  document = *webhooks_to({"dev", "ops"});
+  document.receivers.back().integrations[0].url = {"http://moved/"};
   configure();
   answer(sent_before.id, 200);
-  EXPECT_EQ(pipeline->stats().at(1).accepted, 1U);
+  EXPECT_NE(accepted_at("n1"), WallTime{});
   answer(next().id, 200);
   active({node_failed("n1"), node_failed("n2")});
-  EXPECT_EQ(next().url, "http://moved/");
-  EXPECT_EQ(next().receiver, "dev");
+  EXPECT_EQ(next().to->url.text, "http://moved/");
+  EXPECT_EQ(next().to->receiver, "dev");
 }
 
 TEST_F(PipelineSettings, NewIntervalsCountFromWhatWasToldLast) {
@@ -63,12 +57,12 @@ TEST_F(PipelineSettings, NewIntervalsCountFromWhatWasToldLast) {
   answer(next().id, 200);
   const Instant at = now;
   ASSERT_TRUE(quiet_for(minutes(1)));
-  options.repeat_interval = minutes(2);
+  document.route.repeat_interval = minutes(2);
   configure();
   answer(next().id, 200);
   EXPECT_EQ(now, at + minutes(2));
   active({});
-  options.group_interval = seconds(10);
+  document.route.group_interval = seconds(10);
   configure();
   EXPECT_EQ(told(next()), Told{"-n1"});
   EXPECT_EQ(now, at + minutes(2) + seconds(10));

@@ -15,7 +15,7 @@ Alert muted(Alert alert) {
 TEST_F(PipelineTest, NobodyIsToldOfASilencedAlertUntilTheSilenceEnds) {
   active({muted(node_failed("n1"))});
   EXPECT_TRUE(quiet_for(hours(5)));
-  EXPECT_EQ(pipeline->tracked(), 0U);
+  EXPECT_TRUE(notes.empty());
   active({node_failed("n1")});
   EXPECT_EQ(told(next()), Told{"+n1"});
 }
@@ -43,6 +43,16 @@ TEST_F(PipelineTest, ASilencedAlertIsNotInWhatIsToldOfItsGroup) {
   answer(next().id, 200);
   active({muted(node_failed("n1")), node_failed("n2")});
   EXPECT_EQ(told(next()), Told{"+n2"});
+}
+
+TEST_F(PipelineTest, WhatWasLeftOutOfTheEndOfItsGroupIsToldAgainAfterItsSilence) {
+  active({node_failed("n1"), node_failed("n2")});
+  answer(next().id, 200);
+  active({muted(node_failed("n1"))});
+  answer(next().id, 200);
+  ASSERT_TRUE(quiet_for(minutes(1)));
+  active({node_failed("n1")});
+  EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
 }
 
 TEST_F(PipelineTest, AnAlertSilencedBeforeItsGroupWasToldIsNotTold) {

@@ -18,18 +18,18 @@ TEST_F(PipelineTest, WaitsForTheGroupAndTellsItOnce) {
   const Deliver deliver = next();
   EXPECT_EQ(now, begin + milliseconds(500));
   EXPECT_EQ(told(deliver), (Told{"+n1", "+n2"}));
-  EXPECT_EQ(deliver.receiver, "ops");
-  EXPECT_EQ(deliver.url, "http://ops/");
-  EXPECT_EQ(deliver.headers.at(0).first, "X-Key");
+  EXPECT_EQ(deliver.to->receiver, "ops");
+  EXPECT_EQ(deliver.to->url.text, "http://ops/");
+  EXPECT_EQ(deliver.to->headers.at(0).first, "X-Key");
   EXPECT_EQ(deliver.notification.group_key, R"({}:{alertname="NodeFailed"})");
   EXPECT_EQ(deliver.notification.group_labels, (Labels{{"alertname", "NodeFailed"}}));
-  EXPECT_TRUE(replicated.empty());
+  EXPECT_EQ(replicated.size(), 2U) << "before it is sent";
+  EXPECT_EQ(accepted_at("n1"), WallTime{});
   answer(deliver.id, 200);
-  EXPECT_EQ(replicated.size(), 2U);
-  EXPECT_EQ(replicated.at(id_of(node_failed("n1"))).notified_at, kWall + milliseconds(500));
+  EXPECT_EQ(accepted_at("n1"), kWall + milliseconds(500));
   active({node_failed("n1"), node_failed("n2")});
   EXPECT_TRUE(quiet_for(hours(3)));
-  EXPECT_EQ(firings, 2);
+  EXPECT_EQ(notes.size(), 2U);
 }
 
 TEST_F(PipelineTest, GroupsAreToldApart) {
@@ -102,8 +102,6 @@ TEST_F(PipelineTest, FailuresAreRetriedWithBackOffAndOneKey) {
   }
   answer(deliver.id, 200);
   EXPECT_TRUE(quiet_for(hours(3)));
-  EXPECT_EQ(pipeline->stats().at(0).retried, 104U);
-  EXPECT_EQ(pipeline->stats().at(0).accepted, 1U);
 }
 
 TEST_F(PipelineTest, RetryAfterIsHonouredUpToALimit) {
@@ -131,7 +129,7 @@ TEST_F(PipelineTest, ARefusalThatWillNotChangeIsFinalUntilTheReminder) {
     answer(reminder.id, status);
     active({});
     EXPECT_EQ(told(next()), Told{"-n1"}) << "it may have taken it all the same";
-    pipeline.emplace(options);
+    begin_anew();
     replicated.clear();
   }
 }
@@ -141,12 +139,11 @@ TEST_F(PipelineTest, ARedirectForNowIsTriedAgainWithTheNextInterval) {
   const Deliver first = next();
   const Instant sent_at = now;
   answer(first.id, 302);
-  EXPECT_TRUE(replicated.empty());
+  EXPECT_EQ(accepted_at("n1"), WallTime{});
   const Deliver again = next();
   EXPECT_EQ(now, sent_at + seconds(5));
   answer(again.id, 302);
   for (int i = 0; i < 30; ++i) answer(next(seconds(31)).id, 302);
-  EXPECT_EQ(pipeline->stats().at(0).rejected, 32U);
   EXPECT_TRUE(quiet_for(seconds(29)));  // it backs off here too
 }
 
@@ -154,9 +151,8 @@ TEST_F(PipelineTest, WhatMayPassIsTriedAgainSoon) {
   active({node_failed("n1")});
   for (const int status : {0, 408, 425, 429, 500, 503}) {
     answer(next(seconds(10)).id, status);
-    EXPECT_TRUE(replicated.empty()) << status;
+    EXPECT_EQ(accepted_at("n1"), WallTime{}) << status;
   }
-  EXPECT_EQ(pipeline->stats().at(0).retried, 6U);
 }
 
 TEST_F(PipelineTest, WhatMayHaveBeenToldIsToldToBeOver) {
@@ -229,7 +225,7 @@ TEST_F(PipelineTest, WhatStillFiresIsRepeatedWithAKeyOfItsOwn) {
   reminder = next();
   EXPECT_EQ(reminder.notification.idempotency_key, key);
   answer(reminder.id, 200);
-  EXPECT_EQ(replicated.at(id_of(node_failed("n1"))).notified_at, wall());
+  EXPECT_EQ(accepted_at("n1"), wall());
 }
 
 TEST_F(PipelineTest, ASilentDriverIsGivenUpOn) {
@@ -239,7 +235,7 @@ TEST_F(PipelineTest, ASilentDriverIsGivenUpOn) {
   const Deliver again = next();
   EXPECT_GE(now, sent_at + seconds(30));
   answer(lost.id, 200);  // late: ignored
-  EXPECT_TRUE(replicated.empty());
+  EXPECT_EQ(accepted_at("n1"), WallTime{});
   answer(again.id, 200);
   answer(again.id, 500);  // repeated: ignored
   answer(4711, 200);
@@ -254,39 +250,79 @@ TEST_F(PipelineTest, AResolutionThatNobodyTakesIsGivenUp) {
   while (pipeline->tracked() > 0 && now < resolved + hours(10)) answer(next(minutes(1)).id, 500);
   EXPECT_GE(now, resolved + hours(4));
   EXPECT_LT(now, resolved + hours(4) + minutes(1));
-  EXPECT_EQ(pipeline->stats().at(0).given_up, 1U);
   EXPECT_TRUE(replicated.empty());
 }
 
-TEST_F(PipelineTest, TooManyAlertsAreCountedAndTheOthersTold) {
-  options.alerts_max = 3;
-  pipeline.emplace(options);
-  active({node_failed("n1"), node_failed("n2"), node_failed("n3"), node_failed("n4")});
-  EXPECT_EQ(pipeline->tracked(), 3U);
-  EXPECT_EQ(pipeline->dropped(), 1U);
-  EXPECT_EQ(told(next()).size(), 3U);
+TEST_F(PipelineTest, ALargeGroupIsOneNotification) {
+  std::vector<Alert> all;
+  for (int i = 0; i < 5000; ++i) all.push_back(node_failed("n" + std::to_string(i)));
+  active(all);
+  const Deliver one = next();
+  EXPECT_EQ(one.notification.alerts.size(), 5000U);
+  answer(one.id, 200);
+  EXPECT_TRUE(quiet_for(hours(3)));
 }
 
-TEST_F(PipelineTest, ALargeGroupIsToldInPartsWithoutALoss) {
-  options.notified_alerts_max = 2;
-  pipeline.emplace(options);
-  active({node_failed("n1"), node_failed("n2"), node_failed("n3")});
-  const Deliver first = next();
-  EXPECT_EQ(first.notification.alerts.size(), 2U);
-  EXPECT_EQ(first.notification.truncated, 1U);
-  answer(first.id, 200);
-  const Deliver rest = next();
-  answer(rest.id, 200);
-  EXPECT_EQ(replicated.size(), 3U);
-  EXPECT_TRUE(quiet_for(hours(3)));
+TEST_F(PipelineTest, NothingIsSentBeforeItIsWrittenDown) {
+  writable = false;
+  active({node_failed("n1")});
+  EXPECT_TRUE(quiet_for(minutes(1)));
+  pipeline->on_noted(notes.at(0).flow, wall(), now);
+  drain();
+  EXPECT_EQ(told(next()), Told{"+n1"});
+}
+
+TEST_F(PipelineTest, TheEndOfWhatTheLastCoordinatorMayHaveToldIsTold) {
+  active({node_failed("n1")});
+  (void)next();
+  fail_over();
+  active({});
+  EXPECT_EQ(told(next()), Told{"-n1"});
+}
+
+TEST_F(PipelineTest, WhatIsBackAfterTheLastCoordinatorMayHaveToldItsEndIsTold) {
+  active({node_failed("n1")});
+  answer(next().id, 200);
+  active({});
+  ASSERT_EQ(told(next()), Told{"-n1"});
+  fail_over();
+  active({node_failed("n1")});
+  EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
+}
+
+TEST_F(PipelineTest, EachNotificationSaysWhyItComes) {
+  std::vector<std::string> reasons;
+  const auto hear = [&] {
+    const Deliver one = next();
+    reasons.push_back(one.notification.reason);
+    answer(one.id, 200);
+  };
+  for (const auto& nodes :
+       std::vector<std::vector<std::string>>{{"n1"}, {"n1", "n2"}, {"n2"}, {"n2"}, {}}) {
+    std::vector<Alert> alerts;
+    for (const std::string& node : nodes) alerts.push_back(node_failed(node));
+    active(alerts);
+    hear();
+  }
+  EXPECT_EQ(reasons, (Told{"first notification", "new alerts added", "some alerts resolved",
+                           "repeat interval elapsed", "all alerts resolved"}));
+}
+
+TEST_F(PipelineTest, WhoWantsNoEndsHearsNone) {
+  document.receivers[0].integrations[0].send_resolved = false;
+  begin_anew();
+  active({node_failed("n1")});
+  answer(next().id, 200);
+  active({});
+  EXPECT_TRUE(quiet_for(hours(5)));
+  EXPECT_TRUE(replicated.empty());
 }
 
 TEST_F(PipelineTest, ANewCoordinatorAnnouncesNothingAgainAndKnowsWhatIsOver) {
   active({node_failed("n1"), node_failed("n2")});
   answer(next().id, 200);
-  pipeline.emplace(options);
   advance(hours(1));
-  pipeline->restore(replicated, wall(), now);
+  fail_over();
   active({node_failed("n1")});
   const Deliver over = next(seconds(1));
   EXPECT_EQ(told(over), (Told{"+n1", "-n2"}));
@@ -300,8 +336,7 @@ TEST_F(PipelineTest, ANewCoordinatorKeepsTheScheduleOfReminders) {
   answer(next().id, 200);
   const Instant accepted = now;
   now += hours(1);
-  pipeline.emplace(options);
-  pipeline->restore(replicated, wall(), now);
+  fail_over();
   active({node_failed("n1")});
   next();
   EXPECT_EQ(now, accepted + hours(4));
@@ -310,8 +345,7 @@ TEST_F(PipelineTest, ANewCoordinatorKeepsTheScheduleOfReminders) {
 TEST_F(PipelineTest, ANewCoordinatorRepeatsALostAnnouncementUnderTheSameKey) {
   active({node_failed("n1")});
   const Deliver by_the_old = next();  // its answer never came
-  pipeline.emplace(options);
-  pipeline->restore(replicated, wall(), now);
+  fail_over();
   active({node_failed("n1")});
   EXPECT_EQ(next().notification.idempotency_key, by_the_old.notification.idempotency_key);
 }
@@ -323,41 +357,44 @@ TEST_F(TwoReceiversTest, AReceiverThatIsDownDelaysNoOther) {
   answer(live.id, 200);
   active({});
   const Deliver over = next(seconds(6));
-  EXPECT_EQ(over.receiver, live.receiver);
+  EXPECT_EQ(over.to->receiver, live.to->receiver);
   answer(over.id, 200);
   answer(dead.id, 0);
   const Deliver late = next(seconds(1));
-  EXPECT_EQ(late.receiver, dead.receiver);
+  EXPECT_EQ(late.to->receiver, dead.to->receiver);
   EXPECT_EQ(told(late), Told{"-n1"});
   EXPECT_EQ(replicated.size(), 1U);
   answer(late.id, 200);
   EXPECT_TRUE(replicated.empty());
 }
 
-TEST_F(TwoReceiversTest, TheNextCoordinatorTellsAgainWhatNotAllHaveAccepted) {
+TEST_F(TwoReceiversTest, TheNextCoordinatorTellsOnlyWhoHasNotAccepted) {
   active({node_failed("n1")});
   const Deliver first = next();
-  (void)next(Duration{0});
-  answer(first.id, 200);
-  ASSERT_EQ(replicated.size(), 1U);
-  EXPECT_EQ(replicated.begin()->second.notified_at, WallTime{});
-  pipeline.emplace(options);
-  pipeline->restore(replicated, wall(), now);
-  active({node_failed("n1")});
-  const Instant restored = now;
-  const Deliver again = next(seconds(1));
-  EXPECT_EQ(now, restored + milliseconds(500));  // news, and not an overdue reminder
-  EXPECT_EQ(again.notification.idempotency_key, first.notification.idempotency_key);
   const Deliver second = next(Duration{0});
+  answer(first.id, 200);
+  fail_over();
+  active({node_failed("n1")});
+  const Deliver again = next(Duration{0});  // it has waited for its group already
+  EXPECT_EQ(again.notification.idempotency_key, second.notification.idempotency_key);
   answer(again.id, 200);
-  answer(second.id, 200);
-  EXPECT_NE(replicated.begin()->second.notified_at, WallTime{});
+  EXPECT_TRUE(quiet_for(hours(3)));
+}
+
+TEST_F(TwoReceiversTest, WhatAnOlderCoordinatorToldAllIsNotToldAgain) {
+  replicated[id_of(node_failed("n1"))] = {node_failed("n1").labels, {}, kWall, kWall};
+  replicated[id_of(node_failed("n2"))] = {{{"alertname", "Other"}, {"node", "n2"}}, {}, kWall};
+  fail_over();
+  tick();
+  EXPECT_EQ(told(next()), Told{"+n2"});
+  EXPECT_EQ(told(next()), Told{"+n2"});
+  EXPECT_TRUE(quiet_for(seconds(20)));
 }
 
 TEST_F(TwoReceiversTest, DeliveriesTowardsOneReceiverAreBounded) {
   options.deliveries_max = 2;
-  options.group_by = {"node"};
-  pipeline.emplace(options);
+  document.route.group_by = {"node"};
+  begin_anew();
   active({node_failed("n1"), node_failed("n2"), node_failed("n3")});
   advance(seconds(1));
   EXPECT_EQ(sent.size(), 4U);
@@ -369,8 +406,8 @@ TEST_F(TwoReceiversTest, DeliveriesTowardsOneReceiverAreBounded) {
 }
 
 TEST_F(PipelineTest, WithoutReceiversNothingIsTracked) {
-  options.receivers.clear();
-  pipeline.emplace(options);
+  document.route.receivers.clear();
+  begin_anew();
   active({node_failed("n1")});
   EXPECT_EQ(pipeline->deadline(), kNever);
   active({});

@@ -47,6 +47,7 @@ TEST_F(RulesTest, AFailedNodeIsCriticalSinceItFailed) {
   NodeRecord& node = state.nodes["n1"];
   node.state = NodeState::Failed;
   node.since = kNow - seconds(5);
+  node.info.name = "n1";
   node.info.zone = "z1";
   place(1, "web", Phase::Ready, kNow - hours(1)).lost = true;
   state.nodes["n2"].state = NodeState::Left;
@@ -66,6 +67,7 @@ TEST_F(RulesTest, AFailedNodeIsCriticalSinceItFailed) {
 
 TEST_F(RulesTest, TheBrakeStandsForItsNodesAndLaterOnesAndEndsNothingThatWasTold) {
   const auto fails = [&](const char* name, WallTime when) {
+    state.nodes[name].info.name = name;
     state.nodes[name].state = NodeState::Failed;
     state.nodes[name].since = when;
   };
@@ -85,6 +87,7 @@ TEST_F(RulesTest, TheBrakeStandsForItsNodesAndLaterOnesAndEndsNothingThatWasTold
 }
 
 TEST_F(RulesTest, MaintenanceMutesWhatIsAboutItsNodeAndNoLostQuorum) {
+  state.nodes["n1"].info.name = "n1";
   state.nodes["n1"].state = NodeState::Failed;
   state.nodes["n1"].maintenance = Maintenance::Cordoned;
   EXPECT_TRUE(now().at(0).muted);
@@ -295,12 +298,12 @@ TEST_F(RulesTest, ANewCoordinatorGivesTheSameStartsAt) {
   ASSERT_EQ(before.size(), 5U);
   elected("n4", "n4 is coordinator in term 8, after n3", kNow + seconds(2));
   const ClusterState taken_over = state;  // as the new one has it out of its log
-  std::map<Labels, WallTime> after;
+  std::map<std::string, WallTime> after;
   for (const Alert& alert : evaluate(taken_over, kNow + seconds(4), options)) {
-    after[alert.labels] = alert.starts_at;
+    after[fingerprint(alert.labels)] = alert.starts_at;
   }
   EXPECT_EQ(after.size(), 6U);
-  for (const Alert& alert : before) EXPECT_EQ(after.at(alert.labels), alert.starts_at);
+  for (const Alert& alert : before) EXPECT_EQ(after.at(fingerprint(alert.labels)), alert.starts_at);
 }
 
 TEST_F(RulesTest, QuorumLostNamesTheMasterThatSaysSo) {

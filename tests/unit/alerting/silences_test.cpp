@@ -60,24 +60,5 @@ TEST(Silences, AMissingLabelIsEmptyAndNoMatchersMatchNothing) {
   EXPECT_FALSE(matches(silence({}), kFailed));
 }
 
-TEST(Silences, MuteFromTheirStartUntilTheirEnd) {
-  const std::map<std::string, SilenceRecord> silences{
-      {"s", silence({{"node", MatchKind::Equal, "w17"}})}};
-  EXPECT_EQ(silenced_by(silences, kFailed, kNow), "s");
-  EXPECT_EQ(silenced_by(silences, kFailed, kNow - hours(1)), "s");
-  EXPECT_EQ(silenced_by(silences, kFailed, kNow - hours(2)), "");
-  EXPECT_EQ(silenced_by(silences, kFailed, kNow + hours(1)), "");
-  std::vector<Alert> alerts{{.labels = kFailed, .annotations = {}},
-                            {.labels = {{"node", "w18"}}, .annotations = {}}};
-  mute(alerts, silences, kNow);
-  EXPECT_TRUE(alerts[0].muted);
-  EXPECT_FALSE(alerts[1].muted);
-  alerts[0].muted = false;
-  alerts[1].muted = true;  // by the rules
-  mute(alerts, silences, kNow + hours(1));
-  EXPECT_FALSE(alerts[0].muted);
-  EXPECT_TRUE(alerts[1].muted);
-}
-
 }  // namespace
 }  // namespace muster::alerting

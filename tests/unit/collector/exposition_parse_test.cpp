@@ -85,7 +85,7 @@ TEST(ExpositionParse, WhatIsNotUnderstoodIsRefusedWithItsLine) {
       {"a \n", "line 1 does not hold a number"},
       {"a one\n", "line 1 does not hold a number"},
       {"a 1_000\n", "line 1 does not hold a number"},
-      {"a 1\r\n", "line 1 does not hold a number"},
+      {"a 1\r\n", "line 1 ends in a carriage return: save it with LF, not CRLF"},
       {"1a 1\n", "line 1 does not begin with a metric's name"},
       {"{\"a\"} 1\n", "line 1 does not begin with a metric's name"},
       {"a-b 1\n", "line 1 does not begin with a valid name"},

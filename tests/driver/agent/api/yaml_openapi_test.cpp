@@ -80,7 +80,7 @@ std::string name_of(const Route& route) {
 
 // With which statuses the server refuses a request of this route, whatever it is about.
 std::set<int> refused_with(const Route& route) {
-  const bool v1 = route.path.starts_with("/v1/");
+  const bool v1 = route.path.starts_with("/v1/") || route.path.starts_with("/alertmanager/");
   const bool asks = route.source != Source::Agent;  // somebody else
   const bool changes = route.source == Source::Change || route.source == Source::Operation;
   std::set<int> all;

@@ -67,6 +67,7 @@ constexpr const char* kOtherwise =
     "  join_retry_max: 13s, tombstone: 14h, forget_after: 1h}\n"
     "consensus: {election_timeout: 1s, heartbeat_interval: 200ms}\n"
     "alerts: {receivers: [{name: ops, url: \"http://h/x\", headers: {A: b}}], group_wait: 1s,\n"
+    "  builtin_rules: false,\n"
     "  group_interval: 2s, repeat_interval: 3s}\n"
     "failover: {brake_percent: 50, brake_nodes: 4, brake_within: 2m, moves_per_minute: 5,\n"
     "  flaps: 6, flaps_within: 7m, coordinator_address: {ip: 192.0.2.10/24, interface: eth9},\n"

@@ -30,6 +30,7 @@ class AsioHistoryTest : public testing::Test {
     history_ = std::make_unique<AsioHistory>(
         *io_, collector::SqliteHistory(path_, options_), options_,
         [this](WallTime at) { return collect(at); },
+        [](WallTime, const collector::Measured&, const auto&) {},
         [this](const collector::HistoryNotice& notice) {
           const std::lock_guard lock(mutex_);
           notices_.push_back(notice.text);

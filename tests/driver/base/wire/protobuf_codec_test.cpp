@@ -294,8 +294,8 @@ TEST_F(ProtobufCodecTest, WhatANewerMusterWroteIsRefusedWithItsVersion) {
   const std::string newer = "newer muster (version " + std::to_string(kStateVersion + 1) + ")";
   EXPECT_NE(text_of(command).find("written by a " + newer), std::string::npos);
   wire::ClusterState state;
-  state.set_version(7);
-  EXPECT_NE(text_of(state).find("written by a newer muster (version 7)"), std::string::npos);
+  state.set_version(kStateVersion + 1);
+  EXPECT_NE(text_of(state).find("written by a " + newer), std::string::npos);
   wire::StoredAssignment stored;
   ASSERT_TRUE(stored.ParseFromString(encode(random.assignment())));
   stored.set_version(2);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/command.h"
+#include "tests/driver/failover/state/golden_alerts.h"
 #include "tests/driver/failover/state/golden_failover.h"
 
 namespace muster::golden {
@@ -31,6 +32,7 @@ class Examples {
     partings();
     later_probes();
     for (CommandBody& body : failover_examples()) add(std::move(body), {}, ann_, 0, 6);
+    for (CommandBody& body : alert_examples(at_)) add(std::move(body), {}, ann_, 0, 7);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 

@@ -117,7 +117,7 @@ TEST(ApiWrites, ASilenceMatchesSomethingAndEnds) {
                            R"({"matchers": [{"label": "zone"}]})",
                            R"({"matchers": [{"value": "a"}], "duration": "2h"})",
                            R"({"matchers": [{"label": "zone", "op": "<"}], "duration": "2h"})",
-                           R"({"matchers": [{"label": "instance"}], "duration": "2h"})",
+                           R"({"matchers": [{"label": "no label"}], "duration": "2h"})",
                            R"({"matchers": [{"label": "zone"}], "duration": "2h", "ends_ms": 5})",
                            R"({"matchers": [{"label": "zone"}], "ends_ms": 999999})",
                            R"({"matchers": {"label": "zone"}, "duration": "2h"})"}) {

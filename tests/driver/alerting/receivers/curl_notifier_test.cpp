@@ -1,4 +1,4 @@
-#include "alerting/curl_webhook.h"
+#include "alerting/receivers/curl_notifier.h"
 
 #include <atomic>
 #include <future>
@@ -7,7 +7,9 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "alerting/lone_alert.h"
 #include "tests/driver/posix_http_fixture.h"
+#include "tests/unit/alerting/documents.h"
 
 namespace muster::alerting {
 namespace {
@@ -17,28 +19,28 @@ using std::chrono::seconds;
 
 constexpr WallTime kWall{seconds(1'700'000'000)};
 
-struct CurlWebhookTest : testing::Test {
+struct CurlNotifierTest : testing::Test {
   void make(const std::string& url) {
-    PipelineOptions options;
-    options.receivers = {{"ops", url, {{"Authorization", "Bearer abc"}}}};
-    pipeline.emplace(options);
-    pipeline->set_active({{{{"alertname", "NodeFailed"}, {"node", "n1"}}, {}, kWall}}, kWall, now);
+    const auto document = webhooks_to({"ops"});
+    document->receivers[0].integrations[0].url = {url};
+    document->receivers[0].integrations[0].headers = {{"Authorization", "Bearer abc"}};
+    pipeline.emplace(DeliveryOptions{document});
+    pipeline->set(Alert{{{"alertname", "NodeFailed"}, {"node", "n1"}}, {}, kWall}, {}, kWall, now);
+    EXPECT_TRUE(pipeline->tick(kWall, now).empty());
   }
   // Jumps to the pipeline's next deadline and carries out what it then asks for.
   DeliveryOutcome deliver_next(Duration timeout = seconds(10)) {
     now = pipeline->deadline();
-    pipeline->tick(now, kWall);
-    for (const PipelineEffect& effect : pipeline->take_effects()) {
-      const auto* order = std::get_if<Deliver>(&effect);
-      if (order == nullptr) continue;
+    for (Deliver order : pipeline->tick(kWall, now)) {
+      const auto to = std::make_shared<Integration>(*order.to);
+      to->timeout = timeout;
+      order.to = to;
       auto promise = std::make_shared<std::promise<DeliveryOutcome>>();
       auto outcome = promise->get_future();
-      CurlWebhook(transfers, timeout).deliver(*order, [promise](DeliveryOutcome o) {
-        promise->set_value(std::move(o));
-      });
+      notifier.deliver(order, [promise](DeliveryOutcome o) { promise->set_value(std::move(o)); });
       if (outcome.wait_for(seconds(20)) != std::future_status::ready) break;
-      const DeliveryOutcome got = outcome.get();
-      pipeline->on_delivery(order->id, got, now);
+      DeliveryOutcome got = outcome.get();
+      pipeline->on_delivery(order.id, got, kWall, now);
       return got;
     }
     ADD_FAILURE() << "no outcome";
@@ -52,11 +54,11 @@ struct CurlWebhookTest : testing::Test {
   }
 
   Instant now{seconds(100)};
-  CurlTransfers transfers;
-  std::optional<Pipeline> pipeline;
+  CurlNotifier notifier;
+  std::optional<LoneAlert> pipeline;
 };
 
-TEST_F(CurlWebhookTest, PostsThePayloadWithItsHeaders) {
+TEST_F(CurlNotifierTest, PostsThePayloadWithItsHeaders) {
   HttpFixture server([](const std::string&) { return http_reply(200); });
   make(server.url("/hook?x=1"));
   EXPECT_EQ(deliver_next().status, 200);
@@ -70,7 +72,7 @@ TEST_F(CurlWebhookTest, PostsThePayloadWithItsHeaders) {
   EXPECT_EQ(body["status"], "firing");
 }
 
-TEST_F(CurlWebhookTest, A500IsRetriedWithTheSameKeyUntilThe200) {
+TEST_F(CurlNotifierTest, A500IsRetriedWithTheSameKeyUntilThe200) {
   std::atomic<int> answered = 0;
   HttpFixture server([&](const std::string&) { return http_reply(answered++ == 0 ? 500 : 200); });
   make(server.url());
@@ -80,18 +82,18 @@ TEST_F(CurlWebhookTest, A500IsRetriedWithTheSameKeyUntilThe200) {
   EXPECT_EQ(now, failed + milliseconds(300));
   const auto requests = server.requests();
   EXPECT_EQ(header(requests.at(0), "Idempotency-Key"), header(requests.at(1), "Idempotency-Key"));
-  EXPECT_EQ(pipeline->take_effects().size(), 1U);  // Firing
+  EXPECT_EQ(pipeline->deadline(), now + std::chrono::hours(4));  // the reminder
 }
 
-TEST_F(CurlWebhookTest, ARefusedConnectionIsNoStatusAndIsRetried) {
+TEST_F(CurlNotifierTest, ARefusedConnectionIsNoStatusAndIsRetried) {
   make("http://127.0.0.1:" + std::to_string(closed_port()));
   const DeliveryOutcome outcome = deliver_next();
   EXPECT_EQ(outcome.status, 0);
   EXPECT_NE(outcome.error, "");
-  EXPECT_EQ(pipeline->stats().at(0).retried, 1U);
+  EXPECT_EQ(pipeline->deadline(), now + milliseconds(300));
 }
 
-TEST_F(CurlWebhookTest, ASlowReceiverTimesOut) {
+TEST_F(CurlNotifierTest, ASlowReceiverTimesOut) {
   HttpFixture server([](const std::string&) { return std::nullopt; });
   make(server.url());
   const DeliveryOutcome outcome = deliver_next(milliseconds(200));
@@ -99,13 +101,13 @@ TEST_F(CurlWebhookTest, ASlowReceiverTimesOut) {
   EXPECT_NE(outcome.error.find("timed out"), std::string::npos) << outcome.error;
 }
 
-TEST_F(CurlWebhookTest, ALongAnswerIsStillAnAnswer) {
+TEST_F(CurlNotifierTest, ALongAnswerIsStillAnAnswer) {
   HttpFixture server([](const std::string&) { return http_reply(200, std::string(1 << 20, 'x')); });
   make(server.url());
   EXPECT_EQ(deliver_next().status, 200);
 }
 
-TEST_F(CurlWebhookTest, WhoSaysOkayWasToldWhateverComesOfTheBody) {
+TEST_F(CurlNotifierTest, WhoSaysOkayWasToldWhateverComesOfTheBody) {
   for (const char* answer :
        {"HTTP/1.1 200 OK\r\n\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 300\r\n\r\nok",
         "HTTP/1.1 204 X\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
@@ -118,14 +120,14 @@ TEST_F(CurlWebhookTest, WhoSaysOkayWasToldWhateverComesOfTheBody) {
   }
 }
 
-TEST_F(CurlWebhookTest, WhoSaysOkayAndNeverHangsUpIsNotWaitedFor) {
+TEST_F(CurlNotifierTest, WhoSaysOkayAndNeverHangsUpIsNotWaitedFor) {
   HttpFixture server([](const std::string&) { return "HTTP/1.1 200 OK\r\n\r\n"; },
                      HttpFixture::Then::Stay);
   make(server.url());
   EXPECT_EQ(deliver_next(seconds(60)).status, 200);
 }
 
-TEST_F(CurlWebhookTest, ARedirectOfTheWholeRequestIsFollowedOnTheSameHost) {
+TEST_F(CurlNotifierTest, ARedirectOfTheWholeRequestIsFollowedOnTheSameHost) {
   for (const int status : {307, 308}) {
     HttpFixture server([&](const std::string& request) {
       return request.starts_with("POST /b ") ? http_reply(200)
@@ -141,7 +143,7 @@ TEST_F(CurlWebhookTest, ARedirectOfTheWholeRequestIsFollowedOnTheSameHost) {
   }
 }
 
-TEST_F(CurlWebhookTest, OtherRedirectsAreNamedWithoutSecrets) {
+TEST_F(CurlNotifierTest, OtherRedirectsAreNamedWithoutSecrets) {
   const auto named = [&](int status, const std::string& target) {
     HttpFixture server(
         [&](const std::string&) { return http_reply(status, "", "Location: " + target + "\r\n"); });
@@ -158,13 +160,13 @@ TEST_F(CurlWebhookTest, OtherRedirectsAreNamedWithoutSecrets) {
   EXPECT_TRUE(named(302, "/login").ends_with("/login, which is not followed"));
 }
 
-TEST_F(CurlWebhookTest, ARefusalIsHandedOnWithItsFirstLine) {
+TEST_F(CurlNotifierTest, ARefusalIsHandedOnWithItsFirstLine) {
   HttpFixture server([](const std::string&) { return http_reply(400, "no_text\nmore"); });
   make(server.url());
   EXPECT_EQ(deliver_next().error, "HTTP 400 \"no_text\"");
 }
 
-TEST_F(CurlWebhookTest, RetryAfterReachesThePipeline) {
+TEST_F(CurlNotifierTest, RetryAfterReachesThePipeline) {
   HttpFixture server([](const std::string&) { return http_reply(429, "", "Retry-After: 9\r\n"); });
   make(server.url());
   EXPECT_EQ(deliver_next().retry_after, Duration(seconds(9)));

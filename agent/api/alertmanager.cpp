@@ -1,0 +1,216 @@
+#include "agent/api/alertmanager.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "agent/api/alerts.h"
+#include "agent/api/json.h"
+#include "alerting/routing.h"
+#include "base/json_text.h"
+#include "base/problem.h"
+#include "base/quantity.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+// Whose API this is: clients choose by it how they ask.
+constexpr const char* kApiOfVersion = "0.25.0";
+
+std::string regex_of_pattern(std::string_view pattern) {
+  std::string regex;
+  for (const char c : pattern) {
+    if (c == '*') regex += '.';
+    if (std::string_view(R"(\.+?()|[]{}^$)").find(c) != std::string_view::npos) regex += '\\';
+    regex += c;
+  }
+  return regex;
+}
+
+json matcher_json(const Matcher& one) {
+  const bool like = one.kind == MatchKind::Like || one.kind == MatchKind::NotLike;
+  return {{"name", one.label},
+          {"value", like ? regex_of_pattern(one.value) : one.value},
+          {"isRegex", one.kind != MatchKind::Equal && one.kind != MatchKind::NotEqual},
+          {"isEqual", one.kind == MatchKind::Equal || one.kind == MatchKind::Like ||
+                          one.kind == MatchKind::Regex}};
+}
+
+json silence_json(const std::string& id, const SilenceRecord& silence, WallTime now) {
+  json matchers = json::array();
+  for (const Matcher& one : silence.matchers) matchers.push_back(matcher_json(one));
+  const char* state = now >= silence.ends ? "expired" : now < silence.starts ? "pending" : "active";
+  return {{"id", id},
+          {"status", {{"state", state}}},
+          {"matchers", std::move(matchers)},
+          {"startsAt", rfc3339(silence.starts)},
+          {"endsAt", rfc3339(silence.ends)},
+          {"updatedAt", rfc3339(std::min(silence.starts, now))},
+          {"createdBy", silence.created_by},
+          {"comment", silence.comment}};
+}
+
+// As much of the document as amtool needs to show and to try the routes.
+json route_json(const alerting::Document& document, const alerting::Route& route) {
+  json out{{"receiver",
+            route.receivers.empty() ? "none" : document.receivers[route.receivers.front()].name},
+           {"group_by", route.group_by},
+           {"continue", route.continues}};
+  for (const Matcher& one : route.matchers)
+    out["matchers"].push_back(alerting::matchers_text({one}));
+  for (const alerting::Route& child : route.routes)
+    out["routes"].push_back(route_json(document, child));
+  return out;
+}
+
+json receivers_json(const alerting::Document& document) {
+  json names = json::array();
+  for (const alerting::Receiver& one : document.receivers) names.push_back({{"name", one.name}});
+  if (names.empty()) names.push_back({{"name", "none"}});
+  return names;
+}
+
+struct Listed {
+  json alert;
+  std::vector<std::pair<const alerting::Route*, std::string>> receivers;  // that were asked for
+  alerting::Labels labels;
+};
+
+json alert_json(const ShownAlert& one, const View& view, json receivers) {
+  const auto lasts = std::chrono::ceil<WallTime::duration>(view.master->document->resolve_timeout);
+  const bool posted = one.alert.source == AlertSource::Outside;
+  // Clients ask for each id that they find there.
+  std::vector<std::string> silences = one.muted.silenced_by;
+  std::erase_if(silences,
+                [&](const std::string& id) { return !view.master->state->silences.contains(id); });
+  return {{"labels", one.alert.labels},
+          {"annotations", one.alert.annotations},
+          {"fingerprint", one.id},
+          {"startsAt", rfc3339(one.alert.starts_at)},
+          {"endsAt", rfc3339(posted ? one.record->ends_at : view.now + lasts)},
+          {"updatedAt", rfc3339(view.now)},
+          {"generatorURL", one.alert.generator_url},
+          {"receivers", std::move(receivers)},
+          {"status",
+           {{"state", one.muted.any() ? "suppressed" : "active"},
+            {"silencedBy", silences},
+            {"inhibitedBy", one.muted.inhibited_by},
+            {"mutedBy", json::array()}}}};
+}
+
+Result<std::vector<Listed>> listed_alerts(const ViewRead& read) {
+  const MasterView& master = read.master();
+  const auto filter = filter_of(read);
+  if (!filter) return tl::unexpected(filter.error());
+  const Matcher receiver{"", MatchKind::Regex, read.query.text("receiver")};
+  if (const Result<bool> tried = master.whole_match("", receiver.value); !tried)
+    return tl::unexpected(tried.error());
+  const auto left_out = [&](const char* name) { return read.query.text(name) == "false"; };
+  std::vector<Listed> all;
+  for (const ShownAlert& one : alerts_now(read.view)) {
+    if ((!one.muted.any() && left_out("active")) ||
+        (!one.muted.silenced_by.empty() && left_out("silenced")) ||
+        (!one.muted.inhibited_by.empty() && left_out("inhibited")) ||
+        !alerting::matches(*filter, one.alert.labels, master.whole_match)) {
+      continue;
+    }
+    Listed listed{{}, {}, one.alert.labels};
+    json names = json::array();
+    const auto add = [&](const alerting::Route* route, const std::string& name) {
+      names.push_back({{"name", name}});
+      if (receiver.value.empty() || alerting::matches(receiver, name, master.whole_match))
+        listed.receivers.emplace_back(route, name);
+    };
+    for (const alerting::Route* route :
+         alerting::routes_of(*master.document, listed.labels, master.whole_match)) {
+      for (const std::size_t place : route->receivers)
+        add(route, master.document->receivers[place].name);
+      if (route->receivers.empty()) add(route, "none");
+    }
+    if (listed.receivers.empty()) continue;
+    listed.alert = alert_json(one, read.view, std::move(names));
+    all.push_back(std::move(listed));
+  }
+  return all;
+}
+
+}  // namespace
+
+ApiResponse am_status(const ViewRead& read) {
+  const MasterView& master = read.master();
+  const json config{{"route", route_json(*master.document, master.document->route)},
+                    {"receivers", receivers_json(*master.document)}};
+  json peers = json::array();
+  for (const ServerView& server : master.servers)
+    peers.push_back({{"name", server.name}, {"address", server.rpc.text()}});
+  const auto own = read.state().nodes.find(read.view.self.name);
+  return ok_json(
+      {{"cluster",
+        {{"name", read.view.self.name}, {"status", "ready"}, {"peers", std::move(peers)}}},
+       {"config", {{"original", write_ascii_json(config, 2)}}},
+       {"uptime", rfc3339(own == read.state().nodes.end() ? read.view.now : own->second.since)},
+       {"versionInfo",
+        {{"version", kApiOfVersion},
+         {"revision", "muster " + read.view.self.version},
+         {"branch", ""},
+         {"buildUser", ""},
+         {"buildDate", ""},
+         {"goVersion", ""}}}});
+}
+
+ApiResponse am_receivers(const ViewRead& read) {
+  return ok_json(receivers_json(*read.master().document));
+}
+
+ApiResponse am_alerts(const ViewRead& read) {
+  auto all = listed_alerts(read);
+  if (!all) return problem(all.error());
+  json list = json::array();
+  for (Listed& one : *all) list.push_back(std::move(one.alert));
+  return ok_json(list);
+}
+
+ApiResponse am_groups(const ViewRead& read) {
+  const auto all = listed_alerts(read);
+  if (!all) return problem(all.error());
+  std::map<std::pair<std::string, std::string>, json> groups;  // by key and receiver
+  for (const Listed& one : *all) {
+    for (const auto& [route, name] : one.receivers) {
+      const alerting::Labels labels = alerting::group_of(*route, one.labels);
+      json& group = groups[{alerting::group_key(labels, route->key), name}];
+      if (group.is_null()) group = {{"labels", labels}, {"receiver", {{"name", name}}}};
+      group["alerts"].push_back(one.alert);
+    }
+  }
+  json list = json::array();
+  for (auto& [key, group] : groups) list.push_back(std::move(group));
+  return ok_json(list);
+}
+
+// A silence is meant when it has each matcher of the filter, as Alertmanager has it.
+ApiResponse am_silences(const ViewRead& read) {
+  const auto filter = filter_of(read);
+  if (!filter) return problem(filter.error());
+  json list = json::array();
+  for (const auto& [id, silence] : read.state().silences) {
+    const auto has = [&all = silence.matchers](const Matcher& one) {
+      return std::find(all.begin(), all.end(), one) != all.end();
+    };
+    if (std::all_of(filter->begin(), filter->end(), has))
+      list.push_back(silence_json(id, silence, read.view.now));
+  }
+  return ok_json(list);
+}
+
+ApiResponse am_silence(const ViewRead& read) {
+  const auto found = read.state().silences.find(read.name);
+  if (found != read.state().silences.end())
+    return ok_json(silence_json(found->first, found->second, read.view.now));
+  return problem(Error{Code::NotFound, "no silence has the id " + in_quotes(read.name)});
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,33 @@
+// How does muster answer those who take it for an Alertmanager?
+//
+// Pure; each answers a route below kAlertmanagerPath, as api/v2/openapi.yaml of Alertmanager 0.25
+// has it. Keys that a body has beyond those are passed over, as they are there.
+#pragma once
+
+#include <string_view>
+
+#include "agent/api/request.h"
+
+namespace muster::agent {
+
+inline constexpr std::string_view kAlertmanagerPath = "/alertmanager/";
+
+[[nodiscard]] ApiResponse am_status(const ViewRead& read);
+[[nodiscard]] ApiResponse am_receivers(const ViewRead& read);
+[[nodiscard]] ApiResponse am_alerts(const ViewRead& read);
+[[nodiscard]] ApiResponse am_groups(const ViewRead& read);
+[[nodiscard]] ApiResponse am_silences(const ViewRead& read);
+[[nodiscard]] ApiResponse am_silence(const ViewRead& read);
+
+// alertmanager_writes.cpp
+[[nodiscard]] ApiResponse am_post_alerts(Request& request);
+[[nodiscard]] ApiResponse am_post_silence(Request& request);
+// Of the body of the first; an alert without an end has ends_at 0. InvalidArgument: it is no list.
+// `problems` names the first alert that is left out, and why.
+[[nodiscard]] Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body,
+                                                                   WallTime now,
+                                                                   std::string& problems);
+// A problem as its clients read one: a string of JSON.
+[[nodiscard]] ApiResponse am_problem(ApiResponse response);
+
+}  // namespace muster::agent

@@ -1,0 +1,169 @@
+// muster alerts apply, check, document, routes: the document for alerts.
+#include <chrono>
+#include <cstdio>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/alerts.h"
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_alerts.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_output.h"
+#include "agent/cli/text_difference.h"
+#include "agent/cli/text_table.h"
+#include "agent/config/re2_whole_match.h"
+#include "agent/config/yaml_alerts.h"
+#include "agent/net/posix_clock.h"
+#include "base/json_text.h"
+#include "base/quantity.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+constexpr const char* kDocumentPath = "/v1/alerts/document";
+
+struct DocumentArguments {
+  std::string file;
+  bool dry = false;
+  std::vector<std::string> labels;
+};
+
+// Lists of mappings by their names, or else their places, so that a difference is of one key.
+json by_names(const json& value) {
+  const bool has_mappings = value.is_array() && !value.empty() && value.front().is_object();
+  if (!value.is_object() && !has_mappings) return value;
+  json out = json::object();
+  for (auto one = value.begin(); one != value.end(); ++one) {
+    std::string key = value.is_object() ? one.key() : text(*one, "name") + text(*one, "alert");
+    if (key.empty() || out.contains(key)) key += std::to_string(out.size());
+    out[key] = by_names(*one);
+  }
+  return out;
+}
+
+Exit show_difference(const Target& target, const json& there, const alerting::Document& document) {
+  const std::vector<Difference> all =
+      differences(write_json(by_names(there)), write_json(by_names(read_json(document.shown))));
+  const char* what = there.is_null() ? "would be created"
+                     : all.empty()
+                         ? "would stay as it is, but for its secrets, which are not compared"
+                         : "would change";
+  if (target.json())
+    return say_json(write_json({{"result", what}, {"differences", differences_json(all)}}) + "\n");
+  std::printf("the document for alerts %s\n", what);
+  print_differences(all);
+  return Exit::Done;
+}
+
+Exit apply(const Target& target, const DocumentArguments& from) {
+  auto file = read_alert_file(from.file);
+  if (!file) return complain(file.error(), Exit::BadConfiguration);
+  if (file->document->receivers.empty() && file->document->alertmanagers.empty()) {
+    complain(
+        {Code::Conflict,
+         "warning: it has no receiver, and those of muster.yaml count no more: nobody is told"},
+        Exit::Done);
+  }
+  const auto answer = AgentClient(target).get(kDocumentPath);
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
+  const json there = read_json(*answer);
+  const auto fits = parse_duration(text(there, "over_max")).and_then([&](Duration longest) {
+    return read_alert_document(file->text, {.file = input_name(from.file), .over_max = longest});
+  });
+  if (!fits) return complain(fits.error(), Exit::BadConfiguration);
+  if (from.dry) return show_difference(target, field(there, "document"), *file->document);
+  const auto put = AgentClient(target).put(kDocumentPath, std::move(file->text), {});
+  const bool in_file = !put && put.error().code == Code::InvalidArgument;  // as a master reads it
+  return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
+}
+
+Exit check(const DocumentArguments& from) {
+  const auto file = read_alert_file(from.file);
+  if (!file) return complain(file.error(), Exit::BadConfiguration);
+  std::printf("%s is good: %zu receivers, %zu rules\n", shown(input_name(from.file)).c_str(),
+              file->document->receivers.size(), file->document->nodes.rules.size());
+  return Exit::Done;
+}
+
+Exit document(const Target& target, const DocumentArguments& /*from*/) {
+  return show(target, kDocumentPath, [](const json& body) {
+    if (field(body, "document").is_null())
+      return stale_line(body) +
+             "none is applied: `alerts` of the coordinator's muster.yaml counts\n";
+    return stale_line(body) + "# revision " + digits(body, "revision") + ", applied at " +
+           moment(body, "applied_at") + "\n" + write_ascii_json(field(body, "document"), 2) + "\n";
+  });
+}
+
+Exit withdraw(const Target& target, const DocumentArguments& /*from*/) {
+  return say_field(target, AgentClient(target).remove(kDocumentPath), "result");
+}
+
+std::string routes_text(const json& body) {
+  const auto routes = objects(body, "routes");
+  if (routes.empty()) return "nobody: there is no receiver\n";
+  TextTable table({"RECEIVER", "ROUTE", "NOW", "THEN"});
+  for (const json& route : routes) {
+    std::string then;
+    for (const json& step : objects(route, "escalate"))
+      then += (then.empty() ? "" : ", ") + text(step, "receiver") + " after " + text(step, "after");
+    table.add({text(route, "receiver"), text(route, "route"), yes(route, "open") ? "yes" : "no",
+               then.empty() ? "-" : then});
+  }
+  return table.text();
+}
+
+Exit routes(const Target& target, const DocumentArguments& from) {
+  const auto labels = labels_in(from.labels);
+  if (!labels) return complain(labels.error(), Exit::Usage);
+  if (from.file.empty()) {
+    std::string query;
+    for (const std::string& label : from.labels)
+      query += (query.empty() ? "?label%5B%5D=" : "&label%5B%5D=") + percent_encoded(label);
+    return show(target, "/v1/alerts/routes" + query, routes_text);
+  }
+  const auto file = read_alert_file(from.file);
+  if (!file) return complain(file.error(), Exit::BadConfiguration);
+  const json body = routes_json(*file->document, *labels, make_whole_match(), wall_now());
+  std::fputs((target.json() ? write_json(body) + "\n" : routes_text(body)).c_str(), stdout);
+  return Exit::Done;
+}
+
+}  // namespace
+
+Result<AlertFile> read_alert_file(const std::string& path) {
+  auto text = read_input(path);
+  if (!text) return tl::unexpected(text.error());
+  auto document = read_alert_document(*text, {.file = input_name(path)});
+  if (!document) return tl::unexpected(document.error());
+  return AlertFile{std::move(*text), std::move(*document)};
+}
+
+void add_alert_document(CLI::App& alerts, Chosen& chosen) {
+  const auto from = std::make_shared<DocumentArguments>();
+  CLI::App* made = add_word(alerts, chosen, "apply",
+                            "give the cluster its routes, receivers and rules", from, apply);
+  made->add_option("-f,--file", from->file, "YAML; - is standard input")
+      ->type_name("FILE")
+      ->required();
+  made->add_flag("--dry-run", from->dry, "only say what would change");
+  add_word_alone(alerts, chosen, "check", "say what is wrong with such a file; asks no agent",
+                 [from](const Target& /*target*/) { return check(*from); })
+      ->add_option("file,-f", from->file, "- is standard input")
+      ->type_name("FILE")
+      ->required();
+  add_word(alerts, chosen, "document", "the one in force, without its secrets", from, document);
+  add_word(alerts, chosen, "withdraw", "take it away: muster.yaml counts again", from, withdraw);
+  made = add_word(alerts, chosen, "routes", "who would be told of an alert, and by which route",
+                  from, routes);
+  made->add_option("label", from->labels, "such as severity=critical");
+  made->add_option("-f,--file", from->file, "by this document, not the one in force")
+      ->type_name("FILE");
+}
+
+}  // namespace muster::agent

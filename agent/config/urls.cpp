@@ -1,0 +1,24 @@
+#include "agent/config/urls.h"
+
+#include "base/brackets.h"
+#include "base/problem.h"
+
+namespace muster::agent {
+
+bool is_http_url(std::string_view url) {
+  constexpr std::size_t kUrlBytesMax = 2048;
+  const std::size_t scheme = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : 0;
+  return scheme != 0 && url.size() > scheme && url[scheme] != '/' && url.size() <= kUrlBytesMax &&
+         one_line_text(url) && url.find(' ') == std::string_view::npos;
+}
+
+std::string url_problem(std::string_view url) {
+  const std::string_view behind_scheme = url.substr(url.find("//") + 2);
+  std::string_view at = behind_scheme.substr(0, behind_scheme.find_first_of("/?#"));
+  at.remove_prefix(at.rfind('@') + 1);  // npos + 1 is 0
+  const bool zoned = at.starts_with('[') && at.find('%') < at.find(']') && at.find(']') < at.size();
+  const std::string why = zoned ? "" : brackets_problem(at);
+  return why.empty() ? why : in_quotes(at) + " " + why;
+}
+
+}  // namespace muster::agent

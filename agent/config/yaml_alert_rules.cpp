@@ -1,0 +1,244 @@
+// The part of the document for alerts that nodes run.
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+
+#include "agent/config/yaml_alert_parts.h"
+#include "alerting/receivers/mustache_templates.h"
+#include "alerting/rules.h"
+#include "base/quantity.h"
+#include "collector/history_series.h"
+
+namespace muster::agent {
+namespace {
+
+using namespace std::chrono_literals;
+using alerting::Condition;
+using alerting::Measure;
+using alerting::NodeRule;
+using alerting::Take;
+
+constexpr std::size_t kRulesMax = 1000;
+constexpr std::size_t kConditionsMax = 4;
+constexpr std::size_t kTextsMax = 8;  // labels, and annotations, of one rule
+constexpr std::size_t kLabelBytesMax = 256;
+constexpr std::size_t kPathsMax = 64;
+constexpr std::array<std::string_view, 4> kOwnLabels{"alertname", "cluster", "node", "zone"};
+constexpr std::array<std::string_view, 6> kTakes{"last", "mean", "min",
+                                                 "max",  "rate", "trend"};  // as Take
+constexpr std::array<std::string_view, 3> kMissing{"keep", "end", "fire"};  // as Missing
+constexpr std::array kForeign{
+    ForeignKey{"expr", "PromQL is not spoken: write a series or a metric, and above or below"}};
+
+template <class Enum, std::size_t kCount>
+void read_word(const YamlNode& from, const std::array<std::string_view, kCount>& words, Enum& out) {
+  std::string word;
+  if (!from.read(word)) return;
+  const auto found = std::find(words.begin(), words.end(), word);
+  if (found != words.end()) return void(out = static_cast<Enum>(found - words.begin()));
+  std::string all;
+  for (const std::string_view one : words) all.append(all.empty() ? "" : ", ").append(one);
+  from.wrong("expected one of " + all + ", found " + in_quotes(word));
+}
+
+std::string unit_of(const Measure& measure) {
+  const collector::SeriesKind* kind = collector::kind_of(measure.series);
+  std::string unit(kind != nullptr ? kind->unit : "");
+  if (measure.metric.ends_with("_bytes") || measure.metric.ends_with("_bytes_total"))
+    unit = "bytes";
+  if (measure.metric.ends_with("_seconds")) unit = "s";
+  if (measure.metric.ends_with("_ratio")) unit = "ratio";
+  if (measure.take != Take::Rate) return unit;
+  return unit == "bytes" ? "bytes/s" : unit.empty() ? "1/s" : "";
+}
+
+std::optional<double> number_in(std::string_view text) {
+  double value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  const bool good =
+      error == std::errc() && end == text.data() + text.size() && std::isfinite(value);
+  return good ? std::optional(value) : std::nullopt;
+}
+
+// 0.9, 90%, 10GiB, 14d: in the unit of the values.
+std::optional<double> read_threshold(const YamlNode& from, const Measure& measure) {
+  std::string written;
+  if (!from.read(written)) return std::nullopt;
+  const std::string unit = unit_of(measure);
+  std::string_view text = written;
+  if (const auto plain = number_in(text)) {
+    const bool is_share = unit == "ratio" && measure.take != Take::Trend &&
+                          !measure.series.empty() && measure.series != "muster_cpu";
+    if (is_share && *plain > 1) from.wrong("this is a share from 0 to 1: write " + written + "%");
+    return plain;
+  }
+  const bool any = !measure.metric.empty() && unit.empty();
+  if (text.ends_with('%') && (any || unit == "ratio" || unit.empty())) {
+    text.remove_suffix(text.ends_with(" %") ? 2 : 1);
+    if (const auto percent = number_in(text)) return *percent / 100;
+  }
+  const double sign = text.starts_with('-') ? -1 : 1;
+  text.remove_prefix(sign < 0 ? 1 : 0);
+  if (const auto time = parse_duration(text); time && (any || unit == "s"))
+    return sign * seconds(*time);
+  if (unit == "bytes/s" && text.ends_with("/s")) text.remove_suffix(2);
+  if (const auto size = parse_size(text); size && (any || unit.starts_with("bytes")))
+    return sign * static_cast<double>(*size);
+  const char* other = unit == "ratio"             ? ", or a share such as 90%"
+                      : unit == "s"               ? ", or a duration such as 14d"
+                      : unit.starts_with("bytes") ? ", or a size such as 10GiB"
+                                                  : "";
+  from.wrong(std::string("expected a number") + other + ", found " + in_quotes(written));
+  return std::nullopt;
+}
+
+void read_series(const YamlNode& from, Measure& out) {
+  if (!from.read(out.series) || collector::kind_of(out.series) != nullptr) return;
+  if (collector::kind_of(out.series + ":*") != nullptr) {
+    return from.wrong("there is one for each device: write " + in_quotes(out.series + ":*") +
+                      ", or one in the place of *");
+  }
+  from.wrong("no series is called " + in_quotes(out.series) +
+             ": `muster history NODE` lists them; for a name on /metrics write metric");
+}
+
+void read_metric(const YamlNode& from, const alerting::WholeMatch& whole_match, Measure& out) {
+  std::string text;
+  if (!from.read(text)) return;
+  const std::size_t brace = std::min(text.find('{'), text.size());
+  out.metric = text.substr(0, brace);
+  std::string name = out.metric;
+  std::replace(name.begin(), name.end(), ':', '_');
+  if (!valid_label_name(name) || (brace < text.size() && !text.ends_with('}'))) {
+    return from.wrong(R"(expected NAME or NAME{LABEL="VALUE"}, and no PromQL beyond that, found )" +
+                      in_quotes(text));
+  }
+  const auto matchers = alerting::read_matchers(std::string_view(text).substr(brace), whole_match);
+  if (matchers) out.matchers = *matchers;
+  if (!matchers) from.wrong(matchers.error().text);
+}
+
+struct RuleReader {
+  const alerting::Reading& reading;
+  const alerting::WholeMatch& whole_match;
+
+  void window(const YamlNode& from, Measure& out) const {
+    const YamlNode over = from.key("over");
+    const YamlNode ahead = from.key("ahead");
+    read_word(from.key("take"), kTakes, out.take);
+    if (read_between(over, out.over, 1s, 24h * 31) && out.over > reading.over_max) {
+      over.wrong(duration_text(out.over) + " is beyond history.keep, " +
+                 duration_text(reading.over_max));
+    }
+    read_between(ahead, out.ahead, 0s, 24h * 366);
+    if (out.take != Take::Last) over.require("write how far back it looks, such as 5m");
+    if (out.take == Take::Last && over.present())
+      over.wrong("needs take: mean, min, max, rate or trend");
+    if (out.take == Take::Trend) ahead.require("write how far ahead the line is read, such as 4h");
+    if (out.take != Take::Trend && ahead.present()) ahead.wrong("needs take: trend");
+  }
+
+  [[nodiscard]] Condition condition(const YamlNode& from) const {
+    Condition out;
+    from.foreign(kForeign);
+    read_series(from.key("series"), out.of);
+    read_metric(from.key("metric"), whole_match, out.of);
+    if (from.key("series").present() == from.key("metric").present())
+      from.wrong("expected either series or metric");
+    window(from, out.of);
+    out.above = read_threshold(from.key("above"), out.of);
+    out.below = read_threshold(from.key("below"), out.of);
+    if (from.key("above").present() == from.key("below").present())
+      from.wrong("expected either above or below");
+    return out;
+  }
+
+  static void texts(const YamlNode& from, NodeRule& out) {
+    for (const auto& [name, node] : from.key("labels").entries(kTextsMax)) {
+      std::string value;
+      node.read(value);
+      const bool own = std::find(kOwnLabels.begin(), kOwnLabels.end(), name) != kOwnLabels.end();
+      if (own || !valid_label_name(name))
+        node.wrong(own ? "muster sets this label itself" : "is no name of a label");
+      if (value.find("{{") != value.npos)
+        node.wrong("a label is no template: with each value it would be another alert");
+      if (value.size() > kLabelBytesMax)
+        node.wrong("has more than " + std::to_string(kLabelBytesMax) + " bytes");
+      if (!value.empty()) out.labels[name] = value;
+    }
+    const Measure& first = out.conditions.front().of;
+    const auto known = [&](const std::string& name) {
+      if (!first.metric.empty()) return valid_label_name(name);  // its labels are not known here
+      return name == "value" || out.labels.contains(name) ||
+             (name == "device" && first.series.find(':') != std::string::npos) ||
+             std::find(kOwnLabels.begin(), kOwnLabels.end(), name) != kOwnLabels.end();
+    };
+    for (const auto& [name, node] : from.key("annotations").entries(kTextsMax)) {
+      if (!valid_label_name(name)) node.wrong("is no name of an annotation");
+      if (!node.read(out.annotations[name])) continue;
+      if (const Status good = alerting::check_annotation(out.annotations.at(name), known); !good)
+        node.wrong(good.error().text);
+    }
+    if (out.annotations.contains("summary")) return;
+    const bool each = first.series.find(':') != std::string::npos;
+    const std::string what = first.metric + first.series.substr(0, first.series.find(':'));
+    out.annotations["summary"] = what + (each ? " of {{device}}" : "") + " on {{node}}: {{value}}";
+  }
+
+  [[nodiscard]] NodeRule rule(const YamlNode& from) const {
+    NodeRule out;
+    const YamlNode name = from.key("alert");
+    name.require("write what it is called, such as MemoryShort");
+    if (name.read(out.alert) && !valid_label_name(out.alert))
+      name.wrong("expected letters, digits and _");
+    if (std::find(alerting::kAlertNames.begin(), alerting::kAlertNames.end(), out.alert) !=
+        alerting::kAlertNames.end()) {
+      name.wrong("the cluster itself has an alert of this name");
+    }
+    out.conditions.push_back(condition(from));
+    const YamlNode more = from.key("and");
+    if (more.present() && !more.is_list()) out.conditions.push_back(condition(more));
+    if (more.is_list()) {
+      for (const YamlNode& item : more.items(kConditionsMax, "a list"))
+        out.conditions.push_back(condition(item));
+    }
+    const Condition& first = out.conditions.front();
+    out.unit = unit_of(first.of);
+    out.clear = read_threshold(from.key("clear"), first.of);
+    if (out.clear &&
+        ((first.above && out.clear > first.above) || (first.below && out.clear < first.below))) {
+      from.key("clear").wrong(
+          "it would end where it begins: write a value on the good side of the threshold");
+    }
+    read_between(from.key("for"), out.pending_for, 0s, 24h * 31);
+    read_between(from.key("keep_firing_for"), out.keep_firing_for, 0s, 24h * 31);
+    read_word(from.key("missing"), kMissing, out.missing);
+    out.missing_max = std::max(out.missing_max, 2 * out.pending_for);
+    out.nodes = read_matcher_list(from.key("nodes"), whole_match);
+    texts(from, out);
+    return out;
+  }
+};
+
+}  // namespace
+
+void read_node_rules(const YamlNode& root, const alerting::Reading& reading,
+                     const alerting::WholeMatch& whole_match, alerting::Document& out) {
+  const YamlNode rules = root.key("rules");
+  const YamlNode certificates = root.key("certificates");
+  for (const YamlNode& item : rules.items(kRulesMax, "a list of rules")) {
+    out.nodes.rules.push_back(RuleReader{reading, whole_match}.rule(item));
+  }
+  root.key("builtin_rules").read(out.nodes.builtin);
+  for (const YamlNode& item : certificates.items(kPathsMax, "a list of paths")) {
+    std::string& path = out.nodes.certificates.emplace_back();
+    if (item.read(path) && (!path.starts_with('/') || !one_line_text(path)))
+      item.wrong("expected an absolute path");
+  }
+  out.for_nodes = R"({"builtin_rules": )" + std::string(out.nodes.builtin ? "true" : "false") +
+                  R"(, "certificates": )" + certificates.json() + R"(, "rules": )" + rules.json() +
+                  "}";
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,262 @@
+#include "agent/config/yaml_alerts.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "agent/config/re2_whole_match.h"
+#include "agent/config/yaml_alert_parts.h"
+#include "alerting/absl_zones.h"
+#include "alerting/routing.h"
+#include "base/quantity.h"
+
+namespace muster::agent {
+namespace {
+
+using namespace std::chrono_literals;
+using alerting::Document;
+using alerting::Matchers;
+using alerting::Route;
+
+constexpr std::size_t kItemsMax = 256;    // of routes below one, inhibit rules, time intervals
+constexpr std::size_t kRoutesMax = 1024;  // in all
+constexpr std::size_t kWordsMax = 64;     // of labels, matchers, ranges
+constexpr std::size_t kEscalationsMax = 8;
+
+constexpr std::array kForeign{
+    ForeignKey{"templates", "Go's templates are not read: write Mustache where a text stands"},
+    ForeignKey{"mute_time_intervals", "here write time_intervals"},
+    ForeignKey{"groups", "PromQL is not spoken: write rules, each with a series or a metric"}};
+
+std::vector<std::string> read_names(const YamlNode& from, bool may_be_all) {
+  std::vector<std::string> names;
+  const std::vector<YamlNode> items = from.items(kWordsMax, "a list of names of labels");
+  for (const YamlNode& item : items) {
+    if (!item.read(names.emplace_back()) || valid_label_name(names.back())) continue;
+    if (!may_be_all || names.back() != "...") {
+      item.wrong(in_quotes(names.back()) + " is no name of a label");
+    } else if (items.size() > 1) {
+      item.wrong("'...' stands for all labels, and alone");
+    }
+  }
+  return names;
+}
+
+class Reader {
+ public:
+  Reader(const alerting::Reading& reading, Document& out) : reading_(reading), out_(out) {}
+
+  void read(const YamlNode& root) {
+    root.foreign(kForeign);
+    read_between(root.key("global").key("resolve_timeout"), out_.resolve_timeout, 1s, 24h * 30);
+    read_receivers(root, out_);
+    for (const YamlNode& item :
+         root.key("time_intervals").items(kItemsMax, "a list of {name, time_intervals}")) {
+      named_intervals(item);
+    }
+    const YamlNode top = root.key("route");
+    if (!out_.receivers.empty()) top.require("it says who is told: write route: {receiver: NAME}");
+    if (top.present()) route(top, out_.route, true);
+    for (const YamlNode& item : root.key("inhibit_rules").items(kItemsMax, "a list of rules")) {
+      out_.inhibit_rules.push_back({matchers(item, "source_"), matchers(item, "target_"),
+                                    read_names(item.key("equal"), false)});
+    }
+    read_node_rules(root, reading_, whole_match_, out_);
+  }
+
+ private:
+  // With the two older ways to write them.
+  Matchers matchers(const YamlNode& from, const std::string& prefix) {
+    Matchers all = read_matcher_list(from.key(prefix + "matchers"), whole_match_);
+    for (const MatchKind kind : {MatchKind::Equal, MatchKind::Regex}) {
+      const bool regex = kind == MatchKind::Regex;
+      for (const auto& [label, node] :
+           from.key(prefix + (regex ? "match_re" : "match")).entries(kWordsMax)) {
+        std::string value;
+        if (!valid_label_name(label)) node.wrong("is no name of a label");
+        if (!node.read(value)) continue;
+        const Result<bool> tried = regex ? whole_match_("", value) : true;
+        if (!tried) node.wrong(tried.error().text);
+        all.push_back(
+            {label, kind, regex ? "^(?:" + value + ")$" : value});  // so its key has it there
+      }
+    }
+    return all;
+  }
+
+  std::optional<std::size_t> receiver(const YamlNode& from) {
+    std::string name;
+    if (!from.read(name)) return std::nullopt;
+    if (const alerting::Receiver* found = alerting::receiver_called(out_, name)) {
+      return static_cast<std::size_t>(found - out_.receivers.data());
+    }
+    from.wrong("no receiver is called " + in_quotes(name));
+    return std::nullopt;
+  }
+
+  std::vector<std::string> interval_names(const YamlNode& from) {
+    std::vector<std::string> names;
+    for (const YamlNode& item : from.items(kWordsMax, "a list of names of time intervals")) {
+      if (item.read(names.emplace_back()) && !out_.time_intervals.contains(names.back())) {
+        item.wrong("no time interval is called " + in_quotes(names.back()));
+      }
+    }
+    return names;
+  }
+
+  void escalations(const YamlNode& from, std::vector<alerting::Escalation>& out) {
+    if (from.present()) out.clear();
+    for (const YamlNode& item : from.items(kEscalationsMax, "a list of {after, receiver}")) {
+      alerting::Escalation& step = out.emplace_back();
+      item.key("after").require("write how long the route's own receiver has, such as 15m");
+      item.key("receiver").require("write who is told then");
+      read_between(item.key("after"), step.after, 1s, 24h * 30);
+      step.receiver = receiver(item.key("receiver")).value_or(0);
+    }
+  }
+
+  // Pre: `out` has what it inherits, and the key of its parent.
+  void route(const YamlNode& from, Route& out, bool is_root) {
+    if (++routes_ == kRoutesMax + 1)
+      from.wrong("there are at most " + std::to_string(kRoutesMax) + " routes");
+    out.matchers = matchers(from, "");
+    if (!is_root) out.key += "/" + alerting::matchers_text(out.matchers);
+    if (is_root) from.key("receiver").require("the top route takes what no other does");
+    if (const auto own = receiver(from.key("receiver"))) out.receivers = {*own};
+    out.twins = is_root ? 0 : seen_[{out.key, out.receivers}]++;
+    if (const YamlNode group_by = from.key("group_by"); group_by.present()) {
+      out.group_by = read_names(group_by, true);
+      out.group_by_all = out.group_by == std::vector<std::string>{"..."};
+    }
+    read_between(from.key("group_wait"), out.group_wait, 0s, 24h);
+    read_between(from.key("group_interval"), out.group_interval, 100ms, 24h * 30);
+    read_between(from.key("repeat_interval"), out.repeat_interval, 100ms, 24h * 366);
+    escalations(from.key("escalate"), out.escalate);
+    from.key("continue").read(out.continues);
+    out.mute_during = interval_names(from.key("mute_time_intervals"));
+    out.active_during = interval_names(from.key("active_time_intervals"));
+    const bool chooses = !out.matchers.empty() || out.continues || !out.mute_during.empty() ||
+                         !out.active_during.empty();
+    if (is_root && chooses) {
+      from.wrong(
+          "the top route takes every alert at any time: matchers, continue and time intervals "
+          "belong into its routes");
+    }
+    Route inherited = out;
+    inherited.continues = false;
+    for (const YamlNode& item : from.key("routes").items(kItemsMax, "a list of routes")) {
+      route(item, out.routes.emplace_back(inherited), false);
+    }
+  }
+
+  static void spans(const YamlNode& from, Result<alerting::Span> (*read)(std::string_view),
+                    std::vector<alerting::Span>& out) {
+    for (const YamlNode& item : from.items(kWordsMax, "a list")) {
+      std::string text;
+      if (item.read(text)) keep(item, read(text), out);
+    }
+  }
+  static void keep(const YamlNode& from, const Result<alerting::Span>& span,
+                   std::vector<alerting::Span>& out) {
+    if (span) out.push_back(*span);
+    if (!span) from.wrong(span.error().text);
+  }
+
+  void interval(const YamlNode& from, alerting::TimeInterval& out) {
+    for (const YamlNode& item :
+         from.key("times").items(kWordsMax, "a list of {start_time, end_time}")) {
+      std::string start;
+      std::string end;
+      item.key("start_time").read(start);
+      item.key("end_time").read(end);
+      keep(item, alerting::read_times(start, end), out.minutes);
+    }
+    spans(from.key("weekdays"), alerting::read_weekdays, out.weekdays);
+    spans(from.key("days_of_month"), alerting::read_days, out.days);
+    spans(from.key("months"), alerting::read_months, out.months);
+    spans(from.key("years"), alerting::read_years, out.years);
+    std::string location;
+    if (!from.key("location").read(location)) return;
+    const Result<alerting::Zone> zone = alerting::load_zone(location);
+    if (zone) {
+      out.zone = *zone;
+    } else if (reading_.stored) {
+      out_.warnings.push_back("this master takes UTC for a time interval of alerts: " +
+                              zone.error().text);
+    } else {
+      from.key("location").wrong(zone.error().text);
+    }
+  }
+
+  void named_intervals(const YamlNode& from) {
+    std::string name;
+    from.key("name").require("routes call it by that");
+    from.key("name").read(name);
+    const auto [at, fresh] = out_.time_intervals.try_emplace(name);
+    if (!fresh) from.key("name").wrong(in_quotes(name) + " is listed twice");
+    for (const YamlNode& item :
+         from.key("time_intervals").items(kWordsMax, "a list of intervals")) {
+      interval(item, at->second.emplace_back());
+    }
+  }
+
+  const alerting::Reading& reading_;
+  Document& out_;
+  alerting::WholeMatch whole_match_ = make_whole_match();
+  std::map<std::pair<std::string, std::vector<std::size_t>>, std::size_t> seen_;  // Route::twins
+  std::size_t routes_ = 0;
+};
+
+}  // namespace
+
+bool read_between(const YamlNode& from, Duration& out, Duration least, Duration most) {
+  Duration value{0};
+  if (from.json() != "0" && !from.read_duration(value))
+    return false;  // Alertmanager takes a bare 0
+  if (value < least || value > most) {
+    from.wrong(duration_text(value) + " is not between " + duration_text(least) + " and " +
+               duration_text(most));
+    return false;
+  }
+  out = value;
+  return true;
+}
+
+Matchers read_matcher_list(const YamlNode& from, const alerting::WholeMatch& whole_match) {
+  Matchers all;
+  for (const YamlNode& item : from.items(kWordsMax, R"(a list such as ['severity="critical"'])")) {
+    std::string text;
+    if (!item.read(text)) continue;
+    const Result<Matchers> some = alerting::read_matchers(text, whole_match);
+    if (some) all.insert(all.end(), some->begin(), some->end());
+    if (!some) item.wrong(some.error().text);
+  }
+  return all;
+}
+
+Result<std::shared_ptr<const Document>> read_alert_document(std::string_view text,
+                                                            const alerting::Reading& reading) {
+  // What nodes get is written with more quotes and blanks than it may have come with.
+  if (text.size() > kAlertDocumentBytesMax && !reading.stored) {
+    return fail(Code::InvalidArgument, reading.file + ": a document for alerts has at most " +
+                                           std::to_string(kAlertDocumentBytesMax) + " bytes");
+  }
+  auto file = YamlFile::parse(text, reading.file);
+  if (!file) return tl::unexpected(file.error());
+  if (file->documents().empty())
+    return fail(Code::InvalidArgument, reading.file + ": it says nothing");
+  const YamlNode root = file->document();
+  auto document = std::make_shared<Document>();
+  Reader(reading, *document).read(root);
+  if (const std::vector<Error> errors = file->finish(); !errors.empty())
+    return tl::unexpected(joined(errors));
+  document->shown = root.json();
+  if (!reading.stored) {
+    const auto again = read_alert_document(
+        document->for_nodes, {reading.file + ", as nodes get it", reading.over_max, true});
+    if (!again) return again;
+  }
+  return document;
+}
+
+}  // namespace muster::agent

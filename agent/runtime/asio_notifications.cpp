@@ -1,0 +1,96 @@
+#include "agent/runtime/asio_notifications.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include <asio/post.hpp>
+
+#include "agent/api/alerts.h"
+#include "agent/api/api.h"
+#include "agent/net/posix_clock.h"
+#include "agent/runtime/spdlog_journal.h"
+#include "alerting/routing.h"
+#include "base/problem.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kTestTime = std::chrono::seconds(4);  // an agent waits 5 s for the coordinator
+
+alerting::Notification made_up(const View& view, const std::string& receiver) {
+  alerting::Notification notification;
+  notification.receiver = receiver;
+  notification.at = wall_now();
+  const alerting::Alert alert{
+      {{"alertname", "TestAlert"},
+       {"cluster", view.cluster},
+       {"node", view.self.name},
+       {"severity", "info"}},
+      {{"summary", "a test of receiver " + receiver},
+       {"description", "Somebody ran `muster alerts test`: nothing is wrong."}},
+      notification.at};
+  notification.group_labels = {{"alertname", "TestAlert"}};
+  notification.group_key = alerting::group_key(notification.group_labels);
+  notification.alerts = {{alert, fingerprint(alert.labels)}};
+  notification.external_url = view.master->external_url;
+  notification.idempotency_key = alerting::idempotency_key(notification, {});
+  return notification;
+}
+
+}  // namespace
+
+void AsioNotifications::deliver(alerting::Deliver order,
+                                std::function<void(alerting::DeliveryOutcome)> done) {
+  const auto ended = [this, to = order.to, begun = control_now(),
+                      done = std::move(done)](alerting::DeliveryOutcome out) {
+    const bool good = alerting::succeeded(out.status);
+    const bool final = alerting::is_final(out.status);
+    instruments_.observe("muster_notification_seconds", seconds(control_now() - begun));
+    instruments_.count("muster_alerts_notifications_total",
+                       {{"receiver", to->receiver}, {"outcome", good ? "accepted" : "failed"}});
+    instruments_.count("muster_notifications_total", {{"receiver", to->receiver},
+                                                      {"outcome", good    ? "accepted"
+                                                                  : final ? "rejected"
+                                                                          : "failed"}});
+    if (!out.error.empty()) {
+      say(Level::Warning,
+          "receiver " + to->receiver +
+              (good ? " took a notification, but " : " did not take a notification: ") + out.error +
+              (final ? "; it is not sent again" : ""));
+    }
+    asio::post(io_, [done, out = std::move(out)] { done(out); });
+  };
+  notifier_.deliver(std::move(order), ended);
+}
+
+void AsioNotifications::act(alerting::Deliver& effect) {
+  const std::uint64_t id = effect.id;
+  deliver(std::move(effect), [this, id](alerting::DeliveryOutcome outcome) {
+    happened_(DeliveryEnded{id, std::move(outcome)});
+  });
+}
+
+void AsioNotifications::test(const View& view, const std::string& receiver,
+                             std::function<void(ApiResponse)> done) {
+  if (!view.master) return done(no_coordinator(view));
+  const alerting::Receiver* found = alerting::receiver_called(*view.master->document, receiver);
+  if (found == nullptr)
+    return done(problem(Error{Code::NotFound, "no receiver is called " + in_quotes(receiver)}));
+  const std::size_t ways = found->integrations.size();
+  if (ways == 0)
+    return done(
+        problem(Error{Code::Conflict, "receiver " + receiver + " has no way to tell anybody"}));
+  const auto outcomes = std::make_shared<TestOutcomes>();
+  for (const alerting::Integration& one : found->integrations) {
+    const auto to = std::make_shared<alerting::Integration>(one);
+    to->timeout = std::min(to->timeout, kTestTime);
+    deliver({0, to, made_up(view, receiver)},
+            [=, from = view.self.name](alerting::DeliveryOutcome outcome) {
+              outcomes->emplace(to->name, std::move(outcome));
+              if (outcomes->size() == ways) done(test_response(from, *outcomes));
+            });
+  }
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,150 @@
+#include "agent/runtime/posix_rules.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include "agent/config/re2_whole_match.h"
+#include "agent/config/yaml_alerts.h"
+#include "agent/net/posix_clock.h"
+#include "agent/runtime/history_families.h"
+#include "agent/runtime/spdlog_journal.h"
+#include "alerting/node/builtin_rules.h"
+#include "alerting/node/openssl_expiry.h"
+#include "alerting/node/remembered.h"
+#include "alerting/receivers/mustache_templates.h"
+#include "base/posix_file.h"
+#include "collector/glob.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kCertificatesEvery = std::chrono::minutes(1);
+constexpr std::size_t kCertificatesMax = 1000;
+// A crash costs what is pending so much of its time at most; and else the windows so much.
+constexpr Duration kSaveBusyEvery = std::chrono::minutes(1);
+constexpr Duration kSaveIdleEvery = std::chrono::minutes(10);
+
+}  // namespace
+
+alerting::EvaluatorOptions evaluator_options(const std::string& cluster, const NodeName& node,
+                                             const std::string& zone,
+                                             const std::map<std::string, std::string>& labels) {
+  alerting::EvaluatorOptions options;
+  options.own = {{"cluster", cluster}, {"node", node}};
+  if (!zone.empty()) options.own["zone"] = zone;
+  options.node_labels.edit() = labels;
+  options.whole_match = make_whole_match();
+  options.render = alerting::render_annotation;
+  return options;
+}
+
+PosixRules::PosixRules(const Config& config, const collector::HostFs& files, Recorded recorded)
+    : path_(config.data_dir + "/rules.state"),
+      files_(files),
+      options_(evaluator_options(config.cluster, config.node.name, config.node.zone,
+                                 config.node.labels)) {
+  options_.interval = config.history.interval;
+  options_.recorded = std::move(recorded);
+}
+
+bool PosixRules::set(const std::string& text) {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(wanted_, text) != text;
+}
+
+void PosixRules::load() {
+  std::string text;
+  if (!read_file(path_, alerting::kRulesFileBytesMax, text)) {
+    if (errno != ENOENT)
+      say(Level::Warning, "cannot read " + path_ + ": " + std::generic_category().message(errno));
+    return;
+  }
+  auto file = alerting::read_rules_file(text);
+  if (!file) return say(Level::Warning, path_ + ": " + file.error().text + "; rules begin anew");
+  evaluator_.emplace(options_, std::move(file->remembered));
+  if (!take(file->rules)) evaluator_.reset();
+}
+
+bool PosixRules::take(const std::string& text) {
+  text_ = text;
+  const auto document = read_alert_document(text, {.file = "the rules", .stored = true});
+  if (!document) {
+    say(Level::Error, "this node goes on with the rules that it had: " + document.error().text);
+    return false;
+  }
+  nodes_ = (*document)->nodes;
+  if (!evaluator_) evaluator_.emplace(options_);
+  evaluator_->configure(alerting::all_rules(nodes_));
+  certificates_due_ = save_due_ = {};
+  return true;
+}
+
+void PosixRules::prepare() {
+  if (!std::exchange(loaded_, true)) load();
+  std::unique_lock lock(mutex_);
+  if (wanted_.empty() || wanted_ == text_) return;
+  const std::string wanted = wanted_;
+  lock.unlock();
+  take(wanted);
+}
+
+bool PosixRules::reads_metrics() const {
+  return std::any_of(nodes_.rules.begin(), nodes_.rules.end(), [](const alerting::NodeRule& rule) {
+    return std::any_of(rule.conditions.begin(), rule.conditions.end(),
+                       [](const alerting::Condition& one) { return !one.of.metric.empty(); });
+  });
+}
+
+void PosixRules::add_certificates(WallTime at, Families& families) {
+  if (control_now() >= certificates_due_) {
+    certificates_due_ = control_now() + std::min(kCertificatesEvery, 6 * options_.interval);
+    certificates_.clear();
+    for (const std::string& pattern : nodes_.certificates) {
+      for (const std::string& path : collector::glob_paths(files_, pattern, kCertificatesMax)) {
+        // A pattern finds keys too, and not every node has every file: `missing: fire` says so.
+        const Result<std::string> text = files_.read(path);
+        const auto ends = text ? alerting::first_expiry(*text) : std::nullopt;
+        if (ends && certificates_.size() < kCertificatesMax) certificates_[path] = *ends;
+      }
+    }
+  }
+  if (certificates_.empty()) return;
+  auto family = std::find_if(families.begin(), families.end(),
+                             [](const Family& one) { return one.name == kCertificateFamily; });
+  if (family == families.end())
+    family = families.insert(family, {kCertificateFamily, "", MetricType::Gauge, {}});
+  for (const auto& [path, ends] : certificates_)
+    family->samples.push_back(certificate_sample(path, ends, at));
+}
+
+std::optional<PosixRules::Evaluated> PosixRules::evaluate(WallTime at,
+                                                          const collector::Measured& series,
+                                                          const Families& families) {
+  if (!evaluator_) return std::nullopt;
+  if (evaluator_->evaluate(at, series, families)) save_due_ = {};
+  std::size_t beyond = 0;
+  Evaluated found{evaluator_->firing(&beyond), evaluator_->due()};
+  if (!std::exchange(too_many_, beyond > 0) && beyond > 0) {
+    say(Level::Warning,
+        std::to_string(beyond) + " alerts of this node's rules are left out: a node has " +
+            std::to_string(kAlertsOfNodeMax) + " at most, and half as many by one rule");
+  }
+  return found;
+}
+
+void PosixRules::save(bool now) {
+  if (!evaluator_ || (!now && control_now() < save_due_)) return;
+  const alerting::Remembered& remembered = evaluator_->remembered();
+  const bool busy = std::any_of(remembered.progress.begin(), remembered.progress.end(),
+                                [](const auto& rule) { return !rule.second.empty(); });
+  save_due_ = control_now() + (busy ? kSaveBusyEvery : kSaveIdleEvery);
+  const bool saved = replace_file(path_, alerting::write_rules_file(text_, remembered));
+  const int reason = errno;
+  if (std::exchange(unsaved_, !saved) || saved) return;
+  say(Level::Warning, "cannot write " + path_ + ": " + std::generic_category().message(reason) +
+                          "; rules run on, and begin anew after a restart");
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,331 @@
+#include "alerting/dispatcher.h"
+
+#include <algorithm>
+
+#include "base/overloaded.h"
+
+namespace muster::alerting {
+namespace {
+
+constexpr Duration kWriteAgain = std::chrono::milliseconds(100);
+// Asking anew of every alert whether it is muted takes milliseconds when there are thousands.
+constexpr Duration kMuteEvery = std::chrono::milliseconds(100);
+
+// A master that has stood still for so long may have been replaced meanwhile.
+constexpr Duration kPauseMin = std::chrono::milliseconds(500);
+
+constexpr std::size_t kUnwrittenMax = 10'000;  // commands that wait for room on the disks
+
+}  // namespace
+
+Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state,
+                       std::uint32_t version, WallTime wall, Instant now)
+    : options_(std::move(options)),
+      self_(std::move(self)),
+      old_(version < kAlertingSince),
+      intake_(state),
+      pipeline_(options_),
+      muting_(state, options_.document, options_.whole_match, wall),
+      awaited_until_(now + kNodesAwaited) {
+  for (const auto& [name, node] : state.nodes) {
+    if (node.state == NodeState::Alive && node.info.history_keep > Duration{0})
+      awaited_.insert(name);
+  }
+  for (const auto& [id, alert] : state.alerts) pipeline_.restore(id, alert, wall, now);
+  followed_ = state.alerts;
+  if (!old_)
+    pipeline_.note_all(
+        [&](const std::string& id) { return state.alerts.at(id).source == AlertSource::Unsaid; });
+}
+
+// The last master was upgraded: all that is known here is written down in today's words.
+void Dispatcher::upgrade(const ClusterState& state) {
+  old_ = false;
+  followed_ = state.alerts;
+  std::vector<Alert> firing;
+  pipeline_.each_firing(
+      [&](const std::string& /*id*/, const Alert& alert) { firing.push_back(alert); });
+  intake_.adopt(state);
+  intake_.of_cluster(firing);
+  for (ChangeAlerts& change : intake_.take_changes()) outbox_.emplace_back(std::move(change));
+  pipeline_.note_all([](const std::string& /*id*/) { return true; });
+}
+
+void Dispatcher::configure(DeliveryOptions options) {
+  options_ = std::move(options);
+  pipeline_.configure(options_);
+  changed_ = true;
+  muting_stale_ = true;
+  beat_at_ = {};
+}
+
+void Dispatcher::of_cluster(std::vector<Alert> firing) {
+  cluster_ = std::move(firing);
+  evaluated_ = true;
+}
+
+void Dispatcher::of_node(const NodeName& node, const rpc::NodeAlerts& said) {
+  intake_.of_node(node, said);
+  if (said.whole) awaited_.erase(node);
+}
+
+void Dispatcher::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, WallTime wall,
+                             Instant now) {
+  pipeline_.on_delivery(id, outcome, wall, now);
+  if (forwarding_) forwarding_->on_delivery(id, outcome, now);
+}
+
+std::vector<std::uint64_t> Dispatcher::take_waiting() {
+  std::vector<std::uint64_t> flows = std::exchange(noted_, {});
+  if (writing_) flows.insert(flows.end(), writing_->flows.begin(), writing_->flows.end());
+  if (writing_) writing_->flows.clear();
+  flows.insert(flows.end(), noting_.begin(), noting_.end());
+  noting_.clear();
+  return flows;
+}
+
+void Dispatcher::go_on_unwritten(WallTime wall, Instant now) {
+  noted_ = take_waiting();
+  stepped_at_ = now;
+  write_at_ = now + kWriteAgain;
+  if (old_ || outbox_.size() >= kUnwrittenMax) return;
+  for (ChangeAlerts& change : intake_.take_changes()) {
+    for (const std::string& id : change.ended) {
+      pipeline_.end(id, wall, now);
+      if (forwarding_) forwarding_->end(id, wall, now);
+    }
+    for (AlertRecord& alert : change.firing) {
+      alert.source = change.source;
+      fire(fingerprint(alert.labels), alert_of(alert));
+      if (forwarding_) forwarding_->put(fingerprint(alert.labels), alert);
+    }
+    muting_stale_ = true;
+    outbox_.emplace_back(std::move(change));
+  }
+}
+
+void Dispatcher::on_written(bool written, Instant now) {
+  if (!writing_) return;
+  const Writing done = *std::exchange(writing_, std::nullopt);
+  failing_ = !written;
+  // A late answer says who was the coordinator then. Where writes are always slow, the next one
+  // has to do.
+  const bool slow = now - done.at > kPauseMin;
+  const bool stale = !std::exchange(slow_, slow) && slow && !old_ && !done.flows.empty();
+  std::vector<std::uint64_t>& flows = written && !stale ? noted_ : noting_;
+  flows.insert(flows.end(), done.flows.begin(), done.flows.end());
+  if (!written) {
+    write_at_ = now + kWriteAgain;
+    return;
+  }
+  const auto behind = outbox_.begin() + static_cast<std::ptrdiff_t>(done.commands);
+  for (auto one = outbox_.begin(); one != behind; ++one) {
+    if (const auto* change = std::get_if<ChangeAlerts>(&*one))
+      ended_.insert(ended_.end(), change->ended.begin(), change->ended.end());
+  }
+  outbox_.erase(outbox_.begin(), behind);
+  if (stale) outbox_.emplace_back(ChangeAlerts{});
+  written_ = true;
+}
+
+// What was written before a pause says nothing of who is the coordinator now.
+void Dispatcher::note_again() {
+  noting_ = take_waiting();
+  if (!noting_.empty() && !old_) outbox_.emplace_back(ChangeAlerts{});
+}
+
+bool Dispatcher::is_muted(const Alert& alert) const {
+  return muting_.of(alert).any() ||
+         (awaited_until_ != kNever && muting_.may_be_inhibited(alert.labels));
+}
+
+void Dispatcher::fire(const std::string& id, Alert alert) {
+  alert.muted = is_muted(alert);
+  pipeline_.put(id, alert);
+}
+
+void Dispatcher::over(const std::string& id, const Labels& labels, WallTime at, Instant now) {
+  pipeline_.end(id, at, now);
+  if (forwarding_) forwarding_->end(id, at, now);
+  muting_stale_ = muting_stale_ || muting_.may_inhibit(labels);
+}
+
+void Dispatcher::follow(const ClusterState& state, WallTime wall, Instant now) {
+  state.alerts.changes_since(followed_, [&](const auto* was, const auto* is) {
+    const bool fired = was != nullptr && !was->second.over;
+    if (is == nullptr || is->second.over) {
+      if (fired)
+        over(was->first, was->second.labels, is != nullptr ? is->second.ends_at : wall, now);
+      if (is != nullptr && !pipeline_.tracks(is->first)) intake_.forget(is->first);
+      return;
+    }
+    const auto& [id, alert] = *is;
+    if (alert.source == AlertSource::Outside) expires_ = std::min(expires_, alert.ends_at);
+    if (forwarding_) forwarding_->put(id, alert);
+    const bool anew = fired && was->second.starts_at != alert.starts_at;
+    if (anew) pipeline_.end(id, alert.starts_at, now);
+    if (fired && !anew && alert_of(was->second) == alert_of(alert))
+      return;  // who was told, or till when
+    muting_stale_ = muting_stale_ || (!fired && muting_.may_inhibit(alert.labels));
+    fire(id, alert_of(alert));
+  });
+  followed_ = state.alerts;
+  // What the pipeline had before the state may have come and gone there within one write.
+  for (const std::string& id : std::exchange(ended_, {})) {
+    if (state.alerts.contains(id) || !pipeline_.tracks(id)) continue;
+    pipeline_.end(id, wall, now);
+    if (forwarding_) forwarding_->end(id, wall, now);
+    muting_stale_ = true;
+  }
+}
+
+void Dispatcher::follow_cluster(WallTime wall, Instant now) {
+  if (!cluster_) return;
+  const std::vector<Alert> firing = *std::exchange(cluster_, std::nullopt);
+  if (!old_) return intake_.of_cluster(firing);
+  std::set<std::string> ended;
+  pipeline_.each_firing([&](const std::string& id, const Alert& /*alert*/) { ended.insert(id); });
+  for (const Alert& alert : firing) {
+    const std::string id = fingerprint(alert.labels);
+    ended.erase(id);
+    fire(id, alert);
+  }
+  for (const std::string& id : ended) pipeline_.end(id, wall, now);
+}
+
+void Dispatcher::expire(WallTime wall) {
+  if (wall < expires_) return;
+  expires_ = WallTime::max();
+  for (const auto& [id, alert] : followed_) {
+    if (alert.source != AlertSource::Outside || alert.over) continue;
+    if (alert.ends_at <= wall) intake_.expired(id);
+    expires_ = std::min(expires_, std::max(alert.ends_at, wall + std::chrono::seconds(1)));
+  }
+}
+
+void Dispatcher::await_nodes(const ClusterState& state, Instant now) {
+  if (awaited_until_ == kNever) return;
+  // One at a time: this runs after every event.
+  while (!awaited_.empty()) {
+    const auto node = state.nodes.find(*awaited_.begin());
+    if (node != state.nodes.end() && node->second.state == NodeState::Alive) break;
+    awaited_.erase(awaited_.begin());
+  }
+  const bool kept = !intake_.has_changes() && outbox_.empty();
+  if (now < awaited_until_ && !old_ && !(awaited_.empty() && kept)) return;
+  awaited_.clear();
+  awaited_until_ = kNever;
+  muting_stale_ = true;
+}
+
+void Dispatcher::mute_anew(const ClusterState& state, WallTime wall, Instant now) {
+  muting_ = Muting(state, options_.document, options_.whole_match, wall);
+  pipeline_.each_firing(
+      [&](const std::string& id, const Alert& alert) { muting_.add_firing(id, alert.labels); });
+  pipeline_.mute([&](const Alert& alert) { return is_muted(alert); });
+  muting_stale_ = false;
+  muted_at_ = now;
+}
+
+void Dispatcher::write_in_old_words(const std::string& id) {
+  if (auto record = pipeline_.in_old_words(id)) {
+    outbox_.emplace_back(AlertFiring{id, std::move(*record)});
+  }
+}
+
+void Dispatcher::drain(const ClusterState& state) {
+  for (PipelineEffect& effect : pipeline_.take_effects()) {
+    std::visit(Overloaded{
+                   [&](Deliver& order) { deliveries_.push_back(std::move(order)); },
+                   [&](Note& note) {
+                     if (note.what == Telling::Begins) noting_.push_back(note.flow);
+                     const bool repeats = note.what == Telling::Begins && note.fingerprints.empty();
+                     const std::size_t written = writing_ ? writing_->commands : 0;
+                     if (repeats && outbox_.size() > written)
+                       return;  // any command shows who leads
+                     if (!old_) return void(outbox_.emplace_back(std::move(note)));
+                     for (const std::string& id : note.fingerprints) write_in_old_words(id);
+                   },
+                   [&](Forgotten& one) {
+                     if (!old_ && state.alerts.contains(one.fingerprint))
+                       intake_.forget(one.fingerprint);
+                     if (old_) outbox_.emplace_back(AlertResolved{std::move(one.fingerprint)});
+                   },
+               },
+               effect);
+  }
+  if (outbox_.empty()) noted_.insert(noted_.end(), noting_.begin(), noting_.end());
+  if (outbox_.empty()) noting_.clear();
+}
+
+// The dead man's switch: it is called only when all that an alert rests on has worked.
+void Dispatcher::beat(const ClusterState& state, Instant now) {
+  const std::optional<Integration>& heartbeat = options_.document->heartbeat;
+  beat_due_ = heartbeat && !old_ && now >= beat_at_;
+  if (!beat_due_ || !heartbeat) return;
+  if (!written_ && !std::exchange(write_asked_, true)) outbox_.emplace_back(ChangeAlerts{});
+  const auto own = state.nodes.find(self_);
+  const bool runs_rules = own != state.nodes.end() && own->second.info.history_keep > Duration{0};
+  if (!written_ || (runs_rules && !own_evaluated_)) return;
+  deliveries_.push_back(options_.order(*heartbeat, {}));
+  written_ = write_asked_ = own_evaluated_ = beat_due_ = false;
+  beat_at_ = now + options_.document->heartbeat_interval;
+}
+
+void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime wall,
+                      Instant now) {
+  if (!evaluated_) return;
+  if (now - std::exchange(stepped_at_, now) > kPauseMin) note_again();
+  if (old_ && version >= kAlertingSince && outbox_.empty()) upgrade(state);
+  if (std::exchange(changed_, false)) {
+    forwarding_.reset();
+    if (!options_.document->alertmanagers.empty()) forwarding_.emplace(options_, now);
+    for (const auto& [id, alert] : followed_) {
+      if (forwarding_) forwarding_->put(id, alert);
+      if (forwarding_ && alert.over) forwarding_->end(id, alert.ends_at, now);
+    }
+  }
+  follow_cluster(wall, now);
+  if (!old_) {
+    intake_.follow_nodes(state);
+    follow(state, wall, now);
+    expire(wall);
+  }
+  await_nodes(state, now);
+  muting_stale_ = muting_stale_ || !muting_.holds_for(state, wall);
+  do {
+    const bool sends = !noted_.empty();
+    if (muting_stale_ && (sends || now >= muted_at_ + kMuteEvery)) mute_anew(state, wall, now);
+    for (const std::uint64_t flow : std::exchange(noted_, {})) pipeline_.on_noted(flow, wall, now);
+    pipeline_.tick(wall, now);
+    drain(state);
+  } while (!noted_.empty());
+  if (forwarding_ && now >= forwarding_->deadline()) {
+    for (Deliver& order : forwarding_->tick(wall, now)) deliveries_.push_back(std::move(order));
+  }
+  beat(state, now);
+}
+
+std::vector<CommandBody> Dispatcher::take_commands(Instant now) {
+  if (writing_ || now < write_at_) return {};
+  // Behind the notes: a note is about what fired when it was made. Not while nothing can be
+  // written.
+  if (!old_ && intake_.has_changes() && !failing_) {
+    for (ChangeAlerts& change : intake_.take_changes()) outbox_.emplace_back(std::move(change));
+  }
+  if (outbox_.empty()) return {};
+  writing_ = Writing{outbox_.size(), std::exchange(noting_, {}), now};
+  return {outbox_.begin(), outbox_.end()};
+}
+
+Instant Dispatcher::deadline() const {
+  if (!evaluated_) return kNever;
+  Instant next = std::min(pipeline_.deadline(), awaited_until_);
+  if (muting_stale_) next = std::min(next, muted_at_ + kMuteEvery);
+  if (forwarding_) next = std::min(next, forwarding_->deadline());
+  if (options_.document->heartbeat && !old_ && !beat_due_) next = std::min(next, beat_at_);
+  if (!writing_ && !outbox_.empty()) next = std::min(next, write_at_);
+  return next;
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,128 @@
+// What does the document for alerts say?
+//
+// Plain values: routes, receivers and all else of docs/ALERTING.md, checked and with every default
+// filled in. agent/config/yaml_alerts.h reads it; whoever has one shares it and never changes it.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "alerting/matchers.h"
+#include "alerting/node_rule.h"
+#include "alerting/time_intervals.h"
+#include "base/error.h"
+#include "base/time.h"
+
+namespace muster::alerting {
+
+struct Secret {
+  std::string text{};
+  std::string file{};  // on the master, read for each notification; empty: it is `text`
+  [[nodiscard]] bool given() const { return !text.empty() || !file.empty(); }
+};
+
+enum class Channel {
+  Webhook,
+  Email,
+  Slack,
+  Teams,
+  PagerDuty,
+  Telegram,
+  Ntfy,
+  Alertmanager,
+  Heartbeat
+};
+
+// One way to a receiver: an item of webhook_configs, email_configs, ...
+struct Integration {
+  Channel channel = Channel::Webhook;
+  std::string receiver{};
+  std::string name{};  // "ops/webhook[0]": unique, and the same for as long as it keeps its place
+  Secret url{};        // Email: its smarthost, host:port
+  bool send_resolved = true;
+  Secret key{};  // Webhook: for signatures; PagerDuty: the routing key; Telegram: the bot's token
+  std::vector<std::pair<std::string, std::string>> headers{};  // secrets, too
+  std::string username{};  // with `password`: HTTP's Basic, or SMTP's AUTH
+  Secret password{};
+  std::string scheme = "Bearer";  // with `credentials`: the header Authorization
+  Secret credentials{};
+  std::string ca_file{};
+  std::string certificate_file{};
+  std::string key_file{};
+  bool verify_tls = true;
+  bool require_tls = true;  // Email
+  bool follow_redirects = true;
+  Duration timeout = std::chrono::seconds(10);
+  std::size_t max_alerts = 0;     // Webhook; 0: all
+  std::string payload{};          // Webhook: JSON whose texts are templates; empty: none
+  std::vector<std::string> to{};  // Email: addresses
+  std::map<std::string, std::string> texts{};  // by their keys in the document; most are templates
+  std::map<std::string, std::string> details{};  // PagerDuty's details, Email's headers: templates
+};
+
+struct Receiver {
+  std::string name;
+  std::vector<Integration> integrations{};  // none: nobody is told
+};
+
+struct Escalation {
+  Duration after{};          // the first attempt at telling the route's receiver
+  std::size_t receiver = 0;  // in Document::receivers
+};
+
+struct Route {
+  std::string key = "{}";  // Alertmanager's: the matchers from the root down to it
+  std::size_t twins = 0;   // routes before it with this key and this receiver
+  Matchers matchers{};
+  std::vector<std::size_t> receivers{};  // in Document::receivers; several only by muster.yaml
+  std::vector<std::string> group_by{"alertname"};
+  bool group_by_all = false;
+  Duration group_wait = std::chrono::milliseconds(500);  // for more of the group to come along
+  Duration group_interval = std::chrono::seconds(5);     // between two news of one group
+  Duration repeat_interval = std::chrono::hours(4);      // between reminders of what still fires
+  std::vector<Escalation> escalate{};
+  bool continues = false;                  // its later siblings are asked as well
+  std::vector<std::string> mute_during{};  // names in Document::time_intervals
+  std::vector<std::string> active_during{};
+  std::vector<Route> routes{};
+};
+
+struct InhibitRule {
+  Matchers source;
+  Matchers target;
+  std::vector<std::string> equal;
+};
+
+struct Document {
+  Route route;
+  std::vector<Receiver> receivers;
+  std::vector<InhibitRule> inhibit_rules;
+  std::map<std::string, TimeIntervals> time_intervals;
+  std::optional<Integration> heartbeat;
+  Duration heartbeat_interval = std::chrono::minutes(1);
+  std::vector<Integration> alertmanagers;
+  Duration resolve_timeout = std::chrono::minutes(5);
+  NodeRules nodes;
+  std::string for_nodes = "{}";       // `nodes` as a document of its own, without a secret
+  std::string shown = "{}";           // all as it was written, as JSON, without a secret
+  std::vector<std::string> warnings;  // what this machine lacks for it
+};
+
+struct Reading {                // of a document
+  std::string file = "alerts";  // what problems begin with
+  Duration over_max = std::chrono::hours(24 * 31);
+  bool stored = false;  // it was taken before: what this machine lacks is no reason to refuse it
+};
+// InvalidArgument: every problem, each on a line with its place. From outside, as cores know no
+// YAML.
+using ReadDocument =
+    std::function<Result<std::shared_ptr<const Document>>(std::string_view text, const Reading&)>;
+
+}  // namespace muster::alerting

@@ -1,0 +1,90 @@
+#include "alerting/forwarding.h"
+
+#include <algorithm>
+
+namespace muster::alerting {
+namespace {
+
+constexpr auto kAgainEvery = std::chrono::minutes(1);
+constexpr auto kEndsAhead = 4 * kAgainEvery;
+constexpr auto kEndKeptFor = std::chrono::minutes(15);
+constexpr std::size_t kAtOnce = 500;
+
+}  // namespace
+
+Forwarding::Forwarding(DeliveryOptions options, Instant now)
+    : options_(std::move(options)),
+      targets_(options_.document->alertmanagers.size()),
+      again_at_(now + kAgainEvery) {}
+
+void Forwarding::changed(const std::string& id) {
+  for (Target& target : targets_) target.unsent.insert(id);
+}
+
+void Forwarding::put(const std::string& id, const AlertRecord& alert) {
+  const auto [at, fresh] = alerts_.try_emplace(id);
+  Entry& entry = at->second;
+  if (fresh || entry.forget_at != kNever || entry.alert.annotations != alert.annotations)
+    changed(id);
+  entry = {alert_of(alert), alert.ends_at};
+}
+
+void Forwarding::end(const std::string& id, WallTime at, Instant now) {
+  const auto found = alerts_.find(id);
+  if (found == alerts_.end() || found->second.forget_at != kNever) return;
+  found->second.ends_at = std::max(at, found->second.alert.starts_at);
+  found->second.forget_at = now + kEndKeptFor;
+  changed(id);
+}
+
+void Forwarding::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, Instant now) {
+  for (Target& target : targets_) {
+    if (target.delivery != id || id == 0) continue;
+    const bool done = succeeded(outcome.status) || is_final(outcome.status);
+    if (!done) target.unsent.insert(target.sent.begin(), target.sent.end());
+    target.not_before = done ? now : now + options_.back_off(target.failures, outcome);
+    target.failures = done ? 0 : target.failures + 1;
+    target.sent.clear();
+    target.delivery = 0;
+  }
+}
+
+std::vector<Deliver> Forwarding::tick(WallTime wall, Instant now) {
+  if (now >= again_at_) {
+    again_at_ = now + kAgainEvery;
+    std::erase_if(alerts_, [&](const auto& entry) { return entry.second.forget_at <= now; });
+    for (const auto& [id, entry] : alerts_) changed(id);
+  }
+  std::vector<Deliver> orders;
+  for (std::size_t i = 0; i < targets_.size(); ++i) {
+    Target& target = targets_[i];
+    if (now >= target.not_before) on_delivery(target.delivery, {}, now);
+    if (now < target.not_before) continue;
+    Notification notification;
+    while (!target.unsent.empty() && target.sent.size() < kAtOnce) {
+      const auto found = alerts_.find(target.unsent.extract(target.unsent.begin()).value());
+      if (found == alerts_.end()) continue;
+      const Entry& entry = found->second;
+      // Never beyond the end that it came with: an Alertmanager may be this cluster itself.
+      const WallTime ends_at = entry.ends_at != WallTime{} ? entry.ends_at : wall + kEndsAhead;
+      notification.alerts.push_back(
+          {entry.alert, found->first, entry.forget_at == kNever, ends_at});
+      target.sent.push_back(found->first);
+    }
+    if (target.sent.empty()) continue;
+    const Integration& to = options_.document->alertmanagers[i];
+    target.delivery = orders.emplace_back(options_.order(to, std::move(notification))).id;
+    target.not_before = now + to.timeout + options_.patience;
+  }
+  return orders;
+}
+
+Instant Forwarding::deadline() const {
+  Instant next = again_at_;
+  for (const Target& target : targets_) {
+    if (target.delivery != 0 || !target.unsent.empty()) next = std::min(next, target.not_before);
+  }
+  return next;
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,125 @@
+#include "alerting/intake.h"
+
+#include <utility>
+
+namespace muster::alerting {
+namespace {
+
+constexpr std::size_t kBytesAtOnce = std::size_t{1} << 20;
+
+AlertSource source_of(const NodeName& owner) {
+  return owner.empty() ? AlertSource::Cluster : AlertSource::Node;
+}
+
+std::size_t bytes_of(const AlertRecord& alert) {
+  std::size_t bytes = 0;
+  for (const Labels* texts : {&alert.labels, &alert.annotations}) {
+    for (const auto& [name, value] : *texts) bytes += name.size() + value.size();
+  }
+  return bytes;
+}
+
+}  // namespace
+
+void Intake::adopt(const ClusterState& state) {
+  nodes_ = state.nodes;
+  owned_.erase("");
+  for (const auto& [id, alert] : state.alerts) {
+    if (alert.over || alert.source == AlertSource::Outside) continue;
+    const NodeName owner(alert.source == AlertSource::Node ? text_in(alert.labels, "node") : "");
+    owned_[owner].emplace(id, alert.annotations);
+    const auto node = nodes_.find(owner);
+    const bool runs_rules =
+        node != nodes_.end() && node->second.info.state_version >= kAlertingSince;
+    if (!owner.empty() && !runs_rules) end(owner, id);
+  }
+}
+
+void Intake::end(const NodeName& owner, const std::string& id) {
+  if (owned_[owner].erase(id) != 0) changes_[id] = {source_of(owner), std::nullopt};
+}
+
+void Intake::take(const NodeName& owner, const std::vector<AlertRecord>& firing, bool whole) {
+  Owned& owned = owned_[owner];
+  std::map<std::string, const AlertRecord*> said;
+  for (const AlertRecord& alert : firing) {
+    const bool good =
+        owner.empty() || (check_alert(alert) && text_in(alert.labels, "node") == owner);
+    if (good) said.emplace(fingerprint(alert.labels), &alert);
+  }
+  for (auto at = owned.begin(); whole && at != owned.end();) {
+    const std::string id = (at++)->first;
+    if (!said.contains(id)) end(owner, id);
+  }
+  for (const auto& [id, alert] : said) {
+    const auto known = owned.find(id);
+    if (known != owned.end() && known->second == alert->annotations) continue;
+    if (known == owned.end() && !owner.empty() && owned.size() >= kAlertsOfNodeMax) continue;
+    // What a node says of the cluster's own alerts counts for nothing.
+    if (!owner.empty() && owned_[""].contains(id)) continue;
+    owned[id] = alert->annotations;
+    changes_[id] = {source_of(owner),
+                    AlertRecord{alert->labels, alert->annotations, alert->starts_at}};
+  }
+  if (owned.empty()) owned_.erase(owner);
+}
+
+void Intake::of_cluster(const std::vector<Alert>& firing) {
+  std::vector<AlertRecord> records;
+  records.reserve(firing.size());
+  for (const Alert& alert : firing) records.push_back(record_of(alert));
+  take("", records, true);
+}
+
+void Intake::of_node(const NodeName& node, const rpc::NodeAlerts& said) {
+  for (const std::string& id : said.ended) end(node, id);
+  take(node, said.firing, said.whole);
+}
+
+void Intake::follow_nodes(const ClusterState& state) {
+  state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
+    if (is == nullptr || is->second.info.state_version < kAlertingSince) {
+      take((is != nullptr ? is : was)->first, {}, true);
+    }
+  });
+  nodes_ = state.nodes;
+}
+
+std::vector<ChangeAlerts> Intake::take_changes() {
+  std::map<AlertSource, ChangeAlerts> by_source;
+  const auto next = [](std::set<std::string>& ids) {
+    return std::move(ids.extract(ids.begin()).value());
+  };
+  for (std::size_t count = 0; !expired_.empty() && count < kAlertsKeptMax; ++count) {
+    by_source[AlertSource::Outside].ended.push_back(next(expired_));
+  }
+  for (std::size_t count = 0; !forgotten_.empty() && count < kAlertsKeptMax; ++count) {
+    by_source[AlertSource::Cluster].forgotten.push_back(next(forgotten_));
+  }
+  std::size_t bytes = 0;
+  for (std::size_t count = 0; !changes_.empty() && count < kAlertsAtOnceMax && bytes < kBytesAtOnce;
+       ++count) {
+    auto change = changes_.extract(changes_.begin());
+    ChangeAlerts& command = by_source[change.mapped().source];
+    if (std::optional<AlertRecord>& firing = change.mapped().firing) {
+      bytes += bytes_of(*firing);
+      command.firing.push_back(std::move(*firing));
+    } else {
+      command.ended.push_back(std::move(change.key()));
+    }
+  }
+  std::vector<ChangeAlerts> commands;
+  for (auto& [source, command] : by_source) {
+    command.source = source;
+    commands.push_back(std::move(command));
+  }
+  return commands;
+}
+
+Reading reading_for(const ClusterState& state) {
+  Duration longest{0};
+  for (const auto& [name, node] : state.nodes) longest = std::max(longest, node.info.history_keep);
+  return longest > Duration{0} ? Reading{.over_max = longest} : Reading{};
+}
+
+}  // namespace muster::alerting

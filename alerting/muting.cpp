@@ -1,0 +1,124 @@
+#include "alerting/muting.h"
+
+#include <algorithm>
+
+#include "alerting/rules.h"
+#include "alerting/silences.h"
+
+namespace muster::alerting {
+namespace {
+
+std::string values_of(const std::vector<std::string>& names, const Labels& labels) {
+  std::string values;
+  for (const std::string& name : names) values.append(text_in(labels, name)).append(1, '\xff');
+  return values;
+}
+
+}  // namespace
+
+Muting::Muting(const ClusterState& state, std::shared_ptr<const Document> document,
+               WholeMatch whole_match, WallTime now)
+    : document_(std::move(document)),
+      whole_match_(std::move(whole_match)),
+      from_(now),
+      sources_(document_->inhibit_rules.size()) {
+  state_.nodes = state.nodes;
+  state_.brake = state.brake;
+  state_.silences = state.silences;
+  for (const auto& [id, silence] : state.silences) {
+    if (now >= silence.ends) continue;
+    until_ = std::min(until_, now < silence.starts ? silence.starts : silence.ends);
+    if (now < silence.starts) continue;
+    // The last: people write the name of the alert first, and what sets this silence apart then.
+    const auto exact =
+        std::find_if(silence.matchers.rbegin(), silence.matchers.rend(),
+                     [](const Matcher& one) { return one.kind == MatchKind::Equal; });
+    if (exact == silence.matchers.rend()) {
+      silences_[""].emplace("", id);
+    } else {
+      silences_[exact->label].emplace(exact->value, id);
+    }
+  }
+}
+
+void Muting::add_firing(const std::string& id, const Labels& labels) {
+  for (std::size_t i = 0; i < sources_.size(); ++i) {
+    const InhibitRule& rule = document_->inhibit_rules[i];
+    if (!matches(rule.source, labels, whole_match_)) continue;
+    Sources& sources = sources_[i][values_of(rule.equal, labels)];
+    if (sources.any.empty()) sources.any = id;
+    if (sources.one_side.empty() && !matches(rule.target, labels, whole_match_))
+      sources.one_side = id;
+  }
+}
+
+void Muting::add_silences(const Labels& labels, Muted& muted) const {
+  for (const auto& [label, by_value] : silences_) {
+    const auto [begin, end] = by_value.equal_range(std::string(text_in(labels, label)));
+    for (auto one = begin; one != end; ++one) {
+      if (matches(state_.silences.at(one->second), labels, whole_match_)) {
+        muted.silenced_by.push_back(one->second);
+      }
+    }
+  }
+  std::sort(muted.silenced_by.begin(), muted.silenced_by.end());
+}
+
+Muted Muting::of(const Alert& alert) const {
+  Muted muted;
+  add_silences(alert.labels, muted);
+  if (const std::string_view why = muted_by(state_, alert.labels); !why.empty()) {
+    muted.silenced_by.emplace_back(why);
+  }
+  if (alert.source == AlertSource::Node) {
+    const auto node = state_.nodes.find(text_in(alert.labels, "node"));
+    if (node != state_.nodes.end() && node->second.state != NodeState::Alive) {
+      const std::string cluster(text_in(alert.labels, "cluster"));
+      const bool failed = node->second.state == NodeState::Failed;
+      muted.inhibited_by.push_back(
+          failed ? fingerprint(node_failed_labels(cluster, node->second.info)) : "node-left");
+    }
+  }
+  for (std::size_t i = 0; i < sources_.size(); ++i) {
+    const InhibitRule& rule = document_->inhibit_rules[i];
+    if (sources_[i].empty() || !matches(rule.target, alert.labels, whole_match_)) continue;
+    const auto found = sources_[i].find(values_of(rule.equal, alert.labels));
+    if (found == sources_[i].end()) continue;
+    const bool both_sides = matches(rule.source, alert.labels, whole_match_);
+    const std::string& source = both_sides ? found->second.one_side : found->second.any;
+    if (!source.empty()) muted.inhibited_by.push_back(source);
+  }
+  return muted;
+}
+
+bool Muting::may_inhibit(const Labels& labels) const {
+  const std::vector<InhibitRule>& rules = document_->inhibit_rules;
+  return std::any_of(rules.begin(), rules.end(), [&](const InhibitRule& rule) {
+    return matches(rule.source, labels, whole_match_);
+  });
+}
+
+bool Muting::may_be_inhibited(const Labels& labels) const {
+  const std::vector<InhibitRule>& rules = document_->inhibit_rules;
+  return std::any_of(rules.begin(), rules.end(), [&](const InhibitRule& rule) {
+    return matches(rule.target, labels, whole_match_);
+  });
+}
+
+bool Muting::holds_for(const ClusterState& state, WallTime now) {
+  bool same = now < until_ && now + std::chrono::seconds(1) >= from_ &&
+              state.brake == state_.brake && state.silences == state_.silences;
+  state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
+    const NodeRecord usual;
+    const NodeRecord& before = was != nullptr ? was->second : usual;
+    const NodeRecord& after = is != nullptr ? is->second : usual;
+    same = same && before.state == after.state && before.maintenance == after.maintenance;
+  });
+  if (same) {
+    state_.nodes = state.nodes;
+    state_.silences = state.silences;
+  }
+  return same;
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,192 @@
+#include "alerting/node/builtin_rules.h"
+
+#include <utility>
+
+namespace muster::alerting {
+namespace {
+
+using namespace std::chrono_literals;
+using Rules = std::vector<NodeRule>;
+
+Measure series(const char* name, Take take = Take::Last, Duration over = {}) {
+  return {.series = name, .take = take, .over = over};
+}
+Measure metric(const char* name, Take take = Take::Last, Duration over = {}, Duration ahead = {}) {
+  return {.metric = name, .take = take, .over = over, .ahead = ahead};
+}
+Measure where(Measure measure, const char* label, const char* value) {
+  measure.matchers.push_back({label, MatchKind::Equal, value});
+  return measure;
+}
+Condition above(Measure of, double threshold, std::optional<Measure> per = {}) {
+  return {.of = std::move(of), .above = threshold, .per = std::move(per)};
+}
+Condition below(Measure of, double threshold, std::optional<Measure> per = {}) {
+  return {.of = std::move(of), .below = threshold, .per = std::move(per)};
+}
+Condition exceeds(Measure of, Measure less, double by) {
+  return {.of = std::move(of), .above = by, .less = std::move(less)};
+}
+
+struct Words {
+  const char* unit;
+  const char* summary;
+  const char* description;
+};
+void add(Rules& rules, const char* name, const char* severity, Duration pending_for,
+         std::vector<Condition> conditions, Words words) {
+  // What has been gone for as long as Prometheus looks back is gone: a mount, a unit, a link.
+  rules.push_back({.alert = name,
+                   .conditions = std::move(conditions),
+                   .pending_for = pending_for,
+                   .labels = {{"severity", severity}},
+                   .annotations = {{"summary", words.summary}, {"description", words.description}},
+                   .unit = words.unit,
+                   .missing_max = 5min});
+}
+
+void add_load(Rules& rules) {
+  add(rules, "NodeCPUHighUsage", "info", 15min,
+      {exceeds(series("cpu_busy", Take::Mean, 5min), series("cpu_steal", Take::Mean, 5min), 0.9)},
+      {"ratio", "{{node}} has used {{value}} of its CPUs for 15 minutes",
+       "Nothing is wrong yet; latencies of what runs there suffer first."});
+  add(rules, "NodeSystemSaturation", "warning", 15min,
+      {above(metric("node_load1"), 2,
+             where(metric("node_cpu_seconds_total", Take::Count), "mode", "idle"))},
+      {"", "{{node}} has a load of {{value}} for each CPU",
+       "Tasks wait for a CPU, or hang in the kernel (state D), for example on a disk or on NFS."});
+  add(rules, "NodeMemoryHighUtilization", "warning", 15min, {above(series("memory_used"), 0.9)},
+      {"ratio", "{{node}} has used {{value}} of its memory for 15 minutes",
+       "When nothing is available any more, the kernel kills."});
+  add(rules, "NodeMemoryMajorPagesFaults", "warning", 15min,
+      {above(metric("node_vmstat_pgmajfault", Take::Rate, 5min), 500)},
+      {"", "{{node}} reads {{value}} pages a second back from its disk",
+       "Its memory is too small for what runs there."});
+  add(rules, "NodeMemoryPressure", "warning", 10min,
+      {above(metric("node_pressure_memory_stalled_seconds_total", Take::Rate, 5min), 0.1)},
+      {"ratio", "{{node}} stands still {{value}} of the time for want of memory",
+       "Pressure stall information of the kernel; every task waited at once."});
+  add(rules, "NodeOOMKill", "warning", 0min,
+      {above(metric("node_vmstat_oom_kill", Take::Increase, 10min), 0)},
+      {"", "The kernel of {{node}} killed for want of memory",
+       "Its log says whom (`journalctl -k`)."});
+  add(rules, "NodeDiskIOSaturation", "warning", 30min,
+      {above(series("disk_queue:*", Take::Mean, 5min), 10)},
+      {"", "{{device}} of {{node}} has {{value}} requests waiting",
+       "The mean of the last minutes, for half an hour."});
+  add(rules, "NodeFileDescriptorLimit", "warning", 15min,
+      {above(metric("node_filefd_allocated"), 0.8, metric("node_filefd_maximum"))},
+      {"ratio", "{{node}} has used {{value}} of the kernel's file descriptors",
+       "When there are none left, nothing opens a file or a connection (fs.file-max)."});
+}
+
+void add_filesystems(Rules& rules) {
+  constexpr const char* kSpace = "node_filesystem_avail_bytes";
+  constexpr const char* kFiles = "node_filesystem_files_free";
+  const auto left = [](const char* what, double share, Duration ahead = {}) {
+    const char* all =
+        what == std::string_view(kSpace) ? "node_filesystem_size_bytes" : "node_filesystem_files";
+    std::vector<Condition> conditions{below(metric(what), share, metric(all)),
+                                      below(metric("node_filesystem_readonly"), 1)};
+    if (ahead > Duration{0}) conditions.push_back(below(metric(what, Take::Trend, 6h, ahead), 0));
+    return conditions;
+  };
+  constexpr const char* kGoesOn = "{{value}} are left, and that is how the last six hours go on.";
+  constexpr const char* kLeft = "{{mountpoint}} of {{node}} has {{value}} left";
+  add(rules, "NodeFilesystemSpaceFillingUp", "warning", 1h, left(kSpace, 0.4, 24h),
+      {"ratio", "{{mountpoint}} of {{node}} will be full within a day", kGoesOn});
+  add(rules, "NodeFilesystemSpaceFillingUp", "critical", 15min, left(kSpace, 0.15, 4h),
+      {"ratio", "{{mountpoint}} of {{node}} will be full within four hours", kGoesOn});
+  add(rules, "NodeFilesystemAlmostOutOfSpace", "warning", 30min, left(kSpace, 0.05),
+      {"ratio", kLeft, "It is {{device}} ({{fstype}})."});
+  add(rules, "NodeFilesystemAlmostOutOfSpace", "critical", 5min, left(kSpace, 0.03),
+      {"ratio", kLeft, "It is {{device}} ({{fstype}}). A master that cannot write steps back."});
+  add(rules, "NodeFilesystemFilesFillingUp", "warning", 1h, left(kFiles, 0.4, 24h),
+      {"ratio", "{{mountpoint}} of {{node}} will have no inode left within a day", kGoesOn});
+  add(rules, "NodeFilesystemAlmostOutOfFiles", "critical", 15min, left(kFiles, 0.03),
+      {"ratio", "{{mountpoint}} of {{node}} has {{value}} of its inodes left",
+       "It is {{device}} ({{fstype}}); no file can be made without one."});
+  add(rules, "NodeFilesystemDeviceError", "warning", 15min,
+      {above(metric("node_filesystem_device_error"), 0)},
+      {"", "{{mountpoint}} of {{node}} does not answer",
+       "It is {{device}} ({{fstype}}); a server of NFS that is gone, for example."});
+}
+
+void add_network(Rules& rules) {
+  const auto broken = [](const char* errors, const char* packets) {
+    return above(metric(errors, Take::Rate, 5min), 0.01, metric(packets, Take::Rate, 5min));
+  };
+  constexpr const char* kCable = "A cable, a plug, or the port at the other end.";
+  add(rules, "NodeNetworkReceiveErrs", "warning", 30min,
+      {broken("node_network_receive_errs_total", "node_network_receive_packets_total")},
+      {"ratio", "{{device}} of {{node}} receives {{value}} broken packets", kCable});
+  add(rules, "NodeNetworkTransmitErrs", "warning", 30min,
+      {broken("node_network_transmit_errs_total", "node_network_transmit_packets_total")},
+      {"ratio", "{{device}} of {{node}} fails to send {{value}} of its packets", kCable});
+  add(rules, "NodeBondingDegraded", "warning", 5min,
+      {exceeds(metric("node_bonding_slaves"), metric("node_bonding_active"), 0)},
+      {"", "The bond {{master}} of {{node}} lacks links",
+       "The next one that fails may cut the node off."});
+  add(rules, "NodeHighNumberConntrackEntriesUsed", "warning", 5min,
+      {above(metric("node_nf_conntrack_entries"), 0.75, metric("node_nf_conntrack_entries_limit"))},
+      {"ratio", "{{node}} has used {{value}} of its table of connections",
+       "When it is full, packets of new connections are dropped "
+       "(net.netfilter.nf_conntrack_max)."});
+}
+
+void add_others(Rules& rules) {
+  const Measure offset = metric("node_timex_offset_seconds");
+  const Measure drift = metric("node_timex_offset_seconds", Take::Slope, 5min);
+  constexpr double kNextToNothing = 1e-12;  // PromQL has >= there
+  const Words skew{"s", "The clock of {{node}} is {{value}} off, and does not come nearer",
+                   "Is the service that keeps the time (chrony, systemd-timesyncd) well?"};
+  add(rules, "NodeClockSkewDetected", "warning", 10min,
+      {above(offset, 0.05), above(drift, -kNextToNothing)}, skew);
+  add(rules, "NodeClockSkewDetected", "warning", 10min,
+      {below(offset, -0.05), below(drift, kNextToNothing)}, skew);
+  add(rules, "NodeClockNotSynchronising", "warning", 10min,
+      {below(metric("node_timex_sync_status", Take::Min, 5min), 1),
+       above(metric("node_timex_maxerror_seconds"), 16 - kNextToNothing)},
+      {"", "Nobody keeps the clock of {{node}}",
+       "Is a service that keeps the time (chrony, systemd-timesyncd) installed, and does it reach "
+       "a server?"});
+  add(rules, "NodeRAIDDegraded", "critical", 15min,
+      {exceeds(metric("node_md_disks_required"), where(metric("node_md_disks"), "state", "active"),
+               0)},
+      {"", "The array {{device}} of {{node}} lacks disks",
+       "There is no spare that it could take."});
+  add(rules, "NodeRAIDDiskFailure", "warning", 0min,
+      {above(where(metric("node_md_disks"), "state", "failed"), 0)},
+      {"", "A disk has failed in the array {{device}} of {{node}}",
+       "`mdadm --detail /dev/{{device}}` says which."});
+  add(rules, "NodeSystemdServiceFailed", "warning", 5min,
+      {above(where(metric("node_systemd_unit_state"), "state", "failed"), 0)},
+      {"", "{{name}} of {{node}} has failed", "`systemctl status {{name}}` says why."});
+  add(rules, "NodeSystemdServiceCrashlooping", "warning", 5min,
+      {above(metric("node_systemd_service_restart_total", Take::Increase, 15min), 2)},
+      {"", "{{name}} of {{node}} was restarted {{value}} times in 15 minutes",
+       "`journalctl -u {{name}}` says why."});
+  add(rules, "NodeTextFileCollectorScrapeError", "warning", 5min,
+      {above(metric("node_textfile_scrape_error"), 0)},
+      {"", "A textfile of {{node}} cannot be taken",
+       "The log of its agent names the file and the line."});
+}
+
+}  // namespace
+
+std::vector<NodeRule> builtin_rules() {
+  Rules rules;
+  add_load(rules);
+  add_filesystems(rules);
+  add_network(rules);
+  add_others(rules);
+  return rules;
+}
+
+std::vector<NodeRule> all_rules(const NodeRules& nodes) {
+  Rules rules = nodes.builtin ? builtin_rules() : Rules();
+  rules.insert(rules.end(), nodes.rules.begin(), nodes.rules.end());
+  return rules;
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,208 @@
+#include "alerting/node/evaluator.h"
+
+#include <algorithm>
+#include <set>
+
+#include "alerting/node/points.h"
+#include "base/ids.h"
+#include "base/problem.h"
+#include "base/value_text.h"
+
+namespace muster::alerting {
+namespace {
+
+// Timers are a little early as often as late: that must not cost a whole interval.
+constexpr Duration kEarly = std::chrono::milliseconds(100);
+constexpr std::size_t kTextBytesMax = 1024;  // of a label or an annotation
+
+std::string cut(std::string text) {
+  if (text.size() > kTextBytesMax)
+    text.resize(utf8_length(std::string_view(text).substr(0, kTextBytesMax)));
+  return text;
+}
+
+// Of a measure that nothing answers to, as Prometheus' absent() has it.
+Point absent(const Measure& measure) {
+  Point point;
+  const std::size_t colon = measure.series.find(':');
+  if (colon != std::string::npos && measure.series.find('*') == std::string::npos) {
+    point.labels.emplace_back("device", measure.series.substr(colon + 1));
+  }
+  for (const Matcher& matcher : measure.matchers) {
+    if (matcher.kind == MatchKind::Equal && !matcher.value.empty())
+      point.labels.emplace_back(matcher.label, matcher.value);
+  }
+  std::sort(point.labels.begin(), point.labels.end());
+  return point;
+}
+
+}  // namespace
+
+Evaluator::Evaluator(EvaluatorOptions options, Remembered remembered)
+    : options_(std::move(options)), remembered_(std::move(remembered)) {}
+
+void Evaluator::configure(const std::vector<NodeRule>& rules) {
+  Labels node = options_.node_labels;
+  for (const auto& [name, value] : options_.own) node[name] = value;
+  rules_.clear();
+  std::set<std::uint64_t> keys;
+  for (const NodeRule& rule : rules) {
+    if (!matches(rule.nodes, node, options_.whole_match)) continue;
+    const Condition& first = rule.conditions.front();
+    const std::string name = rule.alert + (first.above ? ">" : "<") + fingerprint(rule.labels);
+    std::uint64_t key = fnv1a64(name + fingerprint(options_.own), digest_of(first.of));
+    while (!keys.insert(key).second) ++key;
+    rules_.push_back({key, rule});
+  }
+  std::erase_if(remembered_.progress,
+                [&](const auto& entry) { return !keys.contains(entry.first); });
+  if (!watched_) return;
+  for (auto& [key, devices] : remembered_.progress) {
+    for (auto& [device, progress] : devices) progress.worded_at = {};
+  }
+}
+
+Labels Evaluator::labels_of(const NodeRule& rule, const Point& point) const {
+  Labels labels;
+  for (const auto& [name, value] : point.labels) {
+    // As Prometheus keeps what a target says under a name that is its own.
+    const bool taken = options_.own.contains(name) || name == "alertname";
+    labels[taken ? "exported_" + name : name] = cut(value);
+  }
+  for (const auto& [name, value] : rule.labels) labels[name] = value;
+  for (const auto& [name, value] : options_.own) labels[name] = value;
+  labels["alertname"] = rule.alert;
+  return labels;
+}
+
+bool Evaluator::advance(const NodeRule& rule, Progress& progress, Seen seen, Duration step) const {
+  const WallTime at = remembered_.at;
+  const bool valued = seen.holds.has_value();
+  const bool paused = progress.unseen > Duration{0} && rule.missing == Missing::Keep;
+  progress.unseen = valued ? Duration{0} : progress.unseen + std::max(step, Duration{1});
+  if (progress.unseen > rule.missing_max) return false;
+  if (!valued && rule.missing == Missing::Keep) return progress.holds || progress.firing;
+  const bool holds = seen.holds.value_or(rule.missing == Missing::Fire);
+  const bool held = std::exchange(progress.holds, holds);
+  if (paused) step = Duration{0};
+  if (!holds) {
+    progress.held = Duration{0};
+    progress.calm = held ? Duration{0} : progress.calm + step;
+    progress.firing = progress.firing && progress.calm + kEarly < rule.keep_firing_for;
+    return progress.firing || (valued && rule.missing == Missing::Fire);  // to be missed
+  }
+  if (!progress.firing) {
+    progress.held += held ? step : Duration{0};
+    if (progress.held + kEarly < rule.pending_for) return true;
+    progress.firing = true;
+    progress.starts_at = at;
+    progress.worded_at = {};
+  }
+  if (std::chrono::abs(at - progress.worded_at) < kWordsKeptFor) return true;
+  Labels names = progress.labels;
+  names["value"] = valued ? value_text(seen.value, rule.unit) : "no value";
+  progress.annotations.clear();
+  for (const auto& [name, text] : rule.annotations) {
+    progress.annotations[name] = cut(options_.render ? options_.render(text, names) : text);
+  }
+  progress.worded_at = at;
+  return true;
+}
+
+bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
+  const NodeRule& rule = keyed.rule;
+  const Condition& first = rule.conditions.front();
+  std::vector<Point> all = points.of(first);
+  std::vector<std::vector<std::optional<bool>>> others;
+  for (std::size_t i = 1; i < rule.conditions.size(); ++i)
+    others.push_back(points.holds(rule.conditions[i], all));
+  std::map<std::uint64_t, Progress> before = std::exchange(remembered_.progress[keyed.key], {});
+  std::map<std::uint64_t, Progress>& after = remembered_.progress[keyed.key];
+  bool changed = false;
+  const auto go_on = [&](std::uint64_t device, Progress progress, Seen seen) {
+    const auto was = std::pair(progress.holds, progress.firing);
+    const bool stays = advance(rule, progress, seen, step);
+    changed = changed || was != std::pair(stays && progress.holds, stays && progress.firing);
+    if (stays) after.emplace(device, std::move(progress));
+  };
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const std::uint64_t device = digest_of(all[i]);
+    auto known = before.extract(device);
+    Seen seen{std::nullopt, all[i].value.value_or(0)};
+    if (all[i].value) {
+      seen.holds =
+          is_beyond(first, seen.value, known && known.mapped().firing ? rule.clear : std::nullopt);
+    }
+    for (const auto& other : others) {  // no beats unknown, and that beats yes
+      if (seen.holds != false && other[i] != true) seen.holds = other[i];
+    }
+    if (!known && seen.holds != true && rule.missing != Missing::Fire) continue;
+    go_on(device, known ? std::move(known.mapped()) : Progress{labels_of(rule, all[i])}, seen);
+  }
+  const Point nothing = rule.missing == Missing::Fire ? absent(first.of) : Point{};
+  if (rule.missing == Missing::Fire && all.empty() && before.empty()) {
+    before.emplace(digest_of(nothing), Progress{labels_of(rule, nothing)});
+  }
+  for (auto& [device, progress] : before) {
+    const bool stands_for_all = rule.missing == Missing::Fire && device == digest_of(nothing);
+    if (stands_for_all) progress.unseen = Duration{0};  // it is missed for as long as it takes
+    go_on(device, std::move(progress), stands_for_all && !all.empty() ? Seen{false} : Seen{});
+    if (stands_for_all && !all.empty() && after.contains(device) && !after.at(device).firing)
+      after.erase(device);
+  }
+  return changed;
+}
+
+bool Evaluator::evaluate(WallTime at, const std::map<std::string, float>& series,
+                         const Families& families) {
+  const WallTime::duration away = at - std::exchange(remembered_.at, at);
+  if (!watched_ && std::chrono::abs(away) > kOutageMax) {
+    for (auto& [key, devices] : remembered_.progress) {
+      for (auto& [device, progress] : devices) progress.held = Duration{0};
+    }
+  }
+  // A measurement may be left out, when one takes long. More than that is time away.
+  const auto most = std::chrono::ceil<WallTime::duration>(2 * options_.interval + kEarly);
+  const Duration step =
+      std::exchange(watched_, true) ? std::clamp<WallTime::duration>(away, {}, most) : Duration{0};
+  Points points(options_, remembered_.windows, at, step > Duration{0} ? step : options_.interval,
+                series, families);
+  bool changed = false;
+  for (const Keyed& keyed : rules_) changed = evaluate(keyed, points, step) || changed;
+  points.forget_unused(kOutageMax);
+  return changed;
+}
+
+std::vector<AlertRecord> Evaluator::firing(std::size_t* beyond) const {
+  std::vector<AlertRecord> alerts;
+  std::set<std::string> seen;
+  for (const Keyed& keyed : rules_) {
+    const auto devices = remembered_.progress.find(keyed.key);
+    if (devices == remembered_.progress.end()) continue;
+    std::size_t of_rule = 0;
+    for (const auto& [device, progress] : devices->second) {
+      if (!progress.firing || !seen.insert(fingerprint(progress.labels)).second) continue;
+      // One rule that runs wild leaves room for the others.
+      if (++of_rule > kAlertsOfNodeMax / 2 || alerts.size() >= kAlertsOfNodeMax) continue;
+      alerts.push_back({progress.labels, progress.annotations, progress.starts_at});
+    }
+  }
+  if (beyond != nullptr) *beyond = seen.size() - alerts.size();
+  return alerts;
+}
+
+std::optional<Duration> Evaluator::due() const {
+  std::optional<Duration> soonest;
+  for (const Keyed& keyed : rules_) {
+    const auto devices = remembered_.progress.find(keyed.key);
+    if (devices == remembered_.progress.end()) continue;
+    for (const auto& [device, progress] : devices->second) {
+      const bool counts = progress.unseen == Duration{0} || keyed.rule.missing == Missing::Fire;
+      if (!progress.holds || progress.firing || !counts) continue;
+      soonest = std::min(soonest.value_or(Duration::max()), keyed.rule.pending_for - progress.held);
+    }
+  }
+  return soonest;
+}
+
+}  // namespace muster::alerting

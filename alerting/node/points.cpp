@@ -1,0 +1,194 @@
+#include "alerting/node/points.h"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+
+#include "base/ids.h"
+
+namespace muster::alerting {
+namespace {
+
+using Pairs = std::vector<std::pair<std::string, std::string>>;
+
+// Of one measure: a textfile may have millions.
+constexpr std::size_t kPointsMax = 10'000;
+
+std::string_view value_in(const Pairs& labels, std::string_view name) {
+  const auto found = std::find_if(labels.begin(), labels.end(),
+                                  [&](const auto& one) { return one.first == name; });
+  return found == labels.end() ? std::string_view() : found->second;
+}
+
+std::uint64_t with(std::uint64_t digest, std::string_view text) {
+  return fnv1a64("\xff", fnv1a64(text, digest));
+}
+
+// Finds for a point of one measure those of another that have the same values in the labels that
+// both measures have.
+class Join {
+ public:
+  Join(const std::vector<Point>& left, const std::vector<Point>& right) {
+    std::set<std::string_view> theirs;
+    for (const Point& point : right) {
+      for (const auto& [name, value] : point.labels) theirs.insert(name);
+    }
+    for (const Point& point : left) {
+      for (const auto& [name, value] : point.labels) {
+        if (theirs.contains(name)) shared_.insert(name);
+      }
+    }
+    for (const Point& point : right) {
+      if (point.value) values_.emplace(key_of(point), *point.value);
+    }
+  }
+  [[nodiscard]] auto with_it(const Point& point) const {
+    return values_.equal_range(key_of(point));
+  }
+
+ private:
+  [[nodiscard]] std::uint64_t key_of(const Point& point) const {
+    std::uint64_t key = kFnvOffset;
+    for (const std::string& name : shared_) key = with(key, value_in(point.labels, name));
+    return key;
+  }
+  std::set<std::string> shared_;
+  std::multimap<std::uint64_t, double> values_;
+};
+
+}  // namespace
+
+std::uint64_t digest_of(const Point& point) {
+  std::uint64_t digest = kFnvOffset;
+  for (const auto& [name, value] : point.labels) digest = with(with(digest, name), value);
+  return digest;
+}
+
+std::uint64_t digest_of(const Measure& measure) {
+  const std::uint64_t digest = with(with(kFnvOffset, measure.series), measure.metric);
+  return measure.matchers.empty() ? digest : with(digest, matchers_text(measure.matchers));
+}
+
+bool is_beyond(const Condition& condition, double value, std::optional<double> instead) {
+  double threshold = instead.value_or(condition.above.value_or(condition.below.value_or(0)));
+  if (!condition.of.series.empty()) {  // the history has seven digits: 10 % is not above 10 %
+    threshold = static_cast<float>(threshold);
+    value = static_cast<float>(value);
+  }
+  return condition.above ? value > threshold : value < threshold;
+}
+
+Points::Points(const EvaluatorOptions& options, std::map<std::uint64_t, Window>& windows,
+               WallTime at, Duration step, const std::map<std::string, float>& series,
+               const Families& families)
+    : options_(options), windows_(windows), at_(at), step_(step), series_(series) {
+  for (const Family& family : families) families_.emplace(family.name, &family);
+}
+
+void Points::add(const Measure& measure, Point point, const std::string& series, bool counter,
+                 std::vector<Point>& out) {
+  if (out.size() >= kPointsMax) return;
+  if (point.value && std::isnan(*point.value)) point.value.reset();
+  const bool slope = measure.take == Take::Rate || measure.take == Take::Trend;
+  if (point.value && slope && std::isinf(*point.value)) point.value.reset();
+  if (measure.over > Duration{0} && point.value) {
+    constexpr double kLargest = std::numeric_limits<float>::max();  // sums of it stay numbers
+    point.value = std::clamp(*point.value, -kLargest, kLargest);
+    std::uint64_t key = with(digest_of(point), series.empty() ? measure.metric : series);
+    key = with(with(key, std::to_string(measure.over.count())),
+               std::to_string(static_cast<int>(measure.take)));
+    const auto [at, fresh] = windows_.try_emplace(key);
+    Window& window = at->second;
+    if (fresh && !series.empty() && options_.recorded) {
+      const Duration step = std::max(options_.interval, measure.over / Window::kParts);
+      for (const auto& [then, value] : options_.recorded(series, measure, at_, step)) {
+        if (then < at_) window.add(measure, then, value, step, false);
+      }
+    }
+    window.add(measure, at_, *point.value, step_, counter);
+    point.value = window.take(measure, at_);
+  }
+  out.push_back(std::move(point));
+}
+
+void Points::add_series(const Measure& measure, std::vector<Point>& out) {
+  const std::string& name = measure.series;
+  const std::size_t colon = name.find(':');
+  const std::string begin = name.substr(0, name.find('*'));
+  for (auto at = series_.lower_bound(begin); at != series_.end() && at->first.starts_with(begin);
+       ++at) {
+    if (!like(at->first, name)) continue;
+    Point point{{}, at->second};
+    if (colon != name.npos) point.labels.emplace_back("device", at->first.substr(colon + 1));
+    add(measure, std::move(point), at->first, false, out);
+  }
+}
+
+void Points::add_samples(const Measure& measure, std::vector<Point>& out) {
+  const auto found = families_.find(measure.metric);
+  if (found == families_.end()) return;
+  const Family& family = *found->second;
+  for (const Sample& sample : family.samples) {
+    const auto fits = [&](const Matcher& matcher) {
+      return matches(matcher, value_in(sample.labels, matcher.label), options_.whole_match);
+    };
+    if (sample.part != SamplePart::Value ||
+        !std::all_of(measure.matchers.begin(), measure.matchers.end(), fits))
+      continue;
+    Point point{sample.labels, sample.value};
+    // A mount that stops answering is still the same one.
+    std::erase_if(point.labels, [](const auto& one) {
+      return one.second.empty() || one.first == "device_error";
+    });
+    std::sort(point.labels.begin(), point.labels.end());
+    add(measure, std::move(point), {}, family.type != MetricType::Gauge, out);
+  }
+}
+
+std::vector<Point> Points::of(const Measure& measure) {
+  std::vector<Point> out;
+  if (measure.series.empty()) {
+    add_samples(measure, out);
+  } else {
+    add_series(measure, out);
+  }
+  if (measure.take != Take::Count || out.empty()) return out;
+  return {{{}, static_cast<double>(out.size())}};
+}
+
+std::vector<Point> Points::of(const Condition& condition) {
+  std::vector<Point> points = of(condition.of);
+  const std::optional<Measure>& other = condition.per ? condition.per : condition.less;
+  if (!other) return points;
+  const Join join(points, of(*other));
+  for (Point& point : points) {
+    const auto [found, end] = join.with_it(point);
+    if (!point.value || found == end) {
+      point.value.reset();
+    } else {  // 0 / 0 is beyond no threshold, as in PromQL
+      point.value = condition.per ? *point.value / found->second : *point.value - found->second;
+    }
+  }
+  return points;
+}
+
+std::vector<std::optional<bool>> Points::holds(const Condition& condition,
+                                               const std::vector<Point>& first) {
+  const Join join(first, of(condition));
+  std::vector<std::optional<bool>> out(first.size());
+  for (std::size_t i = 0; i < first.size(); ++i) {
+    const auto [begin, end] = join.with_it(first[i]);
+    if (begin == end) continue;
+    out[i] =
+        std::any_of(begin, end, [&](const auto& one) { return is_beyond(condition, one.second); });
+  }
+  return out;
+}
+
+void Points::forget_unused(Duration time) {
+  std::erase_if(windows_, [&](const auto& entry) {
+    return std::chrono::abs(at_ - entry.second.last_at) > time;
+  });
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,145 @@
+#include "alerting/node/remembered.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+
+#include "base/base64.h"
+
+namespace muster::alerting {
+namespace {
+
+constexpr std::string_view kHead = "muster-rules-1";
+constexpr std::int64_t kMsMax = 9'000'000'000'000;  // the year 2255: nanoseconds hold no more
+constexpr Duration kTimeMax = std::chrono::hours(24 * 365 * 10);
+
+// Both have the same calls, so that one function says what a line holds.
+class Writer {
+ public:
+  template <class Number>
+  void operator()(const Number& number) {
+    std::array<char, 32> digits{};
+    text.append(1, ' ').append(digits.data(),
+                               std::to_chars(digits.begin(), digits.end(), number).ptr);
+  }
+  void operator()(const bool& flag) { (*this)(flag ? 1 : 0); }
+  void operator()(const Duration& time) { (*this)(time.count()); }
+  void operator()(const WallTime& at) { (*this)(at.time_since_epoch().count()); }
+  void operator()(const std::string& any) { text.append(" :").append(base64(any)); }
+  void operator()(const Labels& labels) {
+    (*this)(labels.size());
+    for (const auto& [name, value] : labels) (*this)(name), (*this)(value);
+  }
+  std::string text{kHead};
+};
+
+class Reader {
+ public:
+  explicit Reader(std::string_view text) : rest_(text) {}
+  std::string_view word() {
+    const std::string_view first = rest_.substr(0, rest_.find_first_of(" \n"));
+    rest_.remove_prefix(std::min(rest_.size(), first.size() + 1));
+    good = good && !first.empty();
+    return first;
+  }
+  template <class Number>
+  void operator()(Number& number) {
+    const std::string_view digits = word();
+    const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
+    good = good && error == std::errc() && end == digits.end();
+  }
+  void operator()(bool& flag) { flag = within(1) == 1; }
+  void operator()(Duration& time) { time = Duration(within(kTimeMax.count())); }
+  void operator()(WallTime& at) { at = WallTime(WallTime::duration(within(kMsMax))); }
+  void operator()(std::string& any) {
+    const std::string_view written = word();
+    const auto bytes = written.starts_with(':') ? from_base64(written.substr(1)) : std::nullopt;
+    good = good && bytes;
+    any = bytes.value_or("");
+  }
+  void operator()(Labels& labels) {
+    for (auto count = within(kMsMax); good && count > 0; --count) {
+      std::string name;
+      (*this)(name);
+      (*this)(labels[name]);
+    }
+  }
+  std::int64_t within(std::int64_t most) {
+    std::int64_t number = 0;
+    (*this)(number);
+    good = good && number >= 0 && number <= most;
+    return good ? number : 0;
+  }
+  bool good = true;
+
+ private:
+  std::string_view rest_;
+};
+
+template <class Visit, class... Each>
+void each(Visit& visit, Each&... values) {
+  (visit(values), ...);
+}
+template <class Visit, class Its>
+void progress_line(Visit& visit, Its& one) {
+  auto& [labels, holds, firing, held, calm, unseen, starts_at, annotations, worded_at] = one;
+  each(visit, labels, holds, firing, held, calm, unseen, starts_at, annotations, worded_at);
+}
+
+void read_window(Reader& read, Window& window) {
+  each(read, window.last_at, window.last);
+  window.parts.resize(static_cast<std::size_t>(read.within(4 * Window::kParts)));
+  for (Window::Part& part : window.parts) {
+    part.begin_ms = read.within(kMsMax);
+    each(read, part.middle_s, part.seconds, part.value);
+    const auto fits = [](float time) { return time >= 0 && time <= seconds(kTimeMax); };
+    read.good = read.good && fits(part.middle_s) && fits(part.seconds);
+  }
+}
+
+}  // namespace
+
+std::string write_rules_file(const std::string& rules, const Remembered& remembered) {
+  Writer write;
+  each(write, remembered.at, rules);
+  for (const auto& [rule, devices] : remembered.progress) {
+    for (const auto& [device, progress] : devices) {
+      write.text += "\nprogress";
+      each(write, rule, device);
+      progress_line(write, progress);
+    }
+  }
+  for (const auto& [key, window] : remembered.windows) {
+    write.text += "\nwindow";
+    each(write, key, window.last_at, window.last);
+    write(window.parts.size());
+    for (const Window::Part& part : window.parts)
+      each(write, part.begin_ms, part.middle_s, part.seconds, part.value);
+  }
+  return std::move(write.text) + "\nend\n";
+}
+
+Result<RulesFile> read_rules_file(std::string_view text) {
+  RulesFile file;
+  Reader read(text);
+  read.good = read.word() == kHead;
+  each(read, file.remembered.at, file.rules);
+  while (read.good) {
+    const std::string_view kind = read.word();
+    if (kind == "end") return file;
+    std::uint64_t key = 0;
+    std::uint64_t device = 0;
+    read(key);
+    if (kind == "window") {
+      read_window(read, file.remembered.windows[key]);
+    } else {
+      read.good = read.good && kind == "progress";
+      read(device);
+      progress_line(read, file.remembered.progress[key][device]);
+    }
+  }
+  return fail(Code::DataLoss, "it is no record of rules, or not whole");
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,167 @@
+// The part of Pipeline that makes a notification, and hears what came of it.
+#include <algorithm>
+
+#include "alerting/pipeline.h"
+#include "base/problem.h"
+
+namespace muster::alerting {
+namespace {
+
+// Of failures that are tried again, so many in a row are an event; one a minute for an integration.
+constexpr int kFailuresToComplain = 3;
+constexpr Duration kComplainEvery = std::chrono::minutes(1);
+constexpr std::size_t kWhyBytesMax = 400;  // the state has it for each alert
+
+// Those of Alertmanager's notification_reason.
+const char* reason_of(bool reminder, bool first, bool begins, bool fires) {
+  if (reminder) return "repeat interval elapsed";
+  if (!fires) return "all alerts resolved";
+  if (first) return "first notification";
+  return begins ? "new alerts added" : "some alerts resolved";
+}
+
+}  // namespace
+
+void Pipeline::note(const Flow& flow, Telling what, std::vector<std::string> ids, std::string why) {
+  if (ids.empty() && (what == Telling::Accepted || what == Telling::Over)) return;
+  why.resize(utf8_length(std::string_view(why).substr(0, kWhyBytesMax)));
+  effects_.emplace_back(Note{what, flow.way.flow, std::move(ids), flow.way.to->receiver,
+                             flow.way.after != Duration{0}, std::move(why), wall_});
+}
+
+// An end is announced as a begin is: else the next coordinator would take it for certain that an
+// alert which is back needs no word.
+void Pipeline::begin_sending(Flow& flow, Instant now) {
+  flow.sending = Sending{.at = now, .reminder = !flow.news_at};
+  ++lanes_[flow.way.to->name].sending;
+  std::vector<std::string> unannounced;
+  for (auto& [id, seat] : flow.seats) {
+    // One that is left out may count as over there: it is news when it is not muted any more.
+    const bool left_out = seat.accepted && seat.tracked->alert.muted;
+    if (seat.announced || (!left_out && !is_news(flow, seat, id))) continue;
+    unannounced.emplace_back(id);
+    seat.announced = true;
+    seat.accepted = false;
+    if (seat.since != WallTime{}) continue;
+    seat.since = wall_;
+    if (!flow.way.route->escalate.empty()) touch(*seat.tracked);
+  }
+  note(flow, Telling::Begins, std::move(unannounced));
+}
+
+void Pipeline::on_noted(std::uint64_t flow, WallTime wall, Instant now) {
+  const auto found = flows_.find(flow);
+  if (found == flows_.end() || !found->second.sending || found->second.sending->id != 0) return;
+  wall_ = wall;
+  send(found->second, now);
+  conclude(now);
+}
+
+void Pipeline::send(Flow& flow, Instant now) {
+  Sending& sending = flow.sending.value();
+  Notification notification;
+  notification.alerts.reserve(flow.seats.size());
+  bool first = true;
+  bool begins = false;
+  for (const bool firing : {true, false}) {
+    for (auto& [id, seat] : flow.seats) {
+      const Tracked& tracked = *seat.tracked;
+      if (tracked.firing != firing) continue;
+      first = first && !seat.accepted;
+      const bool news = seat.announced && is_news(flow, seat, id);
+      if (!news && (!firing || !seat.accepted || tracked.alert.muted)) continue;
+      if (!firing && !flow.way.to->send_resolved) continue;
+      begins = begins || (news && firing);
+      seat.perhaps = true;
+      notification.alerts.push_back({tracked.alert, std::string(id), firing, tracked.ends_at});
+      (firing ? sending.firing : sending.resolved).emplace_back(id);
+    }
+  }
+  if (sending.reminder ? sending.firing.empty() : !begins && sending.resolved.empty()) {
+    return stop_sending(flow);  // what was news when it was announced is none any more
+  }
+  notification.receiver = flow.way.to->receiver;
+  notification.group_labels = flow.way.group;
+  notification.group_key = flow.way.group_key;
+  notification.reason = reason_of(sending.reminder, first, begins, !sending.firing.empty());
+  notification.at = wall_;
+  // Reminders, escalations and a receiver's other integrations tell the same, and are no repeats.
+  notification.idempotency_key =
+      idempotency_key(notification, sending.reminder ? flow.accepted_at : WallTime{});
+  if (flow.way.after != Duration{0} || !flow.way.to->name.ends_with("/webhook[0]")) {
+    notification.idempotency_key = hex16(fnv1a64(notification.idempotency_key, flow.way.flow));
+  }
+  Deliver order = options_.order(*flow.way.to, std::move(notification));
+  sending.id = order.id;
+  under_way_[order.id] = {flow.way.flow, now + flow.way.to->timeout + options_.patience};
+  flow.not_before = now + flow.way.route->group_interval;
+  effects_.emplace_back(std::move(order));
+}
+
+void Pipeline::stop_sending(Flow& flow) {
+  under_way_.erase(flow.sending.value().id);
+  --lanes_[flow.way.to->name].sending;
+  flow.sending.reset();
+  if (flows_.contains(flow.way.flow)) touched_.insert(flow.way.flow);
+}
+
+void Pipeline::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, WallTime wall,
+                           Instant now) {
+  const auto found = under_way_.find(id);
+  if (found == under_way_.end()) return;
+  wall_ = wall;
+  end_delivery(flows_.at(found->second.flow), outcome, now);
+  conclude(now);
+}
+
+void Pipeline::end_delivery(Flow& flow, const DeliveryOutcome& outcome, Instant now) {
+  Sending told = std::move(flow.sending.value());
+  stop_sending(flow);
+  const bool refused = is_final(outcome.status);
+  Lane& lane = lanes_[flow.way.to->name];
+  const bool bad =
+      refused || (!succeeded(outcome.status) && flow.failures + 1 == kFailuresToComplain);
+  if (bad && now >= lane.complain_at) {
+    lane.complain_at = now + kComplainEvery;
+    note(flow, Telling::Failed, refused ? std::vector<std::string>() : told.firing,
+         outcome.error + (refused ? "; it is not sent again" : "; it is tried on"));
+  }
+  if (succeeded(outcome.status)) return on_told(flow, std::move(told), {}, now);
+  if (refused) return on_told(flow, std::move(told), outcome.error, now);
+  on_failed(flow, told, outcome, now);
+}
+
+void Pipeline::on_told(Flow& flow, Sending told, std::string refusal, Instant now) {
+  flow.failures = 0;
+  flow.accepted_at = wall_;
+  flow.reminder_at = now + flow.way.route->repeat_interval;
+  for (const bool firing : {true, false}) {
+    for (const std::string& id : firing ? told.firing : told.resolved) {
+      const auto seat = flow.seats.find(id);
+      if (seat == flow.seats.end()) continue;  // another document has come
+      seat->second = {
+          seat->second.tracked, firing, firing, false, firing ? seat->second.since : WallTime{},
+          seat->second.retired};
+    }
+  }
+  note(flow, Telling::Accepted, std::move(told.firing), std::move(refusal));
+  note(flow, Telling::Over, std::move(told.resolved));
+}
+
+void Pipeline::on_failed(Flow& flow, const Sending& told, const DeliveryOutcome& outcome,
+                         Instant now) {
+  const Instant again = now + options_.back_off(flow.failures++, outcome);
+  flow.not_before = worth_a_retry(outcome.status)
+                        ? again
+                        : std::max(told.at + flow.way.route->group_interval, again);
+  if (outcome.retry_after) lanes_[flow.way.to->name].paused_until = again;
+  for (const std::string& id : told.resolved) {
+    const auto seat = flow.seats.find(id);
+    if (seat == flow.seats.end()) continue;
+    const Tracked& tracked = *seat->second.tracked;
+    if (!tracked.firing && now - tracked.resolved_at >= options_.resolved_kept_for)
+      seat->second.perhaps = false;
+  }
+}
+
+}  // namespace muster::alerting

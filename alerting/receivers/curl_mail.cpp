@@ -1,0 +1,213 @@
+#include "alerting/receivers/curl_mail.h"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <memory>
+
+#include <curl/curl.h>
+
+#include "alerting/receivers/wording.h"
+#include "base/curl_request.h"
+#include "base/problem.h"
+
+namespace muster::alerting {
+namespace {
+
+using List = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+
+List list_of(const std::vector<std::string>& lines) {
+  curl_slist* list = nullptr;
+  for (const std::string& line : lines) {
+    list = curl_slist_append(list, line.c_str());
+    CHECK(list != nullptr);
+  }
+  return {list, curl_slist_free_all};
+}
+
+std::string address_text(const std::string& address) {
+  const std::size_t open = address.rfind('<');
+  const bool ascii =
+      std::all_of(address.begin(), address.end(), [](char c) { return (c & 0x80) == 0; });
+  if (open == std::string::npos || open == 0 || ascii) return address;
+  return header_text(address.substr(0, address.find_last_not_of(' ', open - 1) + 1), "\r\n ") +
+         " " + address.substr(open);
+}
+
+std::vector<std::string> head_of(const Mail& mail) {
+  const std::time_t at = std::chrono::system_clock::to_time_t(mail.at);
+  std::tm parts{};
+  std::array<char, 64> date{};
+  const std::size_t length =  // the agent sets no locale: days and months are English
+      std::strftime(date.data(), date.size(), "%a, %d %b %Y %H:%M:%S +0000",
+                    ::gmtime_r(&at, &parts));
+  const std::string_view from = mailbox_of(mail.from);
+  std::string to;
+  for (const std::string& one : mail.to) to += (to.empty() ? "" : ",\r\n ") + address_text(one);
+  std::vector<std::string> lines{
+      "Date: " + std::string(date.data(), length), "From: " + address_text(mail.from), "To: " + to,
+      "Message-ID: <" + mail.id + std::string(from.substr(std::min(from.find('@'), from.size()))) +
+          ">",
+      "Auto-Submitted: auto-generated"};
+  lines.insert(lines.end(), mail.headers.begin(), mail.headers.end());
+  return lines;
+}
+
+void add_part(curl_mime* parts, const std::string& text, const char* type) {
+  std::string lines;
+  for (const char c : text) {
+    if (c != '\r') lines.append(c == '\n' ? "\r" : "").append(1, c);
+  }
+  curl_mimepart* part = curl_mime_addpart(parts);
+  CHECK(curl_mime_data(part, lines.data(), lines.size()) == CURLE_OK &&
+        curl_mime_type(part, type) == CURLE_OK &&
+        curl_mime_encoder(part, "quoted-printable") == CURLE_OK);
+}
+
+// What the server says, line by line.
+struct Talk {
+  bool must_prove = false;
+  bool greeted = false;
+  bool proved = false;
+  bool unproved = false;  // the server would have taken it all the same
+  std::string refusals{};
+  std::string replies{};  // the first digit of each, up to the 3 that asks for the mail
+  bool asked = false;     // that has come
+  bool passing = false;   // one of them is for now only
+
+  static std::size_t hear(char* bytes, std::size_t size, std::size_t count, void* self) {
+    Talk& talk = *static_cast<Talk*>(self);
+    std::string_view line(bytes, size * count);
+    line = line.substr(0, line.find_first_of("\r\n"));
+    talk.greeted = talk.greeted || line.starts_with("250");
+    talk.proved = talk.proved || line.starts_with("235");
+    if ((line.starts_with('4') || line.starts_with('5')) && talk.refusals.size() < 200) {
+      talk.refusals += (talk.refusals.empty() ? "" : ", ") + in_quotes(line);
+    }
+    talk.asked = talk.asked || line.starts_with("354");
+    if (!talk.asked && line.size() >= 3 && line.substr(3, 1) != "-") talk.replies += line.front();
+    talk.passing = talk.passing || line.starts_with('4');
+    // libcurl goes on without AUTH where none is offered. 354 asks for the mail itself.
+    talk.unproved = line.starts_with("354") && talk.must_prove && !talk.proved;
+    return talk.unproved ? 0 : size * count;
+  }
+};
+
+class Handle {
+ public:
+  template <class Value>
+  void set(CURLoption option, Value value) {
+    if (refused_ == CURLE_OK) refused_ = curl_easy_setopt(easy_.get(), option, value);
+  }
+  void set_file(CURLoption option, const std::string& path) {
+    if (!path.empty()) set(option, path.c_str());
+  }
+  [[nodiscard]] CURL* get() const { return easy_.get(); }
+  [[nodiscard]] CURLcode perform() {
+    return refused_ == CURLE_OK ? curl_easy_perform(get()) : refused_;
+  }
+
+ private:
+  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> easy_{curl_easy_init(), curl_easy_cleanup};
+  CURLcode refused_ = CURLE_OK;
+};
+
+void set_connection(Handle& handle, const Mail& mail, const Integration& how) {
+  const bool at_once = mail.server.ends_with(":465");
+  handle.set(CURLOPT_URL,
+             ((at_once ? "smtps://" : "smtp://") + mail.server + "/" + mail.hello).c_str());
+  handle.set(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+  handle.set(CURLOPT_PROXY, "");
+  handle.set(CURLOPT_NOSIGNAL, 1L);
+  handle.set(CURLOPT_QUICK_EXIT, 1L);
+  handle.set(CURLOPT_FORBID_REUSE, 1L);  // QUIT is said while the time limit and `stop` still count
+  handle.set(CURLOPT_TIMEOUT_MS, static_cast<long>(how.timeout / std::chrono::milliseconds(1)));
+  handle.set(CURLOPT_SERVER_RESPONSE_TIMEOUT,
+             static_cast<long>(how.timeout / std::chrono::seconds(1)) + 1);
+  handle.set(CURLOPT_USE_SSL,
+             static_cast<long>(how.require_tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
+  handle.set(CURLOPT_SSL_VERIFYPEER, how.verify_tls ? 1L : 0L);
+  handle.set(CURLOPT_SSL_VERIFYHOST, how.verify_tls ? 2L : 0L);
+  handle.set_file(CURLOPT_CAINFO, how.ca_file);
+  if (!how.ca_file.empty()) handle.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  handle.set_file(CURLOPT_SSLCERT, how.certificate_file);
+  handle.set_file(CURLOPT_SSLKEY, how.key_file);
+  if (how.username.empty()) return;
+  handle.set(CURLOPT_USERNAME, how.username.c_str());
+  handle.set(CURLOPT_PASSWORD, how.password.text.c_str());
+  // Those that a password is for; libcurl would try NTLM and GSSAPI first.
+  handle.set(CURLOPT_LOGIN_OPTIONS, "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5");
+}
+
+DeliveryOutcome outcome_of(CURLcode code, const Talk& talk, const char* words) {
+  if (code == CURLE_OK) {
+    return {200, {}, talk.refusals.empty() ? "" : "not all recipients get it: " + talk.refusals};
+  }
+  if (talk.unproved) return {0, {}, "the server offers no AUTH: nothing was sent"};
+  if (code == CURLE_USE_SSL_FAILED)
+    return {0, {}, "the server offers no STARTTLS: nothing was sent (require_tls)"};
+  // A password may be mended in its file, and a server's greeting is none about this mail.
+  const bool about_it =
+      code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR || code == CURLE_WEIRD_SERVER_REPLY;
+  const bool final = about_it && !talk.refusals.empty() && !talk.passing && talk.greeted;
+  if (!talk.refusals.empty()) return {final ? 400 : 0, {}, "the server says " + talk.refusals};
+  return {0, {}, *words != '\0' ? words : curl_easy_strerror(code)};
+}
+
+}  // namespace
+
+std::string_view mailbox_of(std::string_view address) {
+  if (!one_line_text(address)) return {};
+  if (address.ends_with('>') && address.rfind('<') != address.npos) {
+    address = address.substr(address.rfind('<') + 1);
+    address.remove_suffix(1);
+  }
+  const std::size_t at = address.find('@');
+  const bool good = at != address.npos && at > 0 && at + 1 < address.size() &&
+                    at == address.rfind('@') && address.find_first_of(" <>,;{}\"") == address.npos;
+  return good ? address : std::string_view();
+}
+
+DeliveryOutcome send_mail(const Mail& mail, const Integration& how, const std::atomic<bool>& stop,
+                          std::vector<std::string>& put_off) {
+  initialise_curl();
+  std::array<char, CURL_ERROR_SIZE> words{};
+  Talk talk{.must_prove = !how.username.empty()};
+  std::vector<std::string> boxes;
+  const std::vector<std::string>& to = mail.only.empty() ? mail.to : mail.only;
+  boxes.reserve(to.size());
+  for (const std::string& one : to) boxes.push_back("<" + std::string(mailbox_of(one)) + ">");
+  std::vector<std::string> head = head_of(mail);
+  if (!mail.html.empty()) head.emplace_back("Content-Type: multipart/alternative");
+  const List recipients = list_of(boxes);
+  const List headers = list_of(head);
+  std::unique_ptr<curl_mime, decltype(&curl_mime_free)> parts(nullptr, curl_mime_free);
+  Handle handle;  // ends before all that it points to
+  if (handle.get() == nullptr) return {0, {}, "out of memory"};
+  parts.reset(curl_mime_init(handle.get()));
+  add_part(parts.get(), mail.text, "text/plain; charset=utf-8");
+  if (!mail.html.empty()) add_part(parts.get(), mail.html, "text/html; charset=utf-8");
+  set_connection(handle, mail, how);
+  handle.set(CURLOPT_MAIL_FROM, ("<" + std::string(mailbox_of(mail.from)) + ">").c_str());
+  handle.set(CURLOPT_MAIL_RCPT, recipients.get());
+  handle.set(CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);  // so libcurl spells it
+  handle.set(CURLOPT_HTTPHEADER, headers.get());
+  handle.set(CURLOPT_MIMEPOST, parts.get());
+  handle.set(CURLOPT_ERRORBUFFER, words.data());
+  handle.set(CURLOPT_HEADERFUNCTION, &Talk::hear);
+  handle.set(CURLOPT_HEADERDATA, &talk);
+  handle.set(CURLOPT_NOPROGRESS, 0L);
+  handle.set(CURLOPT_XFERINFODATA, &stop);
+  handle.set(
+      CURLOPT_XFERINFOFUNCTION, +[](void* asked, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+        return *static_cast<const std::atomic<bool>*>(asked) ? 1 : 0;
+      });
+  const CURLcode code = handle.perform();
+  for (std::size_t i = 0; code == CURLE_OK && talk.replies.size() >= to.size() && i < to.size();
+       ++i) {
+    if (talk.replies[talk.replies.size() - to.size() + i] == '4') put_off.push_back(to[i]);
+  }
+  return outcome_of(code, talk, words.data());
+}
+
+}  // namespace muster::alerting

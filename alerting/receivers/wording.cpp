@@ -1,0 +1,94 @@
+#include "alerting/receivers/wording.h"
+
+#include <algorithm>
+
+#include "base/base64.h"
+#include "base/problem.h"
+
+namespace muster::alerting {
+namespace {
+
+std::string on_one_line(std::string_view text) {
+  std::string line(text);
+  std::replace_if(
+      line.begin(), line.end(), [](char c) { return (c >= 0 && c < ' ') || c == 0x7f; }, ' ');
+  return line;
+}
+
+std::string paragraph(const NotifiedAlert& one) {
+  const Alert& alert = one.alert;
+  const std::string_view summary = text_in(alert.annotations, "summary");
+  std::string text = one.firing ? "FIRING: " : "RESOLVED: ";
+  text += on_one_line(summary.empty() ? text_in(alert.labels, "alertname") : summary) + "\n";
+  for (const auto& [name, value] : alert.annotations) {
+    if (name == "summary" || value.empty() || !one.firing) continue;
+    text += (name == "description" ? "" : name + ": ") + on_one_line(value) + "\n";
+  }
+  for (const auto& [name, value] : alert.labels) text += name + "=" + on_one_line(value) + " ";
+  text += "\nid " + one.fingerprint + ", since " + rfc3339(alert.starts_at);
+  return text + (one.firing ? "" : ", until " + rfc3339(one.ends_at)) + "\n";
+}
+
+}  // namespace
+
+std::string title_of(const Notification& notification) {
+  const std::size_t firing = notification.firing();
+  std::string title = firing > 0 ? "[FIRING:" + std::to_string(firing) + "]" : "[RESOLVED]";
+  Labels shared = common(notification, &Alert::labels);
+  if (shared.contains("alertname")) title += " " + shared.at("alertname");
+  for (const char* telling : {"node", "workload", "instance"}) {
+    if (shared.contains(telling) && !notification.group_labels.contains(telling))
+      title += " " + shared.at(telling);
+  }
+  for (const auto& [name, value] : notification.group_labels) {
+    if (name != "alertname") title += " " + value;
+  }
+  return on_one_line(title);
+}
+
+std::string body_of(const Notification& notification) {
+  const Notification shown = cut_to(notification, kAlertsShownMax);
+  std::string text;
+  for (const NotifiedAlert& one : shown.alerts) text += (text.empty() ? "" : "\n") + paragraph(one);
+  if (shown.truncated == 0) return text;
+  // First: a service that takes little cuts off the end.
+  return std::to_string(shown.alerts.size()) + " alerts follow, and there are " +
+         std::to_string(shown.truncated) + " more: `muster alerts` lists all.\n\n" + text;
+}
+
+std::string cut_text(std::string_view text, std::size_t bytes_max) {
+  constexpr std::string_view kMark = "... [cut]";
+  const bool too_long = text.size() > bytes_max;
+  if (too_long) {
+    std::size_t end = bytes_max - std::min(bytes_max, kMark.size());
+    while (end > 0 && (text[end] & 0xc0) == 0x80) --end;
+    text = text.substr(0, end);
+  }
+  std::string out;
+  while (!text.empty()) {
+    const std::size_t good = utf8_length(text);
+    out.append(text.substr(0, good)).append(good < text.size() ? "?" : "");
+    text.remove_prefix(std::min(text.size(), good + 1));
+  }
+  return too_long ? out.append(kMark) : out;
+}
+
+std::string header_text(std::string_view text, std::string_view between) {
+  constexpr std::size_t kLineBytesMax = 900;  // RFC 5322 allows 998
+  constexpr std::size_t kWordBytes = 42;      // RFC 2047 allows 75 with its frame
+  const std::string line = cut_text(on_one_line(text), kLineBytesMax);
+  const bool plain = std::all_of(line.begin(), line.end(), [](char c) { return (c & 0x80) == 0; });
+  if (plain && line.find("=?") == std::string::npos) return line;
+  std::string words;
+  for (std::string_view rest = line; !rest.empty();) {
+    const std::string_view word = rest.substr(0, utf8_length(rest.substr(0, kWordBytes)));
+    words.append(words.empty() ? "" : between)
+        .append("=?UTF-8?B?")
+        .append(base64(word))
+        .append("?=");
+    rest.remove_prefix(word.size());
+  }
+  return words;
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,27 @@
+// What do people read of a notification?
+//
+// Pure. Plain text: whoever puts it into markup escapes it.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "alerting/payload.h"
+
+namespace muster::alerting {
+
+inline constexpr std::size_t kAlertsShownMax = 20;  // to people; of the others they read the number
+
+// "[FIRING:2] NodeFailed", as Alertmanager begins: one line.
+[[nodiscard]] std::string title_of(const Notification& notification);
+// A paragraph for each alert, with the id by which it is acknowledged.
+[[nodiscard]] std::string body_of(const Notification& notification);
+
+// At most so many bytes, ending with "... [cut]" when something is missing; always UTF-8.
+[[nodiscard]] std::string cut_text(std::string_view text, std::size_t bytes_max);
+// On one line, for a header of mail or HTTP: as it is if it is ASCII, else in words of RFC 2047
+// with `between` between them.
+[[nodiscard]] std::string header_text(std::string_view text, std::string_view between);
+
+}  // namespace muster::alerting

@@ -1,0 +1,115 @@
+"""Does mail reach a real server, and only in the way that was asked for?"""
+import email
+import email.policy
+import logging
+import warnings
+
+from aiosmtpd.controller import Controller
+from aiosmtpd.smtp import AuthResult
+
+from alerting import AlertingCase, certificate, serving
+from prometheus import free_port
+
+logging.getLogger("mail.log").setLevel(logging.CRITICAL)
+
+
+class Mailbox:
+    def __init__(self):
+        self.mails = []
+        self.busy = 0  # so often it says 451
+        self.asked = 0
+
+    async def handle_RCPT(self, _server, _session, envelope, address, _options):
+        self.asked += 1
+        if address.startswith("gone"):
+            return "550 5.1.1 no such user"
+        if address.startswith("grey") and self.asked < 4:
+            return "450 4.2.0 greylisted"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+
+    async def handle_DATA(self, _server, session, envelope):
+        self.busy -= 1
+        if self.busy >= 0:
+            return "451 4.3.0 try later"
+        self.mails.append((envelope, session, email.message_from_bytes(envelope.content, policy=email.policy.default)))
+        return "250 OK"
+
+
+class Mail(AlertingCase):
+    def server(self, **options):
+        self.box = Mailbox()
+        warnings.simplefilter("ignore")  # of AUTH without TLS
+        controller = Controller(self.box, hostname="127.0.0.1", port=free_port("127.0.0.1"), **options)
+        controller.start()
+        self.addCleanup(controller.stop)
+        return f"127.0.0.1:{controller.port}"
+
+    def mail_to(self, to, smarthost, **more):
+        self.apply(receivers=[{"name": "mail", "email_configs": [
+            {"to": to, "from": "muster@example.org", "smarthost": smarthost, **more}]}])
+
+    def mail(self, count=1):
+        self.wait(lambda: len(self.box.mails) >= count, "a mail")
+        return self.box.mails[count - 1]
+
+    def test_a_mail_comes_after_a_451_and_beside_a_recipient_that_is_unknown(self):
+        self.mail_to('gone@example.org, "Ops, all" <ops@example.org>,Jörg <j@example.org>', self.server(),
+                     require_tls=False, send_resolved=True)
+        self.box.busy = 2
+        self.post({"alertname": "Größe", "node": "n1\r\nBcc: x@example.org"}, summary="größer", description="a\n.\nb")
+        envelope, _, mail = self.mail()
+        self.assertEqual(envelope.rcpt_tos, ["ops@example.org", "j@example.org"])
+        self.assertEqual((mail["Subject"], mail["Bcc"]), ("[FIRING:1] Größe n1  Bcc: x@example.org", None))
+        self.assertEqual([one.display_name for one in mail["To"].addresses], ["", "Ops, all", "Jörg"])
+        self.assertIn("FIRING: größer\r\na . b", mail.get_body().get_content().replace("\r\n", "\n").replace("\n", "\r\n"))
+        self.assertIsNotNone(mail["Date"].datetime)
+        self.wait(lambda: "not all recipients get it: \"550 5.1.1" in self.journals(), "the journal to say so")
+        self.post({"alertname": "Größe", "node": "n1\r\nBcc: x@example.org"}, ends=-1)
+        self.assertIn("[RESOLVED]", self.mail(2)[2]["Subject"])
+        self.assertNotEqual(self.mail(2)[2]["Message-ID"], mail["Message-ID"])
+
+    def test_who_is_put_off_gets_it_later_and_the_others_once(self):
+        self.mail_to("ops@example.org, grey@example.org", self.server(), require_tls=False)
+        self.post({"alertname": "A"})
+        self.assertEqual([self.mail(count)[0].rcpt_tos for count in (1, 2)], [["ops@example.org"], ["grey@example.org"]])
+
+    def test_a_mail_that_nobody_can_get_is_not_sent_again(self):
+        since = self.cluster.last_event()
+        self.mail_to("gone@example.org", self.server(), require_tls=False)
+        self.post({"alertname": "A"})
+        self.assertIn("it is not sent again", self.cluster.wait_event("notification-failed", since, text="550")["text"])
+        self.assertEqual(self.box.asked, 1)
+
+    def test_starttls_and_auth_also_from_global(self):
+        pem, key = certificate(self.files, "server")
+        own, own_key = certificate(self.files, "client")
+        (self.files / "password").write_text("s3cret\n")
+        host = self.server(tls_context=serving(pem, key, own), require_starttls=True, auth_required=True,
+                           authenticator=lambda *asked: AuthResult(success=asked[-1] == (b"ann", b"s3cret"), handled=False))
+        tls = {"ca_file": str(pem), "cert_file": str(own), "key_file": str(own_key), "insecure_skip_verify": False}
+        one = {"to": "ops@example.org", "tls_config": tls, "headers": {"subject": "S {{status}}", "X-Team": "{{receiver}}"},
+               "text": "{{commonLabels.x}}", "html": "<p>{{commonLabels.x}}</p>"}
+        for count, password in enumerate(({"smtp_auth_password": "s3cret"},
+                                          {"smtp_auth_password_file": f"{self.files}/password"}), 1):
+            self.apply(receivers=[{"name": "mail", "email_configs": [one]}], **{"global": {
+                "smtp_smarthost": host, "smtp_from": "Muster <m@example.org>", "smtp_hello": "m.example.org",
+                "smtp_auth_username": "ann", "smtp_require_tls": True, **password}})
+            self.post({"alertname": f"A{count}", "x": "<b>"})
+            envelope, session, mail = self.mail(count)
+            self.assertEqual((envelope.mail_from, session.host_name, mail["Subject"], mail["X-Team"], mail.get_content_type()),
+                             ("m@example.org", "m.example.org", "S firing", "mail", "multipart/alternative"))
+            self.assertEqual([part.get_content() for part in mail.iter_parts()], ["<b>", "<p>&lt;b&gt;</p>"])
+        self.mail_to("ops@example.org", host, tls_config=tls, hello="m", auth_username="ann", auth_password="wrong")
+        self.assertIn("535", self.muster("alerts", "test", "mail", status=1))
+        self.mail_to("ops@example.org", host, auth_username="ann", auth_password_file=f"{self.files}/password")
+        self.assertIn("certificate", self.muster("alerts", "test", "mail", status=1))
+        self.assertNotIn("s3cret", self.journals())
+
+    def test_where_starttls_or_auth_is_not_offered_nothing_is_sent(self):
+        host = self.server()
+        self.mail_to("ops@example.org", host)
+        self.assertIn("offers no STARTTLS", self.muster("alerts", "test", "mail", status=1))
+        self.mail_to("ops@example.org", host, require_tls=False, auth_username="ann", auth_password="s3cret")
+        self.assertIn("offers no AUTH", self.muster("alerts", "test", "mail", status=1))
+        self.assertEqual(self.box.mails, [])

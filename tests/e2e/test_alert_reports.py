@@ -1,0 +1,311 @@
+"""Does alerting hold where users commonly get hurt: new documents, flapping, odd times, odd texts and odd values?"""
+import calendar
+import datetime
+import json
+import re
+import time
+import urllib.parse
+
+from aiosmtpd.controller import Controller
+
+import cluster as harness
+from alerting import API, AlertingCase, stamp
+from prometheus import free_port
+from test_alert_mail import Mailbox
+from test_alert_rules import RuleCase
+
+SLOW = f"{2 * harness.SCALE:g}s"  # long enough to apply a document or two meanwhile
+
+
+class ReportCase(AlertingCase):
+    def statuses(self, name, **labels):
+        return [alert["status"] for _, alert in self.receiver.alerts(name, **labels)]
+
+    def body(self, path, count=1):
+        return json.loads(self.came(path, count).body)
+
+
+class NewDocuments(ReportCase):
+    def test_a_new_document_repeats_nothing_and_does_not_cut_group_interval_short(self):
+        route = {"routes": [{"matchers": ["alertname=A"], "group_interval": "1h"}]}
+        self.apply(route)
+        self.post(*[{"alertname": "A", "tag": str(i)} for i in range(20)])
+        self.told("A")
+        self.post({"alertname": "A", "tag": "late"})
+        self.apply({"routes": [{"matchers": ["alertname=B"]}, *route["routes"]]})
+        self.drain()
+        self.assertEqual(self.statuses("A"), ["firing"] * 20)
+
+    def test_documents_in_a_row_do_not_keep_back_what_waits_for_its_group(self):
+        self.apply({"group_wait": "1s"})
+        self.post({"alertname": "A"})
+        hours = iter(range(1, 8000))
+        self.wait(lambda: self.apply({"group_wait": "1s", "repeat_interval": f"{next(hours)}h"}) and self.statuses("A"),
+                  "the alert to be told while documents come")
+        self.assertEqual(self.statuses("A"), ["firing"])
+
+    def test_an_end_that_waits_is_told_although_its_route_gets_another_matcher(self):
+        self.apply({"routes": [{"matchers": ["team=db"], "group_interval": SLOW}]})
+        self.post({"alertname": "A", "team": "db"})
+        self.told("A")
+        self.post({"alertname": "A", "team": "db"}, ends=-1)
+        self.apply({"routes": [{"matchers": ['team=~"db|web"'], "group_interval": SLOW}]})
+        self.told("A", "resolved")
+
+    def test_no_incident_stays_open_after_its_route_got_another_matcher(self):
+        def still_open():
+            events = [json.loads(one.body) for one in self.receiver.at("/pd")]
+            return "trigger" in {one["dedup_key"]: one["event_action"] for one in events}.values()
+        pager = {"name": "pager", "pagerduty_configs": [{"url": self.receiver.root + "/pd", "routing_key": "R1"}]}
+        self.apply({"routes": [{"matchers": ["team=db"], "receiver": "pager"}]}, [self.hook("hook"), pager])
+        self.post({"alertname": "A", "team": "db"})
+        self.came("/pd")
+        self.apply({"routes": [{"matchers": ['team=~"db|web"'], "receiver": "pager"}]}, [self.hook("hook"), pager])
+        self.drain()
+        self.post({"alertname": "A", "team": "db"}, ends=-1)
+        self.wait(lambda: not still_open(), "each incident to be resolved")
+
+
+class Posted(ReportCase):
+    def test_who_hears_of_no_ends_hears_of_each_new_begin(self):
+        self.apply(receivers=[self.hook("hook", send_resolved=False)])
+        for count in (1, 2, 3):
+            self.post({"alertname": "A"})
+            self.came("/alerts", count)
+            self.post({"alertname": "A"}, ends=-1)
+            self.wait(lambda: not self.listed("A"), "the alert to end")
+        self.assertEqual(self.statuses("A"), ["firing"] * 3)
+
+    def test_flapping_within_group_interval_leaves_the_last_word_true(self):
+        self.apply({"routes": [{"matchers": ["alertname=A"], "group_interval": SLOW}]})
+        self.post({"alertname": "A", "tag": "stays"}, {"alertname": "A", "tag": "ends"})
+        self.told("A")
+        for ends in (-1, 600) * 3:
+            self.post({"alertname": "A", "tag": "stays"}, {"alertname": "A", "tag": "ends"}, ends=ends)
+        self.post({"alertname": "A", "tag": "ends"}, ends=-1)
+        self.told("A", "resolved", tag="ends")
+        self.assertEqual(self.statuses("A", tag="ends"), ["firing", "resolved"])
+        self.assertNotIn("resolved", self.statuses("A", tag="stays"))
+
+    def test_an_end_that_is_posted_again_and_again_is_told_once(self):
+        self.apply({"repeat_interval": "300ms"})
+        self.post({"alertname": "A"})
+        self.told("A")
+        for _ in range(3):
+            self.post({"alertname": "A"}, ends=-1)
+            self.drain()
+        self.assertEqual(self.statuses("A").count("resolved"), 1)
+
+    def test_an_end_without_a_begin_counts_and_one_before_its_begin_costs_no_other_alert(self):
+        self.apply()
+        self.post({"alertname": "A"})
+        self.told("A")
+        answer = self.ask("POST", API + "/alerts", [
+            {"labels": {"alertname": "Backwards"}, "startsAt": stamp(600), "endsAt": stamp(60)},
+            {"labels": {"alertname": "A"}, "startsAt": "0001-01-01T00:00:00Z", "endsAt": stamp(-30)},
+            {"labels": {"alertname": "B"}, "startsAt": stamp(0), "endsAt": "0001-01-01T00:00:00Z"}])
+        self.assertEqual(answer.status, 400)
+        self.assertIn(b"alert 1: it ends before it begins", answer.body)
+        over = self.told("A", "resolved")
+        self.assertLessEqual(*[datetime.datetime.fromisoformat(over[key]) for key in ("startsAt", "endsAt")])
+        self.told("B")
+        self.assertEqual(self.listed("Backwards"), [])
+
+    def test_an_empty_label_is_none_for_alerts_and_for_filters(self):
+        self.apply()
+        self.post({"alertname": "A", "site": ""}, {"alertname": "A"}, {"alertname": "A", "site": "b"})
+        for matcher, count in (('site=""', 1), ('site=~"b|"', 2), ('site=~".*"', 2), ('site!=""', 1)):
+            query = urllib.parse.urlencode([("filter", "alertname=A"), ("filter", matcher)])
+            self.assertEqual(len(json.loads(self.ask("GET", f"{API}/alerts?{query}").body)), count, matcher)
+
+    def test_a_label_that_both_lack_is_equal_and_one_that_only_one_has_is_not(self):
+        self.apply(inhibit_rules=[{"source_matchers": ["alertname=Down"], "target_matchers": ['alertname=~"Down|Slow"'],
+                                   "equal": ["site"]}])
+        self.post({"alertname": "Down"}, {"alertname": "Slow"}, {"alertname": "Slow", "site": "a"})
+        self.told("Down")
+        self.told("Slow")
+        self.drain()
+        self.assertEqual([one["labels"].get("site") for _, one in self.receiver.alerts("Slow")], ["a"])
+
+    def test_days_count_from_the_months_end_in_their_own_zone_and_a_range_over_midnight_is_refused(self):
+        now = datetime.datetime.now(datetime.timezone.utc)
+        ahead = 12 - now.hour  # to where it is noon
+        there = now + datetime.timedelta(hours=ahead)
+        today = there.day - calendar.monthrange(there.year, there.month)[1] - 1
+        days = {"Today": today, "Other": today + 1 or -2}
+        self.apply({"routes": [{"matchers": [f"alertname={name}"], "mute_time_intervals": [name]} for name in days]},
+                   time_intervals=[{"name": name, "time_intervals": [
+                       {"days_of_month": [str(day)], "times": [{"start_time": "12:00", "end_time": "14:00"}],
+                        "location": f"Etc/GMT{-ahead:+d}"}]} for name, day in days.items()])
+        self.post(*[{"alertname": name} for name in days])
+        self.told("Other")
+        self.drain()
+        self.assertEqual(self.statuses("Today"), [])
+        night = {"name": "night", "time_intervals": [{"times": [{"start_time": "22:00", "end_time": "07:00"}]}]}
+        self.assertIn("24:00", self.muster("alerts", "check", self.file({"time_intervals": [night]}), status=78))
+
+
+class Silences(ReportCase):
+    def silence(self, value, status=200, regex=False, **more):
+        answer = self.ask("POST", API + "/silences", {
+            "matchers": [{"name": "tag", "value": value, "isRegex": regex}], "startsAt": stamp(0), "endsAt": stamp(600),
+            "createdBy": "me", "comment": "why", **more})
+        self.assertEqual(answer.status, status, answer.body)
+        return json.loads(answer.body)
+
+    def silenced(self):
+        return sorted(one["labels"]["tag"] for one in json.loads(self.ask("GET", API + "/alerts").body)
+                      if one["status"]["silencedBy"])
+
+    def test_a_silence_for_later_begins_and_ends_with_nothing_else_happening(self):
+        self.apply({"repeat_interval": "200ms"})
+        self.post({"alertname": "A", "tag": "a"})
+        self.told("A")
+        begins = time.time() + 1
+        self.silence("a", startsAt=stamp(1), endsAt=stamp(3))
+        self.told("A", since=begins + 2)
+        self.assertEqual([at for at, _ in self.receiver.alerts("A") if begins + 1 < at < begins + 2], [])
+
+    def test_a_silence_is_made_longer_or_shorter_and_outlasts_an_edit_that_is_refused(self):
+        self.apply()
+        made = self.silence("a")["silenceID"]
+        self.post({"alertname": "A", "tag": "a"})
+        begun = json.loads(self.ask("GET", f"{API}/silence/{made}").body)["startsAt"]
+        made = self.silence("a", id=made, startsAt=begun, endsAt=stamp(7200))["silenceID"]
+        self.silence("(", 400, regex=True, id=made)
+        self.silence("a", 400, id=made, startsAt=stamp(60), endsAt=stamp(30))
+        self.drain()
+        self.assertEqual((self.statuses("A"), self.silenced()), ([], ["a"]))
+        self.silence("a", id=made, startsAt=begun, endsAt=stamp(1))
+        self.told("A")
+
+    def test_commas_quotes_and_backslashes_come_back_from_a_silence_as_they_went_in(self):
+        self.apply()
+        values = ["a,b", '"q"', "C:\\new", " größe 🔥 ", "{x}"]
+        self.post(*[{"alertname": "A", "tag": tag} for tag in (*values, "db-1.lan", "db-1xlan")])
+        for value, regex in (*[(value, False) for value in values], (r"db\-\d\.lan", True)):
+            with self.subTest(value):
+                made = self.silence(value, regex=regex)["silenceID"]
+                kept = json.loads(self.ask("GET", f"{API}/silence/{made}").body)
+                self.assertEqual(kept["matchers"][0]["value"], value)
+        self.assertEqual(self.silenced(), sorted([*values, "db-1.lan"]))
+
+    def test_a_label_of_two_lines_is_silenced_by_a_regular_expression(self):
+        self.apply()
+        self.post({"alertname": "A", "tag": "two\nlines"})
+        self.silence("two\nlines", 400)
+        self.silence(r"two\nlines", regex=True)
+        self.assertEqual(self.silenced(), ["two\nlines"])
+
+
+class Texts(ReportCase):
+    def telegram(self, message, **annotations):
+        self.apply(receivers=[{"name": "chat", "telegram_configs": [
+            {"api_url": self.receiver.root, "bot_token": "1:T", "chat_id": 1, "message": message}]}])
+        self.post({"alertname": "A"}, **annotations)
+        return self.body("/bot1:T/sendMessage")
+
+    def test_a_long_message_for_telegram_leaves_no_tag_open(self):
+        sent = self.telegram("<b>{{commonAnnotations.summary}}</b>", summary="🔥<" * 2500)
+        self.assertLessEqual(len(sent["text"].encode("utf-16-le")) // 2, 4096)
+        self.assertTrue("parse_mode" not in sent or sent["text"].endswith("</b>"), sent["text"][-40:])
+        self.assertIn("🔥", sent["text"])
+
+    def test_telegram_gets_words_where_a_template_leaves_only_tags(self):
+        sent = self.telegram("<b>{{commonAnnotations.summary}}</b>\n<i>{{commonAnnotations.description}}</i>")
+        self.assertNotEqual(re.sub("<[^>]*>", "", sent["text"]).strip(), "", sent)
+
+    def test_pagerduty_gets_a_severity_and_a_summary_whatever_the_alerts_have(self):
+        self.apply(receivers=[{"name": "pager", "pagerduty_configs": [
+            {"url": self.receiver.root + "/pd", "routing_key": "R1", "severity": "{{commonLabels.severity}}",
+             "description": "{{commonAnnotations.summary}}"}]}])
+        self.post({"alertname": "A", "severity": "warning"}, {"alertname": "A", "severity": "page"})
+        payload = self.body("/pd")["payload"]
+        self.assertEqual((payload["severity"], payload["summary"]), ("error", "[FIRING:2] A"))
+
+    def test_a_mail_with_a_long_foreign_subject_and_long_lines_is_seven_bits_in_short_lines(self):
+        box = Mailbox()
+        server = Controller(box, hostname="127.0.0.1", port=free_port("127.0.0.1"))
+        server.start()
+        self.addCleanup(server.stop)
+        self.apply(receivers=[{"name": "mail", "email_configs": [
+            {"to": "ops@muster.test", "from": "muster@muster.test", "smarthost": f"127.0.0.1:{server.port}",
+             "require_tls": False, "headers": {"Subject": "\n  {{commonAnnotations.summary}}\n"},
+             "html": "<p>{{commonAnnotations.description}}</p>"}]}])
+        subject, line = "磁盘已满🔥 größer " * 20 + "end", "ü=x" * 2000
+        self.post({"alertname": "A"}, summary=subject, description=line)
+        self.wait(lambda: box.mails, "a mail")
+        envelope, _, mail = box.mails[0]
+        self.assertTrue(envelope.content.isascii())
+        self.assertLessEqual(max(map(len, envelope.content.split(b"\r\n"))), 998)
+        self.assertEqual(mail["Subject"].strip(), subject)
+        for kind in ("plain", "html"):
+            self.assertIn(line, mail.get_body([kind]).get_content())
+
+
+class Values(RuleCase, ReportCase):
+    def test_not_a_number_is_beyond_nothing_and_spoils_no_mean_and_infinity_is_told(self):
+        self.show('level{of="nan"} NaN\nlevel{of="up"} +Inf\nlevel{of="down"} -Inf')
+        self.apply(rules=[{"alert": "High", "metric": "level", "above": 1},
+                          {"alert": "Low", "metric": "level", "below": 1},
+                          {"alert": "Mean", "metric": 'level{of="nan"}', "take": "mean", "over": "1m", "above": 1}])
+        self.told("High", of="up")
+        self.told("Low", of="down")
+        self.assertIn("High", self.muster("alerts"))
+        self.assertEqual(self.statuses(None, of="nan"), [])
+        self.show('level{of="nan"} 5')
+        self.told("Mean")
+
+    def test_one_infinite_value_is_not_the_least_of_a_minute(self):
+        self.show("latency 1")
+        self.apply(rules=[{"alert": "Always", "metric": "latency", "take": "min", "over": "1m", "above": 5},
+                          {"alert": "Now", "metric": "latency", "above": 5}])
+        self.evaluated()
+        self.show("latency +Inf")
+        self.told("Now")
+        self.drain()
+        self.assertEqual(self.statuses("Always"), [])
+
+    def test_a_counter_that_begins_anew_makes_no_spike_and_no_dip(self):
+        rate = {"metric": "jobs_total", "take": "rate", "over": "1m"}
+        self.show("# TYPE jobs_total counter\njobs_total 4000000000")
+        self.apply(rules=[{"alert": "Spike", **rate, "above": 100}, {"alert": "Dip", **rate, "below": 0},
+                          {"alert": "Moves", **rate, "above": 0}])
+        self.evaluated()
+        self.show("# TYPE jobs_total counter\njobs_total 3")
+        self.told("Moves")
+        self.drain()
+        self.assertEqual(self.statuses("Spike") + self.statuses("Dip"), [])
+
+    def test_other_words_a_longer_for_and_a_changing_value_do_not_end_what_fires(self):
+        rule = {"alert": "A", "metric": "level", "above": 1, "annotations": {"summary": "{{value}}"}}
+        self.show("level 5")
+        self.apply(rules=[rule])
+        self.told("A")
+        self.show("level 6")
+        self.apply(rules=[{**rule, "alert": "B", "above": 9}, {**rule, "for": "1h", "annotations": {"summary": "new"}}])
+        self.wait(lambda: [one["annotations"] for one in self.listed("A")] == [{"summary": "new"}], "the new words")
+        self.drain()
+        self.assertEqual(self.statuses("A"), ["firing"])
+
+    def test_a_rule_fires_on_when_one_of_the_same_name_is_put_before_it(self):
+        hot = {"alert": "OutOfRange", "metric": "degrees", "above": 30, "clear": 25}
+        self.show("degrees 35")
+        self.apply(rules=[hot])
+        self.told("OutOfRange")
+        self.show("degrees 28")
+        self.apply(rules=[{"alert": "OutOfRange", "metric": "degrees", "below": 10}, hot])
+        self.evaluated()
+        self.drain()
+        self.assertEqual(self.statuses("OutOfRange"), ["firing"])
+
+    def test_samples_that_a_rules_label_makes_alike_are_one_alert_until_the_last_is_well(self):
+        self.show('level{team="a"} 5\nlevel{team="b"} 5')
+        self.apply(rules=[{"alert": "A", "metric": "level", "above": 1, "labels": {"team": "ops"}}])
+        self.told("A", team="ops")
+        for values in ((0, 5), (5, 0)):
+            self.show('level{team="a"} %d\nlevel{team="b"} %d' % values)
+            self.evaluated()
+        self.show('level{team="a"} 0\nlevel{team="b"} 0')
+        self.told("A", "resolved")
+        self.assertEqual(self.statuses("A"), ["firing", "resolved"])

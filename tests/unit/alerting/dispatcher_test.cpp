@@ -1,0 +1,164 @@
+// What the simulator's seeds do not reach: old masters, full disks, pauses, Alertmanagers.
+#include "alerting/dispatcher.h"
+
+#include <gtest/gtest.h>
+
+#include "documents.h"
+#include "failover/state/commands.h"
+
+namespace muster::alerting {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct DispatcherTest : testing::Test {
+  DispatcherTest() {
+    for (const char* name : {"n1", "n2"}) {
+      state.nodes[name].info.state_version = kStateVersion;
+      state.nodes[name].info.history_keep = 24h;
+    }
+  }
+  [[nodiscard]] WallTime wall() const {
+    return WallTime(1'700'000'000s) +
+           std::chrono::floor<std::chrono::milliseconds>(now - Instant());
+  }
+  void elect() {
+    dispatcher.emplace(DeliveryOptions{document}, "n1", state, version, wall(), now);
+    dispatcher->of_cluster(cluster);
+  }
+  void write() {
+    const std::vector<CommandBody> bodies = dispatcher->take_commands(now);
+    for (const CommandBody& body : bodies) {
+      ASSERT_LE(kind_of(body).since, version);
+      ASSERT_TRUE(failover::apply(state, state.index + 1,
+                                  Command{.body = body, .at = wall(), .version = version}));
+    }
+    if (!bodies.empty()) dispatcher->on_written(true, now);
+  }
+  // "+A": fires, "-A": is over; "beat". Receivers take everything.
+  std::string during(Duration time) {
+    std::string told;
+    for (const Instant end = now + time; now < end; now += 10ms) {
+      if (full) dispatcher->go_on_unwritten(wall(), now);
+      dispatcher->step(state, version, wall(), now);
+      write();
+      for (const Deliver& order : dispatcher->take_deliveries()) {
+        if (order.to->channel == Channel::Heartbeat) told += "beat";
+        for (const NotifiedAlert& one : order.notification.alerts)
+          told += (one.firing ? "+" : "-") + one.alert.labels.at("alertname");
+        dispatcher->on_delivery(order.id, {200, {}, {}}, wall(), now);
+      }
+    }
+    return told;
+  }
+  void says(const NodeName& node, const std::vector<std::string>& names) {
+    rpc::NodeAlerts said{.whole = true};
+    for (const std::string& name : names)
+      said.firing.push_back({{{"alertname", name}, {"node", node}}, {}, wall()});
+    dispatcher->of_node(node, said);
+  }
+
+  Instant now{100s};
+  ClusterState state;
+  std::uint32_t version = kStateVersion;
+  bool full = false;
+  std::shared_ptr<Document> document = webhooks_to({"ops"});
+  std::vector<Alert> cluster;
+  std::optional<Dispatcher> dispatcher;
+};
+
+TEST_F(DispatcherTest, BesideAnOldMasterItWritesWhatThatOneReadsAndRepeatsNothingAfterItsUpgrade) {
+  version = 3;
+  cluster = {{{{"alertname", "NodeFailed"}}, {}, wall()}};
+  elect();
+  says("n2", {"A"});
+  EXPECT_EQ(during(2s), "+NodeFailed");
+  EXPECT_NE(state.alerts.begin()->second.notified_at, WallTime{});
+  elect();
+  says("n2", {"A"});
+  EXPECT_EQ(during(9s), "");
+  version = kStateVersion;
+  EXPECT_EQ(during(9s), "+A");
+  elect();
+  EXPECT_EQ(during(9s), "");
+  dispatcher->of_cluster({});
+  EXPECT_EQ(during(9s), "-NodeFailed");
+  EXPECT_EQ(state.alerts.size(), 1U);
+}
+
+TEST_F(DispatcherTest, WhatMayBeInhibitedWaitsForTheNodesForTenSecondsAtMost) {
+  document->inhibit_rules = {
+      {{{"alertname", MatchKind::Equal, "Down"}}, {{"alertname", MatchKind::Equal, "Slow"}}, {}}};
+  elect();
+  says("n1", {"Slow", "Other"});
+  EXPECT_EQ(during(5s), "+Other");
+  says("n2", {"Down"});
+  EXPECT_EQ(during(20s), "+Down");
+  state.alerts.clear();
+  elect();
+  says("n1", {"Slow"});
+  EXPECT_EQ(during(9900ms), "");
+  EXPECT_EQ(during(1s), "+Slow");
+}
+
+TEST_F(DispatcherTest, ANodeSpeaksOnlyOfItself) {
+  elect();
+  dispatcher->of_node("n1", {true, {{{{"alertname", "A"}, {"node", "n2"}}, {}}}});
+  EXPECT_EQ(during(2s), "");
+  says("n2", {"A"});
+  EXPECT_EQ(during(2s), "+A");
+  dispatcher->of_node("n1", {false, {}, {state.alerts.begin()->first}});
+  EXPECT_EQ(during(9s), "");
+}
+
+TEST_F(DispatcherTest, WhileDisksAreFullPeopleAreToldAndTheMastersLater) {
+  elect();
+  full = true;
+  says("n2", {"A"});
+  EXPECT_EQ(during(2s), "+A");
+  EXPECT_TRUE(state.alerts.empty());
+  full = false;
+  EXPECT_EQ(during(9s), "");
+  elect();
+  says("n2", {});
+  EXPECT_EQ(during(9s), "-A");
+  EXPECT_TRUE(state.alerts.empty());
+}
+
+TEST_F(DispatcherTest, AfterAPauseNothingIsSentUntilAnotherWriteHasSucceeded) {
+  elect();
+  says("n2", {"A"});
+  while (state.alerts.empty() || state.alerts.begin()->second.told.empty())
+    ASSERT_EQ(during(10ms), "");
+  now += 5s;
+  dispatcher->step(state, version, wall(), now);
+  EXPECT_TRUE(dispatcher->take_deliveries().empty());
+  EXPECT_EQ(during(1s), "+A");
+}
+
+TEST_F(DispatcherTest, TheHeartbeatNeedsAnEvaluationAndAWriteEachTime) {
+  document->heartbeat = {.channel = Channel::Heartbeat};
+  elect();
+  EXPECT_EQ(during(70s), "");
+  dispatcher->on_own_rules_evaluated();
+  EXPECT_EQ(during(1s), "beat");
+  dispatcher->on_own_rules_evaluated();
+  full = true;
+  EXPECT_EQ(during(70s), "");
+  full = false;
+  EXPECT_EQ(during(70s), "beat");
+}
+
+TEST_F(DispatcherTest, AnAlertmanagerHearsEachMinuteAndOfAnEndForAQuarterOfAnHour) {
+  document = webhooks_to({});
+  document->alertmanagers = {{.channel = Channel::Alertmanager}};
+  elect();
+  says("n2", {"A"});
+  EXPECT_EQ(during(150s), "+A+A+A");
+  says("n2", {});
+  EXPECT_EQ(during(20min).size(), 2U * 16);
+  EXPECT_EQ(during(2min), "");
+}
+
+}  // namespace
+}  // namespace muster::alerting

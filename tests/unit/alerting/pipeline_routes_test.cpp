@@ -1,0 +1,167 @@
+// Who hears of an alert later, or not now? Escalation, acknowledging, time intervals.
+#include "pipeline_fixture.h"
+
+namespace muster::alerting {
+namespace {
+
+struct Escalating : PipelineTest {
+  Escalating() : PipelineTest({"ops", "boss"}) {
+    document.route.receivers = {0};
+    document.route.escalate = {{minutes(15), 1}};
+    begin_anew();
+  }
+  // Ops has it; returns when that was.
+  Instant begun() {
+    active({node_failed("n1")});
+    answer(next().id, 200);
+    return now;
+  }
+  void acknowledge(Duration time) {
+    Alert alert = node_failed("n1");
+    alert.acknowledged_until = wall() + std::chrono::floor<milliseconds>(time);
+    active({alert});
+  }
+};
+
+TEST_F(Escalating, TheNextOneIsToldAfterItsTimeAndThenOfTheEnd) {
+  const Instant first = begun();
+  const Deliver up = next();
+  EXPECT_EQ(now, first + minutes(15));
+  EXPECT_EQ(up.to->receiver, "boss");
+  answer(up.id, 200);
+  active({});
+  EXPECT_NE(next().to->receiver, next().to->receiver);
+}
+
+TEST_F(Escalating, WhatEndsInTimeIsNothingToTheNextOne) {
+  begun();
+  ASSERT_TRUE(quiet_for(minutes(14)));
+  active({});
+  const Deliver over = next();
+  EXPECT_EQ(over.to->receiver, "ops");
+  answer(over.id, 200);
+  EXPECT_TRUE(quiet_for(hours(5)));
+  EXPECT_EQ(pipeline->tracked(), 0U);
+}
+
+TEST_F(Escalating, AReceiverThatIsDownIsEscalatedPast) {
+  active({node_failed("n1")});
+  Deliver one = next();
+  const Instant first = now;
+  while (one.to->receiver == "ops" && now < first + hours(1)) {
+    answer(one.id, 500);
+    one = next();
+  }
+  EXPECT_EQ(std::chrono::floor<seconds>(now - first), minutes(15));
+}
+
+TEST_F(Escalating, AnAcknowledgementHoldsBackEscalationAndRemindersUntilItsEnd) {
+  const Instant first = begun();
+  acknowledge(hours(6));
+  const Deliver one = next(hours(7));
+  EXPECT_NE(one.to->receiver, next().to->receiver);
+  EXPECT_EQ(now, first + hours(6));
+}
+
+TEST_F(Escalating, TheEndOfWhatIsAcknowledgedIsTold) {
+  begun();
+  acknowledge(hours(6));
+  ASSERT_TRUE(quiet_for(hours(1)));
+  active({});
+  EXPECT_EQ(told(next(seconds(1))), Told{"-n1"});
+}
+
+TEST_F(Escalating, AFailoverNeitherForgetsNorRepeatsIt) {
+  const Instant first = begun();
+  ASSERT_TRUE(quiet_for(minutes(10)));
+  fail_over();
+  const Deliver up = next();
+  EXPECT_EQ(now, first + minutes(15));
+  answer(up.id, 200);
+  fail_over();
+  EXPECT_TRUE(quiet_for(hours(3)));
+}
+
+TEST_F(PipelineTest, OutsideOfItsHoursARouteHoldsBeginsAndEnds) {
+  // kWall is 22:13:20 UTC.
+  document.time_intervals["office"] = {{.minutes = {{9 * 60, 17 * 60 - 1}}}};
+  document.route.active_during = {"office"};
+  document.route.repeat_interval = hours(100);
+  begin_anew();
+  active({node_failed("n1")});
+  answer(next(hours(24)).id, 200);
+  EXPECT_EQ(rfc3339(wall()), "2023-11-15T09:00:00.000Z");
+  ASSERT_TRUE(quiet_for(hours(8)));
+  active({});
+  EXPECT_EQ(told(next(hours(24))), Told{"-n1"});
+  EXPECT_EQ(rfc3339(wall()), "2023-11-16T09:00:00.000Z");
+}
+
+TEST_F(PipelineTest, WhoAsksForAPauseGetsItForAllGroups) {
+  document.route.group_by = {"node"};
+  begin_anew();
+  active({node_failed("n1")});
+  answer(next().id, 429, seconds(60));
+  active({node_failed("n1"), node_failed("n2")});
+  EXPECT_TRUE(quiet_for(seconds(59)));
+  EXPECT_NE(told(next(seconds(1))), told(next(seconds(1))));
+}
+
+struct Rerouted : PipelineTest {
+  // Ops has heard of n1 and n2; then n1 goes to boss, who has heard of it too.
+  Rerouted() : PipelineTest({"ops", "boss"}) {
+    document.route.receivers = {0};
+    begin_anew();
+    active({node_failed("n1"), node_failed("n2")});
+    answer(next().id, 200);
+    Route other = document.route;
+    other.receivers = {1};
+    other.key = "{}/n1";
+    other.matchers = {{"node", MatchKind::Equal, "n1"}};
+    document.route.routes.push_back(other);
+    configure();
+    answer(next().id, 200);
+  }
+  std::multiset<std::string> heard_within(Duration time) {
+    std::multiset<std::string> heard;
+    const Instant end = now + time;
+    do {
+      for (const Deliver& one : std::exchange(sent, {})) {
+        for (const std::string& what : told(one)) heard.insert(one.to->receiver + what);
+        answer(one.id, 200);
+      }
+    } while (advance(end - now));
+    return heard;
+  }
+  using Heard = std::multiset<std::string>;
+};
+
+TEST_F(Rerouted, WhoHeardOfTheBeginHearsOfTheEnd) {
+  active({node_failed("n2")});
+  EXPECT_EQ(heard_within(minutes(1)), (Heard{"ops-n1", "ops+n2", "boss-n1"}));
+  active({});
+  EXPECT_EQ(heard_within(minutes(1)), Heard{"ops-n2"});
+  EXPECT_EQ(pipeline->tracked(), 0U);
+}
+
+TEST_F(Rerouted, TheOldReceiverGetsNoRemindersAndNoNewBegin) {
+  active({node_failed("n1")});
+  heard_within(minutes(1));
+  EXPECT_EQ(heard_within(hours(5)), Heard{"boss+n1"});
+  active({});
+  active({node_failed("n1")});  // back before its end was told
+  active({});
+  EXPECT_EQ(heard_within(minutes(1)), (Heard{"ops-n1", "boss-n1"}));
+  active({node_failed("n1")});
+  EXPECT_EQ(heard_within(minutes(1)), Heard{"boss+n1"});
+}
+
+TEST_F(Rerouted, ARouteThatIsBackGoesOnWhereItWas) {
+  document.route.routes.clear();
+  configure();
+  EXPECT_EQ(heard_within(minutes(1)), Heard{});
+  EXPECT_EQ(heard_within(hours(5)), (Heard{"ops+n1", "ops+n2"}));
+}
+
+}  // namespace
+}  // namespace muster::alerting

@@ -37,7 +37,8 @@ def give(cluster: harness.Cluster, path: str, body: object, method: str = "POST"
 
 
 @contextlib.contextmanager
-def running(masters: int, workers: int, document: dict[str, object], interval: str = "10s") -> typing.Iterator[harness.Cluster]:
+def running(masters: int, workers: int, document: dict[str, object],
+            interval: str = "10s") -> typing.Iterator[harness.Cluster]:
     with measuring_cluster(masters, workers, interval) as cluster:
         cluster.start().wait_whole(30)
         give(cluster, "/v1/alerts/document", {"builtin_rules": False, **document}, "PUT")
@@ -83,8 +84,10 @@ def flood(receiver: Receiver, pid: int, post: typing.Callable[[object], object])
     pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")
     for first in range(0, MANY, AT_ONCE):
         post([{"labels": {"alertname": "Hung", "instance": f"w{i}:9100", "severity": "warning", "mountpoint": "/srv"},
-               "annotations": {"summary": f"/srv of w{i} does not answer"}} for i in range(first, min(first + AT_ONCE, MANY))])
-    at = harness.wait_for(lambda: [one[0] for one in receiver.notifications if len(one[2]["alerts"]) == MANY], "all", 60, 0.1)
+               "annotations": {"summary": f"/srv of w{i} does not answer"}}
+              for i in range(first, min(first + AT_ONCE, MANY))])
+    at = harness.wait_for(lambda: [one[0] for one in receiver.notifications if len(one[2]["alerts"]) == MANY], "all",
+                          60, 0.1)
     harness.pause(1)  # what follows from the answer belongs to it
     return mebibytes(pid, "VmHWM") - memory, processor_seconds(pid) - processor, at[0] - begun - GROUP_WAIT
 
@@ -93,13 +96,15 @@ def many(figures: Figures, _trials: int, say: Say) -> None:
     for _ in range(3):
         with Receiver() as receiver, running(3, 0, configuration(receiver, f"{GROUP_WAIT}s")) as cluster:
             first = cluster.nodes[cluster.coordinator()]
-            ours = flood(receiver, first.agent.pid, lambda body: send(first.address, harness.HTTP, API + "/alerts", body))
+            ours = flood(receiver, first.agent.pid,
+                         lambda body: send(first.address, harness.HTTP, API + "/alerts", body))
             lag = dict(re.findall(r'muster_loop_lag_seconds_bucket{le="(.*?)"} (\d+)',
                                   harness.request(first.address, "GET", "/metrics").body.decode()))
             figures.add("many_turns_later_than_100_ms", "count", int(lag["+Inf"]) - int(lag["0.1"]), max=0)
             receiver.notifications.clear()
             with Alertmanager(cluster.directory, configuration(receiver, f"{GROUP_WAIT}s")) as real:
-                theirs = flood(receiver, real.process.pid, lambda body: send(real.address, real.port, "/api/v2/alerts", body))
+                theirs = flood(receiver, real.process.pid,
+                               lambda body: send(real.address, real.port, "/api/v2/alerts", body))
         say(f"many: muster {ours}, Alertmanager {theirs}")
         for name, unit, mine, other in zip(("memory", "processor"), ("MiB", "s"), ours, theirs):
             figures.add(f"many_{name}", unit, mine)
@@ -161,7 +166,8 @@ def cost(figures: Figures, _trials: int, _say: Say) -> None:
     kinds: list[dict[str, object]] = [
         {"series": "memory_used", "take": "mean"}, {"series": "filesystem_available:*", "take": "trend", "ahead": "1h"},
         {"series": "network_receive:*", "take": "max"}, {"metric": "node_vmstat_pgfault", "take": "rate"}]
-    rules = [{"alert": f"A{i}", **kinds[i % 4], "over": f"{240 + i}s", "below": -1e18, "nodes": ["node=n2"]} for i in range(100)]
+    rules = [{"alert": f"A{i}", **kinds[i % 4], "over": f"{240 + i}s", "below": -1e18, "nodes": ["node=n2"]}
+             for i in range(100)]
     with running(1, 2, {"rules": rules}) as cluster:
         pids = [cluster.nodes[name].agent.pid for name in ("n2", "n3")]
 

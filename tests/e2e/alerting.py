@@ -89,7 +89,8 @@ class AlertingCase(unittest.TestCase):
     def ask(self, method, path, body=None):
         """Through a node that is no master."""
         text = body if body is None or isinstance(body, str) else json.dumps(body)
-        return harness.request(self.cluster.nodes[self.worker].address, method, path, text and text.encode(), timeout=10)
+        return harness.request(self.cluster.nodes[self.worker].address, method, path, text and text.encode(),
+                               timeout=10)
 
     def muster(self, *words, status=0):
         done = self.cluster.muster(*words, node=self.worker)

@@ -113,7 +113,8 @@ class Documents(AlertingCase):
             {"matchers": ['severity="critical"'], "receiver": "pager", "continue": True, "group_by": ["..."]},
             {"match": {"team": "db"}, "match_re": {"site": "a|b"}, "receiver": "chat", "group_by": ["site"]}]},
             [self.hook("hook"), self.hook("pager", "/pager"), self.hook("chat", "/chat")])
-        self.post({"alertname": "A", "severity": "critical", "team": "db", "site": "a"}, {"alertname": "B", "team": "db"})
+        self.post({"alertname": "A", "severity": "critical", "team": "db", "site": "a"},
+                  {"alertname": "B", "team": "db"})
         self.assertEqual(json.loads(self.came("/pager").body)["groupKey"],
                          '{}/{severity="critical"}:{alertname="A", severity="critical", site="a", team="db"}')
         chat = json.loads(self.came("/chat").body)
@@ -132,7 +133,8 @@ class Documents(AlertingCase):
         always = {"times": [{"start_time": "00:00", "end_time": "24:00"}], "location": "Asia/Kathmandu",
                   "weekdays": [day.strftime("%A").lower() for day in days], "days_of_month": ["1:-1"],
                   "months": [str(day.month) for day in days], "years": [f"{now.year}:{now.year + 1}"]}
-        intervals = [{"name": "now", "time_intervals": [always]}, {"name": "then", "time_intervals": [{"years": [1999]}]}]
+        intervals = [{"name": "now", "time_intervals": [always]},
+                     {"name": "then", "time_intervals": [{"years": [1999]}]}]
         routes = [{"matchers": ["alertname=Muted"], "mute_time_intervals": ["now"]},
                   {"matchers": ["alertname=Idle"], "active_time_intervals": ["then"]},
                   {"matchers": ["alertname=Open"], "active_time_intervals": ["then"], "continue": True},
@@ -142,7 +144,8 @@ class Documents(AlertingCase):
         self.told("Open")
         self.drain()
         self.assertEqual(self.receiver.alerts("Muted") + self.receiver.alerts("Idle"), [])
-        self.assertIn("not now: its time intervals", self.muster("alerts", "show", self.listed("Idle")[0]["fingerprint"]))
+        self.assertIn("not now: its time intervals",
+                      self.muster("alerts", "show", self.listed("Idle")[0]["fingerprint"]))
         self.apply({"routes": routes}, time_intervals=[{"name": "now", "time_intervals": [{"years": [1999]}]},
                                                        {"name": "then", "time_intervals": [always]}])
         self.told("Muted")
@@ -194,7 +197,8 @@ class Failovers(AlertingCase):
         since = self.cluster.last_event()
         self.post({"alertname": "Seen"}, {"alertname": "Unseen"}, summary="look")
         seen, unseen = (self.told(name)["fingerprint"] for name in ("Seen", "Unseen"))
-        self.assertIn("acknowledged for 2h", self.muster("alerts", "ack", seen[:8], "--for", "2h", "--comment", "on it"))
+        self.assertIn("acknowledged for 2h",
+                      self.muster("alerts", "ack", seen[:8], "--for", "2h", "--comment", "on it"))
         self.muster("alerts", "ack", "ffffffffff", status=3)
         self.cluster.start(self.fail_over())
         self.assertEqual(json.loads(self.came("/boss").body)["commonLabels"], {"alertname": "Unseen"})

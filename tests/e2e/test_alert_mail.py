@@ -62,7 +62,8 @@ class Mail(AlertingCase):
         self.assertEqual(envelope.rcpt_tos, ["ops@example.org", "j@example.org"])
         self.assertEqual((mail["Subject"], mail["Bcc"]), ("[FIRING:1] Größe n1  Bcc: x@example.org", None))
         self.assertEqual([one.display_name for one in mail["To"].addresses], ["", "Ops, all", "Jörg"])
-        self.assertIn("FIRING: größer\r\na . b", mail.get_body().get_content().replace("\r\n", "\n").replace("\n", "\r\n"))
+        self.assertIn("FIRING: größer\r\na . b",
+                      mail.get_body().get_content().replace("\r\n", "\n").replace("\n", "\r\n"))
         self.assertIsNotNone(mail["Date"].datetime)
         self.wait(lambda: "not all recipients get it: \"550 5.1.1" in self.journals(), "the journal to say so")
         self.post({"alertname": "Größe", "node": "n1\r\nBcc: x@example.org"}, ends=-1)
@@ -72,7 +73,8 @@ class Mail(AlertingCase):
     def test_who_is_put_off_gets_it_later_and_the_others_once(self):
         self.mail_to("ops@example.org, grey@example.org", self.server(), require_tls=False)
         self.post({"alertname": "A"})
-        self.assertEqual([self.mail(count)[0].rcpt_tos for count in (1, 2)], [["ops@example.org"], ["grey@example.org"]])
+        self.assertEqual([self.mail(count)[0].rcpt_tos for count in (1, 2)],
+                         [["ops@example.org"], ["grey@example.org"]])
 
     def test_a_mail_that_nobody_can_get_is_not_sent_again(self):
         since = self.cluster.last_event()
@@ -86,9 +88,11 @@ class Mail(AlertingCase):
         own, own_key = certificate(self.files, "client")
         (self.files / "password").write_text("s3cret\n")
         host = self.server(tls_context=serving(pem, key, own), require_starttls=True, auth_required=True,
-                           authenticator=lambda *asked: AuthResult(success=asked[-1] == (b"ann", b"s3cret"), handled=False))
+                           authenticator=lambda *asked: AuthResult(success=asked[-1] == (b"ann", b"s3cret"),
+                                                                   handled=False))
         tls = {"ca_file": str(pem), "cert_file": str(own), "key_file": str(own_key), "insecure_skip_verify": False}
-        one = {"to": "ops@example.org", "tls_config": tls, "headers": {"subject": "S {{status}}", "X-Team": "{{receiver}}"},
+        one = {"to": "ops@example.org", "tls_config": tls,
+               "headers": {"subject": "S {{status}}", "X-Team": "{{receiver}}"},
                "text": "{{commonLabels.x}}", "html": "<p>{{commonLabels.x}}</p>"}
         for count, password in enumerate(({"smtp_auth_password": "s3cret"},
                                           {"smtp_auth_password_file": f"{self.files}/password"}), 1):
@@ -97,7 +101,8 @@ class Mail(AlertingCase):
                 "smtp_auth_username": "ann", "smtp_require_tls": True, **password}})
             self.post({"alertname": f"A{count}", "x": "<b>"})
             envelope, session, mail = self.mail(count)
-            self.assertEqual((envelope.mail_from, session.host_name, mail["Subject"], mail["X-Team"], mail.get_content_type()),
+            self.assertEqual((envelope.mail_from, session.host_name, mail["Subject"], mail["X-Team"],
+                              mail.get_content_type()),
                              ("m@example.org", "m.example.org", "S firing", "mail", "multipart/alternative"))
             self.assertEqual([part.get_content() for part in mail.iter_parts()], ["<b>", "<p>&lt;b&gt;</p>"])
         self.mail_to("ops@example.org", host, tls_config=tls, hello="m", auth_username="ann", auth_password="wrong")

@@ -45,7 +45,8 @@ class Receivers(AlertingCase):
         card = self.body("/teams")["attachments"][0]["content"]
         self.assertIn("<!channel>", card["body"][1]["inlines"][0]["text"])
         event = self.body("/pd")
-        self.assertEqual((event["routing_key"], event["event_action"], event["payload"]["severity"], event["dedup_key"]),
+        self.assertEqual((event["routing_key"], event["event_action"], event["payload"]["severity"],
+                          event["dedup_key"]),
                          ("R1", "trigger", "error", hashlib.sha256(b'{}:{alertname="A"}').hexdigest()))
         message = self.body("/bot1:T/sendMessage")
         self.assertEqual((message["chat_id"], message.get("parse_mode")), (-100, None))
@@ -53,7 +54,8 @@ class Receivers(AlertingCase):
         self.assertEqual((ntfy.headers["Title"], ntfy.headers["Priority"]),
                          ("=?UTF-8?B?" + base64.b64encode("[FIRING:1] A nö".encode()).decode() + "?=", "high"))
         self.post({"alertname": "A", "severity": "critical", "node": "nö"}, ends=-1)
-        self.assertEqual([self.body("/pd", 2)[key] for key in ("event_action", "dedup_key")], ["resolve", event["dedup_key"]])
+        self.assertEqual([self.body("/pd", 2)[key] for key in ("event_action", "dedup_key")],
+                         ["resolve", event["dedup_key"]])
         self.assertEqual(self.body("/slack", 2)["attachments"][0]["color"], "good")
 
     def test_five_thousand_alerts_are_one_notification_within_each_services_limit(self):
@@ -74,9 +76,10 @@ class Receivers(AlertingCase):
 
     def test_every_text_of_a_receiver_is_a_template_and_every_secret_may_be_a_file(self):
         root, x = self.receiver.root, "{{commonLabels.x}}"
-        slack = dict.fromkeys("channel username icon_emoji icon_url title title_link pretext text fallback footer color".split(), x)
+        slack = dict.fromkeys(
+            "channel username icon_emoji icon_url title title_link pretext text fallback footer color".split(), x)
         duty = dict.fromkeys("description source class component group client client_url".split(), x)
-        self.apply(receivers=[{
+        receivers = [{
             "name": "all", "slack_configs": [slack, {"api_url_file": self.secret("s", root + "/slack2")}],
             "msteamsv2_configs": [{"webhook_url_file": self.secret("t", root + "/teams"), "title": x, "text": x}],
             "pagerduty_configs": [{"routing_key_file": self.secret("r", "R2"), "severity": "{{commonLabels.severity}}",
@@ -85,16 +88,22 @@ class Receivers(AlertingCase):
             "telegram_configs": [{"bot_token_file": self.secret("b", "2:T"), "chat_id": 5, "message_thread_id": 7,
                                   "message": f"<b>{x}</b>", "parse_mode": "HTML", "disable_notifications": True},
                                  {"api_url_file": self.secret("a", root), "bot_token": "3:T", "chat_id": 5}],
-            "ntfy_configs": [{"url_file": self.secret("n", root + "/ntfy"), "title": x, "message": x, "priority": 5, "tags": x,
-                              "http_config": {"authorization": {"type": "Token", "credentials_file": self.secret("c", "tk")}}}],
+            "ntfy_configs": [{"url_file": self.secret("n", root + "/ntfy"), "title": x, "message": x, "priority": 5,
+                              "tags": x,
+                              "http_config": {"authorization": {"type": "Token",
+                                                                "credentials_file": self.secret("c", "tk")}}}],
             "webhook_configs": [{"url_file": self.secret("w", root + "/own"), "secret_file": self.secret("k", SECRET),
-                                 "http_config": {"basic_auth": {"username": "u", "password_file": self.secret("pw", "p")}},
-                                 "payload": {"n": 1, "on": True, "all": ["{{#alerts}}{{annotations.summary}}{{/alerts}}"]}}]}],
-            **{"global": {"slack_api_url": root + "/slack", "pagerduty_url": root + "/pd", "telegram_api_url": root}})
+                                 "http_config": {"basic_auth": {"username": "u",
+                                                                "password_file": self.secret("pw", "p")}},
+                                 "payload": {"n": 1, "on": True,
+                                             "all": ["{{#alerts}}{{annotations.summary}}{{/alerts}}"]}}]}]
+        defaults = {"slack_api_url": root + "/slack", "pagerduty_url": root + "/pd", "telegram_api_url": root}
+        self.apply(receivers=receivers, **{"global": defaults})
         self.post({"alertname": "A", "x": "<i>", "severity": "info"}, summary=NASTY)
         self.assertEqual(self.body("/own"), {"n": 1, "on": True, "all": [NASTY]})
         self.assertEqual(self.came("/own").headers["Authorization"], "Basic dTpw")
-        self.assertEqual([self.body("/slack")["channel"], self.body("/slack")["attachments"][0]["footer"]], ["<i>", "&lt;i&gt;"])
+        self.assertEqual([self.body("/slack")["channel"], self.body("/slack")["attachments"][0]["footer"]],
+                         ["<i>", "&lt;i&gt;"])
         self.assertEqual(self.body("/teams")["attachments"][0]["content"]["body"][0]["inlines"][0]["text"], "<i>")
         event = self.body("/pd")
         self.assertEqual([event["routing_key"], event["payload"]["severity"], event["payload"]["custom_details"]["x"],
@@ -102,7 +111,8 @@ class Receivers(AlertingCase):
         self.assertLessEqual({"text": "<b>&lt;i&gt;</b>", "parse_mode": "HTML", "message_thread_id": 7,
                               "disable_notification": True}.items(), self.body("/bot2:T/sendMessage").items())
         ntfy = self.came("/ntfy")
-        self.assertEqual((ntfy.body, ntfy.headers["Priority"], ntfy.headers["Authorization"]), (b"<i>", "5", "Token tk"))
+        self.assertEqual((ntfy.body, ntfy.headers["Priority"], ntfy.headers["Authorization"]),
+                         (b"<i>", "5", "Token tk"))
         for path in ("/slack2", "/pd2", "/bot3:T/sendMessage"):
             self.came(path)
 
@@ -111,12 +121,14 @@ class Receivers(AlertingCase):
         self.apply(receivers=[self.hook("a/b c"), {
             "name": "some", "slack_configs": [{}], "pagerduty_configs": [{"routing_key": "R"}],
             "telegram_configs": [{"bot_token": "1:T", "chat_id": 1}]}],
-            **{"global": {"slack_api_url_file": self.secret("s", root + "/slack"), "pagerduty_url_file": f"{self.files}/none",
+            **{"global": {"slack_api_url_file": self.secret("s", root + "/slack"),
+                          "pagerduty_url_file": f"{self.files}/none",
                           "telegram_api_url_file": self.secret("t", root)}})
         self.assertEqual(self.muster("alerts", "test", "a/b c"), "a/b c/webhook[0] took it from n1\n")
         self.told("TestAlert")
         self.assertRegex(self.muster("alerts", "test", "some", status=1),
-                         r"pagerduty\[0\] did not take it from n1: cannot read .*/none on this master.*\nsome/slack\[0\] took")
+                         r"pagerduty\[0\] did not take it from n1: cannot read .*/none on this master.*\n"
+                         r"some/slack\[0\] took")
         self.muster("alerts", "test", "nobody", status=3)
         self.assertEqual(self.ask("POST", "/v1/receivers/some/test").status, 200)
 
@@ -128,7 +140,8 @@ class Receivers(AlertingCase):
     def test_a_signature_is_over_id_timestamp_and_body(self):
         came = self.signed()
         signed = "{webhook-id}.{webhook-timestamp}.".format(**came.headers).encode() + came.body
-        self.assertEqual(came.headers["webhook-signature"], "v1," + base64.b64encode(hmac.digest(KEY, signed, "sha256")).decode())
+        self.assertEqual(came.headers["webhook-signature"],
+                         "v1," + base64.b64encode(hmac.digest(KEY, signed, "sha256")).decode())
         self.assertEqual(came.headers["webhook-id"], came.headers["Idempotency-Key"])
 
     def test_the_library_of_standard_webhooks_takes_the_signature(self):
@@ -138,7 +151,8 @@ class Receivers(AlertingCase):
             self.skipTest("npm cannot install standardwebhooks here")
         came = self.signed()
         verified = subprocess.run(["node", "-e", VERIFY], cwd=self.files, capture_output=True, text=True,
-                                  input=json.dumps({"secret": SECRET, "body": came.body.decode(), "headers": came.headers}))
+                                  input=json.dumps({"secret": SECRET, "body": came.body.decode(),
+                                                    "headers": came.headers}))
         self.assertEqual(verified.stdout, "firing\n", verified.stderr)
 
     def test_each_that_is_in_trouble_waits_by_its_own_rules_and_delays_no_other(self):
@@ -182,7 +196,8 @@ class Receivers(AlertingCase):
         with Receiver(tls=serving(pem, key, own)) as secure:
             proof = {"cert_file": str(own), "key_file": str(own_key)}
             self.apply(receivers=[{"name": "hook", "webhook_configs": [
-                {"url": secure.root + path, "http_config": {"tls_config": tls, "basic_auth": {"username": "u", "password": "p"}}}
+                {"url": secure.root + path,
+                 "http_config": {"tls_config": tls, "basic_auth": {"username": "u", "password": "p"}}}
                 for path, tls in (("/trusted", {"ca_file": str(pem), **proof}), ("/unknown", proof),
                                   ("/any", {"insecure_skip_verify": True, **proof}))]}])
             begun = time.time()

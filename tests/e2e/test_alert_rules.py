@@ -85,7 +85,8 @@ class Rules(RuleCase):
                          r"\nSoon .* now +filesystem_available of / on n2: .*\n.*\n.*no values for: Unrecorded\n")
         self.apply(rules=document)
         self.told("Own", node="n2")
-        self.assertEqual([one["labels"]["device"] for one in self.listed("Soon") if one["labels"]["node"] == "n2"], ["/"])
+        self.assertEqual([one["labels"]["device"] for one in self.listed("Soon") if one["labels"]["node"] == "n2"],
+                         ["/"])
         self.assertEqual(self.listed("Never") + self.listed("TooYoung"), [])
 
     def test_certificates_in_files_and_what_a_probe_is_shown(self):

@@ -451,8 +451,7 @@ class Rotated(SecuredCase):
             return (self.directory / name / "identity" / "keyring").read_text().split()
         (old,) = ring("n1")
         self.ask("ca", "rotate-gossip-key", status=0)
-        self.wait(lambda: {tuple(ring(name)) for name in self.agents} not in ({(old,)},) and
-                  all(len(ring(name)) == 1 for name in self.agents),
+        self.wait(lambda: all(len(keys) == 1 and keys != [old] for keys in map(ring, self.agents)),
                   "every node to have the new key alone", 10)
         self.assertEqual(len({ring(name)[0] for name in self.agents}), 1)
         self.assertNotEqual(ring("n1"), [old])

@@ -35,7 +35,7 @@ class EverythingIsUsed(unittest.TestCase):
             return {re.sub(r"^.*\.(http_config|send_resolved|timeout)|^rules\.and(?=\.)|^route(\.routes)+(?=\.)",
                            lambda found: found[1] or found[0].split(".")[0], path) for path in paths}
         there = used.keys({"builtin_rules": True}, ("alerts", "check"))
-        self.nothing_left(plain(there), plain(used.keys_used("apply")), 100)
+        self.nothing_left(plain(there), plain(used.keys_used("alerts apply")), 100)
 
     def test_every_alert_reaches_a_receiver(self):
         self.nothing_left(used.alerts(), used.alerts_told, 4)

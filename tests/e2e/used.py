@@ -131,7 +131,8 @@ def paths_in(item, before=""):
 
 def keys_used(command, texts=()):
     found = set()
-    given = [text for start in starts if command in start.words[:3] and well(start)
+    words = command.split()
+    given = [text for start in starts if set(words) <= set(start.words[:2 + len(words)]) and well(start)
              for _, text in start.given]
     for text in [*given, *texts]:
         for document in yaml.load_all(text, LOADER):

@@ -107,7 +107,8 @@ Errand Planning::errand_for(const WorkloadRecord& record, const Copies& copies,
 void Planning::place(const WorkloadRecord& record, Choice choice, const Placement* replaces) {
   PlaceInstance command{record.spec.name, record.revision, std::move(choice.node), 0,
                         std::move(choice.reason)};
-  Placements changes;
+  Placements changes =
+      record.spec.exclusive ? occupancy_.copies_of(record.spec.name) : Placements();
   if (replaces != nullptr) {
     const std::string instance = "instance " + std::to_string(replaces->instance);
     if (given_up(record, *replaces) == GivenUp::There) {
@@ -118,10 +119,9 @@ void Planning::place(const WorkloadRecord& record, Choice choice, const Placemen
       command.reason += "; replaces " + instance;
     }
     command.replaces = replaces->instance;
-    changes.push_back(replaces);
+    if (!record.spec.exclusive) changes.push_back(replaces);
     count_move(at_);
   }
-  if (record.spec.exclusive) changes = occupancy_.copies_of(record.spec.name);
   // The scratch state has no use for the grounds.
   if (decide(std::move(command), changes)) {
     std::get<PlaceInstance>(out_.commands.back()).grounds = std::move(choice.grounds);

@@ -100,7 +100,7 @@ class Units(bed.Bed):
         self.addCleanup(self.muster, "alerts", "withdraw")
         self.muster("alerts", "apply", "-f", "-",
                     input="rules: [{alert: UnitsFailed, series: units_failed, above: 0, nodes: [node=n2]}]")
-        self.assertEqual(self.wait_for("the rule to fire", firing, 40), ["units_failed on n2: 1"])
+        self.assertEqual(self.wait_for("the rule to fire", firing, 40), ["units_failed on n2: 1.00"])
         self.n2("systemctl reset-failed")
         self.wait_for("its end", lambda: not firing(), 40)
 

@@ -278,8 +278,11 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   if (now - std::exchange(stepped_at_, now) > kPauseMin) note_again();
   if (old_ && version >= kAlertingSince && outbox_.empty()) upgrade(state);
   if (std::exchange(changed_, false)) {
-    forwarding_.reset();
-    if (!options_.document->alertmanagers.empty()) forwarding_.emplace(options_, now);
+    if (options_.document->alertmanagers.empty()) {
+      forwarding_.reset();
+    } else {
+      forwarding_.emplace(options_, now);
+    }
     for (const auto& [id, alert] : followed_) {
       if (forwarding_) forwarding_->put(id, alert);
       if (forwarding_ && alert.over) forwarding_->end(id, alert.ends_at, now);

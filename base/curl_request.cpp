@@ -120,7 +120,10 @@ bool CurlRequest::prepare() {
     const std::string& key = request_.key_file;
     set(CURLOPT_SSLKEY, key.empty() ? request_.certificate_file.c_str() : key.c_str());
   }
-  if (request_.keep_certificate) set(CURLOPT_CERTINFO, 1L);
+  if (request_.keep_certificate) {
+    set(CURLOPT_CERTINFO, 1L);
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);  // in a session that is resumed none is shown
+  }
   set(CURLOPT_ERRORBUFFER, error_.data());
   set(CURLOPT_USERAGENT, "muster/" MUSTER_VERSION);
   set(CURLOPT_HEADERFUNCTION, &CurlRequest::on_header);
@@ -189,6 +192,7 @@ std::size_t CurlRequest::on_header(char* bytes, std::size_t size, std::size_t co
   auto& request = *static_cast<CurlRequest*>(self);
   const bool last = size * count <= 2 && (*bytes == '\r' || *bytes == '\n');
   if (last && request.request_.status_is_enough && request.good()) request.enough_ = true;
+  request.headers_ended_ = last;
   request.header_bytes_ += size * count;
   if (request.header_bytes_ <= kHeaderBytesMax) return size * count;
   request.too_many_headers_ = true;
@@ -204,7 +208,8 @@ std::size_t CurlRequest::on_body(char* bytes, std::size_t size, std::size_t coun
   std::string& body = request.outcome_.body;
   const std::size_t room = request.request_.body_bytes_max - body.size();
   body.append(bytes, std::min(room, size * count));
-  if (size * count <= room) return size * count;
+  // libcurl tells where a redirect leads only when it has read all of it.
+  if (size * count <= room || request.redirected()) return size * count;
   request.outcome_.truncated = true;
   return 0;  // ends the request with CURLE_WRITE_ERROR
 }
@@ -233,16 +238,36 @@ bool CurlRequest::no_room(int error) const {
   return ip && (!ip->six || has_route_to(*ip));
 }
 
-bool CurlRequest::good() const {
+int CurlRequest::status() const {
   long status = 0;
   curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);
-  return status >= 200 && status < 300;
+  return static_cast<int>(status);
+}
+
+bool CurlRequest::good() const { return status() >= 200 && status() < 300; }
+
+// With the others, such as 300 and 304, a Location is no order to ask there: RFC 9110, 15.4.
+bool CurlRequest::redirected() const {
+  const int code = status();
+  return request_.follow_same_host_redirects &&
+         ((code >= 301 && code <= 303) || code == 307 || code == 308);
+}
+
+// An answer without a length ends with its connection, and many servers close that without TLS's
+// last word. Newer libcurl takes it for cut off, as RFC 9112, 9.8 advises; Go does not. Who does
+// not verify the peer loses nothing by it.
+bool CurlRequest::ended_by_closing(CURLcode code) const {
+  if (code != CURLE_RECV_ERROR || request_.verify_tls || !headers_ended_) return false;
+  curl_header* found = nullptr;
+  for (const char* length : {"Content-Length", "Transfer-Encoding"}) {
+    if (curl_easy_header(easy_.get(), length, 0, CURLH_HEADER, -1, &found) == CURLHE_OK)
+      return false;
+  }
+  return std::string_view(error_.data()).find("unexpected eof") != std::string_view::npos;
 }
 
 void CurlRequest::note_status() {
-  long status = 0;
-  curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);
-  outcome_.status = static_cast<int>(status);
+  outcome_.status = status();
   curl_off_t wait = 0;
   curl_easy_getinfo(easy_.get(), CURLINFO_RETRY_AFTER, &wait);
   if (wait > 0) {
@@ -281,16 +306,13 @@ void CurlRequest::note_certificates() {
 bool CurlRequest::finish(CURLcode code) {
   if (request_.keep_certificate) note_certificates();
   if (!request_.connect_only) note_status();
-  if (code != CURLE_OK && !outcome_.truncated) {
+  if (code != CURLE_OK && !outcome_.truncated && !ended_by_closing(code)) {
     outcome_.body.clear();
     fail_with(code);
     return false;
   }
   outcome_.reached = true;
-  // With the others, such as 300 and 304, a Location is no order to ask there: RFC 9110, 15.4.
-  const int status = outcome_.status;
-  const bool redirected = (status >= 301 && status <= 303) || status == 307 || status == 308;
-  return redirected && request_.follow_same_host_redirects && follow();
+  return redirected() && follow();
 }
 
 // The same words for the same cause, whatever it took: libcurl's own hold milliseconds.
@@ -353,7 +375,7 @@ bool CurlRequest::follow() {
   }
   request_.url = target;
   header_bytes_ = 0;
-  had_socket_ = false;
+  had_socket_ = headers_ended_ = false;
   error_[0] = '\0';
   set(CURLOPT_URL, request_.url.c_str());
   set(CURLOPT_TIMEOUT_MS, to_ms(request_.timeout));

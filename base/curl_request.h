@@ -58,7 +58,10 @@ class CurlRequest {
   void set_method();
   bool follow();
   [[nodiscard]] bool may_follow(const std::string& target) const;
-  void note_status();                           // into outcome_, with what belongs to it
+  void note_status();                     // into outcome_, with what belongs to it
+  [[nodiscard]] int status() const;       // 0: none has come
+  [[nodiscard]] bool redirected() const;  // and such are followed
+  [[nodiscard]] bool ended_by_closing(CURLcode code) const;
   [[nodiscard]] bool good() const;              // the answer's status is 2xx
   [[nodiscard]] bool no_room(int error) const;  // on this machine, for a connection
   void note_certificates();
@@ -70,6 +73,7 @@ class CurlRequest {
   std::array<char, CURL_ERROR_SIZE> error_{};
   std::unique_ptr<curl_slist, ListDeleter> headers_;
   std::size_t header_bytes_ = 0;
+  bool headers_ended_ = false;
   bool too_many_headers_ = false;
   bool enough_ = false;  // its status is, and nobody was told yet
   int redirects_ = 0;

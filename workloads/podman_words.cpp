@@ -224,6 +224,16 @@ bool runs_on(std::string_view architecture, std::string_view machine) {
          std::find(kRuns.begin(), kRuns.end(), Pair{architecture, machine}) != kRuns.end();
 }
 
+Error pull_error(std::string said) {
+  constexpr std::array kPassing{
+      "dial tcp", "connection refused", "connection reset", "timeout",         "deadline exceeded",
+      "EOF",      "status: 5",          "from registry 5",  "toomanyrequests", "no space left"};
+  const bool passes = std::any_of(kPassing.begin(), kPassing.end(), [&](const char* words) {
+    return said.find(words) != std::string::npos;
+  });
+  return {passes ? Code::Exhausted : Code::NotFound, std::move(said)};
+}
+
 Status read_pull(std::string_view lines) {
   bool there = false;
   while (!lines.empty()) {
@@ -231,12 +241,12 @@ Status read_pull(std::string_view lines) {
     const json step = read_json(lines.substr(0, end));
     lines.remove_prefix(std::min(end + 1, lines.size()));
     if (const std::string error = text(step, "error"); !error.empty()) {
-      return fail(Code::NotFound, for_people(error));
+      return tl::unexpected(pull_error(for_people(error)));
     }
     there = there || !text(step, "id").empty();
   }
   if (there) return {};
-  return fail(Code::Unavailable, "podman's answer broke off");
+  return fail(Code::Exhausted, "podman's answer broke off");
 }
 
 std::string create_exec(const std::vector<std::string>& command,

@@ -69,6 +69,9 @@ struct ListedContainer {
 // Whether a node whose kernel calls its processor so (uname -m) runs it by itself.
 [[nodiscard]] bool runs_on(std::string_view architecture, std::string_view machine);
 
+// Of podman's words on a pull. Exhausted: it may pass by itself, as when the registry is away.
+// NotFound: all else.
+[[nodiscard]] Error pull_error(std::string said);
 // POST /images/pull answers with a line of JSON for each step; an error is one of them.
 [[nodiscard]] Status read_pull(std::string_view lines);
 

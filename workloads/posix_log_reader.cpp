@@ -26,6 +26,7 @@ struct Part {
   Descriptor file;
   std::uint64_t id = 0;  // by inode and birth: an inode is soon given away again
   std::size_t size = 0;
+  WallTime written{};  // last
 };
 
 struct Position {
@@ -54,6 +55,8 @@ Result<Part> open_part(const std::string& path) {
     return fail(Code::PermissionDenied, "the output file " + path + " is not a regular file");
   }
   part.size = info.stx_size;
+  part.written = WallTime(std::chrono::seconds(info.stx_mtime.tv_sec) +
+                          std::chrono::milliseconds(info.stx_mtime.tv_nsec / 1'000'000));
   const std::string name = std::to_string(info.stx_ino) + "/" +
                            std::to_string(info.stx_btime.tv_sec) + "/" +
                            std::to_string(info.stx_btime.tv_nsec);
@@ -115,6 +118,12 @@ class Span {
       return;
     }
     found_ = false;
+  }
+
+  // Leaves out the parts into which nothing was written from `then` on.
+  void begin_at(WallTime then) {
+    for (; first_ > 0 && parts_[first_].written < then; --first_) begin_ = 0;
+    if (parts_[first_].written < then) begin_ = parts_[first_].size;
   }
 
   [[nodiscard]] bool found() const { return found_; }  // the file of `after`, if there is any
@@ -216,7 +225,8 @@ Result<LogPiece> read_log(const std::string& path, const LogWanted& wanted, std:
   }
   const auto parts = open_parts(path);
   if (!parts) return tl::unexpected<Error>(parts.error());
-  const Span span(*parts, after);
+  Span span(*parts, after);
+  span.begin_at(wanted.since);
   auto text = wanted.lines ? last_lines(span, *wanted.lines, bytes_max)
                            : span.read(0, std::min(span.size(), bytes_max));
   if (!text) return tl::unexpected<Error>(text.error());

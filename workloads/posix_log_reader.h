@@ -26,6 +26,7 @@ struct LogWanted {
   std::string after;
   // At most so many of the last lines. Nothing: from `after` on, and the rest with the next read.
   std::optional<std::size_t> lines;
+  WallTime since{};  // nothing of a file that was last written before
 };
 struct LogPiece {
   std::string text;  // bytes as the workload wrote them

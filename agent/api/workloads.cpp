@@ -79,6 +79,7 @@ json instance_json(const Placement& placement, const ClusterState& state) {
           {"why", placement.status.why},
           {"failed", placement.status.failed},
           {"moving", given_up(state, placement) == GivenUp::There},
+          {"given_up", given_up(state, placement) == GivenUp::Everywhere},
           {"given_up_on", placement.given_up_on},
           {"next_start", time_json(placement.status.next_start)},
           {"probe", placement.status.probe},

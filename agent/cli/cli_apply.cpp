@@ -35,7 +35,7 @@ struct ApplyArguments {
 
 struct Plan {
   std::string name;
-  std::string what;  // "would be created", "would change", "would stay as it is"
+  std::string what;  // "would be created", "would change", "would stay as it is", ...
   std::vector<Difference> differences;
 };
 
@@ -47,9 +47,13 @@ Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
   const json body = answer ? read_json(*answer) : json();
   const json& there = field(body, "spec");  // null of one that is being stopped
   Plan plan{spec.name, "", differences(write_json(there), spec_text(spec))};
-  plan.what = !there.is_object()         ? "would be created"
-              : plan.differences.empty() ? "would stay as it is"
-                                         : "would change";
+  const std::vector<json> copies = objects(body, "instances");
+  const bool again = std::any_of(copies.begin(), copies.end(),
+                                 [](const json& copy) { return yes(copy, "given_up"); });
+  plan.what = !there.is_object()          ? "would be created"
+              : !plan.differences.empty() ? "would change"
+              : again                     ? "would be tried again"
+                                          : "would stay as it is";
   return plan;
 }
 

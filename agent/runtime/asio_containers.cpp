@@ -29,7 +29,8 @@ std::string path_of(const std::string& container, const std::string& what = "") 
 }
 
 PodmanQuestion removal_of(const std::string& container) {
-  return {"DELETE", path_of(container, "?force=true&timeout=0&v=true")};
+  // Of the volumes that its image asks for: podman documents `v`, and reads `volumes`.
+  return {"DELETE", path_of(container, "?force=true&timeout=0&v=true&volumes=true")};
 }
 
 std::string token_of(const StartProcess& order) {

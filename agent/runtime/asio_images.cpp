@@ -48,8 +48,8 @@ void AsioImages::pull(const std::string& image) {
   question.timeout = kPullMax;
   podman_.ask(std::move(question), [this, image](const PodmanAnswer& pulled) {
     if (pulled.status == 0) return answer(image, fail(Code::Internal, pulled.error));
-    const Status got =
-        pulled.good() ? workloads::read_pull(pulled.body) : fail(Code::NotFound, pulled.error);
+    const Status got = pulled.good() ? workloads::read_pull(pulled.body)
+                                     : tl::unexpected(workloads::pull_error(pulled.error));
     if (got) return look(image, true);
     answer(image, fail(got.error().code, text_of(image) + "it cannot be had: " + got.error().text));
   });

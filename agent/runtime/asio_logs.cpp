@@ -5,6 +5,7 @@
 
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
+#include <unistd.h>
 
 #include "agent/net/posix_clock.h"
 #include "workloads/posix_kept_outputs.h"
@@ -34,23 +35,27 @@ void AsioLogs::note() {
   for (const auto& [id, instance] : view->instances) {
     if (!instance.log_path.empty()) marks_.note(id, instance.log_path, control_now());
   }
-  marks_.keep_only([&](InstanceId id) { return view->instances.contains(id); });
+  marks_.keep_only([&](InstanceId id) {
+    return view->instances.contains(id) || ::access(path_of(id).c_str(), F_OK) == 0;
+  });
+}
+
+std::string AsioLogs::path_of(InstanceId instance) const {
+  return directory_ + "/" + std::to_string(instance) + ".log";
 }
 
 Result<LogText> AsioLogs::read(InstanceId instance, const LogQuery& query) {
+  std::optional<WallTime> since;
+  if (query.since) since = wall_now() - std::chrono::ceil<WallTime::duration>(*query.since);
   const std::string unit = workloads::unit_of_output(directory_, instance);
   if (!unit.empty()) {
-    std::optional<WallTime> since;
-    if (query.since) {
-      since = wall_now() - std::chrono::duration_cast<WallTime::duration>(*query.since);
-    }
     auto piece = workloads::read_unit_log(unit, {query.after, query.lines}, since, kBytesMax);
     if (!piece) return tl::unexpected<Error>(piece.error());
     return LogText{std::move(piece->text), std::move(piece->position), piece->skipped};
   }
-  const std::string path = directory_ + "/" + std::to_string(instance) + ".log";
+  const std::string path = path_of(instance);
   workloads::await_output(path);
-  workloads::LogWanted wanted{query.after, query.lines};
+  workloads::LogWanted wanted{query.after, query.lines, since.value_or(WallTime{})};
   if (query.since) wanted.after = marks_.position(instance, control_now() - *query.since);
   auto piece = workloads::read_log(path, wanted, kBytesMax);
   if (!piece) {

@@ -33,6 +33,7 @@ class AsioLogs : public std::enable_shared_from_this<AsioLogs> {
   [[nodiscard]] std::vector<KeptLog> kept() const;
 
  private:
+  [[nodiscard]] std::string path_of(InstanceId instance) const;
   void note();
 
   asio::steady_timer timer_;

@@ -1,14 +1,17 @@
 #include "agent/runtime/asio_strain.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
+#include "collector/cpu.h"
 #include "collector/pressure.h"
 
 namespace muster::agent {
 namespace {
 
 constexpr auto kPeriod = std::chrono::seconds(1);
+constexpr double kWaitingMin = 0.1;
 
 }  // namespace
 
@@ -30,12 +33,33 @@ double AsioStrain::share(Pressure& of, Duration since) const {
   return since > Duration::zero() ? muster::seconds(more) / muster::seconds(since) : 0;
 }
 
+// /proc/stat is long on a large machine: it is read only while tasks wait. 0: it is not known.
+double AsioStrain::idle_share(bool tasks_wait) {
+  using collector::CpuMode;
+  const Ticks before = std::exchange(ticks_, {});
+  if (!tasks_wait) return 0;
+  collector::Complaints odd;  // the collector of processors tells them
+  const auto table = files_.read("/proc/stat").and_then([&](const std::string& text) {
+    return collector::parse_cpu_times(text, odd);
+  });
+  if (!table) return 0;
+  for (const auto& [cpu, times] : *table) {
+    ticks_.idle += times[static_cast<std::size_t>(CpuMode::Idle)];
+    ticks_.all += std::accumulate(times.begin(), times.begin() + static_cast<int>(CpuMode::Guest),
+                                  std::uint64_t{0});
+  }
+  if (before.all == 0 || ticks_.all <= before.all || ticks_.idle < before.idle) return 0;
+  return static_cast<double>(ticks_.idle - before.idle) /
+         static_cast<double>(ticks_.all - before.all);
+}
+
 void AsioStrain::feel() {
   const Duration now = clock_();
   const Duration since = felt_at_ > Duration::zero() ? now - felt_at_ : Duration::zero();
   felt_at_ = now;
-  report_({std::exchange(worst_lag_, Duration::zero()), share(cpu_, since), share(memory_, since),
-           share(io_, since)});
+  const double cpu = share(cpu_, since);
+  report_({std::exchange(worst_lag_, Duration::zero()), cpu, share(memory_, since),
+           share(io_, since), idle_share(cpu >= kWaitingMin)});
   timer_.expires_after(kPeriod);
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) feel();

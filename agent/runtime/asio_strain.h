@@ -2,10 +2,10 @@
 //
 // Driver (Asio, and /proc/pressure through the host's files). Runs on the thread of the given
 // io_context; once a second it reports the worst lateness that it was told of since, and the shares
-// of that second in which some task waited. health::strain_floor() and health::Busy make sense of
-// it.
+// of that second in which some task waited. health::Busy makes sense of it.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 
 #include <asio/io_context.hpp>
@@ -32,7 +32,12 @@ class AsioStrain {
     const char* path;
     Duration waited{};
   };
+  struct Ticks {  // of all processors since boot
+    std::uint64_t idle = 0;
+    std::uint64_t all = 0;
+  };
   void feel();
+  [[nodiscard]] double idle_share(bool tasks_wait);
   [[nodiscard]] double share(Pressure& of, Duration since) const;
 
   asio::steady_timer timer_;
@@ -41,6 +46,7 @@ class AsioStrain {
   std::function<void(const health::Strain&)> report_;
   Duration worst_lag_{};
   Duration felt_at_{};  // since boot; 0: not yet
+  Ticks ticks_;         // a second ago; 0: not read then
   Pressure cpu_{"/proc/pressure/cpu"};
   Pressure memory_{"/proc/pressure/memory"};
   Pressure io_{"/proc/pressure/io"};

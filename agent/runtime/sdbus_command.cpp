@@ -108,7 +108,10 @@ void add_execution(Properties& out, const WorkloadSpec& spec) {
   } else {
     out.text("User", spec.user.empty() ? "root" : spec.user);  // with its HOME and LOGNAME
   }
-  if (!spec.working_dir.empty()) out.text("WorkingDirectory", spec.working_dir);
+  out.flag("IgnoreSIGPIPE", false);  // as for a process
+  if (spec.working_dir.empty()) return;
+  // systemd takes no path with "..".
+  out.text("WorkingDirectory", std::filesystem::path(spec.working_dir).lexically_normal());
 }
 
 void add_environment(Properties& out, const std::string& unit, const StartProcess& order,

@@ -94,11 +94,23 @@ void on_changed(UnitCopies& copies, sd_bus_message* message, bool last) {
   if (read_properties(message, *state) && last) copies.on_signalled(unit);
 }
 
+// And neither the bus nor the library in its place.
+bool is_from_systemd(sd_bus_message* answer) {
+  const char* const sender = sd_bus_message_get_sender(answer);
+  return sender != nullptr && *sender == ':';
+}
+
 // In one answer, as the signals that come before and after it mean both parts together.
 void read_unit(SdbusSystemd& systemd, UnitCopies& copies, const std::string& unit) {
   const auto answered = [&systemd, &copies, unit](sd_bus_message* answer) {
     const auto error = error_of(answer);
-    // Whatever is wrong, it says nothing of the unit: the next connection asks again.
+    if (error && is_from_systemd(answer)) {
+      const std::string why = "systemd cannot tell of " + unit + ": " + error->text +
+                              "; its name may be too long, or a setting of it no UTF-8";
+      say(Level::Warning, why);
+      return copies.on_unreadable(unit, why);
+    }
+    // Whatever else is wrong, it says nothing of the unit: the next connection asks again.
     if (error) return systemd.fail_with("cannot read " + unit + ": " + error->text);
     UnitState state;
     if (read_properties(answer, state)) return copies.on_read(unit, state);
@@ -127,9 +139,7 @@ void ask_manager(SdbusSystemd& systemd, const char* member, const std::string& u
 // done or not. Then the connection is given up, and the next one reads what came of it.
 bool unanswered(SdbusSystemd& systemd, sd_bus_message* answer) {
   const auto error = error_of(answer);
-  const char* const sender = sd_bus_message_get_sender(answer);
-  if (!error || error->code != Code::Internal || (sender != nullptr && *sender == ':'))
-    return false;
+  if (!error || error->code != Code::Internal || is_from_systemd(answer)) return false;
   systemd.fail_with("systemd did not answer: " + error->text);
   return true;
 }

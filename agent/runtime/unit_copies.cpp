@@ -12,8 +12,15 @@ namespace {
 // behind a thousand questions.
 constexpr std::size_t kInReviewMax = 2;
 
-// What systemd's own exit statuses say of a command that it could not execute: systemd.exec(5).
-Error why_not_executed(const WorkloadSpec& spec, const UnitState& state) {
+// The job of a command that fails at once may fail with it. Exit statuses from 200 to 245 are
+// systemd's own, of a command that it could not execute: systemd.exec(5).
+bool has_run(const UnitState& state) {
+  if (state.exit_code == 0) return false;
+  return ended_by_signal(state) || state.exit_status < 200 || state.exit_status > 245;
+}
+
+Error why_not_executed(const WorkloadSpec& spec, UnitState state) {
+  state.job = 0;  // it has ended
   if (state.exit_status == 200) {
     return {Code::NotFound, "cannot enter its working directory " + spec.working_dir};
   }
@@ -206,6 +213,19 @@ void UnitCopies::on_read(const std::string& unit, const UnitState& state) {
   judge(at, true);
 }
 
+// Of one that runs, what systemd has signalled is all that can be known.
+void UnitCopies::on_unreadable(const std::string& unit, const std::string& why) {
+  const auto at = copies_.find(unit);
+  const bool there = at != copies_.end();
+  const bool unstarted = there && at->second.order && !at->second.asked;
+  if (there && !unstarted && !at->second.state.active.empty()) {
+    return on_read(unit, UnitState(at->second.state));
+  }
+  if (there) at->second.reading = false;
+  if (in_review_.erase(unit) != 0) review();
+  if (unstarted) refuse(at, {Code::InvalidArgument, why});
+}
+
 void UnitCopies::begin(Copies::iterator at) {
   const std::string& unit = at->first;
   Copy& copy = at->second;
@@ -257,7 +277,7 @@ void UnitCopies::end_job(Copies::iterator at, const std::string& result) {
   Copy& copy = at->second;
   copy.job.clear();
   if (!copy.stopping) copy.hindrance = hindrance_of(result);
-  if (copy.order && result != "done") {
+  if (copy.order && result != "done" && !(result == "failed" && has_run(copy.state))) {
     return refuse(at, why_not_executed(copy.order->spec, copy.state));
   }
   if (copy.order) say_started(at);

@@ -22,7 +22,7 @@
 
 namespace muster::agent {
 
-struct ReadUnit {  // answered by on_read()
+struct ReadUnit {  // answered by on_read() or on_unreadable()
   std::string unit;
 };
 struct StartUnit {  // answered by on_queued()
@@ -70,6 +70,8 @@ class UnitCopies {
   [[nodiscard]] UnitState* signalled(const std::string& unit);
   void on_signalled(const std::string& unit);
   void on_read(const std::string& unit, const UnitState& state);
+  // systemd has answered, and refuses to tell: asking again would not change that.
+  void on_unreadable(const std::string& unit, const std::string& why);
   void on_queued(const std::string& unit, const Result<std::string>& job);
   void on_job_ended(const std::string& job, const std::string& result);
   void on_unstoppable(const std::string& unit);

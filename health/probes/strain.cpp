@@ -15,7 +15,9 @@ std::string_view Busy::with(const Strain& strain) const {
   const double most = percent_ / 100.0;
   if (strain.memory >= most) return "this machine is short of memory";
   if (strain.io >= most) return "this machine waits for its disks";
-  if (strain.cpu >= most) return "this machine is short of processor time";
+  // To the kernel a task waits also at its own limit, beside processors that are idle.
+  if (strain.cpu >= most && 1 - strain.idle >= most)
+    return "this machine is short of processor time";
   return strain.loop_lag >= kLate ? "this agent is late itself" : "";
 }
 

@@ -18,6 +18,7 @@ struct Strain {
   double cpu = 0;
   double memory = 0;
   double io = 0;
+  double idle = 0;  // share (0 to 1) of the processors' time in which they had nothing to do
 };
 
 class Busy {

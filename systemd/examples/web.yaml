@@ -130,7 +130,7 @@ liveness:
   # So many in a row. For liveness successThreshold is always 1.
   #successThreshold: 1
   #failureThreshold: 3
-  # From SIGTERM to SIGKILL after this has failed. Default: stopGracePeriod. Example:
+  # For preStop and SIGTERM, until SIGKILL, after this has failed. Default: stopGracePeriod. Example:
   #terminationGracePeriodSeconds: 5
 
 # Can it serve? If not it counts as running, not as ready. The other kinds of check:

@@ -59,7 +59,7 @@ class RealPodman:
                 link = tarfile.TarInfo(f"bin/{name}")
                 link.type, link.linkname = tarfile.SYMTYPE, "busybox"
                 tar.addfile(link)
-        made = self.run("import", "-", IMAGE, input=packed.getvalue())
+        made = self.run("import", "--change", "VOLUME=/kept", "-", IMAGE, input=packed.getvalue())
         tried = self.run("run", "--rm", IMAGE, "/bin/sh", "-c", "exit 0") if not made.returncode \
             else made
         said = tried.stderr.decode(errors="replace").strip().splitlines()

@@ -300,6 +300,10 @@ class Commands(ClusterCase):
             self.assertEqual(self.muster("logs", every, "talk"), "early\nlate\n")
         self.assertEqual(self.muster("logs", "--since", "3s", "talk"), "late\n")
         self.assertEqual(self.muster("logs", "--since", "1h", "talk"), "early\nlate\n")
+        self.muster("stop", "talk")
+        self.wait(lambda: "talk" not in self.muster("workloads"), "it to end", 30)
+        self.assertEqual(self.muster("logs", "--since", "1ms", "talk"), "")
+        self.assertEqual(self.muster("logs", "--since", "1h", "talk"), "early\nlate\n")
 
     def test_text_of_others_is_shown_on_a_terminal_and_whole_in_a_pipe(self):
         self.muster("kv", "put", "evil", EVIL)

@@ -186,13 +186,19 @@ class Containers(unittest.TestCase):
         podman.pulls_go_on.set()
         self.wait_phase("ready")
 
+    def test_a_registry_that_is_away_is_asked_again_soon(self):
+        registry = self.podmans["n2"].registry
+        registry["registry.test/far:1"] = "connection refused"
+        self.apply(image="registry.test/far:1", restart={"initialDelay": "100ms", "maxDelay": "10m"})
+        self.wait_phase("backoff", "connection refused")
+        registry["registry.test/far:1"] = {}
+        self.wait_phase("ready")
+
     def test_what_cannot_start_says_why_and_is_not_tried_again_soon(self):
         podman = self.podmans["n2"]
         podman.images["registry.test/arm:1"] = {"Architecture": "arm64"}
-        podman.registry["registry.test/far:1"] = "connection refused"
         for keys, why in (
                 ({"image": "registry.test/none:1"}, "manifest unknown"),
-                ({"image": "registry.test/far:1"}, "connection refused"),
                 ({"image": "registry.test/arm:1"}, "is for arm64 processors"),
                 ({"volumes": ["/no/such:/data"]}, "/no/such: no such file or directory")):
             with self.subTest(why):

@@ -1,4 +1,5 @@
 """What becomes of a copy that fails again and again, and of the hooks that run beside one?"""
+import json
 import time
 import unittest
 
@@ -45,7 +46,10 @@ class Ladder(LadderCase):
         last = self.wait_copy("the copy to be given up",
                               lambda one: one["failed"] and len(one["given_up_on"]) == 2)
         self.assertEqual(len({last["node"], *last["given_up_on"]}), 3)
-        self.assertFalse(last["moving"])
+        self.assertEqual((last["moving"], last["given_up"]), (False, True))
+        same = self.cluster.directory / "same.yaml"
+        same.write_text(json.dumps(json.loads(self.muster("workloads", "job", "-o", "json"))["spec"]))
+        self.assertEqual(self.muster("apply", "-f", str(same), "--dry-run"), "workload job would be tried again")
         self.assertEqual(last["why"], "given up after 2 restarts: exit 3")
         self.assertIn("exit 3", self.alert("firing", since)["annotations"]["description"])
         self.assertIn("failed", self.muster("workloads", "job"))

@@ -48,6 +48,8 @@ class Podman(unittest.TestCase):
         self.podman.start()
         self.assertEqual(self.cluster.muster("stop", "web").returncode, 0)
         self.cluster.wait_for(lambda: not self.containers(), "the container to be removed", 30, 0.2)
+        self.cluster.wait_for(lambda: not self.podman.run("volume", "ls", "--quiet").stdout,
+                              "the volume of its image to be removed", 30, 0.2)
         logs = self.cluster.nodes["n1"].data / "logs"
         self.assertIn("begin\nend\n", [one.read_text() for one in logs.glob("*.log")])
 

@@ -135,8 +135,13 @@ class Grpc(Asleep, ClusterCase):
 
 HTTPS_SERVER = """
 import http.server, os, ssl, sys
-server = http.server.HTTPServer((os.environ["MUSTER_ADDRESS"], int(os.environ["MUSTER_PORT"])),
-                                http.server.SimpleHTTPRequestHandler)
+class Answer(http.server.BaseHTTPRequestHandler):  # without a length, and closed without close_notify
+    def do_GET(self):
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(b"well")
+        print("resumed" if self.connection.session_reused else "shown", flush=True)
+server = http.server.HTTPServer((os.environ["MUSTER_ADDRESS"], int(os.environ["MUSTER_PORT"])), Answer)
 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 context.load_cert_chain(*sys.argv[1:])
 server.socket = context.wrap_socket(server.socket, server_side=True)
@@ -152,6 +157,8 @@ class Https(Asleep, ClusterCase):
         self.apply(command=["/usr/bin/python3", "-I", "-c", HTTPS_SERVER, certificate, key], port=8090,
                    readiness={"httpGet": {"scheme": "https", "path": "/"}, "periodSeconds": 0.2, "timeoutSeconds": 5})
         self.cluster.wait_for(lambda: self.cluster.settled("job"), "job to be ready", 30, 0.02)
+        self.cluster.wait_for(lambda: self.cluster.muster("logs", "job").stdout.count("shown") >= 5,
+                              "its certificate to be shown again and again", 30, 0.1)
 
 
 class NotReady(Asleep, ClusterCase):

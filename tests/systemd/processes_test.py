@@ -45,6 +45,14 @@ class Processes(bed.Bed):
         self.muster("stop", "free")
         self.wait_for("its scope to go", lambda: not self.scopes("free"))
 
+    def test_a_workload_sees_that_its_node_was_renamed(self):
+        self.place("renamed", "until [ $(uname -n) = other ]; do sleep 0.1; done; echo seen; exec sleep 1d")
+        self.copy("renamed")
+        self.addCleanup(self.shell, f"hostname {self.shell('uname -n')}")
+        self.shell("hostname other")
+        self.said("renamed", "seen")
+        self.muster("stop", "renamed")
+
     def test_only_root_reaches_the_launcher(self):
         self.assertEqual(self.shell("stat -c '%a %U' /run/muster-launcher.socket"), "600 root\n")
 

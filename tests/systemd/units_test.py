@@ -26,6 +26,7 @@ UNITS = {
     "late.service": "[Service]\nType=notify\nExecStart=/usr/bin/sleep infinity\nTimeoutStartSec=200ms\n",
     "stubborn.service": "[Unit]\nRefuseManualStop=yes\n[Service]\nExecStart=/bin/true\n",
     "looping.service": "[Service]\nExecStart=/bin/false\nRestart=always\nRestartSec=1h\n",
+    "garbled.service": '[Service]\nExecStartPre=/usr/bin/printf "\\xff"\nExecStart=/usr/bin/sleep infinity\n',
     "removed.service": "[Service]\nExecStart=/usr/bin/sleep infinity\n",
     "leisurely.service": "[Service]\nExecStart=/usr/bin/sleep infinity\nTimeoutStopSec=60\n"
                          "ExecReload=/bin/true\n"
@@ -138,6 +139,17 @@ class Units(bed.Bed):
         again = self.wait_for("another process", lambda: [
             one for one in self.copies_of("beacon") if one["pid"] != pid])[0]
         self.assertEqual((again["restarts"], again["instance"]), (1, copy["instance"]))
+
+    def test_a_command_finds_what_a_process_finds(self):
+        self.command("alike", workingDir="/usr/../tmp")
+        pid = self.ready("alike")[0]["pid"]
+        self.assertRegex(self.n2(f"readlink /proc/{pid}/cwd; grep SigIgn /proc/{pid}/status"), r"^/tmp\nSigIgn:\t0+$")
+
+    def test_a_job_that_fails_at_once_runs_once(self):
+        self.command("once", ["sh", "-c", "echo ran >>/run/once && exit 3"], replicas=20, restart={"policy": "never"})
+        self.wait_for("all to fail", lambda: [one["why"] for one in self.workloads()["once"]["instances"]
+                                              if one["failed"]] == ["exit 3"] * 20)
+        self.assertEqual(self.n2("wc -l </run/once").strip(), "20")
 
     def test_nothing_of_a_dynamic_user_runs_as_root(self):
         unprivileged = ["sh", "-c", "test $(id -u) != 0"]
@@ -344,6 +356,8 @@ class Units(bed.Bed):
                                 ("masked", "hidden.service", "hidden.service is masked"),
                                 ("wrong", "wrong.service", "wrong.service cannot be loaded"),
                                 ("template", "worker.service", "write worker@.service"),
+                                ("garbled", "garbled.service", "systemd cannot tell of garbled.service"),
+                                ("long", "w" * 246 + "@.service", "its name may be too long"),
                                 ("stubborn", "stubborn.service", "RefuseManualStop=yes")):
             self.unit(name, unit)
             copy = self.wait_for(name, lambda name=name: self.copies_of(name, "refused"))[0]

@@ -124,7 +124,12 @@ TEST(PodmanWords, SayWhyAnImageCannotBeHad) {
   const Status refused = read_pull("{\"stream\":\"Trying\"}\n{\"error\":\"no such\\nthing\"}\n");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error(), (Error{Code::NotFound, "no such thing"}));
-  EXPECT_EQ(read_pull("{\"stream\":\"Tryi").error().code, Code::Unavailable);
+  EXPECT_EQ(read_pull("{\"stream\":\"Tryi").error().code, Code::Exhausted);
+  for (const char* passing : {"pinging container registry r: dial tcp: lookup r: no such host",
+                              "received unexpected HTTP status: 503 Service Unavailable"}) {
+    EXPECT_EQ(pull_error(passing).code, Code::Exhausted) << passing;
+  }
+  EXPECT_EQ(pull_error("reading manifest 1 in r/web: manifest unknown").code, Code::NotFound);
 }
 
 TEST(PodmanWords, SayTheSameForTheSameCause) {

@@ -52,5 +52,18 @@ TEST_F(StrainTest, ReportsWhatWasWaitedForSinceTheLastReport) {
   EXPECT_EQ(second.loop_lag, 30ms);
 }
 
+TEST_F(StrainTest, WhileTasksWaitItReportsHowIdleTheProcessorsWere) {
+  waited("cpu", 50s);
+  strain.start();
+  clock += 1s;
+  waited("cpu", 51s);
+  write_file(dir.file("stat"), "cpu0 100 0 0 900 0 0 0 0 0 0\ncpu1 100 0 0 900 0 0 0 0 0 0\n");
+  EXPECT_EQ(report().idle, 0);
+  clock += 1s;
+  waited("cpu", 52s);
+  write_file(dir.file("stat"), "cpu0 150 0 0 950 0 0 0 0 50 0\ncpu1 100 0 0 1000 0 0 0 0 0 0\n");
+  EXPECT_DOUBLE_EQ(report().idle, 0.75);
+}
+
 }  // namespace
 }  // namespace muster::agent

@@ -84,8 +84,9 @@ TEST_F(CurlProberTest, HttpSendsPathAndHeadersAndSaysWhoItIs) {
 
 TEST_F(CurlProberTest, ARedirectToTheSameHostIsFollowed) {
   HttpFixture server([](const std::string& request) {
-    return request.starts_with("GET /bad ") ? http_reply(503)
-                                            : http_reply(302, "", "Location: /bad\r\n");
+    return request.starts_with("GET /bad ")
+               ? http_reply(503)
+               : http_reply(302, std::string(20'000, 'x'), "Location: /bad\r\n");
   });
   const Verdict verdict = check(spec(ProbeKind::Http, server.port()));
   EXPECT_EQ(verdict.result, CheckResult::Failed);

@@ -116,6 +116,35 @@ TEST_F(UnitCopiesTest, ACommandThatCannotBeExecutedIsRefusedAndForgotten) {
   EXPECT_EQ(ordered<ForgetFailure>().size(), 1U);
 }
 
+TEST_F(UnitCopiesTest, ACommandThatFailsBeforeItsJobEndsHasRun) {
+  start("");
+  read(kCommand, state_of(kCommand, "inactive", "dead"));
+  queued(kCommand);
+  signalled(kCommand, failed(kCommand, 3));
+  job_ended("failed");
+  EXPECT_EQ(told<ProcessStarted>().size(), 1U);
+  read(kCommand, failed(kCommand, 3));
+  ASSERT_EQ(told<ProcessExited>().size(), 1U);
+  EXPECT_TRUE(told<ProcessExited>()[0].failed);
+}
+
+TEST_F(UnitCopiesTest, AUnitThatCannotBeReadIsNotStarted) {
+  start(kUnit);
+  copies.on_unreadable(kUnit, "no UTF-8");
+  take();
+  ASSERT_EQ(told<ProcessNotStarted>().size(), 1U);
+  EXPECT_EQ(told<ProcessNotStarted>()[0].error, (Error{Code::InvalidArgument, "no UTF-8"}));
+}
+
+TEST_F(UnitCopiesTest, OfAUnitThatCannotBeReadAnyMoreTheSignalsCount) {
+  running(kUnit);
+  signalled(kUnit, failed(kUnit, 3));
+  ASSERT_EQ(ordered<ReadUnit>().size(), 1U);
+  copies.on_unreadable(kUnit, "no UTF-8");
+  take();
+  EXPECT_EQ(told<ProcessExited>().size(), 1U);
+}
+
 TEST_F(UnitCopiesTest, WhatSystemdRefusesToQueueIsNotStarted) {
   start(kUnit);
   read(kUnit, state_of(kUnit, "inactive", "dead"));

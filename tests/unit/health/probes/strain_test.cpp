@@ -20,6 +20,13 @@ TEST_F(BusyTest, AQuietMachineExcusesNobody) {
   EXPECT_FALSE(excused());
 }
 
+TEST_F(BusyTest, WhoWaitsAtItsLimitBesideIdleProcessorsExcusesNobody) {
+  second({.cpu = 0.9, .idle = 0.4});
+  EXPECT_FALSE(excused());
+  second({.cpu = 0.9, .idle = 0.1});
+  EXPECT_TRUE(excused());
+}
+
 TEST_F(BusyTest, WhoWantsNoExcusesGetsNone) {
   busy.set_percent(0);
   second({10s, 1, 1, 1});

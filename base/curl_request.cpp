@@ -41,6 +41,20 @@ std::string host_of(const char* url) {
   return plain_host(text);
 }
 
+// Where `reference` leads from `base`: RFC 3986, 5. As it is, when it cannot be parsed.
+std::string resolved(const std::string& base, const char* reference) {
+  constexpr unsigned kLenient = CURLU_NON_SUPPORT_SCHEME | CURLU_ALLOW_SPACE | CURLU_URLENCODE;
+  const std::unique_ptr<CURLU, UrlDeleter> url(curl_url());
+  char* raw = nullptr;
+  if (!url || curl_url_set(url.get(), CURLUPART_URL, base.c_str(), 0) != CURLUE_OK ||
+      curl_url_set(url.get(), CURLUPART_URL, reference, kLenient) != CURLUE_OK ||
+      curl_url_get(url.get(), CURLUPART_URL, &raw, 0) != CURLUE_OK) {
+    return reference;
+  }
+  const std::unique_ptr<char, TextDeleter> text(raw);
+  return text.get();
+}
+
 bool has_scheme(const std::string& url, std::string_view scheme) {
   return std::equal(scheme.begin(), scheme.end(), url.begin(),
                     url.begin() + static_cast<std::ptrdiff_t>(std::min(scheme.size(), url.size())),
@@ -208,8 +222,7 @@ std::size_t CurlRequest::on_body(char* bytes, std::size_t size, std::size_t coun
   std::string& body = request.outcome_.body;
   const std::size_t room = request.request_.body_bytes_max - body.size();
   body.append(bytes, std::min(room, size * count));
-  // libcurl tells where a redirect leads only when it has read all of it.
-  if (size * count <= room || request.redirected()) return size * count;
+  if (size * count <= room) return size * count;
   request.outcome_.truncated = true;
   return 0;  // ends the request with CURLE_WRITE_ERROR
 }
@@ -356,10 +369,13 @@ bool CurlRequest::may_follow(const std::string& target) const {
 }
 
 bool CurlRequest::follow() {
-  char* raw = nullptr;
-  curl_easy_getinfo(easy_.get(), CURLINFO_REDIRECT_URL, &raw);
-  if (raw == nullptr) return false;
-  const std::string target(raw);
+  // CURLINFO_REDIRECT_URL is there only when all of the answer was read, and ended well.
+  curl_header* location = nullptr;
+  if (curl_easy_header(easy_.get(), "Location", 0, CURLH_HEADER, -1, &location) != CURLHE_OK ||
+      *location->value == '\0') {
+    return false;
+  }
+  const std::string target = resolved(request_.url, location->value);
   if (!may_follow(target)) {
     outcome_.redirect = target;
     return false;

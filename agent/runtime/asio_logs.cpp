@@ -1,11 +1,12 @@
 #include "agent/runtime/asio_logs.h"
 
+#include <filesystem>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
-#include <unistd.h>
 
 #include "agent/net/posix_clock.h"
 #include "workloads/posix_kept_outputs.h"
@@ -36,7 +37,8 @@ void AsioLogs::note() {
     if (!instance.log_path.empty()) marks_.note(id, instance.log_path, control_now());
   }
   marks_.keep_only([&](InstanceId id) {
-    return view->instances.contains(id) || ::access(path_of(id).c_str(), F_OK) == 0;
+    std::error_code unseen;  // then `since` shows more than was asked for
+    return view->instances.contains(id) || std::filesystem::exists(path_of(id), unseen);
   });
 }
 

@@ -3,6 +3,7 @@
 #include <array>
 #include <csignal>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -100,16 +101,41 @@ bool is_from_systemd(sd_bus_message* answer) {
   return sender != nullptr && *sender == ':';
 }
 
+// Of a service with a setting that is no UTF-8 systemd cannot tell all. Its state as a unit comes
+// last, so that no signal which has come meanwhile is newer than that.
+void read_piecemeal(SdbusSystemd& systemd, UnitCopies& copies, const std::string& unit) {
+  const auto state = std::make_shared<UnitState>();
+  const auto ask = [&](const char* property, SdbusSystemd::Heard answered) {
+    const Status sent = systemd.call(
+        unit_path(unit).c_str(), kProperties, property != nullptr ? "Get" : "GetAll",
+        [&](sd_bus_message* message) {
+          return property != nullptr ? sd_bus_message_append(message, "ss", kService, property)
+                                     : sd_bus_message_append(message, "s", kUnit);
+        },
+        std::move(answered));
+    if (!sent) systemd.fail_with(sent.error().text);
+  };
+  const auto whole = std::make_shared<bool>(true);
+  for (const char* name :
+       {"Restart", "Result", "MainPID", "NRestarts", "ExecMainCode", "ExecMainStatus"}) {
+    ask(name, [=](sd_bus_message* answer) {
+      *whole = *whole && !error_of(answer) && read_value(answer, name, *state);
+    });
+  }
+  ask(nullptr, [&systemd, &copies, unit, state, whole](sd_bus_message* answer) {
+    const auto error = error_of(answer);
+    if (!error && *whole && read_properties(answer, *state)) return copies.on_read(unit, *state);
+    const std::string why = "systemd cannot tell of " + unit + (error ? ": " + error->text : "");
+    if (!error || !is_from_systemd(answer) || !copies.on_unreadable(unit, why))
+      systemd.fail_with(why);
+  });
+}
+
 // In one answer, as the signals that come before and after it mean both parts together.
 void read_unit(SdbusSystemd& systemd, UnitCopies& copies, const std::string& unit) {
   const auto answered = [&systemd, &copies, unit](sd_bus_message* answer) {
     const auto error = error_of(answer);
-    if (error && is_from_systemd(answer)) {
-      const std::string why = "systemd cannot tell of " + unit + ": " + error->text +
-                              "; its name may be too long, or a setting of it no UTF-8";
-      say(Level::Warning, why);
-      return copies.on_unreadable(unit, why);
-    }
+    if (error && is_from_systemd(answer)) return read_piecemeal(systemd, copies, unit);
     // Whatever else is wrong, it says nothing of the unit: the next connection asks again.
     if (error) return systemd.fail_with("cannot read " + unit + ": " + error->text);
     UnitState state;

@@ -213,17 +213,12 @@ void UnitCopies::on_read(const std::string& unit, const UnitState& state) {
   judge(at, true);
 }
 
-// Of one that runs, what systemd has signalled is all that can be known.
-void UnitCopies::on_unreadable(const std::string& unit, const std::string& why) {
+bool UnitCopies::on_unreadable(const std::string& unit, const std::string& why) {
   const auto at = copies_.find(unit);
-  const bool there = at != copies_.end();
-  const bool unstarted = there && at->second.order && !at->second.asked;
-  if (there && !unstarted && !at->second.state.active.empty()) {
-    return on_read(unit, UnitState(at->second.state));
-  }
-  if (there) at->second.reading = false;
+  if (at == copies_.end() || !at->second.order || at->second.asked) return false;
   if (in_review_.erase(unit) != 0) review();
-  if (unstarted) refuse(at, {Code::InvalidArgument, why});
+  refuse(at, {Code::InvalidArgument, why});
+  return true;
 }
 
 void UnitCopies::begin(Copies::iterator at) {

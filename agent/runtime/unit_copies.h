@@ -70,8 +70,9 @@ class UnitCopies {
   [[nodiscard]] UnitState* signalled(const std::string& unit);
   void on_signalled(const std::string& unit);
   void on_read(const std::string& unit, const UnitState& state);
-  // systemd has answered, and refuses to tell: asking again would not change that.
-  void on_unreadable(const std::string& unit, const std::string& why);
+  // systemd has answered, and refuses to tell. One that was to be started is refused. False: it is
+  // none of those, and has to be read again on the next connection.
+  [[nodiscard]] bool on_unreadable(const std::string& unit, const std::string& why);
   void on_queued(const std::string& unit, const Result<std::string>& job);
   void on_job_ended(const std::string& job, const std::string& result);
   void on_unstoppable(const std::string& unit);

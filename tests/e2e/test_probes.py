@@ -137,10 +137,11 @@ HTTPS_SERVER = """
 import http.server, os, ssl, sys
 class Answer(http.server.BaseHTTPRequestHandler):  # without a length, and closed without close_notify
     def do_GET(self):
-        self.send_response(200)
+        self.send_response(200 if self.path == "/there" else 302)
+        self.send_header("Location", "there")
         self.end_headers()
         self.wfile.write(b"well")
-        print("resumed" if self.connection.session_reused else "shown", flush=True)
+        print(self.path, "resumed" if self.connection.session_reused else "shown", flush=True)
 server = http.server.HTTPServer((os.environ["MUSTER_ADDRESS"], int(os.environ["MUSTER_PORT"])), Answer)
 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 context.load_cert_chain(*sys.argv[1:])
@@ -157,7 +158,7 @@ class Https(Asleep, ClusterCase):
         self.apply(command=["/usr/bin/python3", "-I", "-c", HTTPS_SERVER, certificate, key], port=8090,
                    readiness={"httpGet": {"scheme": "https", "path": "/"}, "periodSeconds": 0.2, "timeoutSeconds": 5})
         self.cluster.wait_for(lambda: self.cluster.settled("job"), "job to be ready", 30, 0.02)
-        self.cluster.wait_for(lambda: self.cluster.muster("logs", "job").stdout.count("shown") >= 5,
+        self.cluster.wait_for(lambda: self.cluster.muster("logs", "job").stdout.count("/there shown") >= 5,
                               "its certificate to be shown again and again", 30, 0.1)
 
 

@@ -140,6 +140,11 @@ class Units(bed.Bed):
             one for one in self.copies_of("beacon") if one["pid"] != pid])[0]
         self.assertEqual((again["restarts"], again["instance"]), (1, copy["instance"]))
 
+    def test_a_unit_with_a_setting_that_is_no_utf8_runs_and_is_watched(self):
+        self.unit("garbled", "garbled.service", constraints=ON_N2, restart={"initialDelay": "1h", "maxDelay": "1h"})
+        self.kill("n2", self.ready("garbled")[0]["pid"])
+        self.assertEqual(self.reaches("garbled", "backoff")["why"], "signal 9")
+
     def test_a_command_finds_what_a_process_finds(self):
         self.command("alike", workingDir="/usr/../tmp")
         pid = self.ready("alike")[0]["pid"]
@@ -356,8 +361,7 @@ class Units(bed.Bed):
                                 ("masked", "hidden.service", "hidden.service is masked"),
                                 ("wrong", "wrong.service", "wrong.service cannot be loaded"),
                                 ("template", "worker.service", "write worker@.service"),
-                                ("garbled", "garbled.service", "systemd cannot tell of garbled.service"),
-                                ("long", "w" * 246 + "@.service", "its name may be too long"),
+                                ("long", "w" * 246 + "@.service", "systemd cannot tell of www"),
                                 ("stubborn", "stubborn.service", "RefuseManualStop=yes")):
             self.unit(name, unit)
             copy = self.wait_for(name, lambda name=name: self.copies_of(name, "refused"))[0]

@@ -16,6 +16,13 @@ std::optional<IpAddress> address_of(const ClusterState& state, const Placement& 
   return floating_ip(spec_of(record->second, copy.revision));
 }
 
+// Its workload was stopped, and maybe applied anew: what it says now need not be what the copy has.
+bool may_have_lost_its_spec(const ClusterState& state, const Placement& copy) {
+  const auto record = state.workloads.find(copy.workload);
+  return record == state.workloads.end() ||
+         (copy.wanted == Wanted::Stop && copy.placed_at <= record->second.applied_at);
+}
+
 }  // namespace
 
 LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
@@ -24,14 +31,14 @@ LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
     Grant& grant = grants_[copy.workload];
     grant.until = std::max(grant.until, now + LeaseTimes{copy.lease}.wait());
     if (const auto ip = address_of(state, copy)) grant.addresses.insert(*ip);
-    grant.any_address = !state.workloads.contains(copy.workload);
+    if (may_have_lost_its_spec(state, copy)) grant.any_address_until = grant.until;
   }
 }
 
 std::string LeaseTable::other_with(const IpAddress& ip, const std::string& workload,
                                    Instant now) const {
   for (const auto& [name, grant] : grants_) {
-    const bool has = grant.any_address || grant.addresses.contains(ip);
+    const bool has = now < grant.any_address_until || grant.addresses.contains(ip);
     if (has && name != workload && now < grant.until) return name;
   }
   return "";
@@ -74,6 +81,8 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
   grant.holder = asker;
   grant.until = std::max(grant.until, received + LeaseTimes{copy.lease}.wait());
   if (ip) grant.addresses.insert(*ip);
+  if (now < grant.any_address_until && may_have_lost_its_spec(state, copy))
+    grant.any_address_until = grant.until;
   workloads_[asker.node].try_emplace(copy.instance, copy.workload);
   return {ask.instance, "", false, copy.token};
 }

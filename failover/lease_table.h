@@ -47,7 +47,7 @@ class LeaseTable {
     Asker holder{};
     Instant until{};
     std::set<IpAddress> addresses{};  // that its holders may have
-    bool any_address = false;         // its workload is gone, and with it which one that had
+    Instant any_address_until{};      // so long it is not known which one a copy has
   };
   // Another workload whose copy may still have this address; empty: none.
   [[nodiscard]] std::string other_with(const IpAddress& ip, const std::string& workload,

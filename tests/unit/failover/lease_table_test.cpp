@@ -60,6 +60,25 @@ TEST_F(LeaseTableTest, AnAddressPassesToAnotherWorkloadWhenTheLeaseOfTheFirstIsO
   EXPECT_EQ(successor.answer(state, second, {3, false}, now, now).refusal, "");
 }
 
+TEST_F(LeaseTableTest, ANewCoordinatorMindsTheAddressOfAWorkloadWhoseNameWasGivenAnew) {
+  WorkloadSpec made = spec("old", 1);
+  made.exclusive = true;
+  const WorkloadSpec without = made;
+  made.floating_address = FloatingAddress{"10.0.0.50/24", "eth0"};
+  ASSERT_TRUE(put(PutWorkload{made}));
+  ASSERT_TRUE(put(PlaceInstance{"old", 1, "n1", 0, "room"}));
+  ASSERT_TRUE(put(StopWorkload{"old"}));
+  ASSERT_TRUE(put(PutWorkload{without}));
+  table.emplace(state, now);
+  made.name = "new";
+  ASSERT_TRUE(put(PutWorkload{made}));
+  ASSERT_TRUE(put(PlaceInstance{"new", 1, "n2", 0, "room"}));
+  now += 2019ms;
+  EXPECT_EQ(refusal(second, 3), "a copy of old may still have 10.0.0.50");
+  now += 1ms;
+  EXPECT_EQ(refusal(second, 3), "");
+}
+
 TEST_F(LeaseTableTest, ACopyThatEndsInOrderKeepsItUntilItGivesItBack) {
   EXPECT_EQ(refusal(first, 1), "");
   replace();

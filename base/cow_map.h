@@ -8,13 +8,17 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <iterator>
 #include <memory>
+#include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "base/error.h"
+#include "base/key_head.h"
 
 namespace muster {
 
@@ -92,7 +96,7 @@ class CowMap {
     const Node* node = root_.get();
     while (!node->leaf()) node = node->children[child_of(*node, key)].get();
     const std::size_t at = entry_of(*node, key);
-    if (at == node->entries.size() || std::less<>()(key, node->entries[at]->first)) return end();
+    if (!has_at(*node, at, key)) return end();
     return {this, node, at};
   }
   template <class K>
@@ -113,7 +117,8 @@ class CowMap {
 
   // Puts `value` in the place of the one that there is. True: the key is new.
   bool put(Key key, Value value) {
-    auto entry = std::make_shared<value_type>(std::move(key), std::move(value));
+    const std::uint64_t head = head_for(key);
+    Entry entry{std::make_shared<value_type>(std::move(key), std::move(value)), head};
     if (!root_) root_ = std::make_shared<Node>();
     bool fresh = false;
     Split split = put_into(own(root_), std::move(entry), fresh);
@@ -134,7 +139,7 @@ class CowMap {
     if (!contains(key)) return nullptr;  // and nothing is copied for it
     Node* node = &own(root_);
     while (!node->leaf()) node = &own(node->children[child_of(*node, key)]);
-    return &own(node->entries[entry_of(*node, key)]).second;
+    return &own<value_type>(node->entries[entry_of(*node, key)]).second;
   }
   Value& operator[](const Key& key) {  // likewise; one that is missing is made
     if (!contains(key)) put(key, Value{});
@@ -205,9 +210,13 @@ class CowMap {
   static constexpr std::size_t kMost = 32;  // entries or children of one node
   static constexpr std::size_t kFew = 8;    // fewer are put together with a neighbour's
 
-  using Entry = std::shared_ptr<value_type>;
+  template <class Part>
+  struct Headed : std::shared_ptr<Part> {
+    std::uint64_t head = 0;  // of its key
+  };
+  using Entry = Headed<value_type>;
   using Child = std::shared_ptr<Node>;
-  using Low = std::shared_ptr<const Key>;
+  using Low = Headed<const Key>;
   struct Node {
     std::vector<Entry> entries;   // of a leaf; never empty but while it changes
     std::vector<Child> children;  // of any other node
@@ -267,19 +276,56 @@ class CowMap {
     return *part;
   }
 
+  // To copy a node counts up all that it points to, one wait for memory after the other: here they
+  // are asked for all at once. The count lies just before what std::make_shared has made.
+  static Node& own(Child& node) {
+    if (node.use_count() > 1) {
+      const auto fetch = [](const auto& all) {
+        for (const auto& one : all) {
+          if (one) __builtin_prefetch(reinterpret_cast<const char*>(one.get()) - 8, 1);
+        }
+      };
+      fetch(node->entries);
+      fetch(node->children);
+      fetch(node->lows);
+    }
+    return own<Node>(node);
+  }
+
+  template <class K>
+  static std::uint64_t head_for(const K& key) {
+    if constexpr (std::is_unsigned_v<Key>) {
+      return static_cast<Key>(key);
+    } else if constexpr (std::is_convertible_v<const Key&, std::string_view>) {
+      return head_of(key);
+    } else {
+      return 0;
+    }
+  }
   template <class K>
   static std::size_t child_of(const Node& node, const K& key) {
+    const std::uint64_t head = head_for(key);
     const auto above =
-        std::upper_bound(node.lows.begin() + 1, node.lows.end(), key,
-                         [](const K& k, const Low& low) { return std::less<>()(k, *low); });
+        std::partition_point(node.lows.begin() + 1, node.lows.end(), [&](const Low& low) {
+          return low.head != head ? low.head < head : !std::less<>()(key, *low);
+        });
     return static_cast<std::size_t>(above - node.lows.begin()) - 1;
   }
   template <class K>
   static std::size_t entry_of(const Node& leaf, const K& key) {
-    const auto at = std::lower_bound(
-        leaf.entries.begin(), leaf.entries.end(), key,
-        [](const Entry& entry, const K& k) { return std::less<>()(entry->first, k); });
+    const std::uint64_t head = head_for(key);
+    const auto at =
+        std::partition_point(leaf.entries.begin(), leaf.entries.end(), [&](const Entry& entry) {
+          return entry.head != head ? entry.head < head : std::less<>()(entry->first, key);
+        });
     return static_cast<std::size_t>(at - leaf.entries.begin());
+  }
+
+  // Pre: `at` is entry_of() it.
+  template <class K>
+  static bool has_at(const Node& leaf, std::size_t at, const K& key) {
+    return at < leaf.entries.size() && leaf.entries[at].head == head_for(key) &&
+           !std::less<>()(key, leaf.entries[at]->first);
   }
 
   // The first entry whose key is greater, or not less where `equal`.
@@ -287,8 +333,7 @@ class CowMap {
   const_iterator first(const Node& node, const K& key, bool equal) const {
     if (node.leaf()) {
       std::size_t at = entry_of(node, key);
-      const bool same = at < node.entries.size() && !std::less<>()(key, node.entries[at]->first);
-      if (same && !equal) ++at;
+      if (!equal && has_at(node, at, key)) ++at;
       return at < node.entries.size() ? const_iterator(this, &node, at) : end();
     }
     for (std::size_t c = child_of(node, key); c < node.children.size(); ++c) {
@@ -334,10 +379,11 @@ class CowMap {
   static Split split(Node& node, bool at_end) {
     if (node.count() <= kMost) return {};
     const std::size_t cut = at_end ? kMost : node.count() / 2;
-    Split split{std::make_shared<Node>(), nullptr};
+    Split split{std::make_shared<Node>(), {}};
     if (node.leaf()) {
       move_tail(node.entries, cut, split.right->entries);
-      split.low = std::make_shared<const Key>(split.right->entries.front()->first);
+      const Entry& lowest = split.right->entries.front();
+      split.low = {std::make_shared<const Key>(lowest->first), lowest.head};
     } else {
       move_tail(node.children, cut, split.right->children);
       move_tail(node.lows, cut, split.right->lows);
@@ -350,7 +396,7 @@ class CowMap {
     if (node.leaf()) {
       const std::size_t at = entry_of(node, key);
       const bool at_end = at == node.entries.size();
-      fresh = at_end || std::less<>()(key, node.entries[at]->first);
+      fresh = !has_at(node, at, key);
       if (!fresh) {
         node.entries[at] = std::move(entry);
         return {};

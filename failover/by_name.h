@@ -5,8 +5,8 @@
 #pragma once
 
 #include <cstddef>
-#include <forward_list>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,11 +21,8 @@ class ByName {
  public:
   // Null: there is none.
   [[nodiscard]] const Value* find(std::string_view name) const {
-    const std::size_t hash = hash_of(name);
-    for (const Entry& entry : buckets_[hash % buckets_.size()]) {
-      if (entry.hash == hash && entry.name == name) return &entry.value;
-    }
-    return nullptr;
+    const Slot& slot = slots_[place_of(name, hash_of(name))];
+    return slot.entry ? &slot.entry->value : nullptr;
   }
   [[nodiscard]] const Value& at(std::string_view name) const {
     const Value* value = find(name);
@@ -33,37 +30,58 @@ class ByName {
     return *value;
   }
   Value& operator[](std::string_view name) {
+    if (2 * size_ >= slots_.size()) grow();
     const std::size_t hash = hash_of(name);
-    for (Entry& entry : bucket(hash)) {
-      if (entry.hash == hash && entry.name == name) return entry.value;
+    Slot& slot = slots_[place_of(name, hash)];
+    if (!slot.entry) {
+      slot = {hash, std::make_unique<Entry>(Entry{std::string(name)})};
+      ++size_;
     }
-    if (2 * ++size_ > buckets_.size()) grow();
-    return bucket(hash).emplace_front(Entry{hash, std::string(name)}).value;
+    return slot.entry->value;
   }
   void erase(std::string_view name) {
-    size_ -= bucket(hash_of(name)).remove_if([&](const Entry& one) { return one.name == name; });
+    std::size_t at = place_of(name, hash_of(name));
+    if (!slots_[at].entry) return;
+    slots_[at] = {};
+    --size_;
+    for (at = wrapped(at + 1); slots_[at].entry; at = wrapped(at + 1)) {
+      seat(std::exchange(slots_[at], {}));  // it may have had to go past the one that is gone
+    }
   }
 
  private:
   struct Entry {
-    std::size_t hash = 0;
     std::string name;
     Value value{};
   };
-  using Bucket = std::forward_list<Entry>;
+  // With its hash, so that neither a search nor growing reads the entries of other names.
+  struct Slot {
+    std::size_t hash = 0;
+    std::unique_ptr<Entry> entry;  // null: it is free
+  };
 
   static std::size_t hash_of(std::string_view name) { return std::hash<std::string_view>()(name); }
-  Bucket& bucket(std::size_t hash) { return buckets_[hash % buckets_.size()]; }
+  [[nodiscard]] std::size_t wrapped(std::size_t at) const { return at & (slots_.size() - 1); }
+  // Where it is, or else the free slot that it would get: linear probing (Knuth, 6.4, L).
+  [[nodiscard]] std::size_t place_of(std::string_view name, std::size_t hash) const {
+    std::size_t at = wrapped(hash);
+    while (slots_[at].entry && (slots_[at].hash != hash || slots_[at].entry->name != name)) {
+      at = wrapped(at + 1);
+    }
+    return at;
+  }
+  void seat(Slot slot) {
+    std::size_t at = wrapped(slot.hash);
+    while (slots_[at].entry) at = wrapped(at + 1);
+    slots_[at] = std::move(slot);
+  }
   void grow() {
-    for (Bucket& old : std::exchange(buckets_, std::vector<Bucket>(4 * buckets_.size()))) {
-      while (!old.empty()) {
-        Bucket& next = bucket(old.front().hash);
-        next.splice_after(next.before_begin(), old, old.before_begin());
-      }
+    for (Slot& old : std::exchange(slots_, std::vector<Slot>(2 * slots_.size()))) {
+      if (old.entry) seat(std::move(old));
     }
   }
 
-  std::vector<Bucket> buckets_ = std::vector<Bucket>(16);
+  std::vector<Slot> slots_ = std::vector<Slot>(16);  // a power of 2; half of them at least are free
   std::size_t size_ = 0;
 };
 

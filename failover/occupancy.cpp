@@ -92,6 +92,7 @@ void Occupancy::follow_node(const NodeName& name, const NodeRecord* record) {
   }
   closed_.erase(name);
   load.node = record;
+  load.unmet = 0;
   load.open = record != nullptr && !why_closed(*record);
   if (load.open) {
     load.place = open_.emplace(Rank{reserved(load), load.copies.size(), name}, &load).first;
@@ -135,7 +136,9 @@ std::uint64_t Occupancy::reserved(const Load& load) {
 void Occupancy::hold(Load& load, const Placement& copy) {
   load.cpu_millis += copy.resources.cpu_millis;
   load.memory_bytes += copy.resources.memory_bytes;
-  load.copies.insert(place_in(load.copies, copy), &copy);
+  const bool last =
+      std::exchange(load.highest, std::max(load.highest, copy.instance)) < copy.instance;
+  load.copies.insert(last ? load.copies.end() : place_in(load.copies, copy), &copy);
   if (copy.port != 0) load.ports.push_back(copy.port);
 }
 

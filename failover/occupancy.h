@@ -123,9 +123,11 @@ class Occupancy {
     std::uint64_t cpu_millis = 0;
     std::uint64_t memory_bytes = 0;
     Placements copies{};
-    bool open = false;                   // it takes copies at all
+    InstanceId highest = 0;  // no copy here has had a higher number: a new one need read none
+    bool open = false;       // it takes copies at all
     std::vector<std::uint16_t> ports{};  // of its copies, which a choice then need not read
-    Ranking::iterator place{};           // while it is open
+    mutable std::uint64_t unmet = 0;  // bits: those of constraints_ that it was found not to meet
+    Ranking::iterator place{};        // while it is open
   };
   // The first thing that keeps a copy off a node, without words.
   struct Obstacle {
@@ -166,6 +168,9 @@ class Occupancy {
   std::map<std::string, std::uint32_t> priorities_;
   std::map<std::string, std::multiset<std::string>> apart_;  // anti-affinity, both ways
   std::set<std::string> unmanaged_;
+  // The first 64 that a choice has asked for. Nodes that they rule out stay the emptiest, so each
+  // choice would read their labels again.
+  mutable std::vector<Constraint> constraints_;
   // Since follow():
   std::deque<Placement> supposed_;
   std::vector<std::pair<const Placement*, const Placement*>> swapped_;  // was, is; null: none

@@ -1,6 +1,7 @@
 // The part of Occupancy that ranks the nodes for one copy, and says why.
 #include <algorithm>
 #include <compare>
+#include <limits>
 #include <utility>
 
 #include "failover/feasibility.h"
@@ -58,6 +59,7 @@ class Occupancy::Choosing {
  public:
   Choosing(const Occupancy& nodes, const WorkloadSpec& spec, const Errand& errand)
       : nodes_(nodes), spec_(spec), errand_(errand), packs_(spec.strategy == Strategy::Binpack) {
+    for (const Constraint& one : spec.constraints) constraints_ |= bit_of(one);
     const Placements& copies = nodes.copies_of(spec.name);
     if (copies.empty()) return;
     const auto record = nodes.state_.workloads.find(spec.name);
@@ -104,12 +106,22 @@ class Occupancy::Choosing {
   // The open nodes, the one with the best load first, for as long as `visit` says true.
   template <class Visit>
   void in_order(const Visit& visit) const {
-    const auto ends = [&](const auto& entry) { return !visit(*entry.second); };
-    if (packs_) {
-      std::ignore = std::any_of(nodes_.open_.rbegin(), nodes_.open_.rend(), ends);
-    } else {
-      std::ignore = std::any_of(nodes_.open_.begin(), nodes_.open_.end(), ends);
-    }
+    const auto walk = [&](auto next, const auto end) {
+      while (next != end) {
+        const Load& load = *next->second;
+        if (++next !=
+            end) {  // of a thousand nodes, the next one is seldom in the processor's cache
+          const Load& ahead = *next->second;
+          __builtin_prefetch(&ahead.node->info.labels);
+          __builtin_prefetch(&ahead.node->info.capacity);
+          __builtin_prefetch(&ahead.node->info.takes_root_workloads);
+          __builtin_prefetch(ahead.ports.data());
+        }
+        if (!visit(load)) return;
+      }
+    };
+    if (packs_) return walk(nodes_.open_.rbegin(), nodes_.open_.rend());
+    walk(nodes_.open_.begin(), nodes_.open_.end());
   }
 
   [[nodiscard]] static bool fulfils(const Load& load, const Constraint& wish) {
@@ -131,13 +143,24 @@ class Occupancy::Choosing {
     return score;
   }
 
-  // Of equals the first is the best.
+  // As in Load::unmet; 0: there are too many.
+  [[nodiscard]] std::uint64_t bit_of(const Constraint& constraint) const {
+    std::vector<Constraint>& known = nodes_.constraints_;
+    const auto nth = std::find(known.begin(), known.end(), constraint) - known.begin();
+    if (nth == std::numeric_limits<std::uint64_t>::digits) return 0;
+    if (nth == std::ssize(known)) known.push_back(constraint);
+    return std::uint64_t{1} << nth;
+  }
+
+  // Of equals the first is the best. Who is ruled out gets no words here.
   void consider(const Load& load) {
+    if ((load.unmet & constraints_) != 0) return;
     const NodeInfo& node = load.node->info;
-    if (node.name == errand_.gone || unmet_constraint(node, spec_) != nullptr ||
-        missing_volume(node, spec_) != nullptr) {
-      return;  // without words
+    if (const Constraint* unmet = unmet_constraint(node, spec_)) {
+      load.unmet |= bit_of(*unmet);
+      return;
     }
+    if (node.name == errand_.gone || missing_volume(node, spec_) != nullptr) return;
     const Score score = score_of(load);
     if (chosen_ != nullptr && best_ <= score) return;
     if (!nodes_.has_room(load, spec_) || why_unsuited(node, spec_)) return;
@@ -232,6 +255,7 @@ class Occupancy::Choosing {
   const WorkloadSpec& spec_;
   const Errand& errand_;
   const bool packs_;
+  std::uint64_t constraints_ = 0;  // as in Load::unmet
   Spread present_;
   Spread all_;
   const Load* chosen_ = nullptr;

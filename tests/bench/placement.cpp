@@ -80,7 +80,7 @@ double median(std::vector<double> values) {
 
 // The two sizes take turns, so that both meet the same machine.
 void bench() {
-  constexpr unsigned kTrials = 21;
+  constexpr unsigned kTrials = 51;
   const ClusterState small = cluster(100, 1'000);
   const ClusterState large = cluster(1'000, 10'000);
   std::array<std::vector<double>, kCases.size()> of_small, of_large, ratios;

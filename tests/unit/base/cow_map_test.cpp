@@ -1,6 +1,7 @@
 #include "base/cow_map.h"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <iterator>
 #include <map>
@@ -23,7 +24,10 @@ using Reference = std::map<std::string, int>;
 
 Reference content(const Map& map) { return {map.begin(), map.end()}; }
 
-std::string key_of(std::uint64_t number) { return "key-" + std::to_string(number); }
+// Short ones, ones that begin alike for longer than a head, and ones beyond ASCII.
+std::string key_of(std::uint64_t number) {
+  return std::array{"key-", "one beginning ", "\xff"}[number % 3] + std::to_string(number);
+}
 
 // Everything that can be asked of a map, against std::map.
 void expect_same(const Map& map, const Reference& reference, Rng& rng) {
@@ -104,7 +108,7 @@ TEST(CowMap, ACopyKeepsWhatItWasWhateverHappensToTheOther) {
 
 TEST(CowMap, AValueIsEditedForOneCopyAlone) {
   Map map;
-  for (int i = 0; i < 100; ++i) map[key_of(static_cast<std::uint64_t>(i))] = i;
+  for (int i = 0; i < 100; ++i) map["key-" + std::to_string(i)] = i;
   const Map before = map;
   const Reference was = content(before);
   EXPECT_EQ(map.edit("none"), nullptr);

@@ -67,6 +67,19 @@ TEST_F(OccupancyTest, ChoosesAsALookAtEveryNodeWouldWhileCopiesComeAndGo) {
   }
 }
 
+TEST_F(OccupancyTest, ANodeThatAConstraintHasRuledOutIsChosenOnceItMeetsIt) {
+  node("n1");
+  Occupancy kept(state);
+  WorkloadSpec wanted = spec("web", 1);
+  for (int value = 0; value < 70; ++value) {  // more than are remembered
+    wanted.constraints = {{"rack", true, std::to_string(value)}};
+    EXPECT_EQ(kept.choose(wanted).node, "");
+    state.nodes["n1"].info.labels["rack"] = std::to_string(value);
+    kept.follow(state);
+    EXPECT_EQ(kept.choose(wanted).node, "n1");
+  }
+}
+
 TEST_F(OccupancyTest, NoCopyIsWantedOnANodeThatIsTooOldForItsHook) {
   node("n1");
   WorkloadSpec beacon = spec("beacon", 1);

@@ -42,8 +42,8 @@ def bed():
     return lan.Lan(masters=3, workers=3, settings=SETTINGS, label="bench")
 
 
-def systemd_bed():
-    return machines.Machines(masters=3, workers=3, settings=SETTINGS, label="bench")
+def systemd_bed(cuts_power=True):
+    return machines.Machines(cuts_power, masters=3, workers=3, settings=SETTINGS, label="bench")
 
 
 def befall(cluster, fault, *names):
@@ -272,7 +272,11 @@ MODES = {
 
 ON_SYSTEMD = {
     **{mode: functools.partial(MODES[mode], bed=systemd_bed)
-       for mode in ("killed", "cut", "frozen", "coordinator", "one-machine", "exclusive")},
+       for mode in ("cut", "frozen", "coordinator", "one-machine", "exclusive")},
+    "killed": functools.partial(MODES["killed"], bed=functools.partial(systemd_bed, cuts_power=False)),
+    # To all others that is a link that is cut.
+    "power": functools.partial(replicated, "killed", "worker_without_power", {"median": 1.3, "p99": 2.0},
+                               bed=systemd_bed),
     "address": functools.partial(address, bed=systemd_bed, peers=()),
     "postgresql": functools.partial(database, bed=systemd_bed, example=machines.Database),
 }

@@ -58,7 +58,8 @@ def parse_options():
     parser.add_argument("--nodes", type=listed(int, lambda n: 3 <= n <= 200, "numbers of 3 to 200"),
                         help="membership: how many agents, such as 5,16")
     parser.add_argument("--only", metavar="MODE,...",
-                        type=listed(str, lambda mode: any(mode in modes for modes in MODES.values()), "modes"),
+                        type=listed(str, lambda mode: any(mode in modes for modes in
+                                                          (*MODES.values(), failover.ON_SYSTEMD)), "modes"),
                         help="; ".join(f"{name}: of {', '.join(modes)}" for name, modes in MODES.items()))
     parser.add_argument("--plain", action="store_true", help="masters: without TLS, both systems")
     parser.add_argument("--systemd", action="store_true",

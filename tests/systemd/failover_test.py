@@ -30,7 +30,7 @@ class Failover(unittest.TestCase):
         return {name: row["max"] for name, row in figures.summaries().items()}
 
     def test_a_worker_loses_its_power(self):
-        self.assertIn("worker_killed_to_ready", self.trial("killed"))
+        self.assertIn("worker_without_power_to_ready", self.trial("power"))
 
     def test_a_worker_is_cut_off(self):
         self.assertIn("worker_cut_to_ready", self.trial("cut"))

@@ -56,7 +56,8 @@ class Machines(lan.Lan):
     busy_percent = 80  # as shipped
     parent = "/run"  # a node empties its /tmp when it boots
 
-    def __init__(self, **keys):
+    def __init__(self, cuts_power=True, **keys):
+        self.cuts_power = cuts_power
         if os.geteuid() != 0:
             raise harness.Broken("only root can boot nodes with systemd")
         bed.Nodes.bed("wipe")  # after a run that was killed
@@ -116,11 +117,12 @@ class Machines(lan.Lan):
             super().plug(name)
 
     def kill_node(self, *names):
-        """What `bed.sh kill` does, without a program in between, whose start would be measured."""
+        """What `bed.sh kill` does, without a program in between, whose start would be measured. Unless `cuts_power`
+        their kernels answer on, as those of lan.Lan do."""
         running = [self.nodes[name] for name in names if self.nodes[name].agent]
         groups = [(bed.Nodes.directory / node.name / "cg2").read_text().strip() for node in running]
         at = time.monotonic(), time.time()
-        for node in running:
+        for node in running if self.cuts_power else ():
             self.cut(node.name)
         for node, group in zip(running, groups):
             pathlib.Path(group, "cgroup.kill").write_text("1")

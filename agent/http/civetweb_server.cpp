@@ -3,6 +3,7 @@
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -23,6 +24,30 @@ void initialise_civetweb() {
   (void)features;
 }
 
+// civetweb begins all its threads at once and gives a connection to the one that has waited
+// longest: soon each has its buffers, stack and malloc's cache in memory, 9 MiB together. Here they
+// wait, untouched, until so many connections are open at once that they are needed.
+class Reserve {
+ public:
+  void wait_until_needed() {
+    std::unique_lock lock(mutex_);
+    needed_.wait(lock, [&] { return come_ < called_; });
+    ++come_;
+  }
+  void on_open(int connections) {
+    const std::lock_guard lock(mutex_);
+    for (; called_ < connections + kIdle; ++called_) needed_.notify_one();
+  }
+  void call_all() { on_open(CivetwebServer::kThreads); }
+
+ private:
+  static constexpr int kIdle = 2;
+  std::mutex mutex_;
+  std::condition_variable needed_;
+  int called_ = kIdle;
+  int come_ = 0;
+};
+
 }  // namespace
 
 class CivetwebServer::Server {
@@ -41,6 +66,7 @@ class CivetwebServer::Server {
   static int on_request(mg_connection* connection);
   static int on_error(mg_connection* connection, int status, const char* text);
   static int on_log(const mg_connection* connection, const char* message);
+  static void* on_thread(const mg_context* context, int kind);
   static int on_connection(const mg_connection* connection, void** data);
   static void on_connection_closed(const mg_connection* connection);
   static Server& of(const mg_connection* connection) {
@@ -51,6 +77,7 @@ class CivetwebServer::Server {
   std::string front_;
   Handlers handlers_;
   std::atomic<int> connections_{0};  // each has a thread
+  Reserve reserve_;
   std::mutex log_mutex_;
   std::string last_log_;
   mg_context* context_ = nullptr;
@@ -58,6 +85,7 @@ class CivetwebServer::Server {
 
 CivetwebServer::Server::~Server() {
   if (context_ == nullptr) return;
+  reserve_.call_all();
   handlers_.stop(kStopPatience);  // once civetweb is told to stop it writes nothing more
   // Its acceptor looks every two seconds whether it shall stop, and whenever somebody connects.
   std::atomic<bool> stopped = false;
@@ -108,6 +136,7 @@ Status CivetwebServer::Server::start(const Address& at) {
   callbacks.begin_request = &Server::on_request;
   callbacks.http_error = &Server::on_error;
   callbacks.log_message = &Server::on_log;
+  callbacks.init_thread = &Server::on_thread;
   callbacks.init_connection = &Server::on_connection;
   callbacks.connection_closed = &Server::on_connection_closed;
   std::array<char, 256> text{};
@@ -139,9 +168,17 @@ int CivetwebServer::Server::on_log(const mg_connection* connection, const char* 
   return 1;  // said: what matters of it becomes the Error of open()
 }
 
+void* CivetwebServer::Server::on_thread(const mg_context* context, int kind) {
+  constexpr int kWorker = 1;
+  if (kind == kWorker)
+    static_cast<Server*>(mg_get_user_data(context))->reserve_.wait_until_needed();
+  return nullptr;
+}
+
 int CivetwebServer::Server::on_connection(const mg_connection* connection, void** data) {
   (void)data;
-  ++of(connection).connections_;
+  Server& server = of(connection);
+  server.reserve_.on_open(++server.connections_);
   return 0;
 }
 

@@ -63,6 +63,21 @@ TEST_F(CivetwebServerTest, OneConnectionCarriesManyRequestsWithoutDelay) {
   EXPECT_LT(std::chrono::steady_clock::now() - begin, milliseconds(600));
 }
 
+TEST_F(CivetwebServerTest, ConnectionsOneAfterTheOtherAreServedByAFewThreads) {
+  std::mutex mutex;
+  std::set<std::thread::id> threads;
+  ports_.view = [&, view = ports_.view] {
+    const std::lock_guard lock(mutex);
+    threads.insert(std::this_thread::get_id());
+    return view();
+  };
+  open();
+  for (int i = 0; i < 200; ++i) ASSERT_EQ(ask("GET", "/readyz").reached, true);
+  server_.reset();
+  EXPECT_GE(threads.size(), 2U);
+  EXPECT_LE(threads.size(), 40U) << "a connection may be open here a while after its client left";
+}
+
 TEST_F(CivetwebServerTest, HeadHasTheHeadersAndNoBody) {
   open();
   const std::string answer = raw("HEAD", "/metrics");

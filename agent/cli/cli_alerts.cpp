@@ -163,10 +163,7 @@ void add_alerts(CLI::App& app, Chosen& chosen) {
       add_word(*alerts, chosen, "ack",
                "no reminders and no escalation until it ends, or the time does", from, acknowledge);
   ack->add_option("id", from->id, "or how it begins")->required();
-  ack->add_option("--for", from->duration, "how long")
-      ->type_name("DURATION")
-      ->capture_default_str();
-  ack->add_option("--comment", from->comment, "why, for others")->type_name("TEXT");
+  add_for_and_why(*ack, from->duration, from->comment);
   add_word(*alerts, chosen, "test", "have the coordinator send a made-up alert", from, test)
       ->add_option("receiver", from->receiver, "its name")
       ->required();

@@ -110,6 +110,11 @@ CLI::App* add_word_alone(CLI::App& to, Chosen& chosen, const char* name, const c
   return made;
 }
 
+void add_for_and_why(CLI::App& word, std::string& duration, std::string& comment) {
+  word.add_option("--for", duration, "how long")->type_name("DURATION")->capture_default_str();
+  word.add_option("--comment", comment, "why, for others")->type_name("TEXT");
+}
+
 void add_watch(CLI::App& listing, Chosen& chosen) {
   listing.add_flag("-w,--watch", chosen.watch, "go on, and print what changes");
 }

@@ -44,6 +44,8 @@ CLI::App* add_word_alone(CLI::App& to, Chosen& chosen, const char* name, const c
 CLI::App* add_group(CLI::App& to, const char* name, const char* what);
 // -w: a listing that print_answer() prints is shown again when it changes.
 void add_watch(CLI::App& listing, Chosen& chosen);
+// --for and --comment, of what keeps alerts quiet for a while.
+void add_for_and_why(CLI::App& word, std::string& duration, std::string& comment);
 // What stands there says what the shell completes: names of workloads, nodes or keys.
 inline constexpr const char* kWorkloadName = "WORKLOAD";
 inline constexpr const char* kNodeName = "NODE";

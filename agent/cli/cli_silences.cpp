@@ -63,35 +63,34 @@ Result<Matcher> matcher_of(const std::string& text) {
 
 void warn(const std::string& text) { std::fprintf(stderr, "muster: warning: %s\n", text.c_str()); }
 
-// Whether what fires, or a rule, has such a label. An agent that does not say is as good as none.
-bool is_met(const Target& target, const Matcher& matcher, const alerting::WholeMatch& whole_match) {
-  const auto fits = [&](const json& texts, const std::string& key) {
-    const std::string value = text(texts, key.c_str());
-    return !value.empty() && alerting::matches(matcher, value, whole_match);
-  };
+// The labels of all rules and of what fires. An agent that does not say is as good as none.
+std::vector<json> known_labels(const Target& target) {
   const auto ask = [&](const char* path) {
     return read_json(AgentClient(target).get(path).value_or("{}"));
   };
-  const bool of_name = matcher.label == "alertname";
-  for (const alerting::NodeRule& rule : alerting::builtin_rules()) {
-    if (of_name && alerting::matches(matcher, rule.alert, whole_match)) return true;
+  std::vector<json> all;
+  for (const alerting::NodeRule& rule : alerting::builtin_rules())
+    all.push_back({{"alertname", rule.alert}});
+  for (const json& rule : objects(field(ask("/v1/alerts/document"), "document"), "rules")) {
+    all.push_back({{"alertname", text(rule, "alert")}});
+    all.push_back(field(rule, "labels"));
   }
-  const json applied = ask("/v1/alerts/document");
-  for (const json& rule : objects(field(applied, "document"), "rules")) {
-    if (of_name ? fits(rule, "alert") : fits(field(rule, "labels"), matcher.label)) return true;
-  }
-  const json listed = ask("/v1/alerts");
-  const auto alerts = objects(listed, "alerts");
-  return std::any_of(alerts.begin(), alerts.end(),
-                     [&](const json& one) { return fits(field(one, "labels"), matcher.label); });
+  for (const json& one : objects(ask("/v1/alerts"), "alerts")) all.push_back(field(one, "labels"));
+  return all;
 }
 
 void say_doubts(const Target& target, const SilenceRecord& silence) {
   const alerting::WholeMatch whole_match = make_whole_match();
+  std::vector<json> known;
   for (const Matcher& matcher : silence.matchers) {
     const std::string doubt = alerting::doubt_of(matcher, whole_match);
-    if (!doubt.empty() && !is_met(target, matcher, whole_match))
-      warn("nothing that fires and no rule matches, and " + doubt);
+    if (doubt.empty()) continue;
+    if (known.empty()) known = known_labels(target);
+    const bool met = std::any_of(known.begin(), known.end(), [&](const json& labels) {
+      const std::string value = text(labels, matcher.label.c_str());
+      return !value.empty() && alerting::matches(matcher, value, whole_match);
+    });
+    if (!met) warn("nothing that fires and no rule matches, and " + doubt);
   }
   if (alerting::matches_the_unlabelled(silence, whole_match)) {
     warn("this silences every alert that has no " + silence.matchers.front().label + " as well");
@@ -142,10 +141,7 @@ void add_silences(CLI::App& app, Chosen& chosen) {
                    "such as NodeFailed, node=w17, 'workload=~\"web-.*\"' or 'node~w*'")
       ->required();
   made->footer(alerts_there_are());
-  made->add_option("--for", arguments->duration, "how long")
-      ->type_name("DURATION")
-      ->capture_default_str();
-  made->add_option("--comment", arguments->comment, "why, for others")->type_name("TEXT");
+  add_for_and_why(*made, arguments->duration, arguments->comment);
   add_word(*silence, chosen, "end", "end a silence", arguments, end)
       ->add_option("id", arguments->id, "")
       ->required();

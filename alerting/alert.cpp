@@ -1,6 +1,17 @@
 #include "alerting/alert.h"
 
 namespace muster::alerting {
+namespace {
+
+AlertSource source_of(const AlertRecord& record) {
+  return record.source == AlertSource::Unsaid ? AlertSource::Cluster : record.source;
+}
+
+WallTime acknowledged_until(const AlertRecord& record) {
+  return record.acknowledged ? record.acknowledged->until : WallTime{};
+}
+
+}  // namespace
 
 std::string go_quoted(std::string_view text) {
   constexpr std::string_view kHexDigits = "0123456789abcdef";
@@ -31,9 +42,16 @@ Alert alert_of(const AlertRecord& record) {
   return {.labels = record.labels,
           .annotations = record.annotations,
           .starts_at = record.starts_at,
-          .source = record.source == AlertSource::Unsaid ? AlertSource::Cluster : record.source,
-          .acknowledged_until = record.acknowledged ? record.acknowledged->until : WallTime{},
+          .source = source_of(record),
+          .acknowledged_until = acknowledged_until(record),
           .generator_url = record.generator_url};
+}
+
+bool same_alert(const AlertRecord& one, const AlertRecord& other) {
+  return one.labels == other.labels && one.annotations == other.annotations &&
+         one.starts_at == other.starts_at && source_of(one) == source_of(other) &&
+         acknowledged_until(one) == acknowledged_until(other) &&
+         one.generator_url == other.generator_url;
 }
 
 AlertRecord record_of(const Alert& alert) {
@@ -41,19 +59,18 @@ AlertRecord record_of(const Alert& alert) {
 }
 
 Labels group_labels(const Labels& labels, const std::vector<std::string>& group_by) {
-  Labels group;
+  std::vector<Labels::value_type> group;
   for (const std::string& name : group_by) {
-    const auto found = labels.find(name);
-    if (found != labels.end()) group.insert(*found);
+    if (const auto found = labels.find(name); found != labels.end()) group.push_back(*found);
   }
-  return group;
+  return Labels(group);
 }
 
 std::string group_key(const Labels& group, std::string_view route) {
   std::string key = std::string(route) + ":{";
   for (const auto& [name, value] : group) {
     if (key.back() != '{') key += ", ";
-    key += name + "=" + go_quoted(value);
+    key.append(name).append("=").append(go_quoted(value));
   }
   return key + "}";
 }

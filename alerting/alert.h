@@ -26,6 +26,8 @@ struct Alert {
   bool operator==(const Alert&) const = default;
 };
 [[nodiscard]] Alert alert_of(const AlertRecord& record);
+// Whether alert_of() is the same for both, without making it.
+[[nodiscard]] bool same_alert(const AlertRecord& one, const AlertRecord& other);
 // As it is raised: its texts and its start.
 [[nodiscard]] AlertRecord record_of(const Alert& alert);
 

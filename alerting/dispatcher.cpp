@@ -16,6 +16,15 @@ constexpr Duration kPauseMin = std::chrono::milliseconds(500);
 
 constexpr std::size_t kUnwrittenMax = 10'000;  // commands that wait for room on the disks
 
+// A note makes each of its alerts anew, while views still have the old ones. So one write has so
+// many at most: the next takes their memory, and the masters' loops see to their other work.
+constexpr std::size_t kNotedAtOnceMax = 1'000;
+
+bool is_full_note(const CommandBody& body) {
+  const auto* note = std::get_if<Note>(&body);
+  return note != nullptr && note->fingerprints.size() == kNotedAtOnceMax;
+}
+
 }  // namespace
 
 Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state,
@@ -164,8 +173,7 @@ void Dispatcher::follow(const ClusterState& state, WallTime wall, Instant now) {
     if (forwarding_) forwarding_->put(id, alert);
     const bool anew = fired && was->second.starts_at != alert.starts_at;
     if (anew) pipeline_.end(id, alert.starts_at, now);
-    if (fired && !anew && alert_of(was->second) == alert_of(alert))
-      return;  // who was told, or till when
+    if (fired && !anew && same_alert(was->second, alert)) return;  // who was told, or till when
     muting_stale_ = muting_stale_ || (!fired && muting_.may_inhibit(alert.labels));
     fire(id, alert_of(alert));
   });
@@ -233,6 +241,21 @@ void Dispatcher::write_in_old_words(const std::string& id) {
   }
 }
 
+// Not that an end was told: after half of that the next coordinator would tell the rest under
+// another key. Nor a failure, which is one event.
+void Dispatcher::write_in_parts(Note note) {
+  const bool whole = note.what == Telling::Over || note.what == Telling::Failed;
+  if (whole || note.fingerprints.empty()) return void(outbox_.emplace_back(std::move(note)));
+  std::vector<std::string> all = std::exchange(note.fingerprints, {});
+  for (auto next = std::move_iterator(all.begin()); next.base() != all.end();) {
+    const auto first = next;
+    next += std::min<std::ptrdiff_t>(kNotedAtOnceMax, all.end() - next.base());
+    Note part = note;
+    part.fingerprints.assign(first, next);
+    outbox_.emplace_back(std::move(part));
+  }
+}
+
 void Dispatcher::drain(const ClusterState& state) {
   for (PipelineEffect& effect : pipeline_.take_effects()) {
     std::visit(Overloaded{
@@ -243,7 +266,7 @@ void Dispatcher::drain(const ClusterState& state) {
                      const std::size_t written = writing_ ? writing_->commands : 0;
                      if (repeats && outbox_.size() > written)
                        return;  // any command shows who leads
-                     if (!old_) return void(outbox_.emplace_back(std::move(note)));
+                     if (!old_) return write_in_parts(std::move(note));
                      for (const std::string& id : note.fingerprints) write_in_old_words(id);
                    },
                    [&](Forgotten& one) {
@@ -317,8 +340,10 @@ std::vector<CommandBody> Dispatcher::take_commands(Instant now) {
     for (ChangeAlerts& change : intake_.take_changes()) outbox_.emplace_back(std::move(change));
   }
   if (outbox_.empty()) return {};
-  writing_ = Writing{outbox_.size(), std::exchange(noting_, {}), now};
-  return {outbox_.begin(), outbox_.end()};
+  const auto end = std::next(std::find_if(outbox_.begin(), std::prev(outbox_.end()), is_full_note));
+  writing_ = Writing{static_cast<std::size_t>(end - outbox_.begin()), {}, now};
+  if (end == outbox_.end()) writing_->flows = std::exchange(noting_, {});
+  return {outbox_.begin(), end};
 }
 
 Instant Dispatcher::deadline() const {

@@ -64,6 +64,7 @@ class Dispatcher {
   [[nodiscard]] bool is_muted(const Alert& alert) const;
   void mute_anew(const ClusterState& state, WallTime wall, Instant now);
   void drain(const ClusterState& state);
+  void write_in_parts(Note note);
   void write_in_old_words(const std::string& id);
   void beat(const ClusterState& state, Instant now);
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 
 #include "base/ids.h"
 #include "base/json_text.h"
@@ -33,6 +32,17 @@ void begin_alert(std::string& out, const NotifiedAlert& one, const std::string& 
   add_text(out, R"(,"startsAt":)", rfc3339(one.alert.starts_at));
   const std::string& own = one.alert.generator_url;
   add_text(out, R"(,"generatorURL":)", own.empty() ? external_url : own);
+}
+
+// Room for `alerts`, unless much has to be escaped: a text that grows is there twice meanwhile.
+void reserve_for(std::string& out, const Notification& notification) {
+  constexpr std::size_t kBesideTexts = 200;  // of one alert: names, times and signs
+  std::size_t bytes = out.size();
+  for (const NotifiedAlert& one : notification.alerts) {
+    bytes += kBesideTexts + one.alert.labels.bytes() + one.alert.annotations.bytes() +
+             std::max(one.alert.generator_url.size(), notification.external_url.size());
+  }
+  out.reserve(bytes);
 }
 
 // The digits at `at`; -1: there are others.
@@ -113,18 +123,23 @@ std::string rfc3339(WallTime time) {
   const auto day = std::chrono::floor<std::chrono::days>(time);
   const std::chrono::year_month_day date(day);
   const std::chrono::hh_mm_ss clock(time - day);
-  char text[48];
-  const int length = std::snprintf(
-      text, sizeof text, "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ", static_cast<int>(date.year()),
-      static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-      static_cast<int>(clock.hours().count()), static_cast<int>(clock.minutes().count()),
-      static_cast<int>(clock.seconds().count()), static_cast<int>(clock.subseconds().count()));
-  return {text, static_cast<std::size_t>(length)};
+  std::string text = "0000-00-00T00:00:00.000Z";
+  const auto write = [&](std::size_t end, auto number) {  // snprintf takes ten times as long
+    for (; number > 0 && end > 0; number /= 10) text[--end] = static_cast<char>('0' + number % 10);
+  };
+  write(4, static_cast<int>(date.year()));
+  write(7, static_cast<unsigned>(date.month()));
+  write(10, static_cast<unsigned>(date.day()));
+  write(13, clock.hours().count());
+  write(16, clock.minutes().count());
+  write(19, clock.seconds().count());
+  write(23, clock.subseconds().count());
+  return text;
 }
 
 std::string idempotency_key(const Notification& notification, WallTime repeat_of) {
   std::uint64_t hash = fnv1a64(notification.receiver);
-  const auto add = [&](const std::string& text) {
+  const auto add = [&](std::string_view text) {
     hash = fnv1a64("\xff", hash);
     hash = fnv1a64(text, hash);
   };
@@ -152,6 +167,7 @@ std::string to_json(const Notification& notification) {
   add_text(out, R"(,"externalURL":)", notification.external_url);
   add_text(out, R"(,"groupKey":)", notification.group_key);
   out += R"(,"truncatedAlerts":)" + std::to_string(notification.truncated) + R"(,"alerts":[)";
+  reserve_for(out, notification);
   for (const NotifiedAlert& one : notification.alerts) {
     begin_alert(out, one, notification.external_url);
     add_text(out, R"(,"status":)", one.firing ? "firing" : "resolved");

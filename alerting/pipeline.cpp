@@ -10,14 +10,14 @@ void Pipeline::seat(Alerts::iterator alert) {
   std::erase_if(tracked.flows, [&](std::uint64_t number) {
     const auto found = flows_.find(number);
     if (found == flows_.end()) return true;
-    const auto own = found->second.seats.find(alert->first);
+    const auto own = found->second.seats.find(alert->first.text);
     return own == found->second.seats.end() || !own->second.retired;
   });
   for (Way& way : ways_of(*options_.document, tracked.alert.labels, options_.whole_match)) {
     tracked.flows.push_back(way.flow);
     Flow& flow = flows_[way.flow];
     flow.way = std::move(way);
-    flow.seats.try_emplace(alert->first, Seat{&tracked});
+    flow.seats.try_emplace(alert->first.text, Seat{&tracked});
   }
   touch(tracked);
 }
@@ -74,7 +74,7 @@ void Pipeline::put(const std::string& id, const Alert& alert) {
 }
 
 void Pipeline::end(const std::string& id, WallTime at, Instant now) {
-  const auto found = alerts_.find(id);
+  const auto found = alerts_.find(Id(id));
   if (found == alerts_.end() || !found->second.firing) return;
   Tracked& tracked = found->second;
   tracked.firing = false;
@@ -135,7 +135,7 @@ void Pipeline::configure(DeliveryOptions options) {
   for (auto& [number, was] : old) carry_over(std::move(was));
   std::erase_if(alerts_, [&](const auto& entry) {
     const bool done = !entry.second.firing && entry.second.flows.empty();
-    if (done) effects_.emplace_back(Forgotten{entry.first});
+    if (done) effects_.emplace_back(Forgotten{entry.first.text});
     return done;
   });
   deadline_ = Instant::min();
@@ -152,9 +152,9 @@ void Pipeline::release(Flow& flow) {
       ++at;
       continue;
     }
-    if (at->second.perhaps || at->second.announced) unheard.emplace_back(at->first);
+    if (at->second.perhaps || at->second.announced) unheard.emplace_back(at->first.text);
     std::erase(tracked.flows, flow.way.flow);
-    if (tracked.flows.empty()) forgotten.emplace_back(at->first);
+    if (tracked.flows.empty()) forgotten.emplace_back(at->first.text);
     at = flow.seats.erase(at);
   }
   note(flow, Telling::Over, std::move(unheard));
@@ -164,7 +164,7 @@ void Pipeline::release(Flow& flow) {
   }
 }
 
-WallTime Pipeline::told_from(const Flow& flow, const Seat& seat, std::string_view id) const {
+WallTime Pipeline::told_from(const Flow& flow, const Seat& seat, const Id& id) const {
   const Alert& alert = seat.tracked->alert;
   if (alert.muted || seat.retired) return WallTime::max();
   if (flow.way.after == Duration{0} || seat.perhaps) return WallTime{};
@@ -184,7 +184,7 @@ WallTime Pipeline::told_from(const Flow& flow, const Seat& seat, std::string_vie
                   alert.acknowledged_until);
 }
 
-bool Pipeline::is_news(const Flow& flow, const Seat& seat, std::string_view id) const {
+bool Pipeline::is_news(const Flow& flow, const Seat& seat, const Id& id) const {
   if (!seat.tracked->firing) return seat.perhaps;  // muted or not: it is over
   return !seat.accepted && told_from(flow, seat, id) <= wall_;
 }
@@ -267,12 +267,13 @@ std::vector<PipelineEffect> Pipeline::take_effects() { return std::exchange(effe
 void Pipeline::each_firing(
     const std::function<void(const std::string&, const Alert&)>& visit) const {
   for (const auto& [id, tracked] : alerts_) {
-    if (tracked.firing) visit(id, tracked.alert);
+    if (tracked.firing) visit(id.text, tracked.alert);
   }
 }
 
 void Pipeline::note_all(const std::function<bool(const std::string&)>& which) {
-  for (const auto& [id, tracked] : alerts_) {
+  for (const auto& [key, tracked] : alerts_) {
+    const std::string& id = key.text;
     if (!which(id)) continue;
     for (const std::uint64_t number : tracked.flows) {
       const Flow& flow = flows_.at(number);
@@ -287,7 +288,7 @@ void Pipeline::note_all(const std::function<bool(const std::string&)>& which) {
 }
 
 std::optional<AlertRecord> Pipeline::in_old_words(const std::string& id) const {
-  const auto found = alerts_.find(id);
+  const auto found = alerts_.find(Id(id));
   if (found == alerts_.end()) return std::nullopt;
   AlertRecord record = record_of(found->second.alert);
   for (const std::uint64_t number : found->second.flows) {

@@ -22,6 +22,7 @@
 #include "alerting/delivery.h"
 #include "alerting/routing.h"
 #include "base/command.h"
+#include "base/key_head.h"
 
 namespace muster::alerting {
 
@@ -68,7 +69,7 @@ class Pipeline {
   [[nodiscard]] Instant deadline() const { return deadline_; }
   [[nodiscard]] std::vector<PipelineEffect> take_effects();  // oldest first; empties the queue
   [[nodiscard]] std::size_t tracked() const { return alerts_.size(); }  // firing or not told over
-  [[nodiscard]] bool tracks(const std::string& id) const { return alerts_.contains(id); }
+  [[nodiscard]] bool tracks(const std::string& id) const { return alerts_.contains(Id(id)); }
   void each_firing(const std::function<void(const std::string&, const Alert&)>& visit) const;
   // Notes who was told of these: the state has them from a coordinator before kAlertingSince.
   void note_all(const std::function<bool(const std::string&)>& which);
@@ -76,6 +77,7 @@ class Pipeline {
   [[nodiscard]] std::optional<AlertRecord> in_old_words(const std::string& id) const;
 
  private:
+  using Id = HeadedText<std::string_view>;
   struct Tracked {
     Alert alert;
     bool firing = true;
@@ -100,8 +102,8 @@ class Pipeline {
   };
   struct Flow {
     Way way;
-    std::map<std::string_view, Seat> seats{};  // by the keys of alerts_
-    std::optional<Instant> news_at{};          // since when there is something untold
+    std::map<Id, Seat> seats{};        // by the keys of alerts_
+    std::optional<Instant> news_at{};  // since when there is something untold
     Instant not_before = Instant::min();
     Instant reminder_at = kNever;
     WallTime accepted_at{};  // of the last one that ended so
@@ -116,7 +118,7 @@ class Pipeline {
     Instant paused_until = Instant::min();  // it has asked for that
     Instant complain_at = Instant::min();   // not before: of a failure, as an event
   };
-  using Alerts = std::map<std::string, Tracked, std::less<>>;
+  using Alerts = std::map<HeadedText<std::string>, Tracked, std::less<>>;
 
   // pipeline.cpp
   void seat(Alerts::iterator alert);
@@ -124,8 +126,8 @@ class Pipeline {
   void touch(const Tracked& tracked);
   void release(Flow& flow);  // the seats of what is over and needs no word
   // When it may first be told in this flow; WallTime::max(): not as things are.
-  [[nodiscard]] WallTime told_from(const Flow& flow, const Seat& seat, std::string_view id) const;
-  [[nodiscard]] bool is_news(const Flow& flow, const Seat& seat, std::string_view id) const;
+  [[nodiscard]] WallTime told_from(const Flow& flow, const Seat& seat, const Id& id) const;
+  [[nodiscard]] bool is_news(const Flow& flow, const Seat& seat, const Id& id) const;
   [[nodiscard]] Instant due_of(Flow& flow, Instant now) const;
   void schedule(Flow& flow, Instant due);
   void conclude(Instant now);

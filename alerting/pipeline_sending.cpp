@@ -39,7 +39,7 @@ void Pipeline::begin_sending(Flow& flow, Instant now) {
     // One that is left out may count as over there: it is news when it is not muted any more.
     const bool left_out = seat.accepted && seat.tracked->alert.muted;
     if (seat.announced || (!left_out && !is_news(flow, seat, id))) continue;
-    unannounced.emplace_back(id);
+    unannounced.emplace_back(id.text);
     seat.announced = true;
     seat.accepted = false;
     if (seat.since != WallTime{}) continue;
@@ -73,8 +73,8 @@ void Pipeline::send(Flow& flow, Instant now) {
       if (!firing && !flow.way.to->send_resolved) continue;
       begins = begins || (news && firing);
       seat.perhaps = true;
-      notification.alerts.push_back({tracked.alert, std::string(id), firing, tracked.ends_at});
-      (firing ? sending.firing : sending.resolved).emplace_back(id);
+      notification.alerts.push_back({tracked.alert, std::string(id.text), firing, tracked.ends_at});
+      (firing ? sending.firing : sending.resolved).emplace_back(id.text);
     }
   }
   if (sending.reminder ? sending.firing.empty() : !begins && sending.resolved.empty()) {

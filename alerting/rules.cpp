@@ -135,8 +135,8 @@ void Evaluation::coordinator_changed() {
                        "coordinator changed from " + before + " to " + now,
                        now + " was elected coordinator after " + before +
                            "; this resolves by itself, look at `muster events` for the cause");
-    alert.labels["from"] = before;
-    alert.labels["to"] = now;
+    alert.labels.set("from", before);
+    alert.labels.set("to", now);
   }
 }
 
@@ -153,7 +153,7 @@ void Evaluation::group_failed_over() {
     Alert& alert = add("GroupFailedOver", "warning", since, "workload " + name + " failed over",
                        joined(failovers) + "; look after the member that failed, then `muster " +
                            "acknowledge workload " + name + "`");
-    alert.labels["workload"] = name;
+    alert.labels.set("workload", name);
   }
 }
 
@@ -207,7 +207,7 @@ void Evaluation::no_active_copy() {
     Alert& alert = add("NoActiveCopy", "critical", since, "no copy of " + name + " is active",
                        "none has been for " + duration_text(options_.inactive_for) +
                            " or more; `muster workloads " + name + "` says what each waits for");
-    alert.labels["workload"] = name;
+    alert.labels.set("workload", name);
   }
 }
 
@@ -223,8 +223,8 @@ void Evaluation::node_flapping() {
         add("NodeFlapping", "warning", node.setbacks.back().at, "node " + name + " flaps",
             "it has failed " + budget_text() + ": it is the last choice for copies until " +
                 "that is past, or `muster acknowledge node " + name + "`");
-    alert.labels["node"] = name;
-    if (!node.info.zone.empty()) alert.labels["zone"] = node.info.zone;
+    alert.labels.set("node", name);
+    if (!node.info.zone.empty()) alert.labels.set("zone", node.info.zone);
   }
 }
 
@@ -235,7 +235,7 @@ void Evaluation::workload_flapping() {
         "WorkloadFlapping", "critical", record.setbacks.back().at, "workload " + name + " flaps",
         "failures have moved it " + budget_text() + ": the next one does not, until that is " +
             "past, or `muster acknowledge workload " + name + "`");
-    alert.labels["workload"] = name;
+    alert.labels.set("workload", name);
   }
 }
 
@@ -322,7 +322,7 @@ void Evaluation::add_each(const char* name, const char* severity, const Troubles
     }
     Alert& alert =
         add(name, severity, since, "workload " + workload + what, joined(texts) + remedy);
-    alert.labels["workload"] = workload;
+    alert.labels.set("workload", workload);
   }
 }
 
@@ -362,7 +362,7 @@ void Evaluation::workload_unplaceable() {
   for (const auto& [workload, reasons] : state_.unplaceable) {
     Alert& alert = add("WorkloadUnplaceable", "critical", unplaceable_since(workload),
                        "no node can take workload " + workload, joined(reasons));
-    alert.labels["workload"] = workload;
+    alert.labels.set("workload", workload);
   }
 }
 
@@ -401,7 +401,7 @@ Labels node_failed_labels(const std::string& cluster, const NodeInfo& node) {
                 {"cluster", cluster},
                 {"node", node.name}};
   // To Alertmanager a label without a value is no label at all.
-  if (!node.zone.empty()) labels["zone"] = node.zone;
+  if (!node.zone.empty()) labels.set("zone", node.zone);
   return labels;
 }
 

@@ -32,7 +32,7 @@ std::string fingerprint(const AlertTexts& labels) {
   return hex16(hash);
 }
 
-std::string_view text_in(const AlertTexts& texts, const std::string& name) {
+std::string_view text_in(const AlertTexts& texts, std::string_view name) {
   const auto found = texts.find(name);
   return found == texts.end() ? std::string_view() : found->second;
 }

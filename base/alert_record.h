@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/alert_texts.h"
 #include "base/error.h"
-#include "base/shared_map.h"
 #include "base/time.h"
 
 namespace muster {
@@ -25,9 +25,6 @@ inline constexpr std::size_t kAlertsAtOnceMax = 1'000;   // that begin by one co
 inline constexpr std::size_t kAlertLabelsMax = 64;       // and as many annotations
 inline constexpr std::size_t kAlertBytesMax = 16 << 10;  // of all texts of one alert
 inline constexpr std::size_t kAlertDocumentBytesMax = 128 << 10;
-
-// Labels or annotations. All who have an alert share one copy of them.
-using AlertTexts = SharedMap<std::string, std::string>;
 
 enum class AlertSource {
   Unsaid,   // a coordinator before kAlertingSince: AlertRecord::notified_at says who was told
@@ -85,7 +82,7 @@ struct AlertDocument {
 [[nodiscard]] std::string hex16(std::uint64_t value);
 
 // Empty: there is no such text.
-[[nodiscard]] std::string_view text_in(const AlertTexts& texts, const std::string& name);
+[[nodiscard]] std::string_view text_in(const AlertTexts& texts, std::string_view name);
 // [a-zA-Z_][a-zA-Z0-9_]*, of at most 128 bytes.
 [[nodiscard]] bool valid_label_name(std::string_view name);
 // InvalidArgument: it has no labels, one that cannot be called so, or is beyond the limits above.

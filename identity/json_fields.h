@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,30 +20,33 @@ namespace muster::identity {
 inline constexpr std::size_t kJsonDepthMax = 16;
 inline constexpr std::size_t kJsonValuesMax = 16384;
 
-// Reads a text without keeping it: does it mean one thing, and is it worth being kept? Two equal
+// Builds a value of a text for as long as that means one thing and is worth being kept. Two equal
 // keys are read in two ways (RFC 8259, 4), and a body of brackets takes 200 times its size.
 template <class Json>
 class JsonGate {
  public:
-  explicit JsonGate(std::size_t values_max) : values_max_(values_max) {}
+  JsonGate(Json& root, std::size_t values_max) : next_(&root), values_max_(values_max) {}
   [[nodiscard]] const std::string& why() const { return why_; }  // it was not let in
 
   // --- what nlohmann::json::sax_parse() calls; false ends it ---
-  bool null() { return value(); }
-  bool boolean(bool) { return value(); }
-  bool number_integer(typename Json::number_integer_t) { return value(); }
-  bool number_unsigned(typename Json::number_unsigned_t) { return value(); }
-  bool number_float(typename Json::number_float_t, const typename Json::string_t&) {
-    return value();
+  bool null() { return put(nullptr); }
+  bool boolean(bool value) { return put(value); }
+  bool number_integer(typename Json::number_integer_t value) { return put(value); }
+  bool number_unsigned(typename Json::number_unsigned_t value) { return put(value); }
+  bool number_float(typename Json::number_float_t value, const typename Json::string_t&) {
+    return put(value);
   }
-  bool string(typename Json::string_t&) { return value(); }
-  bool binary(typename Json::binary_t&) { return value(); }
-  bool start_object(std::size_t) { return open(); }
-  bool start_array(std::size_t) { return open(); }
+  bool string(typename Json::string_t& value) { return put(value); }
+  bool binary(typename Json::binary_t&) { return refuse("no JSON"); }
+  bool start_object(std::size_t) { return open(Json::value_t::object); }
+  bool start_array(std::size_t) { return open(Json::value_t::array); }
   bool end_object() { return close(); }
   bool end_array() { return close(); }
   bool key(typename Json::string_t& key) {
-    return open_.back().insert(key).second || refuse(in_quotes(key) + " stands there twice");
+    auto& members = open_.back()->template get_ref<typename Json::object_t&>();
+    const auto [member, fresh] = members.try_emplace(key);
+    next_ = &member->second;
+    return fresh || refuse(in_quotes(key) + " stands there twice");
   }
   template <class Exception>
   bool parse_error(std::size_t at, const std::string&, const Exception&) {
@@ -56,23 +58,29 @@ class JsonGate {
     why_ = std::move(why);
     return false;
   }
-  bool value() {
-    return ++values_ <= values_max_ ||
-           refuse("more than " + std::to_string(values_max_) + " values");
+  template <class Value>
+  bool put(const Value& value) {
+    if (++values_ > values_max_)
+      return refuse("more than " + std::to_string(values_max_) + " values");
+    if (!open_.empty() && open_.back()->is_array()) next_ = &open_.back()->emplace_back();
+    *next_ = Json(value);
+    return true;
   }
-  bool open() {
+  bool open(typename Json::value_t kind) {
     if (open_.size() == kJsonDepthMax) {
       return refuse("nested deeper than " + std::to_string(kJsonDepthMax) + " levels");
     }
-    open_.emplace_back();
-    return value();
+    if (!put(kind)) return false;
+    open_.push_back(next_);
+    return true;
   }
   bool close() {
     open_.pop_back();
     return true;
   }
 
-  std::vector<std::set<std::string>> open_;  // the keys of each object that has not ended yet
+  std::vector<Json*> open_;  // objects and lists that have not ended yet
+  Json* next_;               // where a value goes, unless into a list
   std::size_t values_max_;
   std::size_t values_ = 0;
   std::string why_;
@@ -83,8 +91,9 @@ class JsonGate {
 template <class Json>
 [[nodiscard]] Json parse_json(std::string_view text, std::string* why = nullptr,
                               std::size_t values_max = kJsonValuesMax) {
-  JsonGate<Json> gate(values_max);
-  if (Json::sax_parse(text, &gate)) return read_json(text);
+  Json value;
+  JsonGate<Json> gate(value, values_max);
+  if (Json::sax_parse(text, &gate)) return value;
   if (why != nullptr) *why = gate.why();
   return Json(Json::value_t::discarded);
 }

@@ -49,12 +49,15 @@ Status read_texts(const json& object, const char* key, AlertTexts& out) {
   const json& texts = member(object, key);
   if (!texts.is_object() && !texts.is_null())
     return wrong(std::string(key) + ": expected an object");
+  std::vector<AlertTexts::value_type> all;
+  all.reserve(texts.size());
   for (auto one = texts.begin(); one != texts.end(); ++one) {
     if (!one->is_string())
       return wrong(std::string(key) + ": " + in_quotes(one.key()) + ": expected a text");
     if (const auto& value = one->get_ref<const std::string&>(); !value.empty())
-      out.emplace(one.key(), value);
+      all.emplace_back(one.key(), value);
   }
+  out = AlertTexts(all);
   return {};
 }
 
@@ -117,6 +120,7 @@ Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body, Wall
   if (!list) return tl::unexpected(list.error());
   if (!list->is_array()) return wrong("body: expected a list of alerts");
   std::vector<AlertRecord> alerts;
+  alerts.reserve(list->size());
   for (std::size_t i = 0; i < list->size(); ++i) {
     auto alert = posted_alert((*list)[i], now);
     if (alert) alerts.push_back(std::move(*alert));
@@ -137,7 +141,8 @@ ApiResponse am_post_alerts(Request& request) {
     const auto end =
         begin + static_cast<std::ptrdiff_t>(std::min(kAlertsAtOnceMax, alerts->size() - first));
     const auto outcome =
-        request.propose(PostAlerts{{begin, end}}, request.id + "/" + std::to_string(first));
+        request.propose(PostAlerts{{std::move_iterator(begin), std::move_iterator(end)}},
+                        request.id + "/" + std::to_string(first));
     if (!outcome) return problem(outcome.error());
     if (outcome->text != kAllAlertsTaken) problems = outcome->text;
   }

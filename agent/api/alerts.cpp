@@ -205,7 +205,7 @@ Result<alerting::Labels> labels_in(const std::vector<std::string>& words) {
     std::string value = word.substr(sign + 1);
     if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
       value = value.substr(1, value.size() - 2);
-    if (!value.empty()) labels[word.substr(0, sign)] = std::move(value);
+    if (!value.empty()) labels.set(word.substr(0, sign), value);
   }
   return labels;
 }

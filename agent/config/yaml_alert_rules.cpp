@@ -165,7 +165,7 @@ struct RuleReader {
         node.wrong("a label is no template: with each value it would be another alert");
       if (value.size() > kLabelBytesMax)
         node.wrong("has more than " + std::to_string(kLabelBytesMax) + " bytes");
-      if (!value.empty()) out.labels[name] = value;
+      if (!value.empty()) out.labels.set(name, value);
     }
     const Measure& first = out.conditions.front().of;
     const auto known = [&](const std::string& name) {
@@ -176,14 +176,17 @@ struct RuleReader {
     };
     for (const auto& [name, node] : from.key("annotations").entries(kTextsMax)) {
       if (!valid_label_name(name)) node.wrong("is no name of an annotation");
-      if (!node.read(out.annotations[name])) continue;
-      if (const Status good = alerting::check_annotation(out.annotations.at(name), known); !good)
+      std::string text;
+      if (!node.read(text)) continue;
+      out.annotations.set(name, text);
+      if (const Status good = alerting::check_annotation(text, known); !good)
         node.wrong(good.error().text);
     }
     if (out.annotations.contains("summary")) return;
     const bool each = first.series.find(':') != std::string::npos;
     const std::string what = first.metric + first.series.substr(0, first.series.find(':'));
-    out.annotations["summary"] = what + (each ? " of {{device}}" : "") + " on {{node}}: {{value}}";
+    out.annotations.set("summary",
+                        what + (each ? " of {{device}}" : "") + " on {{node}}: {{value}}");
   }
 
   [[nodiscard]] NodeRule rule(const YamlNode& from) const {

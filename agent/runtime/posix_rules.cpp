@@ -33,8 +33,8 @@ alerting::EvaluatorOptions evaluator_options(const std::string& cluster, const N
                                              const std::map<std::string, std::string>& labels) {
   alerting::EvaluatorOptions options;
   options.own = {{"cluster", cluster}, {"node", node}};
-  if (!zone.empty()) options.own["zone"] = zone;
-  options.node_labels.edit() = labels;
+  if (!zone.empty()) options.own.set("zone", zone);
+  options.node_labels = AlertTexts::of(labels);
   options.whole_match = make_whole_match();
   options.render = alerting::render_annotation;
   return options;

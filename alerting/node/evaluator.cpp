@@ -43,7 +43,7 @@ Evaluator::Evaluator(EvaluatorOptions options, Remembered remembered)
 
 void Evaluator::configure(const std::vector<NodeRule>& rules) {
   Labels node = options_.node_labels;
-  for (const auto& [name, value] : options_.own) node[name] = value;
+  for (const auto& [name, value] : options_.own) node.set(name, value);
   rules_.clear();
   std::set<std::uint64_t> keys;
   for (const NodeRule& rule : rules) {
@@ -67,11 +67,11 @@ Labels Evaluator::labels_of(const NodeRule& rule, const Point& point) const {
   for (const auto& [name, value] : point.labels) {
     // As Prometheus keeps what a target says under a name that is its own.
     const bool taken = options_.own.contains(name) || name == "alertname";
-    labels[taken ? "exported_" + name : name] = cut(value);
+    labels.set(taken ? "exported_" + name : name, cut(value));
   }
-  for (const auto& [name, value] : rule.labels) labels[name] = value;
-  for (const auto& [name, value] : options_.own) labels[name] = value;
-  labels["alertname"] = rule.alert;
+  for (const auto& [name, value] : rule.labels) labels.set(name, value);
+  for (const auto& [name, value] : options_.own) labels.set(name, value);
+  labels.set("alertname", rule.alert);
   return labels;
 }
 
@@ -100,10 +100,12 @@ bool Evaluator::advance(const NodeRule& rule, Progress& progress, Seen seen, Dur
   }
   if (std::chrono::abs(at - progress.worded_at) < kWordsKeptFor) return true;
   Labels names = progress.labels;
-  names["value"] = valued ? value_text(seen.value, rule.unit) : "no value";
+  names.set("value", valued ? value_text(seen.value, rule.unit) : "no value");
   progress.annotations.clear();
   for (const auto& [name, text] : rule.annotations) {
-    progress.annotations[name] = cut(options_.render ? options_.render(text, names) : text);
+    const std::string written(text);
+    progress.annotations.set(name,
+                             cut(options_.render ? options_.render(written, names) : written));
   }
   progress.worded_at = at;
   return true;

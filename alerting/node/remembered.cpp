@@ -29,7 +29,7 @@ class Writer {
   void operator()(const std::string& any) { text.append(" :").append(base64(any)); }
   void operator()(const Labels& labels) {
     (*this)(labels.size());
-    for (const auto& [name, value] : labels) (*this)(name), (*this)(value);
+    for (const auto& [name, value] : labels.to_map()) (*this)(name), (*this)(value);
   }
   std::string text{kHead};
 };
@@ -59,11 +59,13 @@ class Reader {
     any = bytes.value_or("");
   }
   void operator()(Labels& labels) {
+    std::map<std::string, std::string> all;
     for (auto count = within(kMsMax); good && count > 0; --count) {
       std::string name;
       (*this)(name);
-      (*this)(labels[name]);
+      (*this)(all[name]);
     }
+    labels = Labels::of(all);
   }
   std::int64_t within(std::int64_t most) {
     std::int64_t number = 0;

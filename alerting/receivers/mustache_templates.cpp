@@ -21,7 +21,7 @@ constexpr std::size_t kRenderedBytesMax = std::size_t{16} << 20;
 
 data object_of(const Labels& labels) {
   data object;
-  for (const auto& [name, value] : labels) object.set(name, value);
+  for (const auto& [name, value] : labels.to_map()) object.set(name, value);
   return object;
 }
 

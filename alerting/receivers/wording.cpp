@@ -22,9 +22,11 @@ std::string paragraph(const NotifiedAlert& one) {
   text += on_one_line(summary.empty() ? text_in(alert.labels, "alertname") : summary) + "\n";
   for (const auto& [name, value] : alert.annotations) {
     if (name == "summary" || value.empty() || !one.firing) continue;
-    text += (name == "description" ? "" : name + ": ") + on_one_line(value) + "\n";
+    if (name != "description") text.append(name).append(": ");
+    text += on_one_line(value) + "\n";
   }
-  for (const auto& [name, value] : alert.labels) text += name + "=" + on_one_line(value) + " ";
+  for (const auto& [name, value] : alert.labels)
+    text.append(name).append("=" + on_one_line(value) + " ");
   text += "\nid " + one.fingerprint + ", since " + rfc3339(alert.starts_at);
   return text + (one.firing ? "" : ", until " + rfc3339(one.ends_at)) + "\n";
 }
@@ -35,13 +37,13 @@ std::string title_of(const Notification& notification) {
   const std::size_t firing = notification.firing();
   std::string title = firing > 0 ? "[FIRING:" + std::to_string(firing) + "]" : "[RESOLVED]";
   Labels shared = common(notification, &Alert::labels);
-  if (shared.contains("alertname")) title += " " + shared.at("alertname");
+  if (shared.contains("alertname")) title.append(" ").append(shared.at("alertname"));
   for (const char* telling : {"node", "workload", "instance"}) {
     if (shared.contains(telling) && !notification.group_labels.contains(telling))
-      title += " " + shared.at(telling);
+      title.append(" ").append(shared.at(telling));
   }
   for (const auto& [name, value] : notification.group_labels) {
-    if (name != "alertname") title += " " + value;
+    if (name != "alertname") title.append(" ").append(value);
   }
   return on_one_line(title);
 }

@@ -12,6 +12,7 @@
 
 #include <google/protobuf/wire_format_lite.h>
 
+#include "base/alert_texts.h"
 #include "base/wire/fields.h"
 #include "base/wire/protobuf_stream.h"
 
@@ -316,6 +317,28 @@ void take(const Slot& slot, int number, V& value, const Rule& rule, Place place,
   } else {
     value = number_to<V>(slot.value, rule, place, reader);
   }
+}
+
+inline void take_list(Elements elements,
+                      std::size_t count,
+                      AlertTexts& out,
+                      const PairOfTexts& rule,
+                      Place place,
+                      Reader& reader) {
+  std::vector<AlertTexts::value_type> all;
+  all.reserve(count);
+  std::string_view element;
+  while (!reader.failed() && elements.next(element)) {
+    std::array<Slot, PairShape::kExpected.size()> slots;
+    find(element, PairShape::kShape, slots.data());
+    auto& [name, value] = all.emplace_back();
+    take(slots[1], 1, name, Text{rule.key_bytes_max}, place, reader);
+    take(slots[2], 2, value, Text{rule.value_bytes_max}, place, reader);
+  }
+  out = AlertTexts(all);
+  const auto twice = std::adjacent_find(
+      all.begin(), all.end(), [](const auto& a, const auto& b) { return a.first == b.first; });
+  if (twice != all.end() && !reader.failed()) reader.refuse_twice(place, twice->first);
 }
 
 template <class List, class Rule>

@@ -14,8 +14,8 @@ namespace {
 constexpr std::size_t kAlertEventsMax = 8;
 constexpr std::size_t kWordsBytesMax = 1024;
 
-std::string name_of(const AlertRecord& alert) {
-  return std::string(text_in(alert.labels, "alertname").substr(0, kIdBytesMax));
+std::string_view name_of(const AlertRecord& alert) {
+  return text_in(alert.labels, "alertname").substr(0, kIdBytesMax);
 }
 
 std::vector<std::string> subjects_of(const AlertRecord& alert) {
@@ -35,7 +35,7 @@ std::string words_of(const AlertRecord& alert, bool fires) {
 
 // Its grounds are the subjects that it is about.
 Decision decision_on(const AlertRecord& alert, bool fires, std::uint64_t sequence, WallTime at) {
-  const std::string name = name_of(alert);
+  const std::string name(name_of(alert));
   const std::string text = name + (fires ? " fires: " : " is over: ") + words_of(alert, fires);
   return {{sequence, at, fires ? "alert-firing" : "alert-resolved", "alert/" + name,
            text.substr(0, kEventTextBytesMax)},
@@ -86,19 +86,20 @@ Applying::Said Applying::operator()(const PutAlertDocument& c) {
 
 void Applying::alert_events(const char* kind, const std::string& verb,
                             const std::vector<AlertRecord>& alerts) {
-  std::map<std::string, std::vector<const AlertRecord*>> by_name;
+  std::map<std::string_view, std::vector<const AlertRecord*>> by_name;
   for (const AlertRecord& alert : alerts) by_name[name_of(alert)].push_back(&alert);
   for (const auto& [name, same] : by_name) {
     const bool many = same.size() > kAlertEventsMax;
     for (const AlertRecord* alert : same) {
-      std::string text = name;
+      std::string text(name);
       text.append(" ").append(verb);
       if (many) text.append(", with ").append(std::to_string(same.size() - 1)).append(" more");
       const std::string words = one_line(words_of(*alert, verb == "fires"));
       if (!words.empty()) text.append(": ").append(words);
       std::vector<std::string> grounds = subjects_of(*alert);
       grounds.push_back("alert/" + fingerprint(alert->labels));
-      event(kind, "alert/" + one_line(name), one_line(std::move(text)), std::move(grounds));
+      event(kind, "alert/" + one_line(std::string(name)), one_line(std::move(text)),
+            std::move(grounds));
       if (many) break;
     }
   }
@@ -106,7 +107,7 @@ void Applying::alert_events(const char* kind, const std::string& verb,
 
 bool Applying::raise(const AlertRecord& alert, AlertSource source,
                      std::vector<AlertRecord>& changed) {
-  const std::string id = fingerprint(alert.labels);
+  std::string id = fingerprint(alert.labels);
   const auto& alerts = std::as_const(state_).alerts;
   const auto found = alerts.find(id);
   const bool outside = source == AlertSource::Outside;
@@ -125,7 +126,7 @@ bool Applying::raise(const AlertRecord& alert, AlertSource source,
   if (next.annotations != alert.annotations) next.annotations = alert.annotations;
   next.generator_url = alert.generator_url;
   if (begins) changed.push_back(next);
-  if (begins || next != found->second) state_.alerts.put(id, std::move(next));
+  if (begins || next != found->second) state_.alerts.put(std::move(id), std::move(next));
   return true;
 }
 
@@ -177,6 +178,7 @@ Applying::Said Applying::operator()(const PostAlerts& c) {
     if (Status ok = check_alert(alert); !ok) return tl::unexpected(ok.error());
   }
   std::vector<AlertRecord> begun;
+  begun.reserve(c.alerts.size());
   std::vector<AlertRecord> ended;
   std::size_t refused = 0;
   for (const AlertRecord& alert : c.alerts) {

@@ -18,6 +18,7 @@ from receiver import Receiver
 
 Say = typing.Callable[[str], None]
 MANY, AT_ONCE, GROUP_WAIT = 10_000, 64, 5  # Prometheus sends so many at once; all are there before the wait ends
+IDLE = 6  # seconds before them, which show what a process takes without them
 
 
 def configuration(receiver: Receiver, wait: str = "500ms", interval: str = "5s") -> dict[str, object]:
@@ -79,7 +80,10 @@ def killed(figures: Figures, trials: int, say: Say) -> None:
 
 
 def flood(receiver: Receiver, pid: int, post: typing.Callable[[object], object]) -> tuple[float, float, float]:
-    """(MiB added at the peak, seconds of processor, seconds from group_wait to the notification with all)"""
+    """(MiB added at the peak, seconds of processor added, seconds from group_wait to the notification with all)"""
+    processor = processor_seconds(pid)
+    harness.pause(IDLE)
+    idle = (processor_seconds(pid) - processor) / IDLE
     memory, processor, begun = mebibytes(pid, "VmRSS"), processor_seconds(pid), time.time()
     pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")
     for first in range(0, MANY, AT_ONCE):
@@ -89,7 +93,8 @@ def flood(receiver: Receiver, pid: int, post: typing.Callable[[object], object])
     at = harness.wait_for(lambda: [one[0] for one in receiver.notifications if len(one[2]["alerts"]) == MANY], "all",
                           60, 0.1)
     harness.pause(1)  # what follows from the answer belongs to it
-    return mebibytes(pid, "VmHWM") - memory, processor_seconds(pid) - processor, at[0] - begun - GROUP_WAIT
+    added = processor_seconds(pid) - processor - idle * (time.time() - begun)
+    return mebibytes(pid, "VmHWM") - memory, added, at[0] - begun - GROUP_WAIT
 
 
 def many(figures: Figures, _trials: int, say: Say) -> None:

@@ -108,13 +108,14 @@ std::string Alarms::untold_end() const {
   for (const auto& [whose, word] : last_words(true)) {
     const alerting::Labels& labels = word.alert.labels;
     if (!word.firing || !is_ours(labels)) continue;
-    return whose.first + " believes that " + labels.at("alertname") + " fires on " +
+    return whose.first + " believes that " + std::string(labels.at("alertname")) + " fires on " +
            std::string(text_in(labels, "node")) + ", " + whose.second;
   }
   const auto state = world_.state();
   if (!state) return "there is no coordinator";
   for (const auto& [id, alert] : state->alerts) {
-    if (is_ours(alert.labels)) return "the masters still keep " + alert.labels.at("alertname");
+    if (is_ours(alert.labels))
+      return "the masters still keep " + std::string(alert.labels.at("alertname"));
   }
   return "";
 }

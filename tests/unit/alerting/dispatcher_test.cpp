@@ -45,7 +45,7 @@ struct DispatcherTest : testing::Test {
       for (const Deliver& order : dispatcher->take_deliveries()) {
         if (order.to->channel == Channel::Heartbeat) told += "beat";
         for (const NotifiedAlert& one : order.notification.alerts)
-          told += (one.firing ? "+" : "-") + one.alert.labels.at("alertname");
+          told.append(one.firing ? "+" : "-").append(one.alert.labels.at("alertname"));
         dispatcher->on_delivery(order.id, {200, {}, {}}, wall(), now);
       }
     }
@@ -99,6 +99,29 @@ TEST_F(DispatcherTest, WhatMayBeInhibitedWaitsForTheNodesForTenSecondsAtMost) {
   says("n1", {"Slow"});
   EXPECT_EQ(during(9900ms), "");
   EXPECT_EQ(during(1s), "+Slow");
+}
+
+TEST_F(DispatcherTest, OfThousandsAllAreWrittenDownInPartsBeforeAnyIsTold) {
+  constexpr std::ptrdiff_t kMany = 2500;
+  for (int i = 0; i < kMany; ++i)
+    cluster.push_back({{{"alertname", "A"}, {"i", std::to_string(i)}}, {}, wall()});
+  const auto on_record = [&](bool accepted) {
+    return std::count_if(state.alerts.begin(), state.alerts.end(), [&](const auto& one) {
+      const std::vector<AlertTold>& told = one.second.told;
+      return !told.empty() && (told[0].accepted_at != WallTime{}) == accepted;
+    });
+  };
+  elect();
+  std::set<std::ptrdiff_t> announced;
+  std::string told;
+  for (int turn = 0; turn < 200 && told.empty(); ++turn) {
+    announced.insert(on_record(false));
+    told = during(10ms);
+  }
+  EXPECT_EQ(announced, (std::set<std::ptrdiff_t>{0, 1000, 2000, kMany}));
+  EXPECT_EQ(std::ssize(told), 2 * kMany);
+  EXPECT_EQ(during(1s), "");
+  EXPECT_EQ(on_record(true), kMany);
 }
 
 TEST_F(DispatcherTest, ANodeSpeaksOnlyOfItself) {

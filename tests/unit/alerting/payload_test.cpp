@@ -74,7 +74,7 @@ TEST(PayloadTest, ObjectsAreEmptyAndNeverNull) {
 
 TEST(PayloadTest, BytesThatAreNotUtf8DoNotSpoilIt) {
   NotifiedAlert broken = alert("n1", true);
-  broken.alert.labels["zone"] = "a\xff\"b\n";
+  broken.alert.labels.set("zone", "a\xff\"b\n");
   EXPECT_TRUE(json::accept(to_json(notification({broken}))));
 }
 
@@ -90,7 +90,7 @@ TEST(PayloadTest, TheIdempotencyKeyIsOfWhatIsToldAndNotOfHow) {
   EXPECT_EQ(key.size(), 16U);
 
   Notification same = one;
-  same.alerts[0].alert.annotations["summary"] = "other words";
+  same.alerts[0].alert.annotations.set("summary", "other words");
   EXPECT_EQ(idempotency_key(same, {}), key);
 
   EXPECT_NE(idempotency_key(one, kStart), key);  // a reminder

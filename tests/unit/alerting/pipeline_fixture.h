@@ -133,9 +133,7 @@ struct PipelineTest : testing::Test {
   static std::vector<std::string> told(const Deliver& deliver) {  // "+n1": fires, "-n1": is over
     std::vector<std::string> out;
     for (const NotifiedAlert& one : deliver.notification.alerts) {
-      const auto node = one.alert.labels.find("node");
-      out.push_back((one.firing ? "+" : "-") +
-                    (node == one.alert.labels.end() ? "" : node->second));
+      out.push_back((one.firing ? "+" : "-") + std::string(text_in(one.alert.labels, "node")));
     }
     std::sort(out.begin(), out.end());
     return out;

@@ -34,7 +34,7 @@ TEST_F(PipelineTest, WaitsForTheGroupAndTellsItOnce) {
 
 TEST_F(PipelineTest, GroupsAreToldApart) {
   Alert other = node_failed("n1");
-  other.labels["alertname"] = "QuorumLost";
+  other.labels.set("alertname", "QuorumLost");
   active({node_failed("n1"), other});
   const Deliver first = next();
   const Deliver second = next(Duration{0});
@@ -195,7 +195,7 @@ TEST_F(PipelineTest, AnAlertKeepsItsFirstStartAndHasItsNewestWords) {
   active({node_failed("n1")});
   Alert later = node_failed("n1");
   later.starts_at += seconds(30);
-  later.annotations["summary"] = "newer";
+  later.annotations.set("summary", "newer");
   active({later});
   const Alert told_of = next().notification.alerts.at(0).alert;
   EXPECT_EQ(told_of.starts_at, kWall);

@@ -219,7 +219,7 @@ TEST_F(RulesTest, EveryAlertAndLabelIsAmongThoseThatAreListed) {
   for (const Alert& alert : all) {
     names.insert(alert.labels.at("alertname"));
     severities.insert(alert.labels.at("severity"));
-    for (const auto& [label, value] : alert.labels) labels.insert(label);
+    for (const auto& [label, value] : alert.labels) labels.emplace(label);
   }
   EXPECT_TRUE(std::equal(names.begin(), names.end(), kAlertNames.begin(), kAlertNames.end()));
   EXPECT_TRUE(std::equal(labels.begin(), labels.end(), kAlertLabels.begin(), kAlertLabels.end()));

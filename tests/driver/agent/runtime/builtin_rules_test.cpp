@@ -134,8 +134,9 @@ json expectations_of(const Case& one, std::set<std::string>& fired) {
     if (minute < (one.minutes > 40 ? 245 : 36)) continue;
     json samples = json::array();
     for (const AlertRecord& alert : evaluator.firing()) {
-      const std::string labels = "{alertname=\"" + alert.labels.at("alertname") + "\",severity=\"" +
-                                 alert.labels.at("severity") + "\"}";
+      const std::string labels = "{alertname=\"" + std::string(alert.labels.at("alertname")) +
+                                 "\",severity=\"" + std::string(alert.labels.at("severity")) +
+                                 "\"}";
       samples.push_back({{"labels", labels}, {"value", 1}});
       fired.insert(labels);
     }

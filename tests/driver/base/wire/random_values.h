@@ -164,8 +164,12 @@ class RandomValues {
       }
     } else if constexpr (requires { part.rule.key_bytes_max; }) {
       for (std::size_t left = below(4); left > 0; --left) {
-        member.insert(member.end(),
-                      {text(part.rule.key_bytes_max), text(part.rule.value_bytes_max)});
+        const std::pair pair{text(part.rule.key_bytes_max), text(part.rule.value_bytes_max)};
+        if constexpr (std::is_same_v<V, AlertTexts>) {
+          member.set(pair.first, pair.second);
+        } else {
+          member.insert(member.end(), pair);
+        }
       }
     } else if constexpr (requires { part.most; }) {
       for (std::size_t left = below(6); left > 0; --left) {

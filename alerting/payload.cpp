@@ -124,7 +124,7 @@ std::string rfc3339(WallTime time) {
   const std::chrono::year_month_day date(day);
   const std::chrono::hh_mm_ss clock(time - day);
   std::string text = "0000-00-00T00:00:00.000Z";
-  const auto write = [&](std::size_t end, auto number) {  // snprintf takes ten times as long
+  const auto write = [&](std::size_t end, auto number) {  // for thousands: snprintf is slow
     for (; number > 0 && end > 0; number /= 10) text[--end] = static_cast<char>('0' + number % 10);
   };
   write(4, static_cast<int>(date.year()));

@@ -120,7 +120,7 @@ Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body, Wall
   if (!list) return tl::unexpected(list.error());
   if (!list->is_array()) return wrong("body: expected a list of alerts");
   std::vector<AlertRecord> alerts;
-  alerts.reserve(list->size());
+  alerts.reserve(std::min(list->size(), kAlertsAtOnceMax));
   for (std::size_t i = 0; i < list->size(); ++i) {
     auto alert = posted_alert((*list)[i], now);
     if (alert) alerts.push_back(std::move(*alert));

@@ -154,6 +154,8 @@ class SecuredApi(Described, SecuredCase):
 
     def listings(self):
         for node in ("n1", "n2", "n4"):
+            harness.wait_for(lambda node=node: self.answer_to("GET", "/readyz", node=node).status == 200,
+                             f"{node} to be registered", 20)
             for template, method, _ in self.operations():
                 plain = "{" not in template and template not in (
                     "/v1/watch", "/v1/events/stream", "/v1/snapshot")

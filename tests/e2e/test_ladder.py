@@ -48,7 +48,7 @@ class Ladder(LadderCase):
         self.assertEqual(len({last["node"], *last["given_up_on"]}), 3)
         self.assertEqual((last["moving"], last["given_up"]), (False, True))
         same = self.cluster.directory / "same.yaml"
-        same.write_text(json.dumps(self.cluster.workload("job")["spec"]))
+        same.write_text(json.dumps(json.loads(self.muster("workloads", "job", "-o", "json"))["spec"]))
         self.assertEqual(self.muster("apply", "-f", str(same), "--dry-run"), "workload job would be tried again")
         self.assertEqual(last["why"], "given up after 2 restarts: exit 3")
         self.assertIn("exit 3", self.alert("firing", since)["annotations"]["description"])

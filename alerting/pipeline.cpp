@@ -43,7 +43,9 @@ void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTim
     AlertTold told{number, record.starts_at, record.notified_at};
     const auto found = std::find_if(record.told.begin(), record.told.end(),
                                     [&](const AlertTold& one) { return one.flow == number; });
-    const bool old = record.source == AlertSource::Unsaid && flow.way.after == Duration{0};
+    // Such a record does not say who was told: whoever may have been.
+    const bool old = record.source == AlertSource::Unsaid &&
+                     (flow.way.after == Duration{0} || wall - record.starts_at >= flow.way.after);
     if (!old && found == record.told.end()) continue;
     if (!old) told = *found;
     const bool accepted = told.accepted_at != WallTime{};

@@ -86,6 +86,19 @@ TEST_F(DispatcherTest, BesideAnOldMasterItWritesWhatThatOneReadsAndRepeatsNothin
   EXPECT_EQ(state.alerts.size(), 1U);
 }
 
+TEST_F(DispatcherTest, BesideAnOldMasterWhoWasEscalatedToHearsTheEndFromTheNextCoordinator) {
+  version = 3;
+  document = webhooks_to({"ops", "boss"});
+  document->route.receivers = {0};
+  document->route.escalate = {{5s, 1}};
+  cluster = {{{{"alertname", "NodeFailed"}}, {}, wall()}};
+  elect();
+  EXPECT_EQ(during(9s), "+NodeFailed+NodeFailed");
+  cluster.clear();
+  elect();
+  EXPECT_EQ(during(9s), "-NodeFailed-NodeFailed");
+}
+
 TEST_F(DispatcherTest, WhatMayBeInhibitedWaitsForTheNodesForTenSecondsAtMost) {
   document->inhibit_rules = {
       {{{"alertname", MatchKind::Equal, "Down"}}, {{"alertname", MatchKind::Equal, "Slow"}}, {}}};

@@ -259,13 +259,6 @@ int CurlRequest::status() const {
 
 bool CurlRequest::good() const { return status() >= 200 && status() < 300; }
 
-// With the others, such as 300 and 304, a Location is no order to ask there: RFC 9110, 15.4.
-bool CurlRequest::redirected() const {
-  const int code = status();
-  return request_.follow_same_host_redirects &&
-         ((code >= 301 && code <= 303) || code == 307 || code == 308);
-}
-
 // An answer without a length ends with its connection, and many servers close that without TLS's
 // last word. Newer libcurl takes it for cut off, as RFC 9112, 9.8 advises; Go does not. Who does
 // not verify the peer loses nothing by it.
@@ -325,7 +318,10 @@ bool CurlRequest::finish(CURLcode code) {
     return false;
   }
   outcome_.reached = true;
-  return redirected() && follow();
+  // With the others, such as 300 and 304, a Location is no order to ask there: RFC 9110, 15.4.
+  const int said = outcome_.status;
+  const bool redirected = (said >= 301 && said <= 303) || said == 307 || said == 308;
+  return redirected && request_.follow_same_host_redirects && follow();
 }
 
 // The same words for the same cause, whatever it took: libcurl's own hold milliseconds.

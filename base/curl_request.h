@@ -58,9 +58,8 @@ class CurlRequest {
   void set_method();
   bool follow();
   [[nodiscard]] bool may_follow(const std::string& target) const;
-  void note_status();                     // into outcome_, with what belongs to it
-  [[nodiscard]] int status() const;       // 0: none has come
-  [[nodiscard]] bool redirected() const;  // and such are followed
+  void note_status();                // into outcome_, with what belongs to it
+  [[nodiscard]] int status() const;  // 0: none has come
   [[nodiscard]] bool ended_by_closing(CURLcode code) const;
   [[nodiscard]] bool good() const;              // the answer's status is 2xx
   [[nodiscard]] bool no_room(int error) const;  // on this machine, for a connection

@@ -109,8 +109,8 @@ class Occupancy::Choosing {
     const auto walk = [&](auto next, const auto end) {
       while (next != end) {
         const Load& load = *next->second;
-        if (++next !=
-            end) {  // of a thousand nodes, the next one is seldom in the processor's cache
+        // Of a thousand nodes, the next one is seldom in the processor's cache.
+        if (++next != end) {
           const Load& ahead = *next->second;
           __builtin_prefetch(&ahead.node->info.labels);
           __builtin_prefetch(&ahead.node->info.capacity);

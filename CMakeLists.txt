@@ -29,6 +29,8 @@ pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
+pkg_check_modules(LDNS REQUIRED IMPORTED_TARGET ldns)
+pkg_check_modules(CONNTRACK REQUIRED IMPORTED_TARGET libnetfilter_conntrack)
 find_library(CIVETWEB_LIBRARY civetweb REQUIRED)
 find_path(MUSTACHE_HEADER kainjow/mustache.hpp REQUIRED)
 # Archives: for one function, every agent would else map a dozen shared libraries.
@@ -170,9 +172,11 @@ muster_folder(health PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto)
 muster_folder(identity PURE_LINK base_core DRIVER_LINK base OpenSSL::SSL OpenSSL::Crypto)
 muster_folder(workloads PURE_LINK base_core DRIVER_LINK base)
 muster_folder(failover PURE_LINK workloads_core ${MUSTER_RAFT} DRIVER_LINK base OpenSSL::Crypto)
+muster_folder(discovery PURE_LINK failover_core DRIVER_LINK base workloads PkgConfig::LDNS PkgConfig::CONNTRACK
+              OpenSSL::SSL Threads::Threads)
 muster_folder(alerting PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto ${ABSL_ARCHIVES})
-muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core alerting_core
-              DRIVER_LINK collector health identity workloads failover alerting ${CIVETWEB_LIBRARY}
+muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core alerting_core
+              DRIVER_LINK collector health identity workloads failover discovery alerting ${CIVETWEB_LIBRARY}
               PkgConfig::SPDLOG PkgConfig::RE2 PkgConfig::CRYPT Threads::Threads)
 
 # docs/openapi.yaml, which every agent serves.

@@ -29,8 +29,8 @@ namespace muster {
 // keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
-// kAlertingSince.
-inline constexpr std::uint32_t kStateVersion = 7;
+// kAlertingSince; 7: before kServicesSince.
+inline constexpr std::uint32_t kStateVersion = 8;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.
@@ -69,6 +69,7 @@ struct NodeInfo {  // what an agent says of itself when it registers
   std::vector<std::string> fencers{};
   std::map<std::string, std::string> volumes{};  // data that lies there: directories, by name
   Duration history_keep{0};                      // 0: it keeps no history, and so runs no rules
+  Address router_metrics{};  // where its router's exporter listens; empty: nowhere
   bool operator==(const NodeInfo&) const = default;
 };
 
@@ -116,8 +117,9 @@ struct WorkloadRecord {
   WallTime applied_at{};
   // What copies of earlier revisions run, oldest first; since version 4, at most kFormerSpecsMax.
   std::vector<FormerSpec> former{};
-  bool unmanaged = false;           // its copies are neither probed, restarted nor moved
-  std::vector<Setback> setbacks{};  // since they were acknowledged; oldest first
+  bool unmanaged = false;            // its copies are neither probed, restarted nor moved
+  std::vector<Setback> setbacks{};   // since they were acknowledged; oldest first
+  std::uint32_t address_number = 0;  // ServiceTerms::address_number, where its spec asks for one
   bool operator==(const WorkloadRecord&) const = default;
 };
 

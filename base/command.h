@@ -67,6 +67,7 @@ struct PlaceInstance {  // of an exclusive workload, it has every other copy sto
   InstanceId replaces = 0;
   std::string reason;
   std::vector<std::string> grounds{};  // Decision::grounds; since version 6
+  std::uint16_t port = 0;              // with WorkloadSpec::auto_port
   bool operator==(const PlaceInstance&) const = default;
 };
 struct StopInstance {

@@ -99,4 +99,17 @@ std::optional<IpPrefix> parse_prefix(std::string_view text) {
   return IpPrefix{*ip, static_cast<std::uint8_t>(*length)};
 }
 
+IpAddress network_with(IpAddress ip, unsigned length) {
+  for (std::uint8_t& byte : ip.bytes) {
+    const unsigned kept = std::min(length, 8U);
+    byte &= static_cast<std::uint8_t>(0xff00U >> kept);
+    length -= kept;
+  }
+  return ip;
+}
+
+bool network_has(const IpPrefix& network, const IpAddress& ip) {
+  return network_with(network.ip, network.length) == network_with(ip, network.length);
+}
+
 }  // namespace muster

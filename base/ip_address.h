@@ -24,7 +24,12 @@ struct IpAddress {
 struct IpPrefix {  // "10.0.0.50/24"
   IpAddress ip;
   std::uint8_t length = 0;  // 1 to 32, or to 128
+  bool operator==(const IpPrefix&) const = default;
+  [[nodiscard]] std::string text() const { return ip.text() + "/" + std::to_string(length); }
 };
 [[nodiscard]] std::optional<IpPrefix> parse_prefix(std::string_view text);
+// All but the first `length` bits are 0.
+[[nodiscard]] IpAddress network_with(IpAddress ip, unsigned length);
+[[nodiscard]] bool network_has(const IpPrefix& network, const IpAddress& ip);
 
 }  // namespace muster

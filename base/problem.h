@@ -35,4 +35,7 @@ struct Problem {
 // valid_utf8() and no control characters (below 0x20, and 0x7f).
 [[nodiscard]] bool one_line_text(std::string_view bytes);
 
+// Of A to Z alone.
+[[nodiscard]] std::string lower_case(std::string text);
+
 }  // namespace muster

@@ -67,6 +67,7 @@ struct Register {
   NodeInfo info;
   std::vector<InstanceStatus> instances;  // everything that runs there
   MasterId master_id = 0;                 // of one that is a master, or may become one
+  std::uint64_t services = 0;  // discovery::digest_of() the list that it has; 0: it has none
   bool operator==(const Register&) const = default;
 };
 // A copy wants its workload's lease, or to keep it. One that an agent's next heartbeat does not
@@ -252,7 +253,7 @@ using Frame =
     CompiledOnce<std::variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport,
                               Assignments, Write, WriteReply, Read, ReadReply, Consensus,
                               ChangeMasters, Facts, FactsInstalled, Join, Renew, Rotate,
-                              CertifyUser, Parting, AlertRules, NodeAlerts>>;
+                              CertifyUser, Parting, AlertRules, NodeAlerts, ServiceNews>>;
 
 }  // namespace muster::rpc
 

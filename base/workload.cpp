@@ -25,12 +25,24 @@ bool names_ipv6(const WorkloadSpec& spec) {
 
 }  // namespace
 
+std::string_view service_of(const WorkloadSpec& spec) {
+  if (spec.port == 0 && !spec.auto_port && spec.external.empty()) return {};
+  return spec.service && !spec.service->name.empty() ? spec.service->name : spec.name;
+}
+
+std::uint16_t service_port(const WorkloadSpec& spec) {
+  const bool own = spec.port != 0 || spec.auto_port || spec.external.empty();
+  return own ? spec.port : spec.external.front().port;
+}
+
 std::uint32_t read_since(const WorkloadSpec& spec) {
   const auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port,
                resources, labels, constraints, restart, startup, liveness, readiness, stop_grace,
                limits, post_start, pre_stop, unit, dynamic_user, delegate, image, ports, volumes,
                prefetch, exclusive, lease, floating_address, group, on_return, priority, strategy,
-               affinity, anti_affinity, host_volumes, after] = spec;
+               affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses] =
+      spec;
+  if (service || auto_port || !external.empty() || !uses.empty()) return kServicesSince;
   if (exclusive || lease != Duration{0} || floating_address || group ||
       on_return != OnReturn::KeepReplacement || priority != 0 || strategy != Strategy::Spread ||
       !affinity.empty() || !anti_affinity.empty() || !host_volumes.empty() || !after.empty()) {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/service.h"
 #include "base/time.h"
 
 namespace muster {
@@ -148,6 +149,10 @@ struct WorkloadSpec {
   std::vector<std::string> anti_affinity{};  // workloads that it shares no node with; may be itself
   std::vector<std::string> host_volumes{};   // of NodeInfo::volumes: it runs only where they are
   std::vector<std::string> after{};          // workloads that are ready before a copy is placed
+  std::optional<ServiceSpec> service{};
+  bool auto_port = false;           // each copy is given a port: its assignment has that in `port`
+  std::vector<Address> external{};  // endpoints of its service that muster does not run
+  std::vector<std::string> uses{};  // services that its copies are told of in their environment
   bool operator==(const WorkloadSpec&) const = default;
 };
 
@@ -160,6 +165,15 @@ struct WorkloadSpec {
   if (!spec.exclusive && !has_active(spec)) return Duration{0};
   return spec.lease == Duration{0} ? kLeaseUsual : spec.lease;
 }
+
+// Of those that `port: auto` gives out: below the ones that Linux takes for outgoing connections.
+inline constexpr std::uint16_t kAutoPortFirst = 20000;
+inline constexpr std::uint16_t kAutoPortLast = 31999;
+
+// The name of its service; empty: it has no port, and so none.
+[[nodiscard]] std::string_view service_of(const WorkloadSpec& spec);
+// That every endpoint of it has; 0: each has its own.
+[[nodiscard]] std::uint16_t service_port(const WorkloadSpec& spec);
 
 // The least kStateVersion (base/cluster_state.h) of an agent that reads all of it.
 [[nodiscard]] std::uint32_t read_since(const WorkloadSpec& spec);

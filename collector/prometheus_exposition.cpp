@@ -225,6 +225,26 @@ const std::vector<Declaration> kDeclarations{
      {},
      "Time that this node takes for all of its rules, once.",
      kLagBuckets},
+
+    // Services.
+    {Gauge,
+     "muster_service_endpoints",
+     {"service", "state"},
+     "Endpoints in this agent's list of services."},
+    {Gauge,
+     "muster_service_list_age_seconds",
+     {},
+     "For how long no coordinator has kept that list up to date."},
+    {Counter,
+     "muster_dns_queries_total",
+     {"type", "rcode"},
+     "Questions over DNS, by their answer."},
+    {Gauge, "muster_router_up", {}, "Whether this node's HAProxy runs (1) or not (0)."},
+    {Counter, "muster_router_reloads_total", {}, "Reloads of this node's HAProxy."},
+    {Counter,
+     "muster_connections_ended_total",
+     {},
+     "Connections to failed nodes that this agent has ended."},
 };
 
 template <class T>

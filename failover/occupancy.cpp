@@ -279,6 +279,16 @@ std::optional<std::string> Occupancy::why_not(const NodeRecord& node,
   return why_no_room(loads_.at(node.info.name), spec);
 }
 
+std::uint16_t Occupancy::free_port(const NodeName& node, std::uint64_t turn) const {
+  constexpr std::uint64_t kPorts = kAutoPortLast - kAutoPortFirst + 1;  // more than a node's copies
+  const std::vector<std::uint16_t>& held = loads_.at(node).ports;
+  for (const std::uint64_t last = turn + kPorts; turn < last; ++turn) {
+    const auto port = static_cast<std::uint16_t>(kAutoPortFirst + turn % kPorts);
+    if (std::find(held.begin(), held.end(), port) == held.end()) return port;
+  }
+  return 0;
+}
+
 std::vector<Rejection> Occupancy::rejections(const WorkloadSpec& spec) const {
   std::vector<Rejection> all;
   for (const auto& [name, node] : state_.nodes) {

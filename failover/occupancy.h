@@ -93,6 +93,9 @@ class Occupancy {
   [[nodiscard]] std::optional<std::string> why_not(const NodeRecord& node,
                                                    const WorkloadSpec& spec) const;
   [[nodiscard]] std::vector<Rejection> rejections(const WorkloadSpec& spec) const;
+  // For `port: auto`: one that no copy there has. Each `turn` begins to look at another, so that
+  // the port of a copy that has just ended is not given out again at once.
+  [[nodiscard]] std::uint16_t free_port(const NodeName& node, std::uint64_t turn) const;
 
   // occupancy_choice.cpp
   // Where the next copy goes.

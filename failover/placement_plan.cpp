@@ -92,6 +92,10 @@ void Planning::plan_for(const WorkloadRecord& record) {
 }
 
 bool Planning::decide(CommandBody body, const Placements& changes) {
+  auto* place = std::get_if<PlaceInstance>(&body);
+  if (place != nullptr && before_.workloads.at(place->workload).spec.auto_port) {
+    place->port = occupancy_.free_port(place->node, state_.next_instance);
+  }
   auto& about = state_.placements;
   for (const Placement* copy : changes) about.put(copy->instance, *copy);
   const Placements were(changes.begin(), changes.end());  // which may be a list of occupancy_

@@ -62,6 +62,7 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Pla
     if (placement.lease != Duration{0} && lease_of(item.spec) > placement.lease) {
       item.spec.lease = placement.lease;
     }
+    if (item.spec.auto_port) item.spec.port = placement.port;
     item.active = placement.active;
     if (item.spec.group && by_workload != nullptr) {
       item.members = other_members(state, placement, by_workload->of(placement.workload));

@@ -37,9 +37,9 @@ bool of_another(const ClusterState& state, const NodeName& node, const std::stri
          });
 }
 
-std::vector<std::string> hosts_of(const ClusterState& state, const NodeName& node,
+std::vector<std::string> hosts_of(const ClusterState& state, const NodeName& node, NodeRole role,
                                   const std::vector<std::string>& more) {
-  std::vector<std::string> hosts = own_hosts(node);
+  std::vector<std::string> hosts = own_hosts(node, role);
   if (of_another(state, node, node)) std::erase(hosts, node);
   for (const std::string& host : more) {
     const bool taken = std::find(hosts.begin(), hosts.end(), host) != hosts.end();
@@ -67,7 +67,7 @@ SignOrder order_of(const ClusterState& state, const AuthorityRecord& authority,
                    const std::string& request, CertificateName name,
                    const std::vector<std::string>& hosts, const Issuer& issuer, WallTime now) {
   SignOrder order;
-  order.hosts = hosts_of(state, name.name, hosts);
+  order.hosts = hosts_of(state, name.name, std::get<NodeRole>(name.role), hosts);
   order.authority = {authority.certificate, authority.key};
   order.request = request;
   order.name = std::move(name);
@@ -111,9 +111,11 @@ Status check_node_name(const NodeName& name) {
                                          "one for that address: let the name end in a letter");
 }
 
-std::vector<std::string> own_hosts(const NodeName& node) {
+std::vector<std::string> own_hosts(const NodeName& node, NodeRole role) {
   std::vector<std::string> hosts{"localhost", "127.0.0.1"};
   if (node.find('.') == std::string::npos) hosts.push_back(node);
+  hosts.push_back(node + ".node.muster");
+  if (role == NodeRole::Master) hosts.emplace_back("masters.muster");
   return hosts;
 }
 

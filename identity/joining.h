@@ -69,8 +69,9 @@ struct Issue {
 [[nodiscard]] Status check_node_name(const NodeName& name);
 
 // What every certificate of the node is for: itself, seen from its own machine, and its name when
-// that is a single label. A name with dots may be somebody's host name.
-[[nodiscard]] std::vector<std::string> own_hosts(const NodeName& node);
+// that is a single label. A name with dots may be somebody's host name. And its names in muster's
+// DNS.
+[[nodiscard]] std::vector<std::string> own_hosts(const NodeName& node, NodeRole role);
 
 // `from`: the numeric address that the request came from. The certificate is for it too, unless
 // another node on record has it; whatever else the node calls itself counts for nothing.

@@ -85,6 +85,12 @@ ASN1_IA5STRING* ia5(const std::string& text) {
   return string;
 }
 
+bool is_dns_name(std::string_view host) {
+  constexpr std::string_view kOfNodes = ".node.muster";  // with which a name may be too long
+  if (host.ends_with(kOfNodes)) host.remove_suffix(kOfNodes.size());
+  return valid_name(host);
+}
+
 // Built of values, not of OpenSSL's configuration text, in which a comma would begin another name.
 bool add_names(X509* to, const CertificateName& name, const std::vector<std::string>& hosts) {
   const Names names(sk_GENERAL_NAME_new_null());
@@ -95,9 +101,9 @@ bool add_names(X509* to, const CertificateName& name, const std::vector<std::str
   for (const std::string& host : hosts) {
     ASN1_OCTET_STRING* const ip = a2i_IPADDRESS(host.c_str());
     ERR_clear_error();
-    const bool pushed = ip != nullptr      ? push_name(names.get(), GEN_IPADD, ip)
-                        : valid_name(host) ? push_name(names.get(), GEN_DNS, ia5(host))
-                                           : true;
+    const bool pushed = ip != nullptr       ? push_name(names.get(), GEN_IPADD, ip)
+                        : is_dns_name(host) ? push_name(names.get(), GEN_DNS, ia5(host))
+                                            : true;
     if (!pushed) return false;
   }
   return X509_add1_ext_i2d(to, NID_subject_alt_name, names.get(), 0, X509V3_ADD_DEFAULT) == 1;

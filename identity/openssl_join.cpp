@@ -116,7 +116,7 @@ Result<std::string> read_all(BIO* bio, std::time_t until) {
 
 }  // namespace
 
-Result<std::string> post_pinned(const PinnedPost& post) {
+Result<std::string> post_pinned(const PinnedPost& post, bool* proved) {
   Expected expected{post.pin, post.now, {}};
   const SslContext context(SSL_CTX_new(TLS_client_method()));
   CHECK(context != nullptr);
@@ -142,6 +142,7 @@ Result<std::string> post_pinned(const PinnedPost& post) {
     return fail(Code::Unavailable,
                 "no TLS handshake with " + post.to.text() + why + ": " + kWhomToAsk);
   }
+  if (proved != nullptr) *proved = true;
   const std::string request = "POST " + post.path + " HTTP/1.1\r\nHost: " + post.to.text() +
                               "\r\nContent-Type: application/json\r\nConnection: close\r\n" +
                               "Content-Length: " + std::to_string(post.body.size()) + "\r\n\r\n" +

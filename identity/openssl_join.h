@@ -25,6 +25,7 @@ struct PinnedPost {
 
 // The body of a 200 answer. Fails with PermissionDenied when the other side is not who the pin
 // says, with Unavailable or Timeout when nobody answers, and as the answer's problem says.
-[[nodiscard]] Result<std::string> post_pinned(const PinnedPost& post);
+// `proved`, unless null, is set when the other side is who the pin says.
+[[nodiscard]] Result<std::string> post_pinned(const PinnedPost& post, bool* proved = nullptr);
 
 }  // namespace muster::identity

@@ -33,16 +33,6 @@ std::string why_no_host(const IpPrefix& prefix) {
   return (number & hosts) == hosts ? "it is the network's broadcast address" : "";
 }
 
-void check_names(const char* path, const std::vector<std::string>& names,
-                 std::vector<Problem>& out) {
-  if (names.size() > kNamesMax)
-    return out.push_back({path, "more than " + std::to_string(kNamesMax)});
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (valid_name(names[i])) continue;
-    out.push_back({path + ("[" + std::to_string(i) + "]"), in_quotes(names[i]) + " is not a name"});
-  }
-}
-
 void check_group(const WorkloadSpec& spec, const GroupSpec& group, std::vector<Problem>& out) {
   const auto add = [&](const char* path, std::string what) {
     out.push_back({path, std::move(what)});
@@ -98,6 +88,16 @@ void check_lease(const WorkloadSpec& spec, std::vector<Problem>& out) {
 }
 
 }  // namespace
+
+void check_names(const char* path, const std::vector<std::string>& names,
+                 std::vector<Problem>& out) {
+  if (names.size() > kNamesMax)
+    return out.push_back({path, "more than " + std::to_string(kNamesMax)});
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (valid_name(names[i])) continue;
+    out.push_back({path + ("[" + std::to_string(i) + "]"), in_quotes(names[i]) + " is not a name"});
+  }
+}
 
 std::vector<Problem> address_problems(const std::string& path, const FloatingAddress& address) {
   std::vector<Problem> out;

@@ -23,4 +23,8 @@ inline constexpr std::uint32_t kPriorityMax = 1000;
 [[nodiscard]] std::vector<Problem> address_problems(const std::string& path,
                                                     const FloatingAddress& address);
 
+// Of a short list of names at `path`.
+void check_names(const char* path, const std::vector<std::string>& names,
+                 std::vector<Problem>& out);
+
 }  // namespace muster::workloads

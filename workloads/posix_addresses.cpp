@@ -2,11 +2,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
-#include <functional>
 #include <optional>
 #include <string_view>
-#include <system_error>
 
 #include <linux/ip.h>
 #include <linux/netlink.h>
@@ -15,7 +12,7 @@
 #include <net/if_arp.h>
 #include <sys/socket.h>
 
-#include "base/posix_file.h"
+#include "base/posix_netlink.h"
 
 namespace muster::workloads {
 namespace {
@@ -26,91 +23,6 @@ constexpr std::uint32_t kFloatingMetric = 65535;
 constexpr std::chrono::seconds kEndsSoon{30};  // DHCP renews earlier
 constexpr int kLoopbackIndex = 1;
 constexpr unsigned kHasCarrier = 1U << 16;  // IFF_LOWER_UP, which <net/if.h> lacks
-
-template <class T>
-std::string_view netlink_bytes(const T& value) {
-  return {reinterpret_cast<const char*>(&value), sizeof value};
-}
-std::string_view netlink_bytes(const IpAddress& ip) {
-  return {reinterpret_cast<const char*>(ip.bytes.data()), ip.size()};
-}
-
-// With zeros for what is missing.
-template <class T>
-T netlink_value(std::string_view bytes) {
-  T value{};
-  if (!bytes.empty()) std::memcpy(&value, bytes.data(), std::min(sizeof value, bytes.size()));
-  return value;
-}
-
-std::string netlink_attribute(std::uint16_t type, std::string_view value) {
-  std::string out(
-      netlink_bytes(rtattr{static_cast<std::uint16_t>(RTA_LENGTH(value.size())), type}));
-  out += value;
-  out.resize(RTA_ALIGN(out.size()));
-  return out;
-}
-
-// Empty: the message, which begins with a `Head`, has none of this type.
-template <class Head>
-std::string_view attribute_in(std::string_view message, std::uint16_t type) {
-  message.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(sizeof(Head)), message.size()));
-  while (message.size() >= sizeof(rtattr)) {
-    const auto head = netlink_value<rtattr>(message);
-    if (head.rta_len < sizeof head || head.rta_len > message.size()) break;
-    if (head.rta_type == type) return message.substr(sizeof head, head.rta_len - sizeof head);
-    message.remove_prefix(std::min<std::size_t>(RTA_ALIGN(head.rta_len), message.size()));
-  }
-  return {};
-}
-
-// 0, or an errno. The kernel has answered when send() returns, and goes on with a dump in recv().
-int ask_rtnetlink(std::uint16_t type, int flags, const std::string& body,
-                  const std::function<void(std::string_view)>& each = {}) {
-  const Descriptor kernel(
-      ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
-  if (!kernel.good()) return errno;
-  const int on = 1;  // so that a dump is of one interface; without it the caller sorts them out
-  ::setsockopt(kernel.get(), SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof on);
-  const nlmsghdr ask{static_cast<std::uint32_t>(NLMSG_LENGTH(body.size())), type,
-                     static_cast<std::uint16_t>(NLM_F_REQUEST | NLM_F_ACK | flags), 1, 0};
-  const std::string request = std::string(netlink_bytes(ask)) + body;
-  if (::send(kernel.get(), request.data(), request.size(), 0) < 0) return errno;
-  std::vector<char> buffer(32768);  // the most that a dump sends at once
-  for (;;) {
-    const ssize_t got = ::recv(kernel.get(), buffer.data(), buffer.size(), 0);
-    if (got <= 0) return got < 0 ? errno : EPROTO;
-    std::string_view rest(buffer.data(), static_cast<std::size_t>(got));
-    while (!rest.empty()) {
-      const auto head = netlink_value<nlmsghdr>(rest);
-      if (head.nlmsg_len < sizeof head || head.nlmsg_len > rest.size()) return EPROTO;
-      const std::string_view message = rest.substr(sizeof head, head.nlmsg_len - sizeof head);
-      if (head.nlmsg_type == NLMSG_ERROR || head.nlmsg_type == NLMSG_DONE) {
-        return -netlink_value<int>(message);
-      }
-      if (each) each(message);
-      rest.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(head.nlmsg_len), rest.size()));
-    }
-  }
-}
-
-tl::unexpected<Error> rtnetlink_failure(const std::string& what, int error) {
-  if (error == EPERM) return fail(Code::PermissionDenied, what + ": that takes CAP_NET_ADMIN");
-  return fail(Code::Internal, what + ": " + std::generic_category().message(error));
-}
-
-IpAddress network_with(IpAddress ip, unsigned length) {
-  for (std::uint8_t& byte : ip.bytes) {
-    const unsigned kept = std::min(length, 8U);
-    byte &= static_cast<std::uint8_t>(0xff00U >> kept);
-    length -= kept;
-  }
-  return ip;
-}
-
-bool network_has(const IpPrefix& network, const IpAddress& ip) {
-  return network_with(network.ip, network.length) == network_with(ip, network.length);
-}
 
 bool same_network(const IpPrefix& one, const IpPrefix& other) {
   return one.length == other.length && network_has(one, other.ip);
@@ -211,7 +123,7 @@ Result<Interface> find_interface(const std::string& name) {
             netlink_value<decltype(found.mac)>(attribute_in<ifinfomsg>(message, IFLA_ADDRESS));
       });
   if (error == ENODEV) return fail(Code::NotFound, "this node has no interface " + name);
-  if (error != 0) return rtnetlink_failure("cannot look at the interface " + name, error);
+  if (error != 0) return netlink_failure("cannot look at the interface " + name, error);
   return found;
 }
 
@@ -236,7 +148,7 @@ Result<std::vector<PresentAddress>> read_addresses(bool six, int interface) {
                    left});
   };
   const int error = ask_rtnetlink(RTM_GETADDR, NLM_F_DUMP, std::string(netlink_bytes(ask)), each);
-  if (error != 0 && error != ENODEV) return rtnetlink_failure("cannot list addresses", error);
+  if (error != 0 && error != ENODEV) return netlink_failure("cannot list addresses", error);
   return out;
 }
 
@@ -257,7 +169,7 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   if (error == 0 && !six && there == nullptr && company.first) {
     error = promote_secondaries(interface.index);
   }
-  if (error != 0) return rtnetlink_failure(what, error);
+  if (error != 0) return netlink_failure(what, error);
 
   const auto valid = static_cast<std::uint32_t>(lifetime.count());
   // IPv6 takes a deprecated address for a source last of all (RFC 6724, 5).
@@ -277,7 +189,7 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   if (error == 0 && six && !company.covered && !alone && interface.up) {
     error = put_floating_route(interface.index, address, std::max(lifetime, company.longest));
   }
-  if (error != 0) return rtnetlink_failure(what, error);
+  if (error != 0) return netlink_failure(what, error);
   return {};
 }
 
@@ -292,7 +204,7 @@ Status remove_address(const FloatingAddress& address) {
   for (const PresentAddress& one : *present) {
     if (one.prefix.ip != prefix->ip || !one.floats) continue;
     if (const int error = take_address_off(one, *present); error != 0) {
-      return rtnetlink_failure("cannot remove " + address.ip + " from " + address.interface, error);
+      return netlink_failure("cannot remove " + address.ip + " from " + address.interface, error);
     }
   }
   return {};

@@ -12,6 +12,7 @@
 #include "base/quantity.h"
 #include "workloads/container.h"
 #include "workloads/failover_check.h"
+#include "workloads/service_check.h"
 #include "workloads/unit_check.h"
 
 namespace muster::workloads {
@@ -126,6 +127,7 @@ class Check {
     for (Problem& problem : unit_problems(spec_)) problems_.push_back(std::move(problem));
     for (Problem& problem : container_problems(spec_)) problems_.push_back(std::move(problem));
     for (Problem& problem : failover_problems(spec_)) problems_.push_back(std::move(problem));
+    for (Problem& problem : service_problems(spec_)) problems_.push_back(std::move(problem));
     if (spec_.labels.size() > kLabelsMax) {
       add("labels", "more than " + std::to_string(kLabelsMax));
     }
@@ -154,7 +156,9 @@ class Check {
   }
 
   void process() {
-    if (spec_.unit.empty() && spec_.image.empty()) arguments("command", spec_.command);
+    if (spec_.unit.empty() && spec_.image.empty() && !runs_nothing(spec_)) {
+      arguments("command", spec_.command);
+    }
     if (!spec_.post_start.empty()) arguments("postStart", spec_.post_start);
     if (!spec_.pre_stop.empty()) arguments("preStop", spec_.pre_stop);
     if (const std::optional<GroupSpec>& group = spec_.group) {
@@ -313,7 +317,7 @@ class Check {
   }
 
   void target(const std::string& path, const ProbeSpec& spec) {
-    if (spec.port == 0 && spec_.port == 0) {
+    if (spec.port == 0 && spec_.port == 0 && !spec_.auto_port) {
       add(path + ".port", "is missing, and the workload has no port either: set one of them");
     }
     if (const std::string why = ipv6_problem(spec.host); !why.empty()) {

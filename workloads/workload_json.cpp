@@ -28,6 +28,21 @@ struct JsonKeys {
   void port(const char* key, std::uint16_t value) {
     if (value != 0) out[key] = value;
   }
+  void port_or_auto(const char* key, std::uint16_t value, bool chosen) {
+    chosen ? automatic(key, true) : port(key, value);
+  }
+  void automatic(const char* key, bool value) {
+    if (value) out[key] = "auto";
+  }
+  void addresses(const char* key, const std::vector<Address>& value) {
+    for (const Address& one : value) out[key].push_back(one.text());
+  }
+  void routes(const char* key, const std::vector<HttpRoute>& value) {
+    for (const HttpRoute& one : value) {
+      json& route = out[key].emplace_back(json{{"path", one.path}});
+      if (!one.host.empty()) route["host"] = one.host;
+    }
+  }
   void count(const char* key, int value) { out[key] = value; }
   void count(const char* key, std::uint32_t value) { out[key] = value; }
   void optional_number(const char* key, std::uint32_t value) { optional_count(key, value); }

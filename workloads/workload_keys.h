@@ -10,13 +10,27 @@
 
 namespace muster::workloads {
 
+template <class Part, class Keys>
+void service_keys(Part& part, Keys& keys) {
+  auto& [name, weight, balance, address, port, routes, protocol, slow_start, drain] = part;
+  keys.text("name", name);
+  keys.count("weight", weight);
+  keys.choice("balance", balance, Balance::IpHash);
+  keys.automatic("address", address);
+  keys.port("port", port);
+  keys.routes("routes", routes);
+  keys.choice("protocol", protocol, HttpVersion::Http2);
+  keys.optional_duration("slowStart", slow_start);
+  keys.duration("drain", drain);
+}
+
 template <class Spec, class Keys>
 void workload_keys(Spec& spec, Keys& keys) {
   auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port, resources,
          labels, constraints, restart, startup, liveness, readiness, stop_grace, limits, post_start,
          pre_stop, unit, dynamic_user, delegate, image, ports, volumes, prefetch, exclusive, lease,
          floating_address, group, on_return, priority, strategy, affinity, anti_affinity,
-         host_volumes, after] = spec;
+         host_volumes, after, service, auto_port, external, uses] = spec;
   keys.name("name", name);
   keys.copies(replicas, on_every_node);
   keys.text("driver", driver);
@@ -30,7 +44,7 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.flag("dynamicUser", dynamic_user);
   keys.flag("delegate", delegate);
   keys.text("workingDir", working_dir);
-  keys.port("port", port);
+  keys.port_or_auto("port", port, auto_port);
   keys.texts("ports", ports);
   keys.texts("volumes", volumes);
   keys.flag("prefetch", prefetch);
@@ -67,6 +81,9 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.texts("antiAffinity", anti_affinity);
   keys.texts("hostVolumes", host_volumes);
   keys.texts("after", after);
+  keys.part("service", service, [](auto& part, auto& in) { service_keys(part, in); });
+  keys.addresses("external", external);
+  keys.texts("uses", uses);
 }
 
 template <class Part, class Keys>

@@ -9,6 +9,7 @@
 
 #include "base/yaml_reader.h"
 #include "workloads/container.h"
+#include "workloads/service_check.h"
 #include "workloads/workload_check.h"
 #include "workloads/workload_keys.h"
 
@@ -109,11 +110,6 @@ constexpr std::array kForeignProbe{
     ForeignKey{"terminationGracePeriodSeconds", "no copy ends because it is not ready: remove it"},
 };
 
-std::string lower(std::string text) {
-  for (char& c : text) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-  return text;
-}
-
 void read_items(const YamlNode& from, std::string_view expected, std::vector<std::string>& out) {
   if (!from.present()) return;
   for (const YamlNode& item : from.items(kArgumentsMax, expected)) item.read(out.emplace_back());
@@ -200,7 +196,7 @@ void read_constraints(const YamlNode& from, std::vector<Constraint>& out) {
 // Kubernetes, Compose and systemd: Always, OnFailure, unless-stopped, no. Who stops a workload here
 // takes it away, so that "unless stopped" is always.
 std::optional<RestartWhen> policy_of(const std::string& text) {
-  const std::string word = lower(text);
+  const std::string word = lower_case(text);
   if (word == "always" || word == "unless-stopped") return RestartWhen::Always;
   if (word == "on-failure" || word == "onfailure") return RestartWhen::OnFailure;
   if (word == "never" || word == "no") return RestartWhen::Never;
@@ -236,9 +232,37 @@ class YamlKeys {
   void text(const char* key, std::string& out) { from_.key(key).read(out); }
   // In which capital letters say nothing.
   void word(const char* key, std::string& out) {
-    if (from_.key(key).read(out)) out = lower(out);
+    if (from_.key(key).read(out)) out = lower_case(out);
   }
   void port(const char* key, std::uint16_t& out) { read_port(from_.key(key), out); }
+  void port_or_auto(const char* key, std::uint16_t& out, bool& chosen) {
+    const YamlNode at = from_.key(key);
+    std::string written;
+    chosen = at.is_text() && at.read(written) && lower_case(written) == "auto";
+    if (!chosen) read_port(at, out);
+  }
+  void automatic(const char* key, bool& out) {
+    const YamlNode at = from_.key(key);
+    std::string written;
+    if (!at.read(written)) return;
+    out = lower_case(written) == "auto";
+    if (!out && lower_case(written) != "none")
+      at.wrong("expected auto or none, found " + in_quotes(written));
+  }
+  void addresses(const char* key, std::vector<Address>& out) {
+    for (const YamlNode& item : from_.key(key).items(kExternalMax, "a list of address:port")) {
+      item.read_address(out.emplace_back());
+    }
+  }
+  void routes(const char* key, std::vector<HttpRoute>& out) {
+    for (const YamlNode& item : from_.key(key).items(kHttpRoutesMax, "a list of {host, path}")) {
+      auto& [host, path] = out.emplace_back();
+      YamlKeys(item).word("host", host);
+      item.key("path").read(path);
+      if (host == "*") host.clear();
+      if (path.size() > 2 && path.ends_with('/')) path.pop_back();
+    }
+  }
   void count(const char* key, int& out) { from_.key(key).read_number(out, 1, 1000); }
   void optional_count(const char* key, std::uint32_t& out) {
     from_.key(key).read_number<std::uint32_t>(out, 1, kCountMax);
@@ -253,7 +277,7 @@ class YamlKeys {
     const YamlNode at = from_.key(key);
     std::string written;
     if (!at.read(written)) return;
-    std::string word = lower(written);
+    std::string word = lower_case(written);
     std::replace(word.begin(), word.end(), '_', '-');
     std::string all;
     for (int i = 0; i <= static_cast<int>(last); ++i) {
@@ -373,6 +397,15 @@ void read_reschedule(const YamlNode& from, RestartSpec& out) {
   reschedule_keys(out, keys);
 }
 
+// By a probe of its own port.
+bool speaks_grpc(const WorkloadSpec& spec) {
+  const auto does = [&](const std::optional<ProbeSpec>& probe) {
+    return probe && probe->kind == ProbeKind::Grpc &&
+           (probe->port == 0 || probe->port == spec.port);
+  };
+  return does(spec.startup) || does(spec.liveness) || does(spec.readiness);
+}
+
 WorkloadSpec read_workload(const YamlNode& document) {
   WorkloadSpec spec;
   document.foreign(kForeign);
@@ -380,9 +413,13 @@ WorkloadSpec read_workload(const YamlNode& document) {
   workload_keys(spec, keys);
   read_reschedule(document.key("reschedule"), spec.restart);
   if (spec.group && !document.key("replicas").present()) spec.replicas = spec.group->standbys + 1;
-  if (spec.port == 0) spec.port = first_port(spec.ports);
+  if (spec.port == 0 && !spec.auto_port) spec.port = first_port(spec.ports);
+  if (spec.service && !document.key("service").key("protocol").present() && speaks_grpc(spec)) {
+    spec.service->protocol = HttpVersion::Http2;
+  }
+  if (runs_nothing(spec) && !document.key("replicas").present()) spec.replicas = 0;
   const bool runs = spec.driver == "podman" || document.key("command").present() ||
-                    !spec.unit.empty() || !spec.image.empty();
+                    !spec.unit.empty() || !spec.image.empty() || !spec.external.empty();
   if (!runs) read_command(document.key("command"), spec.command);  // says that it is missing
   return spec;
 }

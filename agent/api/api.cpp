@@ -9,6 +9,7 @@
 #include "agent/api/json.h"
 #include "agent/api/query.h"
 #include "agent/api/routes.h"
+#include "agent/api/services.h"
 #include "agent/api/workloads.h"
 #include "base/problem.h"
 #include "base/quantity.h"
@@ -95,6 +96,14 @@ json outsiders(const View& view) {
                     {"address", one.at.host},
                     {"cluster_id", health::cluster_text(one.cluster_id)},
                     {"heard_ms", heard.time_since_epoch().count()}});
+  }
+  return list;
+}
+
+json parts_json(const View& view) {
+  json list = json::array();
+  for (const auto& [name, trouble] : view.parts) {
+    list.push_back({{"name", name}, {"works", trouble.empty()}, {"why", trouble}});
   }
   return list;
 }
@@ -186,6 +195,8 @@ ApiResponse agent_status(const ViewRead& read) {
            {"lease_remaining_ms", view.lease_remaining_ms},
            {"state_failing", view.state_failing},
            {"unfenced_nodes", unfenced_nodes(view)},
+           {"dns", {{"listen", address_text(view.naming.dns)}, {"domain", view.naming.domain}}},
+           {"parts", parts_json(view)},
            {"members", member_counts(view)}};
   for (const char* key :
        {"role", "term", "index", "commit_index", "quorum", "stale", "disk_failing", "nodes_total",
@@ -280,6 +291,7 @@ ApiResponse event_list(const ViewRead& read) {
 // that it has, so an agent that cannot know says that it does not. A failed node stays a target, so
 // that whoever watches it sees that it does not answer. One that left is none.
 ApiResponse scrape_targets(const ViewRead& read) {
+  if (read.query.has("service")) return service_targets(read);
   const View& view = read.view;
   if (!view.master->has_leader) {
     return problem(503, "no quorum",
@@ -324,7 +336,7 @@ std::optional<ApiResponse> answer_read(const View& view, std::string_view path,
   if (!query) return problem(query.error());
   const auto* from_view = std::get_if<FromView>(&match.route->answer);
   if (from_view == nullptr) return problem(404, "not found", "there is nothing to read there");
-  if (match.route->source != Source::Agent && !view.master) return std::nullopt;
+  if (source_of(*match.route, *query) != Source::Agent && !view.master) return std::nullopt;
   return from_view->answer({view, match.name, *query});
 }
 

@@ -23,6 +23,7 @@ Result<std::optional<Blocking>> blocking(Topic topic, const std::string& name, c
   if (!wait) return tl::unexpected<Error>(wait.error());
   Blocking read{topic, "", topic == Topic::Keys && !name.empty(), *index, *wait};
   if (topic == Topic::Keys) read.prefix = read.exact ? name : query.text("prefix");
+  if (topic == Topic::Services) read.prefix = name;
   return read;
 }
 
@@ -79,6 +80,11 @@ bool Changes::news(const Blocking& read) const {
     // The count begins anew with every start of the agent: what was seen is then no measure.
     return changed_[at] > read.index || view_->member_changes < read.index;
   }
+  if (read.topic == Topic::Services) {
+    const discovery::ServiceList& list = view_->services;
+    const std::uint64_t changed = read.prefix.empty() ? list.index : list.index_of(read.prefix);
+    return changed > read.index || list.index < read.index;  // which is another agent's
+  }
   const ClusterState* state = state_of(view_);
   if (state == nullptr) return false;
   if (read.topic == Topic::Keys) return state->index > read.index && keys_changed(*state, read);
@@ -88,6 +94,7 @@ bool Changes::news(const Blocking& read) const {
 std::uint64_t Changes::index(Topic topic) const {
   if (!view_) return 0;
   if (topic == Topic::Members) return view_->member_changes;
+  if (topic == Topic::Services) return view_->services.index;
   const ClusterState* state = state_of(view_);
   return state == nullptr ? 0 : state->index;
 }

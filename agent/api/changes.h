@@ -27,7 +27,7 @@ inline constexpr Duration kWaitMax = std::chrono::minutes(10);
 // A read that waits for news.
 struct Blocking {
   Topic topic = Topic::Members;
-  std::string prefix;  // Keys: only what is below it
+  std::string prefix;  // Keys: only what is below it. Services: only this one; empty: all
   bool exact = false;  // Keys: only the key `prefix` itself
   std::uint64_t index = 0;
   Duration wait{};
@@ -45,7 +45,7 @@ class Changes {
   [[nodiscard]] bool news(const Blocking& read) const;
   // When it last changed who may ask for what, by the state's index.
   [[nodiscard]] std::uint64_t access() const { return access_; }
-  // Of the last view: for Members its count, for all others the state's.
+  // Of the last view: for Members its count, for Services the list's, for all others the state's.
   [[nodiscard]] std::uint64_t index(Topic topic) const;
 
  private:

@@ -14,6 +14,7 @@
 #include "agent/api/own_reads.h"
 #include "agent/api/plans.h"
 #include "agent/api/query.h"
+#include "agent/api/services.h"
 #include "agent/api/why.h"
 #include "agent/api/workloads.h"
 
@@ -96,7 +97,12 @@ constexpr std::array kRoutes{
           FromView{event_list, Topic::Events}},
     Route{"GET", "/v1/events/stream", Source::Stream, kViewer, "since",
           FromView{cluster_events_since, Topic::Events}},
-    Route{"GET", "/v1/sd/prometheus", Source::Cluster, kViewer, "", FromView{scrape_targets}},
+    Route{"GET", "/v1/services", Source::Agent, kViewer, kOwnListing,
+          FromView{service_list, Topic::Services}},
+    Route{"GET", "/v1/services/{name}", Source::Agent, kViewer, kOwnListing,
+          FromView{one_service, Topic::Services}},
+    Route{"GET", "/v1/sd/prometheus", Source::Cluster, kViewer, "service",
+          FromView{scrape_targets}},
     Route{"GET", "/v1/kv", Source::Cluster, kViewer, "stale,index,wait,prefix,keys_only,limit,from",
           FromView{key_list, Topic::Keys}},
     Route{"DELETE", "/v1/kv", Source::Change, kOperator, "prefix", FromAgent{delete_keys}},
@@ -228,6 +234,10 @@ RouteMatch find_route(std::string_view method, std::string_view path) {
     return {&route, std::move(*decoded), false};
   }
   return {};
+}
+
+Source source_of(const Route& route, const Query& query) {
+  return listed(route.query, "service") && query.has("service") ? Source::Agent : route.source;
 }
 
 std::string allowed_methods(std::string_view path) {

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <variant>
 
+#include "agent/api/query.h"
 #include "agent/api/response.h"
 #include "base/identity.h"
 
@@ -30,9 +31,10 @@ enum class Topic {
   Silences,
   Masters,
   GossipKeys,
-  Alerts
+  Alerts,
+  Services
 };
-inline constexpr std::size_t kTopics = 12;
+inline constexpr std::size_t kTopics = 13;
 
 // Where the answer comes from.
 enum class Source {
@@ -77,6 +79,9 @@ struct RouteMatch {
 [[nodiscard]] RouteMatch find_route(std::string_view method, std::string_view path);
 // "GET, HEAD, POST": what the path takes, as in an Allow header; empty: no such path.
 [[nodiscard]] std::string allowed_methods(std::string_view path);
+
+// Route::source; but of a service every agent knows by itself.
+[[nodiscard]] Source source_of(const Route& route, const Query& query);
 
 [[nodiscard]] constexpr bool writes(const Route& route) { return route.method != "GET"; }
 // It takes ?index= and ?wait=: the answer comes when there is something new.

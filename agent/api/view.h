@@ -21,6 +21,7 @@
 #include "base/gossip.h"
 #include "base/raft_types.h"
 #include "base/time.h"
+#include "discovery/service_list.h"
 #include "health/membership/member_history.h"
 #include "health/membership/swim_types.h"
 
@@ -136,8 +137,12 @@ struct View {
   std::uint64_t member_changes = 0;  // likewise: rises whenever something in `members` changes
   int health_score = 0;              // 0 (well) to health::kHealthScoreMax
   std::map<InstanceId, InstanceView> instances;
-  bool settled = false;                      // the coordinator has said what is wanted here
-  std::vector<std::string> images;           // that it wants to be pulled ahead
+  bool settled = false;             // the coordinator has said what is wanted here
+  std::vector<std::string> images;  // that it wants to be pulled ahead
+  discovery::ServiceList services;
+  std::optional<WallTime> services_stale_since;  // as discovery::Directory's
+  discovery::Naming naming;
+  std::map<std::string, std::string> parts;  // PartChanged::trouble of those that are set up
   std::shared_ptr<const MasterView> master;  // null on agents that are not masters
 };
 

@@ -36,7 +36,7 @@ void record(ClusterState& state, const NodeName& self, CertificateRecord now, Wa
 }
 
 std::vector<std::string> hosts_of(const Config& config) {
-  std::vector<std::string> hosts = identity::own_hosts(config.node.name);
+  std::vector<std::string> hosts = identity::own_hosts(config.node.name, NodeRole::Master);
   add_host(hosts, config.advertised_host());
   return hosts;
 }

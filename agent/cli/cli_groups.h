@@ -71,6 +71,7 @@ void add_plan(CLI::App& app, Chosen& chosen);
 void add_reads(CLI::App& app, Chosen& chosen);
 void add_recover(CLI::App& app, Chosen& chosen);
 void add_reload(CLI::App& app, Chosen& chosen);
+void add_services(CLI::App& app, Chosen& chosen);  // after add_why()
 void add_silences(CLI::App& app, Chosen& chosen);
 void add_snapshot(CLI::App& app, Chosen& chosen);
 void add_top(CLI::App& app, Chosen& chosen);

@@ -157,7 +157,8 @@ void add_join(CLI::App& app, Chosen& chosen) {
                                         "what `muster token create` showed; - is standard input");
   join->add_option("--join-token-file", from->token_file, "a file with it, mode 600")
       ->excludes(token);
-  join->add_option("master", from->address, "HOST:PORT of a master, its HTTP port")->required();
+  join->add_option("master", from->address,
+                   "HOST:PORT of a master, its HTTP port; else found by mDNS");
   join->add_option("--name", from->name, "of this node")->required();
   add_advertise(*join, from->advertise);
   join->add_option("--data-dir", from->data_dir, "absolute")->capture_default_str();

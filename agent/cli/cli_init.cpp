@@ -40,7 +40,7 @@ Result<std::map<std::string, std::string>> first_identity(const InitArguments& f
   order.authority = *authority;
   order.request = made->request;
   order.name = {from.cluster, from.name, NodeRole::Master};
-  order.hosts = identity::own_hosts(from.name);
+  order.hosts = identity::own_hosts(from.name, NodeRole::Master);
   add_host(order.hosts, from.advertise);
   order.now = now;
   const auto certificate = identity::sign(order);

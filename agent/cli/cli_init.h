@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agent/cli/cli_commands.h"
+#include "base/time.h"
 
 namespace muster::agent {
 
@@ -19,10 +20,12 @@ struct InitArguments {
 };
 Exit run_init(const InitArguments& arguments);
 
+inline constexpr Duration kDiscoverFor = std::chrono::seconds(2);  // mDNS asks again after one
+
 struct JoinArguments {
   std::string token;  // or - for standard input
   std::string token_file;
-  std::string address;    // HTTP port of a master
+  std::string address;    // HTTP port of a master; empty: those that are announced are tried
   std::string name;       // empty: the host's
   std::string advertise;  // where this node listens and is reached
   std::string data_dir = "/var/lib/muster";

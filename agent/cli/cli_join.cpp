@@ -9,6 +9,7 @@
 #include "agent/config/identity_config.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
+#include "discovery/names/sdbus_avahi.h"
 #include "health/membership/keyring_file.h"
 #include "identity/join_json.h"
 #include "identity/openssl_authority.h"
@@ -91,13 +92,47 @@ tl::unexpected<Error> unheard(Error error) {
   return tl::unexpected(std::move(error));
 }
 
+Result<std::vector<Address>> masters_to_try(const JoinArguments& from) {
+  if (!from.address.empty()) {
+    return master_address(from.address).map([](const Address& one) { return std::vector{one}; });
+  }
+  const auto found = discovery::browse_announcements(kDiscoverFor);
+  if (!found || found->empty()) {
+    return fail(Code::Unavailable,
+                (found ? "no master is announced on this link" : found.error().text) +
+                    ": give HOST:PORT of a master, such as 10.0.0.1:7948");
+  }
+  std::vector<Address> masters;
+  for (const discovery::Announcement& one : *found) masters.push_back(one.address);
+  return masters;
+}
+
+// Who does not prove to be a master of the token's cluster is not shown the token, and what a true
+// one has said counts for more than that.
+Result<std::string> ask_in_turn(const std::vector<Address>& masters, const JoinArguments& from,
+                                const identity::JoinToken& token, const std::string& request) {
+  Result<std::string> last = fail(Code::Unavailable, "nobody was asked");
+  bool heard_one = false;
+  for (const Address& master : masters) {
+    bool proved = false;
+    const identity::JoinRequest join{identity::text_of(token), from.name, request, wall_now()};
+    auto answer = identity::post_pinned(
+        {master, token.pin, "/v1/join", identity::text_of(join), wall_now(), from.advertise},
+        &proved);
+    if (proved && (answer || answer.error().code != Code::Unavailable)) return answer;
+    if (proved || !heard_one) last = std::move(answer);
+    heard_one = heard_one || proved;
+  }
+  return last;
+}
+
 Status join(const JoinArguments& from) {
   const auto text = token_text(from);
   if (!text) return tl::unexpected<Error>(text.error());
   const auto token = identity::parse_join_token(*text);
   if (!token) return tl::unexpected<Error>(token.error());
-  const auto address = master_address(from.address);
-  if (!address) return tl::unexpected<Error>(address.error());
+  const auto masters = masters_to_try(from);
+  if (!masters) return tl::unexpected<Error>(masters.error());
   const std::string directory = identity_dir(from.data_dir);
   std::error_code ignored;
   for (const std::string& path : {from.config, directory}) {
@@ -108,10 +143,7 @@ Status join(const JoinArguments& from) {
   }
   const auto made = request_of(directory, from.name, *token);
   if (!made) return tl::unexpected<Error>(made.error());
-  const identity::JoinRequest request{identity::text_of(*token), from.name, made->request,
-                                      wall_now()};
-  const auto body = identity::post_pinned(
-      {*address, token->pin, "/v1/join", identity::text_of(request), wall_now(), from.advertise});
+  const auto body = ask_in_turn(*masters, from, *token, made->request);
   if (!body) return unheard(body.error());
   const auto answer = identity::parse_join_answer(*body);
   if (!answer) return tl::unexpected<Error>(answer.error());

@@ -70,6 +70,12 @@ std::string status_text(const Target& target, const json& body) {
     line("NO FENCER",
          "on " + nodes + ": exclusive copies there outlive an agent that hangs or dies");
   }
+  std::string working;
+  for (const json& part : objects(body, "parts")) {
+    if (yes(part, "works")) working += (working.empty() ? "" : ", ") + text(part, "name");
+    if (!yes(part, "works")) line("NOT WORKING", text(part, "name") + ": " + text(part, "why"));
+  }
+  if (!working.empty()) line("for services", working);
   if (yes(body, "state_failing")) line("DISK", "this agent cannot write: it starts nothing new");
   if (yes(body, "disk_failing")) line("DISK", "the consensus log cannot be written");
   for (const json& one : objects(body, "outsiders")) {

@@ -7,6 +7,7 @@
 
 #include "agent/config/failover_config.h"
 #include "agent/config/membership_settings.h"
+#include "agent/config/services_config.h"
 #include "agent/config/urls.h"
 #include "base/hosts.h"
 #include "base/ip_address.h"
@@ -53,6 +54,7 @@ class Check {
     membership();
     consensus();
     for (Problem& problem : failover_problems(config_)) problems_.push_back(std::move(problem));
+    for (Problem& problem : services_problems(config_)) problems_.push_back(std::move(problem));
     alerts();
     snapshots();
     door();

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "base/time.h"
 #include "base/workload.h"
 #include "collector/history.h"
+#include "discovery/options.h"
 #include "health/membership/swim_types.h"
 #include "identity/issue.h"
 
@@ -102,6 +104,15 @@ struct AlertsConfig {
   bool builtin_rules = true;                             // nodes run them
 };
 
+// docs/SERVICES.md.
+struct ServicesConfig {
+  discovery::DnsOptions dns;
+  bool mdns = false;              // discovery.mdns
+  std::optional<IpPrefix> range;  // services.range
+  discovery::RouterOptions router;
+  Address consul;  // consul.listen; empty: off
+};
+
 // What workloads print. One copy uses at most max_bytes x (keep + 1) of disk.
 struct LogsConfig {
   std::uint64_t max_bytes = std::uint64_t{10} << 20;  // of a file before it is rotated
@@ -150,6 +161,7 @@ struct Config {
   ConsensusConfig consensus;
   FailoverConfig failover;
   AlertsConfig alerts;
+  ServicesConfig services;
   SnapshotsConfig snapshots;
   MetricsConfig metrics;
   LogsConfig logs;

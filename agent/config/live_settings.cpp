@@ -15,8 +15,9 @@ class Renewal {
 
   Renewed take(const Config& read) {
     auto& [cluster, node, data_dir, listen, join, role, masters, identity, insecure, resources,
-           gossip, membership, consensus, failover, alerts, snapshots, metrics, logs, podman,
-           history, log, leave_on_terminate, allow_workloads, allow_root_workloads] = out_.config;
+           gossip, membership, consensus, failover, alerts, services, snapshots, metrics, logs,
+           podman, history, log, leave_on_terminate, allow_workloads, allow_root_workloads] =
+        out_.config;
     fixed("cluster", cluster, read.cluster);
     section(node, read.node);
     fixed("data_dir", data_dir, read.data_dir);
@@ -32,6 +33,7 @@ class Renewal {
     section(consensus, read.consensus);
     section(failover, read.failover);
     section(alerts, read.alerts);
+    section(services, read.services);
     section(snapshots, read.snapshots);
     section(metrics, read.metrics);
     section(logs, read.logs);
@@ -137,6 +139,26 @@ class Renewal {
     live("alerts.group_interval", group_interval, read.group_interval);
     live("alerts.repeat_interval", repeat_interval, read.repeat_interval);
     live("alerts.builtin_rules", builtin_rules, read.builtin_rules);
+  }
+
+  void section(const ServicesConfig& running, const ServicesConfig& read) {
+    const auto& [dns, mdns, range, router, consul] = running;
+    const auto& [listen, domain, ttl, resolved] = dns;
+    fixed("dns.listen", listen, read.dns.listen);
+    fixed("dns.domain", domain, read.dns.domain);
+    fixed("dns.ttl", ttl, read.dns.ttl);
+    fixed("dns.resolved", resolved, read.dns.resolved);
+    fixed("discovery.mdns", mdns, read.mdns);
+    fixed("services.range", range, read.range);
+    const auto& [http, https, metrics, certificates, trusted, connect_timeout, linger] = router;
+    fixed("router.http", http, read.router.http);
+    fixed("router.https", https, read.router.https);
+    fixed("router.metrics", metrics, read.router.metrics);
+    fixed("router.certificates", certificates, read.router.certificates);
+    fixed("router.trusted", trusted, read.router.trusted);
+    fixed("router.connect_timeout", connect_timeout, read.router.connect_timeout);
+    fixed("router.linger", linger, read.router.linger);
+    fixed("consul.listen", consul, read.consul);
   }
 
   void section(SnapshotsConfig& running, const SnapshotsConfig& read) {

@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::uint16_t kPortMax = std::numeric_limits<std::uint16_t>::max();
 constexpr std::size_t kJoinMax = 64;
+constexpr std::size_t kTrustedMax = 256;
 constexpr std::size_t kListMax = 64;  // masters, receivers: config.cpp says how many make sense
 
 // The kernel's own word for it, as gethostname() gives. Empty when it cannot be read: then
@@ -26,13 +27,6 @@ std::string own_hostname() {
   std::string name;
   std::getline(in, name);
   return name;
-}
-
-std::string lower_case(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return text;
 }
 
 void read_name(const YamlNode& from, NodeName& out) {
@@ -131,6 +125,39 @@ void read_alerts(const YamlNode& from, AlertsConfig& out) {
   from.key("builtin_rules").read(out.builtin_rules);
 }
 
+// An address alone is a network of one.
+std::optional<IpPrefix> read_network(const YamlNode& from) {
+  std::string text;
+  if (!from.read(text)) return std::nullopt;
+  if (const auto ip = parse_ip(text))
+    return IpPrefix{*ip, static_cast<std::uint8_t>(8 * ip->size())};
+  const auto network = parse_prefix(text);
+  if (!network) from.wrong(in_quotes(text) + " is not a network, such as 10.96.0.0/16");
+  return network;
+}
+
+void read_services(const YamlNode& root, ServicesConfig& out) {
+  const YamlNode dns = root.key("dns");
+  dns.key("listen").read_address(out.dns.listen);
+  read_name(dns.key("domain"), out.dns.domain);
+  if (out.dns.domain.ends_with('.')) out.dns.domain.pop_back();
+  dns.key("ttl").read_duration(out.dns.ttl);
+  dns.key("resolved").read(out.dns.resolved);
+  root.key("discovery").key("mdns").read(out.mdns);
+  out.range = read_network(root.key("services").key("range"));
+  const YamlNode router = root.key("router");
+  router.key("http").read_address(out.router.http);
+  router.key("https").read_address(out.router.https);
+  router.key("metrics").read_address(out.router.metrics);
+  router.key("certificates").read(out.router.certificates);
+  for (const YamlNode& item : router.key("trusted").items(kTrustedMax, "a list of networks")) {
+    if (const auto network = read_network(item)) out.router.trusted.push_back(*network);
+  }
+  router.key("connect_timeout").read_duration(out.router.connect_timeout);
+  router.key("linger").read_duration(out.router.linger);
+  root.key("consul").key("listen").read_address(out.consul);
+}
+
 Config read_config(const YamlNode& root, const ConfigContext& context) {
   Config config;
   root.key("cluster").read(config.cluster);
@@ -156,6 +183,7 @@ Config read_config(const YamlNode& root, const ConfigContext& context) {
   read_consensus(root.key("consensus"), config.consensus);
   read_failover(root.key("failover"), config.failover);
   read_alerts(root.key("alerts"), config.alerts);
+  read_services(root, config.services);
   const YamlNode snapshots = root.key("snapshots");
   snapshots.key("interval").read_duration(config.snapshots.interval);
   snapshots.key("keep").read_number<std::uint32_t>(config.snapshots.keep, 1, 10'000);

@@ -102,6 +102,7 @@ void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now)
   unheard_.clear();
   expected_.clear();
   granting_.reset();
+  herald_.reset();
   planner_ = std::make_unique<failover::Planner>();
   assigning_ = std::make_unique<failover::Assigning>();
   commit_.reset();
@@ -116,6 +117,7 @@ void Coordinator::end() {
   planner_.reset();
   assigning_.reset();
   granting_.reset();
+  herald_.reset();
   proposed_.reset();
   silence_check_ = kNever;
   forget_check_ = kNever;
@@ -392,6 +394,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   cut_silent(now);
   take_contenders(now);
   grant_leases(state, now);
+  tell_services(state, now);
   if (commit_ && commit_->last == 0)
     commit_ = NoteCommit{commit_->first, state.next_event - 1, wall};
   for (Instant* check : {&cut_off_check_, &expected_check_, &unseen_check_, &plan_check_}) {
@@ -439,9 +442,9 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
 
 Instant Coordinator::deadline() const {
   if (!active_) return kNever;
-  const Instant checks =
-      std::min({silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_,
-                plan_check_, granting_ ? granting_->deadline() : kNever});
+  const Instant checks = std::min(
+      {silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_, plan_check_,
+       granting_ ? granting_->deadline() : kNever, herald_ ? herald_->deadline() : kNever});
   return dirty_ && !proposed_ ? std::min(not_before_, checks) : checks;
 }
 

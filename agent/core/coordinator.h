@@ -26,6 +26,7 @@
 #include "base/gossip.h"
 #include "base/rpc.h"
 #include "base/time.h"
+#include "discovery/herald.h"
 #include "failover/assigning.h"
 #include "failover/placement.h"
 
@@ -160,6 +161,7 @@ class Coordinator {
     bool parting_known = false;      // to the masters, and it was told so
     std::uint64_t facts_told = 0;    // the revision of those that answered its registration
     rpc::Heartbeat beat;             // the last one
+    bool lists = false;              // it was greeted with the services of this term
   };
   class Batch;
   struct Proposed {  // the batch in flight
@@ -189,6 +191,7 @@ class Coordinator {
                         std::vector<rpc::Assignment> items);
   [[nodiscard]] rpc::HelloReply reply() const;
   void cut_silent(Instant now);
+  void tell_services(const ClusterState& state, Instant now);
   void grant_leases(const ClusterState& state, Instant now);
   void add_plan(Batch& batch, Instant now);
   // What an agent says of its instances, the last word on each; false: of more than there can be.
@@ -252,6 +255,8 @@ class Coordinator {
   std::unique_ptr<failover::Planner> planner_;
   std::unique_ptr<failover::Assigning> assigning_;  // of the state that agents were last told of
   std::shared_ptr<const Waits> waits_;
+  std::optional<discovery::Herald> herald_;      // from the first step() of a term
+  std::map<StreamId, std::uint64_t> ungreeted_;  // rpc::Register::services
   std::vector<CoordinatorEffect> effects_;
 };
 

@@ -38,6 +38,7 @@ void Coordinator::reply_all() {
   contenders_.clear();
   for (auto& [stream, agent] : agents_) {
     agent.contends.reset();
+    agent.lists = agent.lists && herald_;
     if (!active_) {
       agent.registered = false;
       agent.admitted = false;
@@ -79,6 +80,21 @@ void Coordinator::send_rules(StreamId stream, const Agent& agent) {
 void Coordinator::set_alert_rules(const std::string& text) {
   if (std::exchange(rules_.text, text) == text || !active_) return;
   for (const auto& [stream, agent] : agents_) send_rules(stream, agent);
+}
+
+void Coordinator::tell_services(const ClusterState& state, Instant now) {
+  if (!herald_) herald_.emplace(state);
+  if (const std::optional<ServiceNews> news = herald_->take_news(state, now)) {
+    for (const auto& [stream, agent] : agents_) {
+      if (agent.lists) effects_.emplace_back(SendFrame{stream, *news});
+    }
+  }
+  for (const auto& [stream, digest] : std::exchange(ungreeted_, {})) {
+    const auto found = agents_.find(stream);
+    if (found == agents_.end() || !found->second.registered) continue;
+    if (std::exchange(found->second.lists, true)) continue;
+    effects_.emplace_back(SendFrame{stream, herald_->greeting(digest)});
+  }
 }
 
 NodeName Coordinator::registered_on(StreamId stream) const {

@@ -101,6 +101,7 @@ void Coordinator::take(StreamId stream, Agent& agent, const rpc::Register& regis
   agent.facts_told = facts_.revision;
   effects_.emplace_back(SendFrame{stream, facts_});
   send_rules(stream, agent);
+  if (agent.info.state_version >= kServicesSince) ungreeted_[stream] = registration.services;
   if (!hear(agent.said, registration.instances)) cut_boundless(stream);
 }
 

@@ -23,6 +23,7 @@
 #include "base/raft_types.h"
 #include "base/rpc.h"
 #include "base/time.h"
+#include "discovery/announcements.h"
 #include "health/probes/probe.h"
 #include "health/probes/strain.h"
 
@@ -234,6 +235,13 @@ struct DriverChanged {  // NodeInfo::drivers
   std::string driver;
   bool there = false;
 };
+struct MastersAnnounced {  // on the link, while this agent has no coordinator
+  std::vector<discovery::Announcement> found;
+};
+struct PartChanged {    // of what brings services to clients; repeats do nothing
+  std::string part;     // its key in muster.yaml: "router", "dns.resolved"
+  std::string trouble;  // for people; empty: it works
+};
 struct LeaveRequested {};    // answered by Halt{0} when everything has ended
 struct RestartRequested {};  // answered by Halt{0}; workloads run on
 struct Tick {};              // deadline() has come
@@ -246,7 +254,7 @@ using Event = CompiledOnce<std::variant<
     ProcessExited, CheckEnded, HookEnded, DeliveryEnded, WriteRequested, ReadRequested,
     MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested, WallRead,
     SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick, AddressChanged,
-    FencersChanged, RulesEvaluated>>;
+    FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged>>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

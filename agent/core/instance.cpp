@@ -50,6 +50,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   } else {
     make_checks(now, true);
     enter(Up{}, phase_up(), std::string(failover::kAdopted), now);
+    listed_ = true;  // the masters keep to that until its probe says otherwise
   }
   adopt_lease(guarded_until, now);
 }
@@ -72,6 +73,12 @@ std::map<std::string, std::string> Instance::environment() const {
   env["MUSTER_TOKEN"] = std::to_string(assignment_.token);  // its older name
   env["MUSTER_FENCING_TOKEN"] = std::to_string(assignment_.token);
   if (assignment_.spec.port != 0) env["MUSTER_PORT"] = std::to_string(assignment_.spec.port);
+  for (const std::string& name : spec().uses) {
+    const auto used = context_.services.find(name);
+    if (used == context_.services.end()) continue;  // no longer: of a hook or a probe
+    env[discovery::variable_of(name)] =
+        discovery::reached_at(name, used->second.terms, context_.naming);
+  }
   if (const std::optional<FloatingAddress>& address = spec().floating_address) {
     env["MUSTER_FLOATING_ADDRESS"] = address->ip.substr(0, address->ip.find('/'));
   }
@@ -87,6 +94,7 @@ std::map<std::string, std::string> Instance::environment() const {
 void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
   stage_ = std::move(stage);
   status_.phase = phase;
+  if (std::exchange(listed_, phase == Phase::Ready)) drained_at_ = now + drain_of(spec());
   status_.why = why.empty() && phase == Phase::Ready ? remark_ : std::move(why);
   status_.at = context_.wall.wall_at(now);
   status_.next_start = WallTime{};
@@ -253,7 +261,7 @@ void Instance::stop(Instant now) {
   if (ending != nullptr && ending->fenced)
     return enter(Ending{ending->kill_at, {}, {}, true}, Phase::Stopping, "", now);
   const Instant kill_at = now + assignment_.spec.stop_grace;
-  const bool told = ending != nullptr && !hook_;  // its preStop has ended
+  const bool told = ending != nullptr && !ending->draining && !hook_;  // its preStop has ended
   enter(Ending{kill_at, {}}, Phase::Stopping, "", now);
   told ? signal(Signal::Terminate) : terminate(kill_at, now);
 }
@@ -327,6 +335,10 @@ void Instance::tick(Instant now) {
     launch(now);
   }
   auto* ending = std::get_if<Ending>(&stage_);
+  if (ending != nullptr && ending->draining && now >= drained_at_) {
+    ending->draining = false;
+    terminate(ending->kill_at, now);
+  }
   if (ending != nullptr && now >= ending->kill_at) {
     ending->kill_at = now + kKillRepeat;  // a process in uninterruptible sleep takes its time
     drop_hook();
@@ -346,6 +358,7 @@ Instant Instance::deadline() const {
   Instant next = std::min(save_retry_at_, tell_at_);
   const auto* ending = std::get_if<Ending>(&stage_);
   if (ending != nullptr) next = std::min(next, ending->kill_at);
+  if (ending != nullptr && ending->draining) next = std::min(next, drained_at_);
   if (const auto* waiting = std::get_if<Waiting>(&stage_)) {
     next = std::min(next, waiting->restart_at);
   }

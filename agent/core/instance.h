@@ -19,6 +19,7 @@
 #include "base/cluster_state.h"
 #include "base/rng.h"
 #include "base/time.h"
+#include "discovery/service_list.h"
 #include "health/probes/probe.h"
 #include "health/probes/strain.h"
 #include "workloads/restart_policy.h"
@@ -107,7 +108,13 @@ struct InstanceContext {
   Rng& rng;
   std::vector<InstanceEffect>& effects;
   health::Busy busy{};  // this machine
+  Services services{};
+  discovery::Naming naming{};
 };
+
+// From the moment when a copy is no longer ready, or is to be stopped, to its preStop or SIGTERM:
+// ServiceSpec::drain after the coordinator has told all agents.
+[[nodiscard]] Duration drain_of(const WorkloadSpec& spec);
 
 class Instance {
  public:
@@ -131,6 +138,7 @@ class Instance {
   void heed_lease(Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void doubt_lease(Instant now);  // as Tenure::doubt()
+  void on_services(Instant now);  // InstanceContext::services has changed
 
   void on(const InstanceSaved& event, Instant now);
   void on(const ProcessStarted& event, Instant now);
@@ -165,10 +173,11 @@ class Instance {
   struct Up {};    // it runs, or its driver sees to that
   struct Ending {  // its process was told to end
     Instant kill_at;
-    std::string doom;      // what it failed: it is started again; empty: it was stopped for good
-    std::string remark{};  // what went wrong with its preStop
-    bool fenced = false;   // its lease has run out: that is no failure of its own
-    bool planned = false;  // to make it a standby: nor is that
+    std::string doom;       // what it failed: it is started again; empty: it was stopped for good
+    std::string remark{};   // what went wrong with its preStop
+    bool fenced = false;    // its lease has run out: that is no failure of its own
+    bool planned = false;   // to make it a standby: nor is that
+    bool draining = false;  // it is not told yet: clients may still come
   };
   struct Waiting {
     Instant restart_at;
@@ -222,7 +231,8 @@ class Instance {
   void begin_hook(Hook hook, Instant by, Instant now);
   void drop_hook();
   void tick_hook(Instant now);
-  // Tells its process to end: when its preStop has ended, if it has one.
+  // Tells its process to end: when it has drained and its preStop has ended, if it has one. The
+  // drain puts `kill_at` off. Pre: it is Ending.
   void terminate(Instant kill_at, Instant now);
   [[nodiscard]] std::map<std::string, std::string> environment() const;
 
@@ -273,7 +283,9 @@ class Instance {
   std::optional<Tenure> tenure_;  // where lease_of() its spec is not 0
   // It was promoted, or may have been, and is no standby before it is demoted or has ended.
   bool promoted_ = false;
-  Instant fit_at_ = kNever;  // of one that is Unfit
+  Instant fit_at_ = kNever;              // of one that is Unfit
+  bool listed_ = false;                  // agents may take it for ready
+  Instant drained_at_ = Instant::min();  // since it last was
 };
 
 }  // namespace muster::agent

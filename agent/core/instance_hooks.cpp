@@ -36,6 +36,11 @@ const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook) 
   return hook == Hook::Promote ? spec.group->promote : spec.group->demote;
 }
 
+Duration drain_of(const WorkloadSpec& spec) {
+  const bool drains = spec.service && spec.service->drain > Duration{0};
+  return drains ? kServiceNewsEvery + spec.service->drain : Duration{0};
+}
+
 void Instance::begin_hook(Hook hook, Instant by, Instant now) {
   RunHook order{status_.instance, ++last_hook_, hook, by - now, spec(), environment()};
   if (hook == Hook::Promote) order.env["MUSTER_ROLE"] = "standby";
@@ -76,6 +81,10 @@ void Instance::terminate(Instant kill_at, Instant now) {
   if (hook_ && hook_->hook == Hook::PreStop) return;  // SIGTERM follows it
   if (hook_ && hook_->hook == Hook::Demote) return;   // likewise
   drop_hook();
+  if (auto* ending = std::get_if<Ending>(&stage_); ending != nullptr && now < drained_at_) {
+    if (!std::exchange(ending->draining, true)) ending->kill_at = kill_at + (drained_at_ - now);
+    return;
+  }
   const Instant by = kill_at - last_words(kill_at - now);
   const bool in_order = status_.phase == Phase::Stopping && status_.standing == Standing::Active;
   if (in_order && by > now && !command_of(spec(), Hook::Demote).empty()) {

@@ -26,6 +26,11 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   assignment_.token = assignment.token;
   assignment_.active = assignment.active;
   assignment_.members = assignment.members;
+  // Of a workload that was stopped, nothing is said any more.
+  const bool serves_anew =
+      assignment.wanted == Wanted::Run && spec().service != assignment.spec.service;
+  if (serves_anew) assignment_.spec.service = assignment.spec.service;
+  if (serves_anew && runs()) save();
   if (std::exchange(assignment_.unmanaged, assignment.unmanaged) == assignment.unmanaged) return;
   if (over()) return;
   if (!std::holds_alternative<Saving>(stage_)) save();
@@ -59,6 +64,10 @@ void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant
   tenure_->on_answer(answer, sent_at, now);
 }
 
+void Instance::on_services(Instant now) {
+  if (std::holds_alternative<Awaiting>(stage_)) launch(now);
+}
+
 void Instance::doubt_lease(Instant now) {
   if (tenure_) tenure_->doubt(now);
 }
@@ -74,6 +83,9 @@ std::string Instance::why_no_lease() const {
 
 std::string Instance::why_not_yet(Instant now) const {
   if (assignment_.unmanaged) return "is not started while its workload is not managed";
+  for (const std::string& name : spec().uses) {
+    if (!context_.services.contains(name)) return "waits for service " + name + ": there is none";
+  }
   if (!spec().exclusive) return "";
   if (!tenure_->held(now)) return why_no_lease();
   if (!spec().floating_address || tenure_->has_address()) return "";
@@ -123,6 +135,7 @@ void Instance::fence(Instant now) {
   Ending fenced = ending != nullptr ? *ending : Ending{kNever, "its lease has run out"};
   fenced.kill_at = std::min(fenced.kill_at, std::max(tenure_->kill_at(), now));
   fenced.fenced = true;
+  fenced.draining = false;
   const bool late = fenced.kill_at <= now;
   drop_hook();
   drop_checks();

@@ -57,6 +57,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
       renewing_(options_.info.name, options_.certificate),
       supervisor_(options_.cluster, options_.info.name, options_.info.rpc.host, wall_, rng_,
                   recovered.instances, now),
+      directory_(recovered.services, wall),
       begun_(now) {
   if (options_.info.master) {
     options_.master.masters = options_.masters;
@@ -78,12 +79,8 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
   session_.set_wall(wall_);
   session_.on_masters(masters_);
   swim_.belong_to(gossip::cluster_number(cluster_id()), now);
-  std::vector<Address> seeds = options_.join;
-  // As Config::seeds() has it of those in the configuration, all of which may be gone.
-  for (const rpc::MasterAddress& master : masters_) {
-    seeds.push_back({master.rpc.host, options_.info.gossip.port});
-  }
-  swim_.join(seeds, now);
+  supervisor_.on_services(directory_.list().services, options_.naming, now);
+  join_masters(now);
   settle(now);
 }
 
@@ -94,13 +91,16 @@ void Node::handle(const Event& event, Instant now) {
 }
 
 void Node::on(const PacketArrived& event, Instant now) {
+  last_heard_ = now;
   swim_.on_packet(event.from, event.packet, now);
 }
 void Node::on(const SyncArrived& event, Instant now) {
+  last_heard_ = now;
   swim_.on_sync_request(event.exchange, event.sync, now, event.from);
 }
 void Node::on(const SyncEnded& event, Instant now) {
   if (event.sync) {
+    last_heard_ = now;
     swim_.on_sync_reply(event.id, *event.sync, now);
   } else {
     swim_.on_sync_failed(event.id, now);
@@ -111,6 +111,7 @@ void Node::on(const StreamPingArrived& event, Instant now) {
   swim_.on_stream_ping(event.exchange, event.packet, now);
 }
 void Node::on(const StreamPingEnded& event, Instant now) {
+  if (event.answer) last_heard_ = now;
   swim_.on_stream_ping_ended(event.sequence, event.answer ? &*event.answer : nullptr, now);
 }
 void Node::on(const GossipUnreachable& event, Instant now) {
@@ -280,6 +281,10 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   }
   view->settled = supervisor_.heard();
   view->images = images_;
+  view->services = directory_.list();
+  view->services_stale_since = directory_.stale_since();
+  view->naming = options_.naming;
+  view->parts = parts_;
   if (master_) view->master = std::make_shared<const MasterView>(master_->view());
   return view;
 }

@@ -32,6 +32,7 @@
 #include "base/rng.h"
 #include "base/time.h"
 #include "base/wire/codec.h"
+#include "discovery/directory.h"
 #include "health/membership/member_history.h"
 #include "health/membership/swim.h"
 
@@ -55,6 +56,7 @@ struct NodeOptions {
   std::string log_dir;              // where output files are, for views
   std::uint64_t seed = 0;
   std::optional<FloatingAddress> coordinator_address{};  // masters: the coordinator has it
+  discovery::Naming naming{};
 };
 
 // What the runtime found on the disk.
@@ -64,6 +66,7 @@ struct Recovered {
   std::string cluster_id;                   // empty: none was saved
   std::vector<rpc::MasterAddress> masters;  // that were last known
   std::optional<Leaderless> leaderless;     // MasterOptions::leaderless, out of the history
+  std::optional<discovery::StoredServices> services{};
 };
 
 class Node {
@@ -87,6 +90,7 @@ class Node {
   [[nodiscard]] const health::Swim& swim() const { return swim_; }
   [[nodiscard]] static gossip::Meta card_meta(const NodeInfo& info);  // what others see of it
   [[nodiscard]] const Supervisor& supervisor() const { return supervisor_; }
+  [[nodiscard]] const discovery::ServiceList& services() const { return directory_.list(); }
   [[nodiscard]] const Master* master() const { return master_.get(); }  // null: is no master
 
  private:
@@ -172,6 +176,13 @@ class Node {
   void take_again(Instant now);
   void watch_clock();
 
+  // node_services.cpp
+  void on(const MastersAnnounced& event, Instant now);
+  void on(const PartChanged& event, Instant now);
+  void on_services(const ServiceNews& news, Instant now);
+  void heed_in_services(const health::MemberChanged& change, Instant now);
+  void join_masters(Instant now);  // in gossip: those that were last known
+
   // node_parting.cpp
   bool say_parting();  // false: nobody can be told
   void on_parting_known(const Parting& parting, Instant now);
@@ -215,9 +226,14 @@ class Node {
   Instant take_again_ = kNever;
   bool clock_off_ = false;  // the coordinator's and this one differ, and that was said
   Supervisor supervisor_;
-  std::optional<Tenure> own_address_;  // NodeOptions::coordinator_address
-  std::vector<std::string> images_;    // that the coordinator wants to be pulled ahead
-  std::unique_ptr<Master> master_;     // null on other agents
+  discovery::Directory directory_;
+  Instant last_heard_{};  // of any other member, by gossip
+  discovery::Announcements announcements_;
+  bool tried_announced_ = false;              // since it was last registered
+  std::map<std::string, std::string> parts_;  // View::parts
+  std::optional<Tenure> own_address_;         // NodeOptions::coordinator_address
+  std::vector<std::string> images_;           // that the coordinator wants to be pulled ahead
+  std::unique_ptr<Master> master_;            // null on other agents
   std::map<StreamId, Peer> peers_;
   std::set<std::pair<Instant, StreamId>> strangers_;  // the nameless of them, by hello_due
   struct Refusal {

@@ -6,6 +6,7 @@
 #include "agent/core/node.h"
 #include "agent/core/status_notice.h"
 #include "base/overloaded.h"
+#include "discovery/news.h"
 
 namespace muster::agent {
 // Until nobody has anything left to say. Membership first: it feeds the master's decisions.
@@ -107,6 +108,7 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   history_.record(change, now);
   const bool moved = !change.before || change.before->state != member.state;
   if (moved) {
+    heed_in_services(change, now);
     std::string text = "member " + member.name() + " is " + std::string(to_text(member.state));
     if (!change.evidence.text.empty()) text += ": " + change.evidence.text;
     const bool bad = member.state == gossip::MemberState::Failed;
@@ -138,6 +140,7 @@ bool Node::drain_session(Instant now) {
                      reports_.clear();  // the registration says everything
                      send_register();
                      begun_.reset();
+                     if (std::exchange(tried_announced_, false)) join_masters(now);
                      if (going_) say_parting();
                      if (master_) master_->ask_coordinator(up.coordinator, now);
                      for (rpc::Frame& frame : questions_.coordinator_found()) {
@@ -155,6 +158,7 @@ bool Node::drain_session(Instant now) {
                        emit(std::move(heard));
                      }
                      renewing_.on_disconnected(now);
+                     directory_.on_coordinator_lost(wall_.wall_at(now));
                    },
                    [&](LeasesAnswered& answered) { on_leases(answered, now); },
                    [&](SessionRebuffed& rebuffed) {
@@ -174,7 +178,9 @@ bool Node::drain_session(Instant now) {
 void Node::send_register() {
   // One that does not know yet whether to found or to join has no log to be added with.
   registered_id_ = master_ && !master_->forming() ? master_->id() : MasterId{0};
-  session_.send(rpc::Register{options_.info, supervisor_.statuses(), registered_id_});
+  const discovery::ServiceList& list = directory_.list();
+  session_.send(rpc::Register{options_.info, supervisor_.statuses(), registered_id_,
+                              list.known() ? discovery::digest_of(list.services) : 0});
   alerts_.on_registered();
   send_alerts();
 }

@@ -291,6 +291,8 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     on_facts(*facts, now);
   } else if (const auto* rules = std::get_if<rpc::AlertRules>(&frame)) {
     emit(RunRules{rules->text});
+  } else if (const auto* news = std::get_if<ServiceNews>(&frame)) {
+    on_services(*news, now);
   } else if (const auto* write = std::get_if<rpc::WriteReply>(&frame)) {
     if (renewing_.waits_for(write->id)) return on_renewed(*write, now);
     if (hand_overs_.waits_for(write->id)) return emit(hand_overs_.answer(*write));

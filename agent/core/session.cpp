@@ -34,12 +34,19 @@ Session::Session(SessionOptions options, std::vector<std::pair<NodeName, Address
 void Session::connect(NodeName name, Address to, Instant now) {
   state_ = State::Connecting;
   stream_ = ids_.next();
+  on_trial_ = false;
   peer_ = std::move(name);
   deadline_ = now + options_.connect_timeout;
   effects_.emplace_back(OpenStream{stream_, std::move(to)});
 }
 
 void Session::connect_next(Instant now) {
+  if (!trials_.empty() && !on_trial_) {
+    connect(trials_.front().first, trials_.front().second, now);
+    trials_.erase(trials_.begin());
+    on_trial_ = true;
+    return;
+  }
   const auto& [name, address] = masters_[next_master_];
   next_master_ = (next_master_ + 1) % masters_.size();
   connect(name, address, now);
@@ -86,6 +93,14 @@ void Session::on_masters(const std::vector<rpc::MasterAddress>& masters) {
 void Session::on_masters_heard(const std::vector<rpc::MasterAddress>& masters) {
   heard_ = listed(masters);
   list_masters();
+}
+
+void Session::try_once(const rpc::MasterAddress& master) {
+  const std::pair one{master.name, master.rpc};
+  const auto has = [&](const Masters& all) {
+    return std::find(all.begin(), all.end(), one) != all.end();
+  };
+  if (trials_.size() < rpc::kMastersMax && !has(masters_) && !has(trials_)) trials_.push_back(one);
 }
 
 void Session::list_masters() {
@@ -171,6 +186,7 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
     successor_.clear();
     if (state_ == State::Registered) return;
     state_ = State::Registered;
+    trials_.clear();
     coordinator_ = peer_;
     refusal_.clear();
     retry_ = options_.retry_initial;
@@ -199,6 +215,7 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
 // that the others take. Nor may a master of another cluster end any agent of ours: it has the
 // address of one that we had, and addresses change hands again.
 void Session::on_refusal(const std::string& why, bool foreign, Instant now) {
+  if (on_trial_ && state_ == State::Asking) return give_up("refused", now);
   const std::string before = std::exchange(refusal_, peer_ + " refuses this agent: " + why);
   // Another master that finds the Hello good, as the own one does, has the refusals counted anew.
   const bool news = refused_by_.insert(peer_).second && refusal_ != before;

@@ -88,6 +88,9 @@ class Session {
   // These call themselves masters where agents gossip: asked beside the others, and believed only
   // as far as they prove who they are.
   void on_masters_heard(const std::vector<rpc::MasterAddress>& masters);
+  // It may be a master: asked once, in turn with the others, unless a coordinator is found first.
+  // Its refusal counts for nothing.
+  void try_once(const rpc::MasterAddress& master);
   // From now on heartbeats say this: what a master's state has come to, and how its disk is.
   void set_vitals(std::uint64_t applied, bool disk_failing) {
     applied_ = applied;
@@ -146,7 +149,9 @@ class Session {
   Masters told_;
   Masters configured_;
   Masters heard_;
-  Masters masters_;  // these three, each name once
+  Masters masters_;        // these three, each name once
+  Masters trials_;         // of try_once()
+  bool on_trial_ = false;  // the last stream was for one of them
   rpc::Hello hello_;
   StreamIds& ids_;
   Rng& rng_;

@@ -68,6 +68,17 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
   sweep();
 }
 
+void Supervisor::on_services(const Services& services, const discovery::Naming& naming,
+                             Instant now) {
+  context_.services = services;
+  context_.naming = naming;
+  for (auto& [id, instance] : instances_) {
+    if (instance.spec().uses.empty()) continue;
+    instance.on_services(now);
+    changed(instance, now);
+  }
+}
+
 void Supervisor::sweep() {
   if (!heard_) return;
   for (auto it = instances_.begin(); it != instances_.end();) {
@@ -87,7 +98,7 @@ Instant Supervisor::stop_all(Instant now) {
   for (auto& [id, instance] : instances_) {
     instance.stop(now);
     changed(instance, now);
-    slowest = std::max(slowest, instance.spec().stop_grace);
+    slowest = std::max(slowest, drain_of(instance.spec()) + instance.spec().stop_grace);
   }
   return now + slowest;
 }

@@ -34,6 +34,8 @@ class Supervisor {
 
   // Ignored when an older epoch says it: a coordinator that was replaced and does not know it yet.
   void on_assignments(const rpc::Assignments& assignments, Instant now);
+  // What copies are told of those that they use, and wait for.
+  void on_services(const Services& services, const discovery::Naming& naming, Instant now);
   // Ends everything: this node leaves. Returns when the last one is killed, if it must be.
   Instant stop_all(Instant now);
 

@@ -161,8 +161,9 @@ ApiResponse Handlers::read(OpenRequest& request) {
   if (const auto* from_agent = std::get_if<FromAgent>(&request.route.answer)) {
     return from_agent->answer(request);
   }
-  ApiResponse response =
-      request.route.source == Source::Cluster ? cluster_read(request) : own_read(request);
+  ApiResponse response = source_of(request.route, request.query) == Source::Cluster
+                             ? cluster_read(request)
+                             : own_read(request);
   if (same_tag(request.exchange.header("If-None-Match"), response.header("ETag"))) {
     response.status = 304;
   }

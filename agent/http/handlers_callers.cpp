@@ -70,7 +70,12 @@ bool Handlers::misdirected(const Exchange& exchange, const Route& route) {
   const std::string_view host = exchange.header("Host");
   if (host.empty() || numeric(host.substr(0, host.rfind(':'))) || numeric(host)) return false;
   const std::string_view name = host.substr(0, host.find(':'));
-  return name != "localhost" && name != ports_.view()->self.name;
+  const auto view = ports_.view();
+  for (const std::string& domain : {view->naming.domain, discovery::Naming{}.domain}) {
+    if (name == view->self.name + ".node." + domain) return false;
+    if (name == "masters." + domain && view->self.master) return false;
+  }
+  return name != "localhost" && name != view->self.name;
 }
 
 Result<Caller> Handlers::authenticate(const Exchange& exchange) {

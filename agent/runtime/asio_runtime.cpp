@@ -51,6 +51,9 @@ Runtime::Runtime(const Config& config, Prepared prepared,
                std::move(prepared.history), [this](const Event& event) { happened(event); }),
       strain_(io_, metrics_.host(), since_boot,
               [this](const health::Strain& strain) { happened(Strained{strain}); }),
+      services_(config_, io_, instruments_, views_,
+                {prepared.around.agent_id, prepared.around.launcher},
+                [this](const Event& event) { happened(event); }),
       workloads_(io_, std::move(prepared.around), [this](const Event& event) { happened(event); }),
       notifications_(io_, instruments_, [this](const Event& event) { happened(event); }),
       node_(prepared.options, std::move(prepared.recovered), protobuf_codec(), wall_now(),
@@ -61,8 +64,9 @@ Runtime::Runtime(const Config& config, Prepared prepared,
 }
 
 Status Runtime::open() {
-  const Status status = network_.open(config_.listen, identity_.sealer(), identity_.tls());
-  return status ? http_.open() : status;
+  Status status = network_.open(config_.listen, identity_.sealer(), identity_.tls());
+  if (status) status = http_.open();
+  return status ? services_.open() : status;
 }
 
 int Runtime::run() {
@@ -84,6 +88,7 @@ int Runtime::run() {
   notify_.stopping();
   http_.stop();  // its threads may still hand in requests: before what serves them
   metrics_.stop();
+  services_.stop(leaving_);
   storage_.join();  // what was to be saved is, before what saves it goes
   return exit_code_;
 }
@@ -128,6 +133,7 @@ void Runtime::publish() {
   views_.publish(view);
   metrics_.published(*view);
   http_.published(view);
+  services_.published(view);
   notify_.status(service_status(*view));
   if (has_settled(*view)) notify_.ready();
 }
@@ -140,7 +146,8 @@ void Runtime::publish_applied() {
 // What was agreed on or noticed is seen at once (a storm of it in one view, not in thousands);
 // what only counts up may be a second old.
 void Runtime::publish_later() {
-  const bool news = noticed_ || notify_.awaited() || node_.applied() != applied_published_;
+  const bool news = noticed_ || notify_.awaited() || node_.applied() != applied_published_ ||
+                    node_.services().index != services_.index();
   const Instant due = control_now() + (news ? kPublishNews : kPublishRest);
   if (due >= publish_at_) return;
   publish_at_ = due;

@@ -22,6 +22,7 @@
 #include "base/hosts.h"
 #include "base/sdbus_systemd.h"
 #include "collector/host.h"
+#include "discovery/posix_stored_services.h"
 #include "failover/consensus/sqlite_log_store.h"
 #include "health/membership/posix_keyring.h"
 #include "identity/openssl_authority.h"
@@ -254,6 +255,9 @@ Result<Prepared> prepare(const Config& config) {
   auto masters = load_masters(config.data_dir + "/masters");
   if (!masters) say(Level::Warning, masters.error().text);
   if (masters) prepared.recovered.masters = std::move(*masters);
+  auto services = discovery::load_services(config.data_dir);
+  if (!services) say(Level::Warning, services.error().text);
+  if (services) prepared.recovered.services = std::move(*services);
 
   if (config.history.interval > Duration::zero()) {
     prepared.history.emplace(config.data_dir + "/history.db", config.history);

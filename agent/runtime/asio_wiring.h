@@ -24,6 +24,7 @@
 #include "agent/runtime/asio_notifications.h"
 #include "agent/runtime/asio_notify.h"
 #include "agent/runtime/asio_runtime.h"
+#include "agent/runtime/asio_services.h"
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/asio_storage.h"
 #include "agent/runtime/asio_strain.h"
@@ -114,6 +115,7 @@ class Runtime {
   AsioNetwork network_;
   AsioMetrics metrics_;
   AsioStrain strain_;
+  AsioServices services_;
   AsioWorkloads workloads_;
   AsioNotifications notifications_;
   Node node_;

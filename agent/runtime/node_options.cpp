@@ -31,6 +31,8 @@ NodeInfo node_info(const Config& config, const Circumstances& here) {
   info.drivers = here.drivers;
   info.volumes = config.node.volumes;
   if (config.history.interval > Duration{0}) info.history_keep = config.history.keep;
+  info.router_metrics = config.services.router.metrics;
+  if (is_everywhere(info.router_metrics.host)) info.router_metrics.host = config.advertised_host();
   return info;
 }
 
@@ -94,7 +96,12 @@ NodeOptions node_options(const Config& config, const Circumstances& here) {
   options.master.quorum_patience = 5 * config.consensus.election_timeout;
   options.log_dir = config.data_dir + "/logs";
   options.seed = here.seed;
+  options.naming = naming_of(config);
   return options;
+}
+
+discovery::Naming naming_of(const Config& config) {
+  return {config.services.dns.domain, config.services.range, config.services.dns.listen};
 }
 
 SettingsChanged settings_of(const Config& config) {

@@ -28,4 +28,6 @@ struct Circumstances {
 // "lan", or "lan, other than it in probe_interval and gossip_fanout", for people.
 [[nodiscard]] std::string membership_text(const MembershipConfig& membership);
 
+[[nodiscard]] discovery::Naming naming_of(const Config& config);
+
 }  // namespace muster::agent

@@ -90,6 +90,22 @@ void measure_failover(collector::Instruments& to, const ClusterState& state) {
   to.set("muster_brake_engaged", {}, state.brake ? 1 : 0);
 }
 
+// Ready ones are counted also where there are none.
+void measure_services(collector::Instruments& to, const View& view) {
+  Series endpoints;
+  for (const auto& [name, service] : view.services.services) {
+    std::map<std::string_view, double> states{{to_text(EndpointState::Ready), 0}};
+    for (const auto& [id, one] : service.endpoints) ++states[to_text(view.services.state_of(one))];
+    for (const auto& [state, count] : states) {
+      endpoints.push_back({{{"service", name}, {"state", std::string(state)}}, count});
+    }
+  }
+  to.replace("muster_service_endpoints", endpoints);
+  if (!view.services.known()) return;
+  const auto age = view.now - view.services_stale_since.value_or(view.now);
+  to.set("muster_service_list_age_seconds", {}, std::max(0.0, seconds(age)));
+}
+
 // What `muster masters` shows; the lag and the contact of others only the coordinator knows.
 void measure_masters(collector::Instruments& to, const View& view) {
   const MasterView& master = *view.master;
@@ -216,6 +232,7 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   to_.set("muster_is_coordinator", {}, coordinating ? 1 : 0);
   const bool disk_failing = view.state_failing || (view.master && view.master->disk_failing);
   to_.set("muster_disk_failing", {}, disk_failing ? 1 : 0);
+  measure_services(to_, view);
   if (!view.master) return forget_mastery();
   mastered_ = true;
   to_.set("muster_raft_term", {}, static_cast<double>(view.master->term));

@@ -56,7 +56,8 @@ MESSAGE(PlaceInstance,
         field(3, "node", &T::node, Name{}),
         field(4, "replaces", &T::replaces),
         field(5, "reason", &T::reason, Text{kTextBytesMax}),
-        list(6, "grounds", &T::grounds, kTextsMax, Text{kTextBytesMax}));
+        list(6, "grounds", &T::grounds, kTextsMax, Text{kTextBytesMax}),
+        field(7, "port", &T::port));
 MESSAGE(StopInstance,
         "stop_instance",
         field(1, "instance", &T::instance),

@@ -57,7 +57,8 @@ MESSAGE(rpc::Register,
         "register",
         field(1, "info", &T::info, Required{}),
         list(2, "instances", &T::instances, kInstancesMax),
-        field(3, "master_id", &T::master_id, Fixed{}));
+        field(3, "master_id", &T::master_id, Fixed{}),
+        field(4, "services", &T::services, Fixed{}));
 
 MESSAGE(rpc::LeaseAsk, "lease_ask", field(1, "instance", &T::instance), field(2, "held", &T::held));
 
@@ -222,6 +223,48 @@ MESSAGE(rpc::NodeAlerts,
         list(2, "firing", &T::firing, kAlertsOfNodeMax),
         list(3, "ended", &T::ended, kAlertsOfNodeMax, Text{kLabelBytesMax}));
 
+// --- services ---
+
+ENUMERATORS(EndpointState, Ready, Starting, NotReady, Backoff, Stopping, Standby, NodeFailed);
+
+MESSAGE(Endpoint,
+        "endpoint",
+        field(1, "key", kKey),
+        field(2, "workload", &T::workload, Name{}),
+        field(3, "node", &T::node, NameOrNone{}),
+        field(4, "address", &T::address, Required{}),
+        field(5, "weight", &T::weight, kWeight),
+        field(6, "state", &T::state, Later{}),
+        field(7, "restarting", &T::restarting));
+
+MESSAGE(ServiceTerms,
+        "service_terms",
+        field(1, "port", &T::port),
+        field(2, "address_number", &T::address_number),
+        field(3, "address_port", &T::address_port),
+        field(4, "balance", &T::balance, Later{}),
+        field(5, "protocol", &T::protocol, Later{}),
+        field(6, "slow_start_ns", &T::slow_start),
+        list(7, "routes", &T::routes, kTextsMax));
+
+MESSAGE(Service,
+        "service",
+        field(1, "key", kKey, Name{}),
+        field(2, "terms", &T::terms, Optional{}),
+        entries(3, "endpoints", &T::endpoints, 2 * kInstancesMax));
+
+MESSAGE(GoneEndpoint,
+        "gone_endpoint",
+        field(1, "service", &T::service, Name{}),
+        field(2, "id", &T::id));
+
+MESSAGE(ServiceNews,
+        "service_news",
+        field(1, "whole", &T::whole),
+        entries(2, "changed", &T::changed, 2 * kWorkloadsMax),
+        list(3, "gone", &T::gone, 2 * kInstancesMax),
+        list(4, "ended", &T::ended, 2 * kWorkloadsMax, Name{}));
+
 inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(nullptr),
                                                  as<rpc::Heartbeat>(1),
                                                  as<rpc::HeartbeatAck>(2),
@@ -244,7 +287,8 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<rpc::CertifyUser>(19),
                                                  as<Parting>(20),
                                                  as<rpc::AlertRules>(21),
-                                                 as<rpc::NodeAlerts>(22));
+                                                 as<rpc::NodeAlerts>(22),
+                                                 as<ServiceNews>(23));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

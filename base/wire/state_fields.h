@@ -61,7 +61,8 @@ MESSAGE(NodeInfo,
         list(15, "limits", &T::limits, kTextsMax, Text{kLabelBytesMax}),
         list(16, "fencers", &T::fencers, kTextsMax, Text{kLabelBytesMax}),
         pairs(17, "volumes", &T::volumes),
-        field(18, "history_keep_ns", &T::history_keep));
+        field(18, "history_keep_ns", &T::history_keep),
+        field(19, "router_metrics", &T::router_metrics, Optional{}));
 
 MESSAGE(Setback,
         "setback",
@@ -95,7 +96,8 @@ MESSAGE(WorkloadRecord,
         field(4, "applied_at_ms", &T::applied_at),
         list(5, "former", &T::former, 16 * kFormerSpecsMax),
         field(6, "unmanaged", &T::unmanaged),
-        list(7, "setbacks", &T::setbacks, 16 * kSetbacksMax));
+        list(7, "setbacks", &T::setbacks, 16 * kSetbacksMax),
+        field(8, "address_number", &T::address_number));
 
 MESSAGE(InstanceStatus,
         "instance_status",

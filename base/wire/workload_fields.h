@@ -8,11 +8,14 @@
 namespace muster::protobuf {
 
 inline constexpr Range kThreshold{1, 1'000'000};
+inline constexpr Range kWeight{1, kWeightMax};
 
 ENUMERATORS(ProbeKind, Http, Tcp, Exec, Grpc);
 ENUMERATORS(RestartWhen, Always, OnFailure, Never);
 ENUMERATORS(OnReturn, KeepReplacement, KeepOriginal, BestScore, LongestRunning);
 ENUMERATORS(Strategy, Spread, Binpack);
+ENUMERATORS(Balance, RoundRobin, LeastConnections, IpHash);
+ENUMERATORS(HttpVersion, Http1, Http2);
 
 MESSAGE(Address, "address", field(1, "host", &T::host, Host{}), field(2, "port", &T::port));
 
@@ -74,6 +77,23 @@ MESSAGE(GroupSpec,
         field(6, "prefer", &T::prefer, NameOrNone{}),
         field(7, "failback", &T::failback));
 
+MESSAGE(HttpRoute,
+        "http_route",
+        field(1, "host", &T::host, Text{kHostBytesMax}),
+        field(2, "path", &T::path, Text{kLabelBytesMax}));
+
+MESSAGE(ServiceSpec,
+        "service_spec",
+        field(1, "name", &T::name, NameOrNone{}),
+        field(2, "weight", &T::weight, kWeight),
+        field(3, "balance", &T::balance, Later{}),
+        field(4, "address", &T::address),
+        field(5, "port", &T::port),
+        list(6, "routes", &T::routes, kTextsMax),
+        field(7, "protocol", &T::protocol, Later{}),
+        field(8, "slow_start_ns", &T::slow_start),
+        field(9, "drain_ns", &T::drain));
+
 MESSAGE(WorkloadSpec,
         "workload_spec",
         field(1, "name", &T::name, Name{}),
@@ -113,6 +133,10 @@ MESSAGE(WorkloadSpec,
         list(35, "affinity", &T::affinity, kTextsMax),
         list(36, "anti_affinity", &T::anti_affinity, kTextsMax, Name{}),
         list(37, "host_volumes", &T::host_volumes, kTextsMax, Name{}),
-        list(38, "after", &T::after, kTextsMax, Name{}));
+        list(38, "after", &T::after, kTextsMax, Name{}),
+        field(39, "service", &T::service),
+        field(40, "auto_port", &T::auto_port),
+        list(41, "external", &T::external, kTextsMax),
+        list(42, "uses", &T::uses, kTextsMax, Name{}));
 
 }  // namespace muster::protobuf

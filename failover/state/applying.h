@@ -121,6 +121,10 @@ class Applying {
   void add_setback(std::vector<Setback>& setbacks, std::string what) const;
   // Forgets the former specs that no copy runs any more.
   void prune_former(const std::string& workload);
+  // commands_services.cpp
+  // Its service does not go with those of the other workloads: Conflict.
+  [[nodiscard]] Status check_service(const WorkloadSpec& spec) const;
+  [[nodiscard]] std::uint32_t address_number_for(const WorkloadSpec& spec) const;
   // commands_alerts.cpp
   // Each adds to `changed` what has begun or ended by it. False: there is no room for it.
   bool raise(const AlertRecord& alert, AlertSource source, std::vector<AlertRecord>& changed);

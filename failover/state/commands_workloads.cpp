@@ -21,6 +21,8 @@ bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
   counted.strategy = other.strategy;
   counted.affinity = other.affinity;
   counted.after = other.after;
+  counted.service = other.service;
+  counted.external = other.external;
   if (counted.group && other.group) {
     counted.group->standbys = other.group->standbys;
     counted.group->prefer = other.group->prefer;
@@ -54,6 +56,8 @@ std::string subject(const Placement& placement) {
 
 Applying::Said Applying::operator()(const PutWorkload& c) {
   if (Status ok = check_beside_others(c.spec); !ok) return tl::unexpected(ok.error());
+  if (Status ok = check_service(c.spec); !ok) return tl::unexpected(ok.error());
+  const std::uint32_t address_number = address_number_for(c.spec);
   WorkloadRecord& record = state_.workloads[c.spec.name];
   const bool fresh = record.spec.name.empty();
   const std::set<InstanceId> failed = given_up_everywhere(record);
@@ -69,6 +73,7 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
   record.revision = fresh ? 1 : record.revision + 1;
   adopt(c.spec.name, same, record.revision, failed);
   record.spec = c.spec;
+  record.address_number = address_number;
   record.applied_at = at_;
   if (version_ >= kFormerSince) prune_former(c.spec.name);
   std::string text = "workload " + c.spec.name + (fresh ? " created" : " changed") + ", revision " +
@@ -148,7 +153,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   placement.node = c.node;
   placement.token = state_.next_token++;
   placement.replaces = c.replaces;
-  placement.port = workload->second.spec.port;
+  placement.port = workload->second.spec.auto_port ? c.port : workload->second.spec.port;
   placement.resources = workload->second.spec.resources;
   placement.placed_at = at_;
   placement.reason = c.reason;

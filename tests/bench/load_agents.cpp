@@ -53,7 +53,8 @@ class Agent {
 
 class Agents {
  public:
-  explicit Agents(const AgentOptions& options) : input_(io, ::dup(STDIN_FILENO)) {
+  explicit Agents(const AgentOptions& options)
+      : marker(options.marker), input_(io, ::dup(STDIN_FILENO)) {
     std::vector<NodeName> names;
     for (std::size_t i = 0; i < options.count; ++i) {
       names.push_back("bench-" + std::to_string(i));
@@ -85,11 +86,21 @@ class Agents {
     std::printf("%s\n", line.dump().c_str());
     std::fflush(stdout);
   }
+  // One more knows of the marker's last change.
+  void told() {
+    told_.push_back(seconds(Clock::now().time_since_epoch()));
+    if (told_.size() < agents_.size()) return;
+    const nlohmann::json line = {{"told", told_[(told_.size() * 99 + 99) / 100 - 1]}};
+    std::printf("%s\n", line.dump().c_str());
+    std::fflush(stdout);
+    told_.clear();
+  }
   void refused(const std::string& name, const std::string& why) {
     std::fprintf(stderr, "muster-load: %s is refused: %s\n", name.c_str(), why.c_str());
     io.stop();
   }
 
+  const std::string marker;
   asio::io_context io;
   agent::StreamIds ids;
   Rng rng{static_cast<std::uint64_t>(::getpid())};
@@ -101,6 +112,7 @@ class Agents {
   asio::posix::stream_descriptor input_;
   std::array<char, 1> ignored_{};
   int registered_ = 0;
+  std::vector<double> told_;
 };
 
 Agent::Agent(Agents& all, const AgentOptions& options, std::string name)
@@ -146,6 +158,7 @@ void Agent::carry_out(agent::SessionEffect effect) {
     hello.info.boot = "bench";
     hello.info.version = MUSTER_VERSION;
     hello.info.gossip = {gossip_, 7946};
+    if (!all_.marker.empty()) hello.info.state_version = kStateVersion;
     session_.send(std::move(hello));
   } else if (std::holds_alternative<agent::SessionDown>(effect)) {
     be_registered(false);
@@ -179,6 +192,8 @@ void Agent::open(const agent::OpenStream& order) {
 void Agent::on_frame(StreamId stream, const rpc::Frame& frame) {
   const bool assigned = std::holds_alternative<rpc::Assignments>(frame);
   if (assigned && session_.owns(stream)) be_registered(true);
+  const auto* news = std::get_if<ServiceNews>(&frame);
+  if (news != nullptr && news->changed.contains(all_.marker)) all_.told();
   session_.on_frame(stream, frame, now());
   settle();
 }

@@ -55,6 +55,8 @@ struct AgentOptions {
   std::size_t count = 1000;
   std::string gossip = "127.0.0.1";  // address on which all of them answer pings
   std::vector<std::string> seeds;    // ADDRESS:PORT of agents that are told about them
+  // A service. They are told of services, and a line {"told"} says when 99 % knew of its change.
+  std::string marker;
 };
 
 // So many agents find the coordinator and stay registered with it, as real ones do, until standard

@@ -41,8 +41,12 @@ class Api(Described, ClusterCase):
                              "/v1/self", "/v1/members", "/v1/nodes", "/v1/workloads", "/v1/events",
                              "/v1/sd/prometheus", "/v1/kv", "/v1/leases", "/v1/tokens",
                              "/v1/silences", "/v1/alerts", "/v1/logs", "/v1/masters", "/v1/keyring", "/v1/rotations",
-                             "/v1/users/certificates", "/v1/history/series", "/v1/brake"):
+                             "/v1/users/certificates", "/v1/history/series", "/v1/brake", "/v1/services"):
                     self.check("GET", path, node=node)
+                self.cluster.wait_for(lambda node=node: self.cluster.get("/v1/services/web", node)["ready"], "a list")
+                self.check("GET", "/v1/services/{name}", node=node, name="web")
+                self.check("GET", "/v1/services/{name}", node=node, name="none", status=404)
+                self.check("GET", "/v1/sd/prometheus", node=node, query="?service=web")
                 self.check("GET", "/v1/history", node=node, query="?series=load1,cpu_busy&since=5m")
                 self.check("GET", "/v1/plan", node=node, query=f"?node_fails={runner}")
                 self.check("GET", "/v1/plan", node=node, query=f"?drain={runner}&deadline=5m")

@@ -89,8 +89,9 @@ struct Host {
   Duration boot_time{};  // what its monotonic clock shows at the beginning
   Duration wall_error{};
 
-  std::string cluster_id;                   // as its disk holds it
-  std::vector<rpc::MasterAddress> masters;  // likewise
+  std::string cluster_id;                             // as its disk holds it
+  std::vector<rpc::MasterAddress> masters;            // likewise
+  std::optional<discovery::StoredServices> services;  // likewise
   // Of its history, when its agent died: for how long it had known no leader.
   std::optional<collector::HistoryPoint> leaderless;
   LogDisk log;

@@ -16,8 +16,7 @@ constexpr std::size_t kTail = 60;
 // Somebody applies and stops workloads, through any agent that runs.
 class Client {
  public:
-  Client(World& world, std::uint64_t seed, bool leases)
-      : world_(world), rng_(seed), leases_(leases) {}
+  Client(World& world, std::uint64_t seed, Mode mode) : world_(world), rng_(seed), mode_(mode) {}
   void begin() {
     on_ = true;
     next();
@@ -38,7 +37,7 @@ class Client {
     const auto& names = world_.names();
     const NodeName& node = names[static_cast<std::size_t>(rng_.below(names.size()))];
     if (!world_.alive(node)) return;
-    if (leases_) return ask_for_leased(node);
+    if (mode_ == Mode::Leases) return ask_for_leased(node);
     WorkloadSpec spec;
     spec.name = "w" + std::to_string(rng_.below(std::uint64_t{3}));
     if (rng_.chance(15)) {
@@ -52,7 +51,18 @@ class Client {
       spec.restart.attempts = 1;
       spec.restart.moves = 100;
     }
+    if (mode_ == Mode::Services) serve(spec);
     world_.write(node, PutWorkload{spec});
+  }
+
+  void serve(WorkloadSpec& spec) {
+    spec.auto_port = true;
+    ServiceSpec& service = spec.service.emplace();
+    service.name = rng_.chance(50) ? "shared" : "";
+    service.weight = 1 + static_cast<std::uint32_t>(rng_.below(std::uint64_t{3}));
+    service.address = rng_.chance(50);
+    service.drain = std::chrono::seconds(1);
+    if (rng_.chance(30)) spec.external = {{"10.9.0." + std::to_string(service.weight), 80}};
   }
 
   void ask_for_leased(const NodeName& node) {
@@ -82,7 +92,7 @@ class Client {
 
   World& world_;
   Rng rng_;
-  bool leases_;
+  Mode mode_;
   bool on_ = false;
 };
 
@@ -112,7 +122,7 @@ class SeedRun {
 
   SeedReport run() {
     Faults faults(*world_, kinds_, rng_.next());
-    Client client(*world_, rng_.next(), options_.mode == Mode::Leases);
+    Client client(*world_, rng_.next(), options_.mode);
     const Instant begun = world_->now();
     const Instant calm = begun + options_.time * 2 / 3;
     std::optional<Alarms> alarms;

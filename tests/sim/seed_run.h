@@ -19,6 +19,7 @@ enum class Mode {
   Agents,     // whole agents
   Leases,     // the same with exclusive workloads, groups, addresses and drains
   Alerts,     // the same as Agents with alerts that come and go: alarms.h
+  Services,   // the same as Agents with workloads that have ports, share services and drain
   Consensus,  // masters, of which nothing runs but their consensus: quorum_run.h
 };
 

@@ -121,6 +121,7 @@ void World::deliver(HostId to, const agent::Event& event) {
   trace_hash_ = mix(mix(trace_hash_, digest_of(event) + to),
                     static_cast<std::uint64_t>(now().time_since_epoch().count()));
   if (trace_.on()) trace_.add(now(), names_[to], describe(event));
+  services_.arrived(to, event, now());
   host.node->handle(event, local(host, now()));
   carry_out(to);
   if (host.node && host.cost > Duration::zero()) {

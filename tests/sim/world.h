@@ -25,6 +25,7 @@
 #include "host.h"
 #include "membership_checker.h"
 #include "network.h"
+#include "service_checker.h"
 #include "timeline.h"
 #include "trace.h"
 #include "violations.h"
@@ -295,6 +296,7 @@ class World {
   Violations violations_;
   ConsensusChecker consensus_;
   MembershipChecker membership_;
+  ServiceChecker services_{names_, violations_};
   Trace trace_;
 };
 

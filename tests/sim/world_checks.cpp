@@ -17,6 +17,7 @@ constexpr std::size_t kSquareAnEvent = 256;
 void World::observe(HostId id) {
   Host& host = hosts_[id];
   if (const agent::Master* master = host.node->master()) consensus_.happened(id, *master, now());
+  services_.observe(id, *host.node, now());
   if (++host.unobserved * kSquareAnEvent < hosts_.size() * hosts_.size()) return;
   host.unobserved = 0;
   compare_views(id);
@@ -34,6 +35,9 @@ void World::compare_views(HostId id) {
     const Belief now_believed = belief_of(member);
     if (before == now_believed) return true;
     membership_.changed(id, known->second, before, now_believed, now());
+    if (hosts_.size() * hosts_.size() <= kSquareAnEvent) {  // it is seen as it happens
+      services_.believes(id, *host.node, known->second, now_believed, now());
+    }
     before = now_believed;
     return true;
   });
@@ -98,6 +102,9 @@ std::string World::masters_disagreement() const {
     if (record == state.nodes.end() || record->second.state != NodeState::Alive) {
       return names_[id] + " is not alive to coordinator " + leader;
     }
+    const bool lists = hosts_[id].options.info.state_version >= kServicesSince;
+    const std::string wrong = lists ? list_disagreement(*hosts_[id].node, state) : "";
+    if (!wrong.empty()) return names_[id] + " " + wrong;
   }
   for (const auto& [name, workload] : state.workloads) {
     if (state.unplaceable.contains(name)) continue;

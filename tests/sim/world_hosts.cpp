@@ -67,6 +67,7 @@ agent::Recovered World::recover(const Host& host) const {
   recovered.consensus = host.log.durable();
   recovered.cluster_id = host.cluster_id;
   recovered.masters = host.masters;
+  recovered.services = host.services;
   recovered.leaderless = agent::leaderless_before(host.leaderless, wall(host));
   for (const auto& [instance, stored] : host.instances.durable) {
     workloads::StoredInstance found = stored;
@@ -122,6 +123,7 @@ void World::end_agent(HostId id) {
       collector::SeriesReader().read(agent::history_families(*last, wall(host)), now());
   const auto leaderless = measured.find(agent::kLeaderlessSeries);
   host.leaderless.reset();
+  if (last->services.known()) host.services = {last->services.services, wall(host)};
   if (leaderless != measured.end()) host.leaderless = {wall(host), leaderless->second};
   host.node.reset();
   ++host.life;
@@ -135,6 +137,7 @@ void World::end_agent(HostId id) {
   crash_disk(id);
   reset_streams(id);
   membership_.forget(id);
+  services_.started(id);
   std::fill(host.beliefs.begin(), host.beliefs.end(), std::nullopt);
   assess(id);
 }

@@ -75,6 +75,12 @@ void World::end_process(HostId id, std::int64_t pid, Duration after, const std::
 }
 
 void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
+  // Who leaves without being heard cannot wait for lists, nor who has lost a lease.
+  const bool drains = effect.spec.service && effect.pid != 0 && !host.leaving &&
+                      lease_of(effect.spec) == Duration{0};
+  if (const NodeName leader = drains ? coordinator() : ""; !leader.empty()) {
+    services_.terminated(id, effect, id_of(leader), hosts_[id_of(leader)].well_since, now());
+  }
   if (const auto found = host.processes.find(effect.pid);
       found != host.processes.end() && found->second.leased) {
     const bool kill = effect.signal == agent::Signal::Kill;

@@ -11,6 +11,7 @@
 #include "base/command.h"
 #include "tests/driver/failover/state/golden_alerts.h"
 #include "tests/driver/failover/state/golden_failover.h"
+#include "tests/driver/failover/state/golden_services.h"
 
 namespace muster::golden {
 
@@ -33,6 +34,7 @@ class Examples {
     later_probes();
     for (CommandBody& body : failover_examples()) add(std::move(body), {}, ann_, 0, 6);
     for (CommandBody& body : alert_examples(at_)) add(std::move(body), {}, ann_, 0, 7);
+    for (CommandBody& body : service_examples()) add(std::move(body), {}, ann_, 0, 8);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 

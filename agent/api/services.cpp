@@ -1,0 +1,134 @@
+#include "agent/api/services.h"
+
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "agent/api/json.h"
+#include "base/problem.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+std::string why_listed(const View& view, const Endpoint& endpoint) {
+  switch (view.services.state_of(endpoint)) {
+    case EndpointState::Ready: break;
+    case EndpointState::Starting: return "it is starting";
+    case EndpointState::NotReady: return "it runs, and is not ready";
+    case EndpointState::Backoff: return "it has ended, and waits to be started again";
+    case EndpointState::Stopping: return "it is being stopped; open connections go on";
+    case EndpointState::Standby: return "it is not the active member of its group";
+    case EndpointState::NodeFailed:
+      return endpoint.node + " has failed, says " +
+             (endpoint.state == EndpointState::NodeFailed ? "the coordinator"
+                                                          : "this agent's gossip");
+  }
+  if (endpoint.node.empty()) return "it is external: nobody probes it";
+  if (!parse_ip(endpoint.address.host)) {
+    return "it is ready; DNS, routers and virtual addresses need a numeric node.address there";
+  }
+  const auto member = view.members->find(endpoint.node);
+  if (member == view.members->end() || member->second.state != gossip::MemberState::Failed) {
+    return "it is ready";
+  }
+  if (endpoint.restarting) return "it was ready, and the agent of " + endpoint.node + " restarts";
+  return "it was ready; gossip misses " + endpoint.node + ", but this agent may be cut off itself";
+}
+
+json service_json(const View& view, const std::string& name, const Service& service) {
+  json endpoints = json::array();
+  std::size_t ready = 0;
+  for (const auto& [id, one] : service.endpoints) {
+    const EndpointState state = view.services.state_of(one);
+    ready += state == EndpointState::Ready ? 1U : 0U;
+    endpoints.push_back({{"instance", id >= kNoCopy ? json() : json(id)},
+                         {"workload", one.workload},
+                         {"node", one.node.empty() ? json() : json(one.node)},
+                         {"address", one.address.host},
+                         {"port", one.address.port},
+                         {"weight", one.weight},
+                         {"ready", state == EndpointState::Ready},
+                         {"state", to_text(state)},
+                         {"why", why_listed(view, one)}});
+  }
+  const ServiceTerms& terms = service.terms;
+  json routes = json::array();
+  for (const HttpRoute& one : terms.routes) {
+    routes.push_back({{"host", one.host.empty() ? "*" : one.host}, {"path", one.path}});
+  }
+  const auto address = discovery::virtual_address(terms, view.naming);
+  const char* lacks =
+      view.naming.range ? "services.range is too small" : "services.range is not set here";
+  return {{"name", name},
+          {"host", discovery::host_of(name, view.naming)},
+          {"port", terms.port == 0 ? json() : json(terms.port)},
+          {"address", address ? json(address->text()) : json()},
+          {"address_port", address ? json(terms.address_port) : json()},
+          {"why_no_address", !address && terms.address_number != 0 ? json(lacks) : json()},
+          {"balance", to_text(terms.balance)},
+          {"protocol", to_text(terms.protocol)},
+          {"routes", std::move(routes)},
+          {"ready", ready},
+          {"endpoints", std::move(endpoints)}};
+}
+
+ApiResponse of_list(json body, const View& view) {
+  body["stale"] = view.services_stale_since.has_value();
+  body["index"] = view.services.index;
+  return ok_json(body).with(kIndexHeader, std::to_string(view.services.index));
+}
+
+}  // namespace
+
+ApiResponse no_service_list() {
+  return problem(503, "no list of services yet", "no coordinator has told this agent one so far",
+                 "try again in a second; `muster status` says whether it is registered");
+}
+
+ApiResponse service_list(const ViewRead& read) {
+  const View& view = read.view;
+  if (!view.services.known()) return no_service_list();
+  json list = json::array();
+  for (const auto& [name, service] : view.services.services) {
+    list.push_back(service_json(view, name, service));
+  }
+  return of_list({{"services", std::move(list)}}, view);
+}
+
+ApiResponse one_service(const ViewRead& read) {
+  const View& view = read.view;
+  if (!view.services.known()) return no_service_list();
+  const Service* service = view.services.find(read.name);
+  if (service != nullptr) return of_list(service_json(view, read.name, *service), view);
+  return problem(404, "not found", "no service is named " + in_quotes(read.name),
+                 "`muster services` lists those there are: workloads with a port")
+      .with(kIndexHeader, std::to_string(view.services.index));
+}
+
+// Of a service that is not there the list is empty: after an error Prometheus keeps its targets.
+ApiResponse service_targets(const ViewRead& read) {
+  const View& view = read.view;
+  if (!view.services.known()) return no_service_list();
+  const std::string name = read.query.text("service");
+  json groups = json::array();
+  const Service* service = view.services.find(name);
+  if (service == nullptr) return ok_json(groups);
+  for (const auto& [id, one] : service->endpoints) {
+    const EndpointState state = view.services.state_of(one);
+    const bool runs = state == EndpointState::Ready || state == EndpointState::NotReady ||
+                      state == EndpointState::Standby;
+    if (!runs) continue;
+    groups.push_back({{"targets", {one.address.text()}},
+                      {"labels",
+                       {{"__meta_muster_cluster", view.cluster},
+                        {"__meta_muster_service", name},
+                        {"__meta_muster_workload", one.workload},
+                        {"__meta_muster_node", one.node},
+                        {"__meta_muster_state", to_text(state)}}}});
+  }
+  return ok_json(groups);
+}
+
+}  // namespace muster::agent

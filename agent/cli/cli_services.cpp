@@ -1,0 +1,170 @@
+// muster services, why service, dns forward, discover: where things are found.
+#include <algorithm>
+#include <cstdio>
+#include <map>
+#include <memory>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_init.h"
+#include "agent/cli/text_table.h"
+#include "base/json_text.h"
+#include "base/problem.h"
+#include "discovery/names/forwarding.h"
+#include "discovery/names/sdbus_avahi.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+std::string place_text(const json& object, const char* port) {
+  const std::string host = text(object, "address");
+  return host.empty() ? "-"
+                      : Address{host, static_cast<std::uint16_t>(number(object, port))}.text();
+}
+
+std::string routes_text(const json& service) {
+  std::string all;
+  for (const json& one : objects(service, "routes")) {
+    all += (all.empty() ? "" : ", ") + text(one, "host") + text(one, "path");
+  }
+  return all.empty() ? "-" : all;
+}
+
+std::string services_text(const json& body, const std::vector<json>& services) {
+  TextTable table({"NAME", "READY", "PORT", "ADDRESS", "BALANCE", "ROUTES"});
+  std::string remarks;
+  for (const json& one : services) {
+    table.add({text(one, "name"),
+               digits(one, "ready") + "/" + std::to_string(field(one, "endpoints").size()),
+               number(one, "port") == 0 ? "auto" : digits(one, "port"),
+               place_text(one, "address_port"), text(one, "balance"), routes_text(one)});
+    const std::string why = text(one, "why_no_address");
+    if (!why.empty()) remarks += text(one, "name") + " has no virtual address: " + why + "\n";
+  }
+  table.drop_unused({"ADDRESS", "ROUTES"});
+  const char* stale =
+      yes(body, "stale") ? "STALE: this agent has no coordinator; this is what it last knew\n" : "";
+  return stale + table.text() + remarks;
+}
+
+std::string service_text(const json& body) {
+  TextTable table({"INSTANCE", "WORKLOAD", "NODE", "ENDPOINT", "WEIGHT", "STATE"});
+  for (const json& one : objects(body, "endpoints")) {
+    table.add({digits(one, "instance"), text(one, "workload"), word(one, "node"),
+               place_text(one, "port"), digits(one, "weight"), text(one, "state")});
+  }
+  return services_text(body, {body}) + "\n" + table.text();
+}
+
+// What a copy's agent last said only the masters know; without them the list says enough.
+std::string why_service_text(const Target& target, const json& body) {
+  std::map<std::string, json> workloads;
+  std::string out = services_text(body, {body}) + "\n";
+  for (const json& one : objects(body, "endpoints")) {
+    const bool copy = field(one, "instance").is_number();
+    out += (yes(one, "ready") ? "in   " : "out  ") + place_text(one, "port") +
+           (copy ? ", instance " + digits(one, "instance") + " of " : ", of ") +
+           text(one, "workload") + (copy ? " on " + text(one, "node") : "") + ": " +
+           text(one, "why") + "\n";
+    if (!copy || yes(one, "ready") || yes(body, "stale") || text(one, "state") == "node-failed")
+      continue;
+    const auto [workload, fresh] = workloads.try_emplace(text(one, "workload"));
+    if (fresh) {
+      const auto answer =
+          AgentClient(target).download("/v1/workloads/" + percent_encoded(workload->first),
+                                       std::size_t{16} << 20, std::chrono::seconds(1));
+      if (answer) workload->second = read_json(*answer);
+    }
+    for (const json& known : objects(workload->second, "instances")) {
+      const std::string said = text(known, text(known, "probe").empty() ? "why" : "probe");
+      if (number(known, "instance") == number(one, "instance") && !said.empty())
+        out += "     " + said + "\n";
+    }
+  }
+  return field(body, "endpoints").empty() ? out + "it has no copy: see \"muster workloads\"\n"
+                                          : out;
+}
+
+Exit show_service(const Target& target, const std::string& name,
+                  const std::function<std::string(const json&)>& text_of) {
+  if (valid_name(name)) return show(target, "/v1/services/" + name, text_of);
+  return complain({Code::NotFound, "no service is named " + in_quotes(name)}, Exit::NotFound);
+}
+
+Exit print_forwarding(const Target& target, const std::string& resolver) {
+  const auto answer = AgentClient(target).get("/v1/status");
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
+  const json dns = field(read_json(*answer), "dns");
+  const auto listen = parse_address(text(dns, "listen"));
+  if (!listen || !valid_name(text(dns, "domain"))) {
+    return complain(
+        {Code::NotFound, "this agent answers no DNS: set dns.listen, such as 127.0.0.1:8600"},
+        Exit::NotFound);
+  }
+  const std::string lines = discovery::forwarding_for(resolver, text(dns, "domain"), *listen);
+  if (target.json()) return say_json(write_ascii_json({{"configuration", lines}}) + "\n");
+  std::fputs(lines.c_str(), stdout);
+  return Exit::Done;
+}
+
+Exit discover(const Target& target) {
+  auto found = discovery::browse_announcements(kDiscoverFor);
+  if (!found) return complain(found.error(), exit_of(found.error().code));
+  std::sort(found->begin(), found->end());
+  TextTable table({"CLUSTER", "ID", "MASTER", "ADDRESS"});
+  json list = json::array();
+  for (const auto& [cluster, id, node, address, rpc] : *found) {
+    table.add({cluster, id.empty() ? "-" : id, node, address.text()});
+    list.push_back({{"cluster", cluster},
+                    {"id", id},
+                    {"node", node},
+                    {"address", address.text()},
+                    {"rpc", rpc.text()}});
+  }
+  if (target.json()) return say_json(write_ascii_json({{"masters", list}}) + "\n");
+  std::fputs(found->empty() ? "no master is announced on this link: they need discovery.mdns\n"
+                            : table.text().c_str(),
+             stdout);
+  return Exit::Done;
+}
+
+}  // namespace
+
+void add_services(CLI::App& app, Chosen& chosen) {
+  const auto name = std::make_shared<std::string>();
+  CLI::App* services =
+      add_word(app, chosen, "services", "what clients can reach, and where it is ready",
+               [name](const Target& target) {
+                 if (!name->empty()) return show_service(target, *name, service_text);
+                 return show(target, "/v1/services", [](const json& body) {
+                   return services_text(body, objects(body, "services"));
+                 });
+               });
+  services->add_option("name", *name, "one service, with its endpoints")->type_name("SERVICE");
+  add_watch(*services, chosen);
+  add_word(*app.get_subcommand("why"), chosen, "service", "each copy of a service, in or out",
+           [name](const Target& target) {
+             return show_service(target, *name,
+                                 [&](const json& body) { return why_service_text(target, body); });
+           })
+      ->add_option("name", *name, "the service")
+      ->type_name("SERVICE")
+      ->required();
+  add_word(*add_group(app, "dns", "the names of services and nodes"), chosen, "forward",
+           "print what a resolver needs to ask this agent for them",
+           [name](const Target& target) { return print_forwarding(target, *name); })
+      ->add_option("resolver", *name, "which one")
+      ->required()
+      ->check(CLI::IsMember({"unbound", "dnsmasq", "bind"}));
+  add_word_alone(app, chosen, "discover", "list the masters that announce themselves on this link",
+                 discover);
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,169 @@
+#include "agent/runtime/asio_services.h"
+
+#include <map>
+#include <random>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include <asio/post.hpp>
+
+#include "agent/net/posix_clock.h"
+#include "agent/runtime/node_options.h"
+#include "agent/runtime/posix_dns_answers.h"
+#include "agent/runtime/spdlog_journal.h"
+#include "discovery/names/sdbus_avahi.h"
+#include "discovery/names/sdbus_resolved.h"
+#include "discovery/posix_stored_services.h"
+#include "discovery/traffic/posix_link.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kRouterLookEvery = std::chrono::milliseconds(250);
+constexpr Duration kDaemonLookEvery = std::chrono::seconds(2);
+constexpr Duration kSeekAfter = std::chrono::seconds(3);  // an election is over by then
+constexpr Duration kBrowseFor = std::chrono::seconds(1);
+// The list is written whole: the pause after that grows with it, so that the cost does not.
+constexpr Duration kStorePause = std::chrono::milliseconds(100);
+constexpr Duration kStorePauseEach = std::chrono::microseconds(500);  // endpoint
+constexpr Duration kStoreAgain = std::chrono::seconds(10);
+
+}  // namespace
+
+AsioServices::AsioServices(const Config& config, asio::io_context& io,
+                           collector::Instruments& instruments, const Published<View>& views,
+                           TrafficHost host, Happened happened)
+    : config_(config),
+      io_(io),
+      instruments_(instruments),
+      views_(views),
+      host_(std::move(host)),
+      happened_(std::move(happened)) {}
+
+ReportPart AsioServices::reporter() {
+  return [this, said = std::map<std::string, std::string>()](const char* part,
+                                                             const Status& works) mutable {
+    const std::string trouble = works ? "" : works.error().text;
+    const auto [before, fresh] = said.try_emplace(part);
+    if (std::exchange(before->second, trouble) == trouble && !fresh) return;
+    asio::post(io_, [this, event = PartChanged{part, trouble}] { happened_(event); });
+  };
+}
+
+Status AsioServices::open() {
+  const ServicesConfig& services = config_.services;
+  if (Status ready = prepare_traffic(config_, host_); !ready) return ready;
+  if (Status opened = open_dns(); !opened) return opened;
+  if (services.consul.port != 0) {
+    auto door = AsioConsulDoor::open(services.consul, views_.read());
+    if (!door) return tl::unexpected(door.error());
+    consul_ = std::move(*door);
+    reporter()("consul", {});
+  }
+  if (views_.read()->services.known()) stored_ = views_.read()->services.services;
+  followers_.push_back(std::make_unique<PosixFollower>(
+      "muster-services", views_, [this](const View& view) { return store(view); }));
+  if (dns_ || consul_ || services.range || services.router.on()) follow_traffic();
+  if (services.dns.resolved) follow_resolved();
+  if (services.mdns) follow_avahi();
+  return {};
+}
+
+Status AsioServices::open_dns() {
+  const discovery::DnsOptions& dns = config_.services.dns;
+  if (dns.listen.port == 0) return {};
+  const auto ttl =
+      static_cast<std::uint32_t>(std::chrono::floor<std::chrono::seconds>(dns.ttl).count());
+  const auto answers = std::make_shared<PosixDnsAnswers>(
+      discovery::Zone::Options{naming_of(config_), config_.cluster, ttl}, views_, instruments_,
+      std::random_device{}());
+  auto server = discovery::PosixDnsServer::open(
+      dns.listen,
+      {[answers](const IpAddress& from) { return answers->admits(from); },
+       [answers](std::string_view message, bool tcp) { return answers->answer(message, tcp); }});
+  if (!server) return tl::unexpected(server.error());
+  dns_ = std::move(*server);
+  reporter()("dns", {});
+  return {};
+}
+
+void AsioServices::follow_traffic() {
+  const auto traffic = std::make_shared<PosixTraffic>(config_, host_, instruments_, reporter());
+  const Duration every = config_.services.router.on() ? kRouterLookEvery
+                         : config_.services.range     ? Duration(std::chrono::seconds(1))
+                                                      : Duration(std::chrono::hours(1));
+  followers_.push_back(
+      std::make_unique<PosixFollower>("muster-traffic", views_, [traffic, every](const View& view) {
+        traffic->follow(view.services);
+        return PosixFollower::Next{{}, every};
+      }));
+}
+
+// Not before the first list: resolved would remember the SERVFAIL.
+void AsioServices::follow_resolved() {
+  const auto work = [resolved = std::make_shared<discovery::SdbusResolved>(),
+                     report = reporter()](const View& view) {
+    if (!view.services.known()) return PosixFollower::Next{{}, kDaemonLookEvery};
+    report("dns.resolved", discovery::keep_link(true).and_then(
+                               [&](int link) { return resolved->keep(link, view.naming); }));
+    return PosixFollower::Next{kDaemonLookEvery, kDaemonLookEvery};
+  };
+  followers_.push_back(std::make_unique<PosixFollower>("muster-resolved", views_, work));
+}
+
+void AsioServices::follow_avahi() {
+  const auto work = [this, avahi = std::make_shared<discovery::SdbusAvahi>(), report = reporter(),
+                     registered = control_now()](const View& view) mutable {
+    const NodeInfo& self = view.self;
+    Status works =
+        self.master
+            ? avahi->announce({view.cluster, view.cluster_id, self.name, self.http, self.rpc})
+            : avahi->withdraw();
+    if (view.registered) registered = control_now();
+    if (works && control_now() - registered >= kSeekAfter) {
+      works = discovery::browse_announcements(kBrowseFor).map([this](auto found) {
+        asio::post(io_, [this, event = MastersAnnounced{std::move(found)}] { happened_(event); });
+      });
+    }
+    report("discovery.mdns", works);
+    return PosixFollower::Next{kDaemonLookEvery, kDaemonLookEvery};
+  };
+  followers_.push_back(std::make_unique<PosixFollower>("muster-mdns", views_, work));
+}
+
+PosixFollower::Next AsioServices::store(const View& view) {
+  const Services& services = view.services.services;
+  if (!view.services.known() || (stored_ && stored_->shares_all_with(services))) {
+    return {{}, std::chrono::hours(1)};
+  }
+  const Status saved = discovery::save_services(config_.data_dir, services);
+  if (!std::exchange(unstored_, !saved) && !saved) {
+    say(Level::Warning, "the services are not remembered: " + saved.error().text);
+  }
+  if (!saved) return {kStoreAgain, kStoreAgain};
+  stored_ = services;
+  Duration pause = kStorePause;
+  for (const auto& [name, service] : services) {
+    pause += kStorePauseEach * static_cast<Duration::rep>(1 + service.endpoints.size());
+  }
+  return {pause, std::chrono::hours(1)};
+}
+
+void AsioServices::published(const std::shared_ptr<const View>& view) {
+  if (consul_) consul_->published(view);
+  if (index_ == view->services.index) return;
+  index_ = view->services.index;
+  for (const auto& follower : followers_) follower->changed();
+}
+
+void AsioServices::stop(bool left) {
+  followers_.clear();
+  dns_.reset();
+  consul_.reset();
+  std::ignore = store(*views_.read());
+  const Status gone = left ? remove_traffic(config_, host_) : Status();
+  if (!gone) say(Level::Warning, "this node has left, but " + gone.error().text);
+}
+
+}  // namespace muster::agent

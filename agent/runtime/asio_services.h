@@ -1,0 +1,61 @@
+// How does this agent's list of services reach clients, and its disk?
+//
+// A driver (those of discovery/, each on a thread that reads the published View). Lives on the
+// control thread, which never waits for any of them. What muster.yaml does not name has no thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <asio/io_context.hpp>
+
+#include "agent/api/view.h"
+#include "agent/config/config.h"
+#include "agent/core/events.h"
+#include "agent/http/asio_consul_door.h"
+#include "agent/runtime/posix_follower.h"
+#include "agent/runtime/posix_traffic.h"
+#include "base/published.h"
+#include "collector/prometheus_exposition.h"
+#include "discovery/names/posix_dns_server.h"
+
+namespace muster::agent {
+
+class AsioServices {
+ public:
+  // What is referred to outlives this object.
+  AsioServices(const Config& config, asio::io_context& io, collector::Instruments& instruments,
+               const Published<View>& views, TrafficHost host, Happened happened);
+
+  // Binds its ports and begins. Pre: a view is published.
+  Status open();
+  void published(const std::shared_ptr<const View>& view);
+  [[nodiscard]] std::uint64_t index() const { return index_; }  // of the list that was published
+  // Traffic flows on, unless this node has `left`.
+  void stop(bool left);
+
+ private:
+  Status open_dns();
+  void follow_traffic();
+  void follow_resolved();
+  void follow_avahi();
+  [[nodiscard]] PosixFollower::Next store(const View& view);
+  [[nodiscard]] ReportPart reporter();  // for one thread
+
+  const Config& config_;
+  asio::io_context& io_;
+  collector::Instruments& instruments_;
+  const Published<View>& views_;
+  TrafficHost host_;
+  Happened happened_;
+  std::uint64_t index_ = 0;
+  std::optional<Services> stored_;  // of the follower that stores
+  bool unstored_ = false;           // likewise: that has failed, and was said
+  std::unique_ptr<discovery::PosixDnsServer> dns_;
+  std::unique_ptr<AsioConsulDoor> consul_;
+  std::vector<std::unique_ptr<PosixFollower>> followers_;
+};
+
+}  // namespace muster::agent

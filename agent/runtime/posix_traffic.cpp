@@ -1,0 +1,157 @@
+#include "agent/runtime/posix_traffic.h"
+
+#include <filesystem>
+#include <utility>
+
+#include <sys/stat.h>
+
+#include "agent/runtime/node_options.h"
+#include "agent/runtime/posix_address.h"
+#include "agent/runtime/spdlog_journal.h"
+#include "base/hosts.h"
+#include "base/posix_file.h"
+#include "discovery/traffic/conntrack_flows.h"
+#include "discovery/traffic/posix_link.h"
+#include "discovery/traffic/posix_sockets.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr auto kNatLookEvery = std::chrono::seconds(1);
+
+// Each is there for as long as what it is named for may be.
+std::string router_directory(const Config& config) { return config.data_dir + "/router"; }
+std::string link_directory(const Config& config) { return config.data_dir + "/link"; }
+
+// What the link was made for; empty: none is needed.
+std::string link_purpose(const Config& config) {
+  const ServicesConfig& services = config.services;
+  const std::string range =
+      services.range ? services.range->text() + " from " + config.advertised_host() + "\n" : "";
+  return range + (services.dns.resolved ? "resolved\n" : "");
+}
+
+bool is_there(const std::string& path) {
+  std::error_code missing;
+  return std::filesystem::exists(path, missing);
+}
+
+Status remove_directory(const std::string& path) {
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+  if (error) return fail(Code::Internal, "cannot remove " + path + ": " + error.message());
+  return {};
+}
+
+Status remove_router(const Config& config, const TrafficHost& host) {
+  const std::string directory = router_directory(config);
+  if (!is_there(directory)) return {};
+  discovery::PosixHaproxy(directory, host.agent_id, host.launcher).stop();
+  return remove_directory(directory);
+}
+
+Status remove_addresses(const Config& config) {
+  const std::string directory = link_directory(config);
+  if (!is_there(directory)) return {};
+  Status done = discovery::remove_link();
+  if (done) done = discovery::remove_nat(directory);
+  return done ? remove_directory(directory) : done;
+}
+
+// Where others reach this node, if that is one of its addresses.
+Result<IpAddress> source_for(const Config& config) {
+  for (const std::string& host : {config.advertised_host(), config.listen.address}) {
+    const auto ip = parse_ip(host);
+    if (ip && ip->six == config.services.range->ip.six && !is_everywhere(host) && has_address(host))
+      return *ip;
+  }
+  return fail(
+      Code::InvalidArgument,
+      "neither node.address nor listen.address is an address of this node of the range's kind");
+}
+
+}  // namespace
+
+Status prepare_traffic(const Config& config, const TrafficHost& host) {
+  const ServicesConfig& services = config.services;
+  if (services.range) {
+    if (Status free = discovery::check_range_is_free(*services.range); !free) return free;
+  }
+  const std::string purpose = link_purpose(config);
+  const std::string noted = link_directory(config) + "/purpose";
+  std::string before;
+  const bool same = read_file(noted, purpose.size() + 1, before) && before == purpose;
+  for (const Status& gone : {same ? Status() : remove_addresses(config),
+                             services.router.on() ? Status() : remove_router(config, host)}) {
+    if (!gone)
+      say(Level::Warning, "what an earlier configuration has set up stays: " + gone.error().text);
+  }
+  // What fails here is said by the part that needs it.
+  if (services.router.on()) ::mkdir(router_directory(config).c_str(), 0700);
+  if (purpose.empty() || same) return {};
+  ::mkdir(link_directory(config).c_str(), 0700);
+  if (!replace_file(noted, purpose)) say(Level::Warning, "cannot write " + noted);
+  return {};
+}
+
+Status remove_traffic(const Config& config, const TrafficHost& host) {
+  const Status router = remove_router(config, host);
+  const Status addresses = remove_addresses(config);
+  return router ? addresses : router;
+}
+
+PosixTraffic::PosixTraffic(const Config& config, const TrafficHost& host,
+                           collector::Instruments& instruments, ReportPart report)
+    : config_(config),
+      instruments_(instruments),
+      report_(std::move(report)),
+      endings_(config.node.name, naming_of(config)) {
+  if (config.services.range) nat_.emplace(naming_of(config), link_directory(config));
+  if (config.services.router.on()) {
+    router_.emplace(config.services.router, router_directory(config), host.agent_id, host.launcher);
+  }
+}
+
+void PosixTraffic::follow(const discovery::ServiceList& list) {
+  if (list.known() && nat_) follow_addresses(list);
+  if (list.known() && router_) follow_routes(list);
+  if (router_) instruments_.set("muster_router_up", {}, router_->up() ? 1 : 0);
+  const discovery::Ending ending = endings_.follow(list);
+  if (!ending.empty()) report_("ending connections", end_connections(ending));
+}
+
+// The rules come before the route: a connection that the kernel has seen without them stays so.
+void PosixTraffic::follow_addresses(const discovery::ServiceList& list) {
+  const auto now = std::chrono::steady_clock::now();
+  if (std::exchange(nat_index_, list.index) == list.index && now < nat_again_) return;
+  nat_again_ = now + kNatLookEvery;
+  const auto route = [&](const IpAddress& source) {
+    return discovery::keep_route(*config_.services.range, source);
+  };
+  const Status done = nat_->follow(list);
+  report_("services.range", done ? source_for(config_).and_then(route) : done);
+}
+
+void PosixTraffic::follow_routes(const discovery::ServiceList& list) {
+  report_("router", router_->follow(list));
+  const std::uint64_t reloads = router_->take_reloads();
+  if (reloads != 0)
+    instruments_.count("muster_router_reloads_total", {}, static_cast<double>(reloads));
+  if (config_.services.router.https.port == 0) return;
+  const std::string trouble = router_->certificate_trouble();
+  report_("router.certificates", trouble.empty() ? Status() : fail(Code::InvalidArgument, trouble));
+}
+
+Status PosixTraffic::end_connections(const discovery::Ending& ending) {
+  Result<std::set<discovery::Flow>> flows;
+  if (nat_) flows = discovery::forget_flows(*config_.services.range, ending);
+  if (!ending.dead.empty()) {
+    const auto ended =
+        discovery::end_connections(ending.dead, flows.value_or(std::set<discovery::Flow>()));
+    if (!ended) return tl::unexpected(ended.error());
+    instruments_.count("muster_connections_ended_total", {}, static_cast<double>(*ended));
+  }
+  return flows ? Status() : tl::unexpected(flows.error());
+}
+
+}  // namespace muster::agent

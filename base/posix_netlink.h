@@ -1,0 +1,58 @@
+// How does one ask the kernel about its network, and have that changed?
+//
+// A driver (netlink(7)), without state. Any thread; the kernel answers at once.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include <linux/netlink.h>
+
+#include "base/error.h"
+#include "base/ip_address.h"
+
+namespace muster {
+
+template <class T>
+[[nodiscard]] std::string_view netlink_bytes(const T& value) {
+  return {reinterpret_cast<const char*>(&value), sizeof value};
+}
+[[nodiscard]] inline std::string_view netlink_bytes(const IpAddress& ip) {
+  return {reinterpret_cast<const char*>(ip.bytes.data()), ip.size()};
+}
+
+// With zeros for what is missing.
+template <class T>
+[[nodiscard]] T netlink_value(std::string_view bytes) {
+  T value{};
+  if (!bytes.empty()) std::memcpy(&value, bytes.data(), std::min(sizeof value, bytes.size()));
+  return value;
+}
+
+[[nodiscard]] std::string netlink_attribute(std::uint16_t type, std::string_view value);
+// Empty: there is none of this type.
+[[nodiscard]] std::string_view attribute_among(std::string_view attributes, std::uint16_t type);
+// The same of a message that begins with a `Head`.
+template <class Head>
+[[nodiscard]] std::string_view attribute_in(std::string_view message, std::uint16_t type) {
+  message.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(sizeof(Head)), message.size()));
+  return attribute_among(message, type);
+}
+
+// 0, or an errno. `each` gets the messages of the answer, without their nlmsghdr.
+using EachMessage = std::function<void(std::string_view)>;
+int ask_netlink(int family, std::uint16_t type, int flags, const std::string& body,
+                const EachMessage& each = {});
+inline int ask_rtnetlink(std::uint16_t type, int flags, const std::string& body,
+                         const EachMessage& each = {}) {
+  return ask_netlink(NETLINK_ROUTE, type, flags, body, each);
+}
+
+// `what` could not be done, for this errno.
+[[nodiscard]] tl::unexpected<Error> netlink_failure(const std::string& what, int error);
+
+}  // namespace muster

@@ -1,0 +1,57 @@
+// How does one agent keep its list of services true?
+//
+// Core; owned by Node. The coordinator says what there is. Gossip is faster, and needs no masters,
+// so its word on a failed node counts at once: unless the fault may be this agent's own.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+
+#include "base/gossip.h"
+#include "base/service.h"
+#include "base/time.h"
+#include "discovery/service_list.h"
+
+namespace muster::discovery {
+
+// Failures that lie no further apart are of one event.
+inline constexpr Duration kAtOnce = std::chrono::seconds(30);
+
+struct StoredServices {
+  Services services;
+  WallTime at{};  // when it was stored
+};
+
+struct MemberNews {
+  NodeName node;
+  gossip::MemberState state = gossip::MemberState::Alive;
+  bool was_live = false;
+  // Since this agent began to suspect it, it has heard nobody at all.
+  bool in_silence = false;
+  std::size_t live = 0;  // members that are alive or suspect now, with this agent
+};
+
+class Directory {
+ public:
+  Directory(const std::optional<StoredServices>& stored, WallTime wall);
+
+  void on_news(const ServiceNews& news, WallTime wall);
+  void on_coordinator_lost(WallTime wall);
+  void on_member(const MemberNews& news, WallTime wall, Instant now);
+
+  [[nodiscard]] const ServiceList& list() const { return list_; }
+  // Since when no coordinator keeps the list up to date; nothing: one does, or there is none.
+  [[nodiscard]] const std::optional<WallTime>& stale_since() const { return stale_since_; }
+
+ private:
+  void take(const ServiceNews& news, WallTime wall);
+  void set_down(const NodeName& node, std::optional<gossip::MemberState> state, WallTime wall);
+  [[nodiscard]] std::uint64_t next_index(WallTime wall) const;
+
+  ServiceList list_;
+  std::optional<WallTime> stale_since_;
+  std::map<NodeName, Instant> failed_;  // within kAtOnce, believed or not
+};
+
+}  // namespace muster::discovery

@@ -1,0 +1,188 @@
+#include "discovery/listing.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace muster::discovery {
+namespace {
+
+constexpr std::uint16_t kAddressPortUsual = 80;
+
+// A workload that had the name of the routers' service before they did is not listed.
+std::string listed_as(const WorkloadSpec& spec) {
+  return service_of(spec) == kRouterService ? "" : std::string(service_of(spec));
+}
+
+std::string listed_as(const ClusterState& state, const std::string& workload) {
+  const auto record = state.workloads.find(workload);
+  return record == state.workloads.end() ? "" : listed_as(record->second.spec);
+}
+
+std::uint32_t weight_of(const WorkloadSpec& spec) {
+  return spec.service ? spec.service->weight : kWeightUsual;
+}
+
+EndpointId id_of(const std::string& owner, const Address& address) {
+  return kNoCopy | fnv1a64(address.text(), fnv1a64(owner));
+}
+
+bool restarts(const NodeRecord& node) { return node.parting && !node.parting->for_good(); }
+
+// What endpoints have of their node.
+auto shown(const NodeRecord& node) {
+  return std::tuple(node.state, restarts(node), node.info.rpc.host, node.info.router_metrics);
+}
+
+EndpointState state_of(const Placement& copy, const WorkloadSpec& spec, const NodeRecord& node) {
+  if (node.state == NodeState::Left) return EndpointState::Stopping;
+  if (copy.lost || node.state == NodeState::Failed) return EndpointState::NodeFailed;
+  if (copy.wanted == Wanted::Stop) return EndpointState::Stopping;
+  switch (copy.status.phase) {
+    case Phase::Pending:
+    case Phase::Starting: return EndpointState::Starting;
+    case Phase::Running: return EndpointState::NotReady;
+    case Phase::Backoff:
+    case Phase::Refused: return EndpointState::Backoff;
+    case Phase::Done:
+    case Phase::Stopping:
+    case Phase::Stopped: return EndpointState::Stopping;
+    case Phase::Ready: break;
+  }
+  const bool active = copy.active && copy.status.standing == Standing::Active;
+  return spec.group && !active ? EndpointState::Standby : EndpointState::Ready;
+}
+
+template <class Entry>
+auto* value_of(const Entry* entry) {
+  return entry == nullptr ? nullptr : &entry->second;
+}
+
+}  // namespace
+
+void Listing::follow(const ClusterState& state) {
+  std::set<InstanceId> copies;
+  std::set<std::string> services;
+  const auto concern = [&](const failover::Placements& all) {
+    for (const Placement* copy : all) copies.insert(copy->instance);
+  };
+  state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
+    const auto* either = is != nullptr ? is : was;
+    if (either->second.port == 0) return;
+    for (failover::CopiesBy* index : {&by_node_, &by_workload_}) {
+      if (was != nullptr) index->remove(was->second);
+      if (is != nullptr) index->add(is->second);
+    }
+    copies.insert(either->first);
+  });
+  state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
+    if (was != nullptr && is != nullptr && shown(was->second) == shown(is->second)) return;
+    concern(by_node_.of((is != nullptr ? is : was)->first));
+    follow_node(value_of(was), value_of(is));
+  });
+  state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
+    concern(by_workload_.of((is != nullptr ? is : was)->first));
+    follow_workload(was != nullptr ? &was->second.spec : nullptr,
+                    is != nullptr ? &is->second.spec : nullptr);
+    if (was != nullptr) services.insert(listed_as(was->second.spec));
+    if (is != nullptr) services.insert(listed_as(is->second.spec));
+  });
+  for (const InstanceId instance : copies) follow_copy(instance, state);
+  services.erase("");
+  for (const std::string& service : services) restate(service, state);
+  state_.placements = state.placements;
+  state_.nodes = state.nodes;
+  state_.workloads = state.workloads;
+}
+
+void Listing::follow_node(const NodeRecord* was, const NodeRecord* is) {
+  const std::string service(kRouterService);
+  if (was != nullptr) erase(service, id_of(was->info.name, was->info.router_metrics));
+  if (is != nullptr && is->info.router_metrics.port != 0 && is->state != NodeState::Left) {
+    const NodeInfo& info = is->info;
+    const bool alive = is->state == NodeState::Alive;
+    put(service, id_of(info.name, info.router_metrics),
+        {service, info.name, info.router_metrics, kWeightUsual,
+         alive ? EndpointState::Ready : EndpointState::NodeFailed, restarts(*is)});
+  }
+  const auto listed = services_.find(service);
+  if (listed != services_.end() && listed->second.endpoints.empty()) services_.erase(service);
+}
+
+void Listing::follow_workload(const WorkloadSpec* was, const WorkloadSpec* is) {
+  if (const std::string service = was != nullptr ? listed_as(*was) : ""; !service.empty()) {
+    workloads_[service].erase(was->name);
+    for (const Address& address : was->external) erase(service, id_of(was->name, address));
+  }
+  if (const std::string service = is != nullptr ? listed_as(*is) : ""; !service.empty()) {
+    workloads_[service].insert(is->name);
+    for (const Address& address : is->external) {
+      put(service, id_of(is->name, address), {is->name, "", address, weight_of(*is)});
+    }
+  }
+}
+
+void Listing::follow_copy(InstanceId instance, const ClusterState& state) {
+  const auto is = state.placements.find(instance);
+  const bool there = is != state.placements.end() && is->second.status.phase != Phase::Done &&
+                     state.nodes.contains(is->second.node);
+  const std::string service = there ? listed_as(state, is->second.workload) : "";
+  if (const auto was = state_.placements.find(instance); was != state_.placements.end()) {
+    const std::string before = listed_as(state_, was->second.workload);
+    if (before != service) erase(before, instance);
+  }
+  if (service.empty()) return;
+  const Placement& copy = is->second;
+  const WorkloadSpec& spec = state.workloads.at(copy.workload).spec;
+  const NodeRecord& node = state.nodes.at(copy.node);
+  put(service, instance,
+      {copy.workload,
+       copy.node,
+       {node.info.rpc.host, copy.port},
+       weight_of(spec),
+       state_of(copy, spec, node),
+       restarts(node)});
+}
+
+// Whoever leaves a key at its default goes along with the others; the state has refused
+// contradictions.
+void Listing::restate(const std::string& service, const ClusterState& state) {
+  if (workloads_[service].empty()) {
+    workloads_.erase(service);
+    services_.erase(service);
+    return;
+  }
+  ServiceTerms terms;
+  for (const std::string& workload : workloads_[service]) {
+    const WorkloadRecord& record = state.workloads.at(workload);
+    terms.port = service_port(record.spec);
+    if (!record.spec.service) continue;
+    const ServiceSpec& own = *record.spec.service;
+    terms.address_number = std::max(terms.address_number, record.address_number);
+    terms.address_port = std::max(terms.address_port, own.port);
+    terms.balance = std::max(terms.balance, own.balance);
+    terms.protocol = std::max(terms.protocol, own.protocol);
+    terms.slow_start = std::max(terms.slow_start, own.slow_start);
+    terms.routes.insert(terms.routes.end(), own.routes.begin(), own.routes.end());
+  }
+  if (terms.address_number != 0 && terms.address_port == 0) {
+    terms.address_port = terms.port != 0 ? terms.port : kAddressPortUsual;
+  }
+  std::sort(terms.routes.begin(), terms.routes.end());
+  terms.routes.erase(std::unique(terms.routes.begin(), terms.routes.end()), terms.routes.end());
+  services_[service].terms = std::move(terms);
+}
+
+void Listing::put(const std::string& service, EndpointId id, Endpoint endpoint) {
+  if (const auto listed = services_.find(service); listed != services_.end()) {
+    const auto known = listed->second.endpoints.find(id);
+    if (known != listed->second.endpoints.end() && known->second == endpoint) return;
+  }
+  services_[service].endpoints.put(id, std::move(endpoint));
+}
+
+void Listing::erase(std::string_view service, EndpointId id) {
+  if (Service* listed = services_.edit(service)) listed->endpoints.erase(id);
+}
+
+}  // namespace muster::discovery

@@ -1,0 +1,200 @@
+#include "discovery/names/posix_dns_server.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <sys/socket.h>
+
+#include "discovery/names/dns_message.h"
+
+namespace muster::discovery {
+namespace {
+
+constexpr unsigned kBatch = 16;
+constexpr std::size_t kQuestionBytesMax = 1500;  // more than any needs
+constexpr int kReceiveBytes = 1 << 20;
+
+// Who comes by IPv4 to a socket of both kinds has an address of IPv4.
+IpAddress sender_of(const sockaddr_storage& from) {
+  IpAddress ip;
+  if (from.ss_family == AF_INET) {
+    std::memcpy(ip.bytes.data(), &reinterpret_cast<const sockaddr_in&>(from).sin_addr, 4);
+    return ip;
+  }
+  const in6_addr& six = reinterpret_cast<const sockaddr_in6&>(from).sin6_addr;
+  ip.six = !IN6_IS_ADDR_V4MAPPED(&six);
+  std::memcpy(ip.bytes.data(), six.s6_addr + 16 - ip.size(), ip.size());
+  return ip;
+}
+
+// None: errno says why.
+Descriptor bound_socket(const IpAddress& ip, std::uint16_t port, int type) {
+  Descriptor made(::socket(ip.six ? AF_INET6 : AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (!made.good()) return made;
+  const auto set = [&](int level, int name, int value) {
+    ::setsockopt(made.get(), level, name, &value, sizeof value);
+  };
+  if (ip.six) set(IPPROTO_IPV6, IPV6_V6ONLY, 0);
+  if (type == SOCK_STREAM) set(SOL_SOCKET, SO_REUSEADDR, 1);
+  if (type == SOCK_STREAM) set(IPPROTO_TCP, TCP_NODELAY, 1);
+  if (type == SOCK_DGRAM) set(SOL_SOCKET, SO_RCVBUF, kReceiveBytes);
+  // An answer counts only from the address that was asked.
+  if (type == SOCK_DGRAM && ip == IpAddress{ip.six, {}}) {
+    ip.six ? set(IPPROTO_IPV6, IPV6_RECVPKTINFO, 1) : set(IPPROTO_IP, IP_PKTINFO, 1);
+  }
+  sockaddr_in four{AF_INET, htons(port), {}, {}};
+  sockaddr_in6 six{AF_INET6, htons(port), 0, {}, 0};
+  std::memcpy(&four.sin_addr, ip.bytes.data(), 4);
+  std::memcpy(&six.sin6_addr, ip.bytes.data(), 16);
+  const int bound = ip.six ? ::bind(made.get(), reinterpret_cast<sockaddr*>(&six), sizeof six)
+                           : ::bind(made.get(), reinterpret_cast<sockaddr*>(&four), sizeof four);
+  if (bound == 0 && (type == SOCK_DGRAM || ::listen(made.get(), SOMAXCONN) == 0)) return made;
+  const int error = errno;
+  made.reset();
+  errno = error;
+  return made;
+}
+
+// What came with a question says where it went; routes say by which interface the answer goes.
+void keep_source_only(msghdr& message) {
+  for (cmsghdr* one = CMSG_FIRSTHDR(&message); one != nullptr; one = CMSG_NXTHDR(&message, one)) {
+    if (one->cmsg_level == IPPROTO_IP)
+      reinterpret_cast<in_pktinfo*>(CMSG_DATA(one))->ipi_ifindex = 0;
+    if (one->cmsg_level != IPPROTO_IPV6) continue;
+    reinterpret_cast<in6_pktinfo*>(CMSG_DATA(one))->ipi6_ifindex = 0;
+  }
+}
+
+}  // namespace
+
+Result<std::unique_ptr<PosixDnsServer>> PosixDnsServer::open(const Address& at, Ports ports) {
+  std::unique_ptr<PosixDnsServer> server(new PosixDnsServer);
+  const IpAddress ip = parse_ip(at.host).value();
+  server->ports_ = std::move(ports);
+  server->datagrams_ = bound_socket(ip, at.port, SOCK_DGRAM);
+  if (server->datagrams_.good()) server->listener_ = bound_socket(ip, at.port, SOCK_STREAM);
+  if (server->listener_.good()) server->stop_ = Descriptor(::eventfd(0, EFD_CLOEXEC));
+  if (!server->stop_.good()) {
+    return fail(Code::Unavailable, "cannot listen on " + at.text() +
+                                       " (dns.listen): " + std::generic_category().message(errno));
+  }
+  server->thread_ = std::thread([self = server.get()] { self->run(); });
+  return server;
+}
+
+PosixDnsServer::~PosixDnsServer() {
+  if (!thread_.joinable()) return;
+  CHECK(::eventfd_write(stop_.get(), 1) == 0);
+  thread_.join();
+}
+
+void PosixDnsServer::run() {
+  ::pthread_setname_np(::pthread_self(), "muster-dns");
+  std::vector<pollfd> all;
+  for (;;) {
+    all = {{stop_.get(), POLLIN, 0}, {datagrams_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}};
+    for (const Stream& one : streams_) {
+      all.push_back({one.socket.get(), static_cast<short>(one.out.empty() ? POLLIN : POLLOUT), 0});
+    }
+    if (::poll(all.data(), all.size(), streams_.empty() ? -1 : 1000) < 0) continue;
+    if (all[0].revents != 0) return;
+    if (all[1].revents != 0) serve_datagrams();
+    auto polled = all.begin() + 3;
+    streams_.remove_if([&](Stream& one) {
+      return ((polled++)->revents != 0 && !serve(one)) || Clock::now() > one.until;
+    });
+    if (all[2].revents != 0) accept_stream();
+  }
+}
+
+void PosixDnsServer::serve_datagrams() {
+  struct Datagram {
+    std::array<char, kQuestionBytesMax> bytes;
+    sockaddr_storage from;
+    alignas(cmsghdr) std::array<char, 64> control;
+    iovec part;
+    std::string answer;
+  };
+  std::array<Datagram, kBatch> datagrams;
+  std::array<mmsghdr, kBatch> messages{};
+  for (unsigned i = 0; i < kBatch; ++i) {
+    Datagram& one = datagrams[i];
+    one.part = {one.bytes.data(), one.bytes.size()};
+    messages[i].msg_hdr = {&one.from,          sizeof one.from,    &one.part, 1,
+                           one.control.data(), one.control.size(), 0};
+  }
+  const int got = ::recvmmsg(datagrams_.get(), messages.data(), kBatch, 0, nullptr);
+  unsigned answers = 0;
+  for (unsigned i = 0; static_cast<int>(i) < got; ++i) {
+    Datagram& one = datagrams[i];
+    if (!ports_.admits(sender_of(one.from))) continue;
+    one.answer = ports_.answer({one.bytes.data(), messages[i].msg_len}, false);
+    if (one.answer.empty()) continue;
+    one.part = {one.answer.data(), one.answer.size()};
+    keep_source_only(messages[i].msg_hdr);
+    messages[answers++] = messages[i];
+  }
+  // One that cannot be sent is lost, as any may be: its client asks again.
+  for (unsigned at = 0; at < answers;) {
+    at += static_cast<unsigned>(
+        std::max(1, ::sendmmsg(datagrams_.get(), &messages[at], answers - at, 0)));
+  }
+}
+
+void PosixDnsServer::accept_stream() {
+  sockaddr_storage from{};
+  socklen_t size = sizeof from;
+  Descriptor socket(::accept4(listener_.get(), reinterpret_cast<sockaddr*>(&from), &size,
+                              SOCK_CLOEXEC | SOCK_NONBLOCK));
+  if (!socket.good() && (errno == EMFILE || errno == ENFILE)) {  // it stays ready: do not spin
+    pollfd datagram{datagrams_.get(), POLLIN, 0};
+    ::poll(&datagram, 1, 100);
+  }
+  if (!socket.good() || !ports_.admits(sender_of(from))) return;
+  if (streams_.size() >= kStreamsMax) {
+    streams_.erase(
+        std::min_element(streams_.begin(), streams_.end(),
+                         [](const auto& a, const auto& b) { return a.until < b.until; }));
+  }
+  streams_.push_back({std::move(socket), Clock::now() + kIdleMax});
+}
+
+// Nothing is read while an answer waits, so who does not read holds one answer at most.
+bool PosixDnsServer::serve(Stream& stream) {
+  if (stream.out.empty()) {
+    std::array<char, kQuestionBytesMax> bytes{};
+    const ssize_t got = ::recv(stream.socket.get(), bytes.data(), bytes.size(), 0);
+    if (got <= 0) return got < 0 && errno == EAGAIN;
+    stream.in.append(bytes.data(), static_cast<std::size_t>(got));
+  }
+  for (;;) {
+    while (!stream.out.empty()) {
+      const ssize_t sent =
+          ::send(stream.socket.get(), stream.out.data(), stream.out.size(), MSG_NOSIGNAL);
+      if (sent < 0) return errno == EAGAIN;
+      stream.out.erase(0, static_cast<std::size_t>(sent));
+    }
+    if (stream.in.size() < 2) return true;
+    const std::size_t size = std::size_t{static_cast<unsigned char>(stream.in[0])} << 8 |
+                             static_cast<unsigned char>(stream.in[1]);
+    if (stream.in.size() < 2 + size) return true;
+    const std::string answer = ports_.answer(std::string_view(stream.in).substr(2, size), true);
+    if (answer.empty()) return false;
+    append_number(stream.out, static_cast<std::uint32_t>(answer.size()), 2);
+    stream.out += answer;
+    stream.in.erase(0, 2 + size);
+    stream.until = Clock::now() + kIdleMax;
+  }
+}
+
+}  // namespace muster::discovery

@@ -1,0 +1,60 @@
+// How do questions of DNS come in, and answers go out?
+//
+// A driver (UDP and TCP, RFC 7766) with a thread of its own. It knows nothing of what is said.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <thread>
+
+#include "base/error.h"
+#include "base/ids.h"
+#include "base/ip_address.h"
+#include "base/posix_file.h"
+
+namespace muster::discovery {
+
+class PosixDnsServer {
+ public:
+  // With one more, the one goes that has asked nothing for longest.
+  static constexpr std::size_t kStreamsMax = 256;
+  static constexpr std::chrono::seconds kIdleMax{10};  // from one whole question to the next
+
+  struct Ports {  // both on the server's thread
+    std::function<bool(const IpAddress& from)> admits;
+    std::function<std::string(std::string_view message, bool tcp)> answer;  // empty: silence
+  };
+  // Unavailable: the port is taken, or the address is not this machine's. Pre: `at` is numeric.
+  [[nodiscard]] static Result<std::unique_ptr<PosixDnsServer>> open(const Address& at, Ports ports);
+  ~PosixDnsServer();
+  PosixDnsServer(const PosixDnsServer&) = delete;
+  PosixDnsServer& operator=(const PosixDnsServer&) = delete;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Stream {
+    Descriptor socket;
+    Clock::time_point until;
+    std::string in{};
+    std::string out{};
+  };
+  PosixDnsServer() = default;
+  void serve_datagrams();
+  void run();
+  void accept_stream();
+  [[nodiscard]] bool serve(Stream& stream);  // false: it has ended
+
+  Ports ports_;
+  Descriptor datagrams_;
+  Descriptor listener_;
+  Descriptor stop_;
+  std::list<Stream> streams_;
+  std::thread thread_;
+};
+
+}  // namespace muster::discovery

@@ -1,0 +1,198 @@
+#include "discovery/names/zone.h"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <utility>
+
+namespace muster::discovery {
+namespace {
+
+constexpr std::uint32_t kNodeTtl = 5;
+constexpr std::uint32_t kLastingTtl = 60;  // of what no copy's moving changes; SOA's MINIMUM
+
+// A resolver that asks label by label (RFC 9156) stops at a name that does not exist.
+void add_above(std::set<std::string, std::less<>>& above, std::string_view name) {
+  for (std::size_t at = name.find('.'); at != std::string_view::npos; at = name.find('.', at + 1)) {
+    above.emplace(name.substr(at + 1));
+  }
+}
+
+// Takes these last labels off `name`. False: it does not end with them.
+bool take_last(std::string_view& name, std::string_view labels) {
+  if (!name.ends_with(labels)) return false;
+  const std::size_t rest = name.size() - labels.size();
+  if (rest != 0 && name[rest - 1] != '.') return false;
+  name = name.substr(0, rest == 0 ? 0 : rest - 1);
+  return true;
+}
+
+std::uint16_t type_of(const IpAddress& ip) { return ip.six ? record::kAaaa : record::kA; }
+
+std::string data_of(const IpAddress& ip) {
+  return {reinterpret_cast<const char*>(ip.bytes.data()), ip.size()};
+}
+
+// An address without a node has a name of its own, as with Consul: 0a000032.addr.muster.
+std::string hex_of(const IpAddress& ip) {
+  std::string hex;
+  for (std::size_t i = 0; i < 2 * ip.size(); ++i) {
+    hex += "0123456789abcdef"[ip.bytes[i / 2] >> (i % 2 == 0 ? 4 : 0) & 15];
+  }
+  return hex;
+}
+
+std::optional<IpAddress> address_in(std::string_view hex) {
+  IpAddress ip{hex.size() == 32, {}};
+  if (hex.size() != 2 * ip.size()) return std::nullopt;
+  for (std::size_t i = 0; i < ip.size(); ++i) {
+    const char* const end = hex.data() + 2 * i + 2;
+    if (std::from_chars(end - 2, end, ip.bytes[i], 16).ptr != end) return std::nullopt;
+  }
+  return ip;
+}
+
+}  // namespace
+
+void Hosts::add(const NodeName& node, const IpAddress& ip) {
+  nodes.emplace(node, ip);
+  addresses.insert(ip);
+  add_above(above, node);
+}
+
+Zone::Zone(Options options, ServiceList list, std::shared_ptr<const Hosts> hosts)
+    : options_(std::move(options)), list_(std::move(list)), hosts_(std::move(hosts)) {
+  for (const auto& [name, service] : list_.services) add_above(above_, name);
+  const std::string& domain = options_.naming.domain;
+  soa_ = {labels_of(domain).value(), record::kSoa, 0,
+          labels_of("masters." + domain).value() + labels_of("nobody.invalid").value()};
+  // Serial, refresh, retry and expire concern secondaries, which there are none of.
+  for (const std::uint32_t number : {1U, 3600U, 600U, 86400U, kLastingTtl}) {
+    append_number(soa_.data, number, 4);
+  }
+}
+
+DnsReply Zone::answer(const DnsQuestion& question, Rng& rng) const {
+  if (question.fault != Rcode::NoError) return {question.fault};
+  const std::string whole = question.name();
+  std::string_view name = whole;
+  const std::uint16_t type = question.type;
+  const bool served = type != record::kPtr && type != record::kAxfr && type != record::kIxfr;
+  if (!served || question.klass != kInternet || !take_last(name, options_.naming.domain)) {
+    return {Rcode::Refused};
+  }
+  if (!list_.known()) return {Rcode::ServFail};
+  if (name.empty() && type == record::kSoa) {
+    return {Rcode::NoError, true, {{"", record::kSoa, kLastingTtl, soa_.data}}};
+  }
+  DnsReply reply = below_domain(name, type, rng);
+  const bool datacenter = reply.rcode == Rcode::NxDomain && options_.naming.domain == "consul" &&
+                          take_last(name, options_.cluster);
+  return datacenter ? below_domain(name, type, rng) : reply;
+}
+
+DnsReply Zone::below_domain(std::string_view name, std::uint16_t type, Rng& rng) const {
+  for (const std::string_view lasting : {"", "service", "node", "addr"}) {
+    if (name == lasting) return nothing(Rcode::NoError, kLastingTtl);
+  }
+  if (name == "masters") return of_masters(type, rng);
+  if (take_last(name, "service")) return of_service(name, type, rng);
+  if (take_last(name, "node")) {
+    const auto node = hosts_->nodes.find(name);
+    if (node != hosts_->nodes.end()) return of_address(node->second, type, kNodeTtl);
+    if (hosts_->above.contains(name)) return nothing(Rcode::NoError, options_.ttl);
+  } else if (take_last(name, "addr")) {
+    if (const auto ip = address_in(name)) return of_address(*ip, type, kLastingTtl);
+  }
+  return nothing(Rcode::NxDomain, options_.ttl);
+}
+
+DnsReply Zone::of_service(std::string_view name, std::uint16_t type, Rng& rng) const {
+  const bool consul = options_.naming.domain == "consul";
+  std::string_view tag;  // Consul's: here the name of a workload
+  const std::string_view last = name.substr(name.rfind('.') + 1);
+  const bool rfc2782 = last == "_tcp" || last == "_udp" || (consul && last.starts_with('_'));
+  if (rfc2782) {
+    if (last != "_tcp" && last != "_udp") tag = last.substr(1);
+    take_last(name, last);
+    if (name.empty()) return nothing(Rcode::NoError, kLastingTtl);
+    if (!name.starts_with('_')) {
+      return nothing(above_.contains(name) ? Rcode::NoError : Rcode::NxDomain, options_.ttl);
+    }
+    name.remove_prefix(1);
+  }
+  const Service* service = list_.find(name);
+  if (service == nullptr && above_.contains(name)) return nothing(Rcode::NoError, options_.ttl);
+  if (const std::size_t dot = name.find('.');
+      service == nullptr && consul && !rfc2782 && dot != std::string_view::npos) {
+    tag = name.substr(0, dot);
+    service = list_.find(name.substr(dot + 1));
+  }
+  if (service == nullptr) return nothing(Rcode::NxDomain, options_.ttl);
+  if (rfc2782 && type != record::kSrv) return nothing(Rcode::NoError, kLastingTtl);
+  const auto address = virtual_address(service->terms, options_.naming);
+  if (address && tag.empty() && type != record::kSrv)
+    return of_address(*address, type, options_.ttl);
+  std::vector<Place> places;
+  for (const auto& [id, one] : service->endpoints) {
+    if (list_.state_of(one) != EndpointState::Ready || (!tag.empty() && tag != one.workload))
+      continue;
+    const auto ip = parse_ip(one.address.host);
+    if (ip) places.push_back({one.node, *ip, one.address.port, one.weight});
+  }
+  return of_places(std::move(places), type, rng);
+}
+
+DnsReply Zone::of_masters(std::uint16_t type, Rng& rng) const {
+  std::vector<Place> places;
+  for (const auto& [node, port] : hosts_->masters) {
+    places.push_back({node, hosts_->nodes.at(node), port, 1});
+  }
+  return of_places(std::move(places), type, rng);
+}
+
+DnsReply Zone::of_address(const IpAddress& ip, std::uint16_t type, std::uint32_t ttl) const {
+  if (type != type_of(ip)) return nothing(Rcode::NoError, kLastingTtl);
+  return {Rcode::NoError, true, {{"", type, ttl, data_of(ip)}}};
+}
+
+DnsReply Zone::of_places(std::vector<Place> places, std::uint16_t type, Rng& rng) const {
+  const bool served = type == record::kA || type == record::kAaaa || type == record::kSrv;
+  if (!served || places.empty())
+    return nothing(Rcode::NoError, served ? options_.ttl : kLastingTtl);
+  rng.shuffle(places);
+  DnsReply reply{Rcode::NoError, true};
+  std::set<std::pair<std::string_view, IpAddress>> named;
+  const std::string& domain = options_.naming.domain;
+  for (const Place& place : places) {
+    if (type != record::kSrv) {
+      if (type != type_of(place.ip) || !named.emplace("", place.ip).second) continue;
+      reply.answers.push_back({"", type, options_.ttl, data_of(place.ip)});
+      continue;
+    }
+    // A router's exporter may listen elsewhere than its node does.
+    const auto node = hosts_->nodes.find(place.node);
+    const bool own =
+        !place.node.empty() && (node == hosts_->nodes.end() || node->second == place.ip);
+    auto target = own ? labels_of(std::string(place.node) + ".node." + domain) : std::nullopt;
+    if (!target) target = labels_of(hex_of(place.ip) + ".addr." + domain);
+    DnsRecord& one = reply.answers.emplace_back(DnsRecord{"", type, options_.ttl, ""});
+    for (const std::uint32_t number : {1U, place.weight, std::uint32_t{place.port}}) {
+      append_number(one.data, number, 2);
+    }
+    one.data += *target;
+    if (!named.emplace(own ? place.node : "", place.ip).second) continue;
+    reply.additional.push_back(
+        {std::move(*target), type_of(place.ip), kNodeTtl, data_of(place.ip)});
+  }
+  return reply.answers.empty() ? nothing(Rcode::NoError, kLastingTtl) : reply;
+}
+
+// RFC 2308, 5: it is remembered for the lesser of the record's own TTL and its MINIMUM.
+DnsReply Zone::nothing(Rcode rcode, std::uint32_t ttl) const {
+  DnsReply reply{rcode, true, {}, {soa_}};
+  reply.authority.front().ttl = ttl;
+  return reply;
+}
+
+}  // namespace muster::discovery

@@ -1,0 +1,83 @@
+#include "discovery/news.h"
+
+#include <utility>
+
+namespace muster::discovery {
+namespace {
+
+class Digest {
+ public:
+  template <class... Each>
+  void add(const Each&... each) {
+    (take(each), ...);
+  }
+  [[nodiscard]] std::uint64_t value() const { return value_ == 0 ? 1 : value_; }
+
+ private:
+  void take(const std::string& text) { value_ = fnv1a64("\n", fnv1a64(text, value_)); }
+  template <class Number>
+  void take(Number number) {
+    take(std::to_string(static_cast<std::uint64_t>(number)));
+  }
+  std::uint64_t value_ = kFnvOffset;
+};
+
+void apply_changes(Services& services, const ServiceNews& news) {
+  for (const std::string& name : news.ended) services.erase(name);
+  for (const auto& [name, id] : news.gone) {
+    if (Service* service = services.edit(name)) service->endpoints.erase(id);
+  }
+  for (const auto& [name, changed] : news.changed) {
+    Service* service = services.edit(name);
+    if (service == nullptr) {
+      services.put(name, changed);
+      continue;
+    }
+    service->terms = changed.terms;
+    for (const auto& [id, endpoint] : changed.endpoints) service->endpoints.put(id, endpoint);
+  }
+}
+
+}  // namespace
+
+ServiceNews news_between(const Services& before, const Services& now) {
+  ServiceNews news;
+  now.changes_since(before, [&](const auto* was, const auto* is) {
+    if (is == nullptr) return news.ended.push_back(was->first);
+    if (was == nullptr) return static_cast<void>(news.changed.put(is->first, is->second));
+    Service changed{is->second.terms};
+    is->second.endpoints.changes_since(was->second.endpoints,
+                                       [&](const auto* old, const auto* one) {
+                                         if (one == nullptr)
+                                           return news.gone.push_back({is->first, old->first});
+                                         if (old == nullptr || old->second != one->second) {
+                                           changed.endpoints.put(one->first, one->second);
+                                         }
+                                       });
+    if (changed.endpoints.empty() && changed.terms == was->second.terms) return;
+    news.changed.put(is->first, std::move(changed));
+  });
+  return news;
+}
+
+void apply_news(Services& services, const ServiceNews& news) {
+  if (!news.whole) return apply_changes(services, news);
+  apply_changes(services, news_between(services, news.changed));
+}
+
+std::uint64_t digest_of(const Services& services) {
+  Digest digest;
+  for (const auto& [name, service] : services) {
+    const auto& [port, number, address_port, balance, protocol, slow_start, routes] = service.terms;
+    digest.add(name, port, number, address_port, balance, protocol, slow_start.count());
+    digest.add(routes.size(), service.endpoints.size());
+    for (const auto& [host, path] : routes) digest.add(host, path);
+    for (const auto& [id, endpoint] : service.endpoints) {
+      const auto& [workload, node, address, weight, state, restarting] = endpoint;
+      digest.add(id, workload, node, address.host, address.port, weight, state, restarting);
+    }
+  }
+  return digest.value();
+}
+
+}  // namespace muster::discovery

@@ -1,0 +1,20 @@
+// How does one list of services become another?
+//
+// Pure functions; each but digest_of() costs what differs.
+#pragma once
+
+#include <cstdint>
+
+#include "base/service.h"
+
+namespace muster::discovery {
+
+[[nodiscard]] ServiceNews news_between(const Services& before, const Services& now);
+[[nodiscard]] inline bool says_nothing(const ServiceNews& news) { return news == ServiceNews{}; }
+// What is the same afterwards stays shared with earlier copies of `services`.
+void apply_news(Services& services, const ServiceNews& news);
+
+// The same for equal lists, in every version that has the same fields; never 0.
+[[nodiscard]] std::uint64_t digest_of(const Services& services);
+
+}  // namespace muster::discovery

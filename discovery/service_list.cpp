@@ -1,0 +1,69 @@
+#include "discovery/service_list.h"
+
+#include <algorithm>
+
+namespace muster::discovery {
+
+const Service* ServiceList::find(std::string_view name) const {
+  const auto found = services.find(name);
+  return found == services.end() ? nullptr : &found->second;
+}
+
+std::uint64_t ServiceList::index_of(std::string_view name) const {
+  const auto found = changed.find(name);
+  return found == changed.end() ? last_ended : found->second;
+}
+
+EndpointState ServiceList::state_of(const Endpoint& endpoint) const {
+  const auto gone = down.find(endpoint.node);
+  if (gone == down.end() || endpoint.restarting) return endpoint.state;
+  const bool left = gone->second == gossip::MemberState::Left;  // its copies still drain
+  return left ? EndpointState::Stopping : EndpointState::NodeFailed;
+}
+
+std::vector<Backend> backends_of(const ServiceList& list, const Service& service) {
+  std::vector<Backend> all;
+  for (const auto& [id, endpoint] : service.endpoints) {
+    if (list.state_of(endpoint) != EndpointState::Ready) continue;
+    const auto ip = parse_ip(endpoint.address.host);
+    if (ip) all.push_back({*ip, endpoint.address.port, endpoint.weight});
+  }
+  std::sort(all.begin(), all.end());
+  const auto same = [](const Backend& a, const Backend& b) {
+    return a.ip == b.ip && a.port == b.port;
+  };
+  all.erase(std::unique(all.begin(), all.end(), same), all.end());
+  return all;
+}
+
+std::optional<IpAddress> virtual_address(const ServiceTerms& terms, const Naming& naming) {
+  if (terms.address_number == 0 || !naming.range) return std::nullopt;
+  IpAddress ip = naming.range->ip;
+  const std::size_t bits = 8 * ip.size() - naming.range->length;
+  if (bits < 32 && terms.address_number >= (std::uint64_t{1} << bits) - 1) return std::nullopt;
+  for (std::size_t i = 0; i < 4; ++i) {
+    ip.bytes[ip.size() - 1 - i] |= static_cast<std::uint8_t>(terms.address_number >> (8 * i));
+  }
+  return ip;
+}
+
+std::string host_of(std::string_view service, const Naming& naming) {
+  return std::string(service) + ".service." + naming.domain;
+}
+
+std::string variable_of(std::string_view service) {
+  std::string name = "MUSTER_SERVICE_";
+  for (const char c : service) {
+    name += c >= 'a' && c <= 'z'   ? static_cast<char>(c - 'a' + 'A')
+            : c >= '0' && c <= '9' ? c
+                                   : '_';
+  }
+  return name;
+}
+
+std::string reached_at(std::string_view service, const ServiceTerms& terms, const Naming& naming) {
+  const std::uint16_t port = virtual_address(terms, naming) ? terms.address_port : terms.port;
+  return host_of(service, naming) + (port == 0 ? "" : ":" + std::to_string(port));
+}
+
+}  // namespace muster::discovery

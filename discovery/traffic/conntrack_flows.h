@@ -1,0 +1,18 @@
+// How does the kernel forget where it has sent the connections of a virtual address?
+//
+// A driver (libnetfilter_conntrack), without state; any thread, which it blocks while it reads all
+// that the kernel tracks. PermissionDenied: CAP_NET_ADMIN is missing.
+#pragma once
+
+#include <set>
+
+#include "base/error.h"
+#include "discovery/traffic/endings.h"
+
+namespace muster::discovery {
+
+// Forgets those from `range` to what is dead, and those to what is unlisted that are of UDP or have
+// had no answer. Returns the connections of TCP among the first.
+[[nodiscard]] Result<std::set<Flow>> forget_flows(const IpPrefix& range, const Ending& ending);
+
+}  // namespace muster::discovery

@@ -1,0 +1,47 @@
+// Which connections of this node lead nowhere any more?
+//
+// Core. Goes from one list to the next at the cost of the services that have changed.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "discovery/service_list.h"
+
+namespace muster::discovery {
+
+struct Peer {
+  IpAddress ip;
+  std::uint16_t port = 0;
+  auto operator<=>(const Peer&) const = default;
+};
+struct Flow {  // as its socket has it
+  Peer from;
+  Peer to;
+  auto operator<=>(const Flow&) const = default;
+};
+
+struct Ending {
+  std::set<Peer> dead;  // their nodes have failed: open connections end
+  // Behind a virtual address, and out of the list: the kernel would go on sending there what has no
+  // connection to end, datagrams and the retries of a SYN.
+  std::set<Peer> unlisted;
+  [[nodiscard]] bool empty() const { return dead.empty() && unlisted.empty(); }
+};
+
+class Endings {
+ public:
+  Endings(NodeName self, Naming naming) : self_(std::move(self)), naming_(std::move(naming)) {}
+  // What has become so since the last list.
+  [[nodiscard]] Ending follow(const ServiceList& list);
+
+ private:
+  [[nodiscard]] std::set<Peer> dead_of(const ServiceList& list, const Service* service) const;
+
+  NodeName self_;
+  Naming naming_;
+  ServiceList before_;
+};
+
+}  // namespace muster::discovery

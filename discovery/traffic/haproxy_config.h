@@ -1,0 +1,21 @@
+// What does the configuration of a router say, but for its services?
+//
+// Pure; for HAProxy 2.6 and later. Files are named as seen from the router's directory.
+#pragma once
+
+#include <string>
+
+#include "discovery/options.h"
+
+namespace muster::discovery {
+
+inline constexpr const char* kRoutesFile = "routes.map";
+inline constexpr const char* kCertificateList = "certificates.list";
+
+struct RouterHost {
+  std::string id;    // of its agent: no two on one machine have the same
+  std::string user;  // that workers become; empty: they stay who the master is
+};
+[[nodiscard]] std::string fronts_text(const RouterOptions& options, const RouterHost& host);
+
+}  // namespace muster::discovery

@@ -1,0 +1,121 @@
+#include "discovery/traffic/nat_rules.h"
+
+#include <algorithm>
+#include <numeric>
+
+namespace muster::discovery {
+namespace {
+
+constexpr std::uint64_t kTurnsMax = 1024;
+
+std::string family_of(bool six) { return six ? "ip6" : "ip"; }
+std::string table_of(bool six) { return family_of(six) + " " + kNatTable; }
+
+}  // namespace
+
+std::vector<std::size_t> turns_of(std::vector<std::uint32_t> weights) {
+  std::uint32_t common = 0;
+  for (const std::uint32_t weight : weights) common = std::gcd(common, weight);
+  std::uint64_t sum = 0;
+  for (std::uint32_t& weight : weights) sum += weight /= common;
+  std::vector<std::pair<double, std::size_t>> turns;  // when in a round, and whose
+  for (std::size_t i = 0; i < weights.size(); ++i) {
+    const std::uint64_t share =
+        sum <= kTurnsMax ? weights[i] : std::max<std::uint64_t>(1, weights[i] * kTurnsMax / sum);
+    for (std::uint64_t turn = 0; turn < share; ++turn) {
+      turns.emplace_back((static_cast<double>(turn) + 0.5) / static_cast<double>(share), i);
+    }
+  }
+  std::sort(turns.begin(), turns.end());
+  std::vector<std::size_t> whose(turns.size());
+  std::transform(turns.begin(), turns.end(), whose.begin(),
+                 [](const auto& one) { return one.second; });
+  return whose;
+}
+
+// With an empty key: there is none.
+NatRules::Chain NatRules::chain_of(const ServiceList& list, const std::string& name) const {
+  const Service* service = list.find(name);
+  const auto address = service != nullptr ? virtual_address(service->terms, naming_) : std::nullopt;
+  if (!address) return {};
+  std::vector<Backend> backends = backends_of(list, *service);
+  std::erase_if(backends, [&](const Backend& one) { return one.ip.six != address->six; });
+  if (backends.empty()) return {};
+  const std::uint16_t port = service->terms.address_port;
+  const bool ports = std::any_of(backends.begin(), backends.end(),
+                                 [&](const Backend& one) { return one.port != port; });
+  std::vector<std::uint32_t> weights;
+  weights.reserve(backends.size());
+  for (const Backend& one : backends) weights.push_back(one.weight);
+  const std::vector<std::size_t> turns = turns_of(std::move(weights));
+  const std::string family = family_of(address->six);
+  const std::string modulo = " mod " + std::to_string(turns.size());
+  // nft wants to know the protocol where a port is changed; each set makes all later changes
+  // dearer.
+  std::string rule = ports ? "meta l4proto { tcp, udp } dnat " + family + " to " : "dnat to ";
+  rule += service->terms.balance == Balance::IpHash
+              ? "jhash " + family + " saddr" + modulo + " seed 0x1"
+              : "numgen inc" + modulo;
+  for (std::size_t turn = 0; turn < turns.size(); ++turn) {
+    const Backend& one = backends[turns[turn]];
+    rule.append(turn == 0 ? " map { " : ", ").append(std::to_string(turn)).append(" : ");
+    rule += one.ip.text() + (ports ? " . " + std::to_string(one.port) : "");
+  }
+  return {address->text() + " . " + std::to_string(port), rule + " }"};
+}
+
+std::string NatRules::removal(bool six) {
+  return "add table " + table_of(six) + "\ndelete table " + table_of(six) + "\n";
+}
+
+std::string NatRules::whole(const ServiceList& list) {
+  const bool six = naming_.range->ip.six;
+  const std::string bound = family_of(six) + " daddr " + naming_.range->text();
+  std::string script = removal(six) + "table " + table_of(six) + " {\n  map services { type " +
+                       (six ? "ipv6_addr" : "ipv4_addr") + " . inet_service : verdict; }\n";
+  const auto add = [&](const char* kind, const char* hook, const char* priority,
+                       const std::string& rules) {
+    script.append("  chain ").append(kind).append("_").append(hook).append(" { type ").append(kind);
+    script.append(" hook ").append(hook).append(" priority ").append(priority).append("; ");
+    script.append(rules).append("; }\n");
+  };
+  const std::string choose =
+      bound + " meta l4proto { tcp, udp } " + family_of(six) + " daddr . th dport vmap @services";
+  const std::string refuse = bound + " meta l4proto tcp ct state new reject with tcp reset; " +
+                             bound + " ct state new reject";
+  add("nat", "output", "-100", choose);
+  add("nat", "prerouting", "-100", choose);  // of containers
+  add("filter", "output", "0", refuse);
+  add("filter", "forward", "0", refuse);
+  told_ = {};
+  chains_.clear();
+  return script + "}\n" + changes(list);
+}
+
+// What goes comes first: another service may take its address in the same script.
+std::string NatRules::changes(const ServiceList& list) {
+  const std::string table = table_of(naming_.range->ip.six);
+  std::string going;
+  std::string coming;
+  list.changes_since(told_, [&](const std::string& name) {
+    const Chain now = chain_of(list, name);
+    const Chain before = std::exchange(chains_[name], now);
+    if (now.key.empty()) chains_.erase(name);
+    if (now == before) return;
+    const std::string chain = table + " service_" + name;
+    const std::string element = " element " + table + " services { ";
+    if (!before.key.empty()) going += "flush chain " + chain + "\n";
+    if (!before.key.empty() && before.key != now.key)
+      going += "delete" + element + before.key + " }\n";
+    if (now.key.empty()) going += "delete chain " + chain + "\n";
+    if (now.key.empty()) return;
+    if (before.key.empty()) coming += "add chain " + chain + "\n";
+    coming += "add rule " + chain + " " + now.rule + "\n";
+    if (before.key != now.key)
+      coming += "add" + element + now.key + " : goto service_" + name + " }\n";
+  });
+  told_ = list;
+  return going + coming;
+}
+
+}  // namespace muster::discovery

@@ -1,0 +1,175 @@
+#include "discovery/traffic/openssl_certificates.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <set>
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+
+#include "base/error.h"
+#include "base/posix_file.h"
+#include "base/problem.h"
+
+namespace muster::discovery {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kPemBytesMax = std::size_t{64} << 10;
+
+std::string key_file_of(const std::string& path) {
+  return fs::path(path).replace_extension(".key");
+}
+
+std::string stamp_of(const std::string& path) {
+  std::error_code missing;  // is a stamp too
+  return std::to_string(fs::last_write_time(path, missing).time_since_epoch().count()) + " " +
+         std::to_string(fs::file_size(path, missing)) + " " + fs::canonical(path, missing).string();
+}
+
+// It stands in a crt-list and in commands.
+bool is_plain(const std::string& name) {
+  return std::all_of(name.begin(), name.end(), [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
+           c == '-' || c == '_';
+  });
+}
+
+using MemoryBio = std::unique_ptr<BIO, decltype(&BIO_free)>;
+MemoryBio reading(const std::string& text) {
+  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
+}
+
+int no_passphrase(char* /*into*/, int /*size*/, int /*writing*/, void* /*data*/) { return -1; }
+
+// Written anew: without comments, CR and empty lines, which would end a command.
+Result<std::string> checked_pem(const std::string& text) {
+  const auto refuse = [](const char* why) {
+    ERR_clear_error();
+    return fail(Code::InvalidArgument, why);
+  };
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> tried(SSL_CTX_new(TLS_server_method()),
+                                                                SSL_CTX_free);
+  const MemoryBio out(BIO_new(BIO_s_mem()), BIO_free);
+  const MemoryBio certificates = reading(text);
+  CHECK(tried && out && certificates);
+  int count = 0;
+  while (X509* one = PEM_read_bio_X509(certificates.get(), nullptr, no_passphrase, nullptr)) {
+    const std::unique_ptr<X509, decltype(&X509_free)> held(one, X509_free);
+    const bool taken = count++ == 0 ? SSL_CTX_use_certificate(tried.get(), one) == 1
+                                    : SSL_CTX_add1_chain_cert(tried.get(), one) == 1;
+    if (!taken) return refuse("a certificate in it is too weak for this machine's OpenSSL");
+    CHECK(PEM_write_bio_X509(out.get(), one) == 1);
+  }
+  if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE || count == 0) {
+    return refuse("it holds no whole certificate in PEM");
+  }
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+      PEM_read_bio_PrivateKey(reading(text).get(), nullptr, no_passphrase, nullptr), EVP_PKEY_free);
+  if (!key) return refuse("no key without a passphrase is in it, or in its .key");
+  if (X509_check_private_key(SSL_CTX_get0_certificate(tried.get()), key.get()) != 1) {
+    return refuse("its key is not that of its first certificate");
+  }
+  ERR_clear_error();
+  CHECK(PEM_write_bio_PrivateKey(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) == 1);
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(out.get(), &bytes);
+  return std::string(bytes, static_cast<std::size_t>(size));
+}
+
+Result<std::string> read_pem(const std::string& path) {
+  std::string text;
+  std::string key;
+  if (!read_file(path, kPemBytesMax, text)) return fail(Code::NotFound, "it cannot be read");
+  if (text.find("PRIVATE KEY") == std::string::npos &&
+      read_file(key_file_of(path), kPemBytesMax, key)) {
+    if (key.starts_with("\xef\xbb\xbf")) key.erase(0, 3);
+    text += "\n" + key;
+  }
+  return checked_pem(text);
+}
+
+Result<std::set<std::string>> names_in(const std::string& directory) {
+  std::set<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
+    const std::string name = it->path().filename();
+    if (!name.starts_with('.') && (name.ends_with(".pem") || name.ends_with(".crt")))
+      names.insert(name);
+  }
+  if (error) return fail(Code::NotFound, "cannot read " + directory + ": " + error.message());
+  return names;
+}
+
+}  // namespace
+
+OpensslCertificates::OpensslCertificates(std::string from, const std::string& router_directory)
+    : from_(std::move(from)), kept_(router_directory + "/" + kKeptCertificates) {
+  for (const std::string& name : names_in(kept_).value_or(std::set<std::string>())) {
+    seen_[name].kept = true;
+  }
+}
+
+// A directory that cannot be read takes nothing away: it may not be mounted yet.
+std::vector<OpensslCertificates::Change> OpensslCertificates::look() {
+  std::vector<Change> changes;
+  const auto names = names_in(from_);
+  unreadable_ = names ? "" : names.error().text;
+  if (!names) return changes;
+  for (const std::string& name : *names) take(name, seen_[name], changes);
+  std::erase_if(seen_, [&](const auto& one) {
+    if (names->contains(one.first)) return false;
+    if (!one.second.kept) return true;
+    std::error_code error;
+    fs::remove(kept_ + "/" + one.first, error);
+    if (error) return false;  // tried again
+    changes.push_back({kKeptCertificates + ("/" + one.first), ""});
+    return true;
+  });
+  return changes;
+}
+
+void OpensslCertificates::take(const std::string& name, Seen& seen, std::vector<Change>& changes) {
+  const std::string path = from_ + "/" + name;
+  const std::string stamp = stamp_of(path) + " " + stamp_of(key_file_of(path));
+  if (std::exchange(seen.stamp, stamp) == stamp) return;
+  Result<std::string> pem =
+      is_plain(name) ? read_pem(path)
+                     : fail(Code::InvalidArgument, "name it with letters, digits and .-_ alone");
+  std::error_code ignored;  // shows when it is written
+  fs::create_directory(kept_, ignored);
+  if (pem && !replace_file(kept_ + "/" + name, *pem)) {
+    pem = fail(Code::Internal, "it cannot be kept in " + kept_);
+    seen.stamp.clear();
+  }
+  seen.trouble = pem ? ""
+                     : in_quotes(name) + " is not taken: " + pem.error().text +
+                           (seen.kept ? "; the one before stays" : "");
+  if (pem)
+    changes.push_back(
+        {kKeptCertificates + ("/" + name), std::move(*pem), !std::exchange(seen.kept, true)});
+}
+
+std::string OpensslCertificates::list_text() const {
+  std::string text;
+  for (const auto& [name, seen] : seen_) {
+    if (seen.kept) text += kKeptCertificates + ("/" + name) + "\n";
+  }
+  return text;
+}
+
+std::string OpensslCertificates::trouble() const {
+  constexpr int kNamedMax = 8;
+  std::string text = unreadable_;
+  int named = 0;
+  for (const auto& [name, seen] : seen_) {
+    if (seen.trouble.empty() || ++named > kNamedMax) continue;
+    text += (text.empty() ? "" : "; ") + seen.trouble;
+  }
+  return text;
+}
+
+}  // namespace muster::discovery

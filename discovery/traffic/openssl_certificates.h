@@ -1,0 +1,46 @@
+// Which certificates of a directory can a router serve?
+//
+// A driver (files, OpenSSL). One thread, which it blocks. NAME.pem or NAME.crt has a certificate
+// and its chain; the key is in it too, or in NAME.key. The last good one of each name is kept in a
+// directory of the router's own, so a broken file harms neither a reload nor a restart.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace muster::discovery {
+
+inline constexpr const char* kKeptCertificates = "certificates";  // in the router's directory
+
+class OpensslCertificates {
+ public:
+  OpensslCertificates(std::string from, const std::string& router_directory);
+
+  struct Change {
+    std::string file;  // as seen from the router's directory
+    std::string pem;   // with its key: a secret; empty: it is gone
+    bool fresh = false;
+  };
+  // Reads what has changed, and keeps it.
+  [[nodiscard]] std::vector<Change> look();
+  [[nodiscard]] std::string list_text() const;  // a crt-list of all that are kept
+  // For people: what was wrong at the last look, and stays so until a file changes; empty: nothing.
+  [[nodiscard]] std::string trouble() const;
+
+ private:
+  struct Seen {
+    std::string stamp;    // of its files
+    std::string trouble;  // empty: what is kept is what they say
+    bool kept = false;
+  };
+  void take(const std::string& name, Seen& seen, std::vector<Change>& changes);
+
+  std::string from_;
+  std::string kept_;
+  std::map<std::string, Seen> seen_;  // by the name of the file with the certificate
+  std::string unreadable_;            // why the directory is
+};
+
+}  // namespace muster::discovery

@@ -1,0 +1,194 @@
+#include "discovery/traffic/posix_haproxy.h"
+
+#include <cerrno>
+#include <csignal>
+#include <sstream>
+#include <system_error>
+#include <thread>
+#include <tuple>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+
+#include "base/posix_file.h"
+#include "base/service.h"
+#include "workloads/last_line.h"
+#include "workloads/posix_keeper.h"
+#include "workloads/posix_logs.h"
+
+namespace muster::discovery {
+namespace {
+
+constexpr const char* kRouterVariable = "MUSTER_ROUTER";
+constexpr const char* kRouterLog = "/haproxy.log";
+constexpr std::size_t kRouterLogBytesMax = std::size_t{1} << 20;
+constexpr std::size_t kCommandBytesMax = 8192;  // of one line: half of HAProxy's buffer
+constexpr timeval kAnswerPatience{2, 0};
+constexpr auto kLoadPatience = std::chrono::seconds(30);
+constexpr auto kEndPatience = std::chrono::seconds(2);
+constexpr auto kLookEvery = std::chrono::milliseconds(10);  // 2.6 does not say when it is done
+
+// As few lines as may be. One with a payload ends its line.
+std::vector<std::string> lines_of(const std::vector<std::string>& commands, std::int64_t worker) {
+  std::vector<std::string> lines;
+  for (const std::string& command : commands) {
+    const std::string one = "@!" + std::to_string(worker) + " " + command;
+    const bool fits = !lines.empty() && !lines.back().ends_with('\n') && !one.ends_with('\n') &&
+                      lines.back().size() + one.size() < kCommandBytesMax;
+    if (fits) lines.back() += "; " + one;
+    if (!fits) lines.push_back(one);
+  }
+  return lines;
+}
+
+}  // namespace
+
+PosixHaproxy::PosixHaproxy(std::string directory, std::string agent_id,
+                           std::shared_ptr<workloads::Launcher> launcher)
+    : directory_(std::move(directory)),
+      agent_id_(std::move(agent_id)),
+      launcher_(std::move(launcher)) {
+  const auto found = workloads::find_by_environment({{kRouterVariable, agent_id_}});
+  if (!found.empty() && workloads::leads_session(found.front().pid)) master_ = found.front();
+}
+
+bool PosixHaproxy::runs() {
+  if (!master_) return false;
+  if (!workloads::has_ended(master_->pid, master_->start_time)) return true;
+  // Workers without a master would keep the ports. That there are none is as good.
+  std::ignore = workloads::signal_group(master_->pid, master_->start_time, SIGKILL);
+  if (!workloads::reap(master_->pid)) std::ignore = workloads::reap_kept(*master_);
+  master_.reset();
+  return false;
+}
+
+Status PosixHaproxy::start() {
+  workloads::Launch launch;
+  launch.start.command = {"haproxy",        "-W", "-S", "unix@master.sock,mode,600", "-f",
+                          kRouterConfigFile};
+  launch.start.env = {{kRouterVariable, agent_id_}};
+  launch.start.working_dir = directory_;
+  launch.start.output_path = directory_ + kRouterLog;
+  launch.group = "muster-" + agent_id_ + "-router";
+  launch.workload = kRouterService;
+  launch.timeout = kEndPatience;
+  if (Status cut = workloads::rotate_if_larger(launch.start.output_path, 0, 1); !cut) return cut;
+  const auto launched = launcher_->launch(std::move(launch));
+  if (!launched && launched.error().code == Code::NotFound) {
+    return fail(Code::NotFound, "haproxy is not there: install it");
+  }
+  if (!launched) return tl::unexpected(launched.error());
+  master_ = launched->process;
+  Status up = await_worker({});
+  if (!up) stop();
+  return up;
+}
+
+Status PosixHaproxy::reload() {
+  const auto before = workers();
+  if (!before) return tl::unexpected(before.error());
+  if (Status cut = workloads::rotate_if_larger(directory_ + kRouterLog, 0, 1); !cut) return cut;
+  if (::kill(static_cast<pid_t>(master_->pid), SIGUSR2) != 0) {
+    return fail(Code::Internal, "cannot signal haproxy: " + std::generic_category().message(errno));
+  }
+  return await_worker(*before);
+}
+
+void PosixHaproxy::stop() {
+  const auto until = std::chrono::steady_clock::now() + kEndPatience;
+  for (int signal = SIGTERM; runs(); std::this_thread::sleep_for(kLookEvery)) {
+    const bool late = std::chrono::steady_clock::now() > until;
+    if (late) signal = SIGKILL;
+    if (signal != 0) ::kill(static_cast<pid_t>(master_->pid), std::exchange(signal, 0));
+    if (late) return;
+  }
+}
+
+Status PosixHaproxy::await_worker(const Workers& before) {
+  const auto until = std::chrono::steady_clock::now() + kLoadPatience;
+  for (; runs(); std::this_thread::sleep_for(kLookEvery)) {
+    const auto now = workers();
+    if (now && now->present != 0 && now->present != before.present) return {};
+    if (now && now->failed && now->reloads != before.reloads) break;
+    if (std::chrono::steady_clock::now() > until)
+      return fail(Code::Timeout, "haproxy does not answer");
+  }
+  return fail(Code::Internal, "haproxy: " + first_alert());
+}
+
+// The first one says why; its pid would make another text of every try.
+std::string PosixHaproxy::first_alert() const {
+  std::string log;
+  const std::string path = directory_ + kRouterLog;
+  const std::size_t at =
+      read_file(path, kRouterLogBytesMax, log) ? log.find("[ALERT]") : std::string::npos;
+  if (at == std::string::npos) return "it has ended: see " + path;
+  const std::string line = log.substr(at, log.find('\n', at) - at);
+  const std::size_t words = line.find(": ");
+  return workloads::last_line(words == std::string::npos ? line : line.substr(words + 2));
+}
+
+// Through the directory's descriptor: its path may be too long for a socket's.
+Result<std::string> PosixHaproxy::ask(const std::string& line) const {
+  const Descriptor directory(::open(directory_.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_un to{AF_UNIX, {}};
+  ("/proc/self/fd/" + std::to_string(directory.get()) + "/master.sock")
+      .copy(to.sun_path, sizeof to.sun_path - 1);
+  for (const int way : {SO_RCVTIMEO, SO_SNDTIMEO}) {
+    ::setsockopt(socket.get(), SOL_SOCKET, way, &kAnswerPatience, sizeof kAnswerPatience);
+  }
+  std::string answer;
+  if (::connect(socket.get(), reinterpret_cast<sockaddr*>(&to), sizeof to) == 0 &&
+      write_all(socket.get(), line + "\n") && ::shutdown(socket.get(), SHUT_WR) == 0 &&
+      read_up_to(socket.get(), kRouterLogBytesMax, answer)) {
+    return answer;
+  }
+  return fail(Code::Unavailable,
+              "haproxy does not answer: " + std::generic_category().message(errno));
+}
+
+// "7 master 2 [failed: 0] 0d00h01m 2.6", "# workers", "9 worker 0 ...", "# old workers", ...
+Result<PosixHaproxy::Workers> PosixHaproxy::workers() const {
+  const auto table = ask("show proc");
+  if (!table) return tl::unexpected(table.error());
+  Workers found;
+  std::istringstream lines(*table);
+  bool old = false;
+  for (std::string line; std::getline(lines, line);) {
+    old = old || line.starts_with("# old workers");
+    std::istringstream words(line);
+    std::int64_t pid = 0;
+    std::string type;
+    if (!(words >> pid >> type)) continue;
+    if (type == "master" && words >> found.reloads)
+      found.failed = line.find("[failed: 0]") == std::string::npos;
+    if (type == "worker" && old) found.old.push_back(pid);
+    if (type == "worker" && !old) found.present = pid;
+  }
+  return found;
+}
+
+Result<std::string> PosixHaproxy::tell(const std::vector<std::string>& commands) {
+  const auto all = workers();
+  if (!all) return tl::unexpected(all.error());
+  std::string answers;
+  for (const std::string& line : lines_of(commands, all->present)) {
+    const auto answer = ask(line);
+    if (!answer) return answer;
+    answers += *answer;
+  }
+  for (const std::int64_t worker : all->old) {
+    for (const std::string& line : lines_of(commands, worker)) {
+      if (!ask(line)) break;  // it has ended, or will
+    }
+  }
+  // It writes a line for each server that comes or goes. A full disk is told by what needs it more.
+  std::ignore = workloads::rotate_if_larger(directory_ + kRouterLog, kRouterLogBytesMax, 1);
+  return answers;
+}
+
+}  // namespace muster::discovery

@@ -1,0 +1,56 @@
+// How is HAProxy started, found again, spoken to and ended?
+//
+// A driver (a process in master-worker mode, and its master's socket). One thread, which it blocks.
+// HAProxy outlives this object and its agent, as a workload does.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "workloads/posix_launcher.h"
+#include "workloads/posix_processes.h"
+
+namespace muster::discovery {
+
+inline constexpr const char* kRouterConfigFile = "haproxy.cfg";
+
+class PosixHaproxy {
+ public:
+  // Adopts the one that runs for the agent of this id. It works in `directory`.
+  PosixHaproxy(std::string directory, std::string agent_id,
+               std::shared_ptr<workloads::Launcher> launcher);
+
+  [[nodiscard]] bool runs();
+  // Both return when a worker serves what the files say. NotFound: HAProxy is not installed. Else
+  // the error has its own words; after a reload that failed, the worker before serves on.
+  [[nodiscard]] Status start();
+  [[nodiscard]] Status reload();
+  void stop();  // and its connections
+
+  // What the present worker answers to these commands of the runtime API. Workers from before a
+  // reload may get one more request on each connection: they are told too, as far as they can be.
+  [[nodiscard]] Result<std::string> tell(const std::vector<std::string>& commands);
+
+ private:
+  struct Workers {
+    std::int64_t present = 0;  // 0: none
+    std::vector<std::int64_t> old;
+    bool failed = false;  // the last reload did
+    std::string reloads;
+  };
+  [[nodiscard]] Result<std::string> ask(const std::string& line) const;
+  [[nodiscard]] Result<Workers> workers() const;
+  [[nodiscard]] Status await_worker(const Workers& before);
+  [[nodiscard]] std::string first_alert() const;
+
+  std::string directory_;
+  std::string agent_id_;
+  std::shared_ptr<workloads::Launcher> launcher_;
+  std::optional<workloads::Process> master_;
+};
+
+}  // namespace muster::discovery

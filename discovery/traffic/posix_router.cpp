@@ -1,0 +1,121 @@
+#include "discovery/traffic/posix_router.h"
+
+#include <cerrno>
+#include <sstream>
+#include <system_error>
+#include <utility>
+
+#include <fcntl.h>
+
+#include "base/posix_file.h"
+#include "discovery/traffic/haproxy_config.h"
+#include "workloads/posix_user.h"
+
+namespace muster::discovery {
+namespace {
+
+constexpr auto kRouterChoresEvery = std::chrono::seconds(1);
+constexpr auto kLoadAgain = std::chrono::seconds(2);
+constexpr std::size_t kDeletionsMax = 64;  // at once: changes wait meanwhile
+
+// The user of Debian's package, where the agent can become another at all.
+std::string worker_user() {
+  return ::geteuid() != 0 ? "" : workloads::find_user("haproxy") ? "haproxy" : "nobody";
+}
+
+bool obeyed(const Result<std::string>& answers) {
+  std::istringstream lines(answers.value_or("?"));
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.empty() && line != "New server registered.") return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+PosixRouter::PosixRouter(RouterOptions options, const std::string& directory,
+                         const std::string& agent_id, std::shared_ptr<workloads::Launcher> launcher)
+    : options_(std::move(options)),
+      directory_(directory),
+      agent_id_(agent_id),
+      haproxy_(directory, agent_id, std::move(launcher)) {
+  if (options_.https.port != 0) certificates_.emplace(options_.certificates, directory);
+}
+
+// One that was adopted is reloaded: nobody knows what it was told last.
+Status PosixRouter::follow(const ServiceList& list) {
+  loaded_ = loaded_ && haproxy_.runs() && follow_services(list);
+  if (Clock::now() >= chores_at_) {
+    chores_at_ = Clock::now() + kRouterChoresEvery;
+    loaded_ = follow_certificates() && loaded_;
+    if (loaded_) delete_retired();
+  }
+  if (loaded_ || Clock::now() < load_at_) return last_load_;
+  last_load_ = load(list);
+  loaded_ = last_load_.has_value();
+  if (!loaded_) load_at_ = Clock::now() + kLoadAgain;
+  return last_load_;
+}
+
+// Nothing needs to be durable: all is written anew before it is read.
+Status PosixRouter::load(const ServiceList& list) {
+  const Routing::Files files = routing_.load(list);
+  for (const auto& [name, text] :
+       {std::pair{kRouterConfigFile,
+                  fronts_text(options_, {agent_id_, worker_user()}) + files.backends},
+        std::pair{kRoutesFile, files.routes},
+        std::pair{kCertificateList, certificates_ ? certificates_->list_text() : ""}}) {
+    const std::string path = directory_ + "/" + name;
+    const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    if (file.good() && write_all(file.get(), text)) continue;
+    return fail(Code::Internal,
+                "cannot write " + path + ": " + std::generic_category().message(errno));
+  }
+  if (!haproxy_.runs()) return haproxy_.start();
+  ++reloads_;
+  return haproxy_.reload();
+}
+
+bool PosixRouter::follow_services(const ServiceList& list) {
+  const Routing::Orders orders = routing_.follow(list);
+  return (orders.commands.empty() || obeyed(haproxy_.tell(orders.commands))) && !orders.reload;
+}
+
+bool PosixRouter::follow_certificates() {
+  if (!certificates_) return true;
+  bool taken = true;
+  const std::string list = std::string(" ssl crt-list ") + kCertificateList + " ";
+  for (const auto& [file, pem, fresh] : certificates_->look()) {
+    if (!loaded_ || !taken) continue;
+    const auto says = [&](const std::string& command, const char* word) {
+      return haproxy_.tell({command}).value_or("").find(word) != std::string::npos;
+    };
+    if (pem.empty()) {
+      taken =
+          says(("del" + list).append(file), "deleted") && says("del ssl cert " + file, "deleted");
+      continue;
+    }
+    taken = (!fresh || says("new ssl cert " + file, "New empty")) &&
+            says(("set ssl cert " + file).append(" <<\n").append(pem), "Transaction") &&
+            says("commit ssl cert " + file, "Success!") &&
+            (!fresh || says(("add" + list).append(file), "Success!"));
+  }
+  return taken;
+}
+
+void PosixRouter::delete_retired() {
+  std::size_t left = kDeletionsMax;
+  for (const std::string& server : std::set(routing_.retired())) {
+    const std::string answer = haproxy_.tell({"del server " + server}).value_or("");
+    if (answer.find("Server deleted.") != std::string::npos) routing_.deleted(server);
+    if (--left == 0) return;
+  }
+}
+
+std::uint64_t PosixRouter::take_reloads() { return std::exchange(reloads_, 0); }
+
+std::string PosixRouter::certificate_trouble() const {
+  return certificates_ ? certificates_->trouble() : "";
+}
+
+}  // namespace muster::discovery

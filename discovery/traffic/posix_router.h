@@ -1,0 +1,55 @@
+// How does a node's HAProxy come to route what the list says, and keep doing so?
+//
+// A driver (files, and those of HAProxy and certificates). One thread, which it blocks. Whatever
+// HAProxy does not take at runtime is written out whole, and reloaded.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/error.h"
+#include "discovery/options.h"
+#include "discovery/traffic/openssl_certificates.h"
+#include "discovery/traffic/posix_haproxy.h"
+#include "discovery/traffic/routing.h"
+
+namespace muster::discovery {
+
+class PosixRouter {
+ public:
+  // `directory` is there, and is for this agent alone to see: it holds keys.
+  PosixRouter(RouterOptions options, const std::string& directory, const std::string& agent_id,
+              std::shared_ptr<workloads::Launcher> launcher);
+
+  // To be called with every change, and several times a second: starts HAProxy when it does not
+  // run.
+  [[nodiscard]] Status follow(const ServiceList& list);
+
+  [[nodiscard]] bool up() { return haproxy_.runs(); }
+  [[nodiscard]] std::uint64_t take_reloads();             // since the last call
+  [[nodiscard]] std::string certificate_trouble() const;  // empty: none
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  [[nodiscard]] Status load(const ServiceList& list);
+  [[nodiscard]] bool follow_services(const ServiceList& list);  // false: it takes a reload
+  [[nodiscard]] bool follow_certificates();                     // likewise
+  void delete_retired();
+
+  RouterOptions options_;
+  std::string directory_;
+  std::string agent_id_;
+  PosixHaproxy haproxy_;
+  std::optional<OpensslCertificates> certificates_;
+  Routing routing_;
+  bool loaded_ = false;  // it has what routing_ takes it to have
+  Status last_load_;
+  Clock::time_point load_at_{};  // not before, after one that failed
+  Clock::time_point chores_at_{};
+  std::uint64_t reloads_ = 0;
+};
+
+}  // namespace muster::discovery

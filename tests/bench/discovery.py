@@ -1,0 +1,244 @@
+"""What does it cost to find and reach a service, and how long does a dead node hurt? As root, on a Lan."""
+import contextlib
+import json
+import pathlib
+import re
+import socket
+import statistics
+import subprocess
+import time
+
+import cluster as harness
+import lan
+from services import Clients, backend, dig, external, metric, running, wait_listed, within
+from test_traffic import HOST, SHOP, Routed
+
+PLAIN = """global\n  nbthread 2\ndefaults\n  mode http\n  timeout connect 250ms\n  timeout client 1m\n  timeout server 1m
+  retries 3\n  option redispatch 1\nlisten web\n  bind :81\n  option forwardfor\n  balance roundrobin\n"""
+NGINX = """daemon off; master_process off; pid {0}/nginx{1}.pid; error_log /dev/null; events {{}}
+http {{ access_log off; keepalive_requests 100000000; {2} }}"""
+
+
+def processor_seconds(*pids):
+    return sum(int(task.read_text().split()[0]) for pid in pids
+               for task in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
+
+
+def mebibytes(pid):
+    return int(re.search(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) / 1024
+
+
+def fill(cluster, first, last, each=10, **service):
+    """Services sFIRST up to sLAST, with so many external endpoints; `routed` gives each a host."""
+    routed = service.pop("routed", False)
+    for start in range(first, last, 50):
+        specs = [external(f"s{i}", [f"10.81.{i % 250}.{j + 1}:80" for j in range(each)], **service,
+                          **({"routes": [{"host": f"s{i}.example"}]} if routed else {}))
+                 for i in range(start, min(start + 50, last))]
+        answer = harness.request(cluster.nodes["n1"].address, "POST", "/v1/workloads", "---\n".join(specs), timeout=60)
+        if answer.status != 200:
+            raise harness.Broken(answer.body.decode())
+    wait_listed(cluster, f"s{last - 1}", each)
+
+
+def dns(figures, trials, _):
+    with lan.Lan(1, 0, "dns: {listen: '127.0.0.1:8600'}\n") as cluster, contextlib.ExitStack() as stack:
+        fill(cluster.start().wait_whole(), 0, 1000, 3)
+        inside, directory = cluster.hosts["n1"].inside, cluster.directory
+        records = [(f"s{i}.service.muster", f"10.81.{i % 250}.{j + 1}") for i in range(1000) for j in range(3)]
+        (directory / "asked").write_text("".join(f"s{i}.service.muster A\n" for i in range(1000)))
+        (directory / "hosts").write_text("".join(f"{ip} {name}\n" for name, ip in records))
+        (directory / "unbound.conf").write_text(
+            "server:\n interface: 127.0.0.1@8601\n username: ''\n chroot: ''\n pidfile: ''\n local-zone: muster static\n" +
+            "".join(f" local-data: '{name} 1 A {ip}'\n" for name, ip in records))
+        unbound = stack.enter_context(running(*inside, "unbound", "-d", "-c", directory / "unbound.conf"))
+        dnsmasq = stack.enter_context(running(*inside, "dnsmasq", "-d", "-R", "-h", "-p", 8602, "-C", "/dev/null",
+                                              "-H", directory / "hosts"))
+        for _ in range(min(trials, 5)):
+            took = {}
+            for port, (name, server) in enumerate((("muster", cluster.nodes["n1"].agent), ("unbound", unbound),
+                                                   ("dnsmasq", dnsmasq)), 8600):
+                cluster.wait_for(lambda port=port: len(dig("127.0.0.1", "s7.service.muster", port=port,
+                                                           inside=inside).answer) == 3, name)
+                before = processor_seconds(server.pid)
+                said = subprocess.check_output([*inside, "dnsperf", "-s", "127.0.0.1", "-p", str(port), "-l", "2", "-d",
+                                                directory / "asked"], text=True)
+                took[name] = (processor_seconds(server.pid) - before) * 1e6 / int(re.search(r"NOERROR (\d+)", said)[1])
+                figures.add(f"DNS answer, {name}", "us", took[name])
+            figures.add("DNS answer, against dnsmasq", "ratio", took["muster"] / took["dnsmasq"], median=0.333)
+            figures.add("DNS answer, against unbound", "ratio", took["muster"] / took["unbound"], median=2)
+
+
+@contextlib.contextmanager
+def shop(**keys):
+    """Two copies behind routers and the address 10.96.0.1."""
+    with Routed() as cluster:
+        cluster.start().wait_whole().apply(backend(cluster, service=SHOP, constraints=["role == worker"], **keys))
+        wait_listed(cluster, "web", 2)
+        wait_routed(cluster)
+        yield cluster
+
+
+def wait_routed(cluster):
+    cluster.wait_for(lambda: len({json.loads(harness.request(cluster.nodes["n1"].address, "GET", "/", port=80,
+                                                             headers=HOST).body)["node"] for _ in range(4)}) == 2,
+                     "both behind the router", 30, 0.05)
+
+
+def cable(figures, trials, _):
+    with shop() as cluster:
+        router, config = cluster.nodes["n1"].address, cluster.directory / "checks.cfg"
+        config.write_text(PLAIN + "".join(f"  server {name} {cluster.nodes[name].address}:8080 check\n"
+                                          for name in ("n4", "n5")))
+        for trial in range(min(trials, 10)):
+            ways = {"router": Clients(cluster.switch, router, 80, 12, 240, headers=HOST),
+                    "virtual address": Clients(cluster.hosts["n3"], "10.96.0.1", 8080, 12, 120, keep=False)}
+            if trial == 0:
+                ways["HAProxy's own checks"] = Clients(cluster.switch, router, 81, 12, 120)
+            with contextlib.ExitStack() as stack:
+                stack.enter_context(running(*cluster.hosts["n1"].inside, "haproxy", "-f", config))
+                cluster.wait_for(lambda: harness.request(router, "GET", "/", port=81).status == 200, "the peer")
+                for clients in ways.values():
+                    stack.enter_context(clients).wait_more(100 + 7 * trial)
+                cluster.cut("n5")
+                cluster.wait_for(lambda: cluster.get("/v1/services/web", "n1")["ready"] == 1, "n5 to be missed")
+                for clients in ways.values():
+                    clients.wait_more(200)
+            for way, clients in ways.items():
+                aim = {"router": {"max": 1.3}, "virtual address": {"max": 1.1}}.get(way, {})
+                figures.add(f"cable, {way}: longest", "s", clients.longest, **aim)
+                figures.add(f"cable, {way}: failed", "requests", len(clients.failures), **({"max": 0} if aim else {}))
+            cluster.plug("n5")
+            cluster.wait_whole()
+            wait_routed(cluster)
+
+
+def nginx(cluster, stack, name, number, text):
+    config = cluster.directory / f"nginx{number}.conf"
+    config.write_text(NGINX.format(cluster.directory, number, text))
+    return stack.enter_context(running(*cluster.hosts[name].inside, "nginx", "-c", config))
+
+
+def request(figures, trials, _):
+    with Routed() as cluster, contextlib.ExitStack() as stack:
+        to = f"{cluster.nodes['n4'].address}:8080"
+        cluster.start().wait_whole().apply(external("web", [to], routes=[{"host": "shop.example"}]))
+        nginx(cluster, stack, "n4", 1, "server { listen 8080; return 200 hello; }")
+        peer = nginx(cluster, stack, "n3", 2, f"upstream web {{ server {to}; keepalive 32; keepalive_requests 100000000; }} "
+                     "server { listen 80; location / { proxy_pass http://web; proxy_http_version 1.1; "
+                     "proxy_set_header Connection ''; } }")
+        (cluster.directory / "plain.cfg").write_text(PLAIN + f"  server one {to}\n")
+        plain = stack.enter_context(running(*cluster.hosts["n3"].inside, "haproxy", "-f", cluster.directory / "plain.cfg"))
+        for _ in range(min(trials, 7)):
+            took = {}
+            for name, node, port, pids in (
+                    ("muster", "n1", 80, None), ("HAProxy by hand", "n3", 81, [plain.pid]),
+                    ("nginx", "n3", 80, [peer.pid]), ("muster with trusted", "n2", 80, None)):
+                address = cluster.nodes[node].address
+                cluster.wait_for(lambda address=address, port=port: harness.request(
+                    address, "GET", "/", port=port, headers=HOST).status == 200, name)
+                pids = pids or cluster.haproxies(node)
+                before = processor_seconds(*pids)
+                said = subprocess.check_output(["wrk", "-t1", "-c12", "-d2s", "-H", "Host: shop.example",
+                                                f"http://{address}:{port}/"], text=True)
+                took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", said)[1])
+                figures.add(f"routed request, {name}", "us", took[name])
+            figures.add("routed request, against HAProxy", "ratio", took["muster"] / took["HAProxy by hand"], median=1.05)
+
+
+def reloads(figures, trials, _):
+    with shop(port="auto") as cluster:
+        for trial in range(min(trials, 3)):
+            with Clients(cluster.switch, cluster.nodes["n1"].address, 80, 12, 500, headers=HOST) as clients:
+                for i in range(10 * trial, 10 * trial + 10):
+                    before = metric(cluster, "n1", "muster_router_reloads_total")
+                    fill(cluster, i, i + 1, 1, routed=True)
+                    cluster.wait_for(lambda before=before: metric(cluster, "n1", "muster_router_reloads_total") > before,
+                                     "a reload", every=0.1)
+                figures.add("ten services added: failed", "requests", len(clients.failures), max=0)
+                clients.failures.clear()
+                old = {one.instance for one in cluster.processes("web")}
+                began, answered = time.monotonic(), len(clients.answers)
+                cluster.muster("restart", "web")
+                cluster.wait_for(lambda old=old: not old & {one.instance for one in cluster.processes("web")},
+                                 "new copies", 30, 0.1)
+                figures.add("rolling update: rate", "1/s", (len(clients.answers) - answered) / (time.monotonic() - began))
+            figures.add("rolling update: failed", "requests", len(clients.failures), max=0)
+
+
+def spread(figures, trials, _):
+    """The thousand are sessions of muster-load; n4 is a whole agent."""
+    with harness.Cluster(3, 1, label="spread") as cluster:
+        cluster.start().wait_whole()
+        words = [word for one in cluster.masters() for word in
+                 ("--master", f"{one.name}={one.address}:{harness.RPC}", "--seed", f"{one.address}:{harness.GOSSIP}")]
+        with subprocess.Popen([cluster.binary.with_name("muster-load"), "agents", "--cluster", cluster.name, *words,
+                               "--count", "1000", "--gossip", f"{cluster.network}200", "--marker", "marker"],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as agents:
+            agents.stdout.readline()
+            costs, coordinator = [], cluster.nodes[cluster.coordinator()]
+            for first, last in ((0, 100), (100, 1000)):
+                fill(cluster, first, last)
+                times, before = [], processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid)
+                for trial in range(-3, trials):  # the first ones wait behind the filling
+                    if trial == 0:
+                        times, before = [], processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid)
+                    began = time.monotonic()
+                    harness.request(coordinator.address, "POST", "/v1/workloads",
+                                    external("marker", [f"10.82.0.1:{first + trial + 100}"]), timeout=30)
+                    while "told" not in (line := json.loads(agents.stdout.readline())):
+                        pass
+                    times.append(line["told"] - began)
+                    harness.pause(0.2 + 0.01 * (trial % 10))  # some meet the pause of news, some do not
+                for one in times:
+                    figures.add(f"99 % of 1,000 know, {10 * last} endpoints", "s", one, p99=0.4)
+                costs.append((processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid) - before,
+                              statistics.median(times)))
+            figures.add("ten times the endpoints: processor time", "ratio", costs[1][0] / costs[0][0], max=1.2)
+            figures.add("ten times the endpoints: time", "ratio", costs[1][1] / costs[0][1], max=1.2)
+
+
+def size(figures, trials, _):
+    settings = "services: {range: 10.96.0.0/16}\ndns: {listen: '127.0.0.1:8600'}\n"
+    with lan.Lan(1, 2) as cluster:
+        for name, more in (("n2", settings), ("n3", settings + "router: {http: '0.0.0.0:80'}\n")):
+            cluster.nodes[name].config.write_text(cluster.nodes[name].config.read_text() + more)
+        cluster.start().wait_whole()
+        cluster.wait_for(lambda: harness.request(cluster.nodes["n3"].address, "GET", "/", port=80).status == 404, "HAProxy")
+
+        def worker():
+            return mebibytes(Routed.haproxies(cluster, "n3")[-1])
+        before = {name: mebibytes(cluster.nodes[name].agent.pid) for name in ("n2", "n3")}
+        figures.add("HAProxy's worker, empty", "MiB", worker())
+        fill(cluster, 0, 1000, address="auto", routed=True)
+        cluster.wait_for(lambda: harness.request(cluster.nodes["n3"].address, "GET", "/", port=80, timeout=5,
+                                                 headers={"Host": "s999.example"}).status == 503, "the last route", 60, 0.5)
+        for name, what in (("n2", "10,000 endpoints add to an agent"), ("n3", "... to one with a router")):
+            figures.add(what, "MiB", mebibytes(cluster.nodes[name].agent.pid) - before[name], max=4)
+        figures.add("HAProxy's worker, 10,000 servers", "MiB", worker())
+        change_address(figures, trials, cluster)
+
+
+def change_address(figures, trials, cluster):
+    """From the list that says so to the first connection that is taken."""
+    with socket.create_server((lan.OWN, 9000), backlog=1000):
+        for trial in range(2 * trials):
+            there = trial % 2 == 0
+            index = cluster.get("/v1/services/s5", "n2")["index"]
+            with within(cluster.hosts["n2"]):
+                cluster.apply(external("s5", [f"{lan.OWN}:{9000 if there else 9001}"], address="auto", port=80))
+                address = cluster.get(f"/v1/services/s5?index={index}&wait=5s", "n2", 6)["address"]
+                began = time.monotonic()
+                while there != connects(address):
+                    harness.pause(0.0005)
+            figures.add("one of 1,000 virtual addresses changes", "ms", (time.monotonic() - began) * 1000, median=25)
+            harness.pause(0.2)  # less than between two news: the next change is held back until it is waited for
+
+
+def connects(address):
+    with socket.socket() as client:
+        client.settimeout(0.002)
+        return client.connect_ex((address, 80)) == 0
+
+
+MODES = {"dns": dns, "cable": cable, "request": request, "reloads": reloads, "spread": spread, "size": size}

@@ -1,0 +1,45 @@
+// Which commands of version 8 does the golden log have? As golden_examples.h: only ever more.
+#pragma once
+
+#include <vector>
+
+#include "base/command.h"
+
+namespace muster::golden {
+
+inline std::vector<CommandBody> service_examples() {
+  NodeInfo node;
+  node.name = "r1";
+  node.state_version = kServicesSince;
+  node.router_metrics = {"10.0.0.7", 8405};
+  WorkloadSpec front;
+  front.name = "front";
+  front.command = {"/usr/bin/front"};
+  front.auto_port = true;
+  front.uses = {"store"};
+  front.service = ServiceSpec{"site",
+                              20,
+                              Balance::IpHash,
+                              true,
+                              443,
+                              {{"shop.example", "/api"}},
+                              HttpVersion::Http2,
+                              std::chrono::seconds(10)};
+  WorkloadSpec canary = front;
+  canary.name = "canary";
+  WorkloadSpec store;
+  store.name = "store";
+  store.replicas = 0;
+  store.external = {{"10.0.0.50", 5432}};
+  store.service = front.service;
+  std::vector<CommandBody> all{NodeUp{node}, PutWorkload{front}, PutWorkload{canary},
+                               PlaceInstance{"front", 1, "r1", 0, "the only one", {}, 20001},
+                               PutWorkload{store}};  // another port of the same service
+  store.service->name.clear();
+  all.emplace_back(PutWorkload{store});  // another's route
+  store.service->routes.clear();
+  all.emplace_back(PutWorkload{store});
+  return all;
+}
+
+}  // namespace muster::golden

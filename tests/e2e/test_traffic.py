@@ -1,0 +1,361 @@
+"""Does traffic reach what is ready, through routers and virtual addresses, whatever fails? On a Lan, as root."""
+import collections
+import concurrent.futures
+import http.client
+import json
+import pathlib
+import shutil
+import signal
+import socket
+import ssl
+import subprocess
+import unittest
+
+import cluster as harness
+import lan
+from services import Clients, backend, dig, external, metric, parts, ready_nodes, wait_listed, within
+
+SETTINGS = ("services: {range: 10.96.0.0/16}\ndns: {listen: '0.0.0.0:8600'}\n"
+            "failover: {flaps: 0, brake_percent: 100}\n")
+SHOP = {"routes": [{"host": "shop.example"}], "address": "auto", "drain": "500ms"}
+HOST = {"Host": "shop.example"}
+GRPC_CLIENT = """import grpc, sys
+channel = grpc.insecure_channel(sys.argv[1], [("grpc.enable_http_proxy", 0)])
+print(channel.unary_unary("/grpc.health.v1.Health/Check")(b"", timeout=2).hex())"""
+TRUSTED = f"{lan.NETWORK}99"
+
+
+class Routed(lan.Lan):
+    """n1 is a router, n2 one behind a trusted proxy; n4 and n5 take the workloads."""
+
+    def __init__(self, **keys):
+        super().__init__(settings=SETTINGS, label="traffic", **keys)
+        self.certificates = self.directory / "certificates"
+        self.certificates.mkdir()
+        router = {"http": "0.0.0.0:80", "https": "0.0.0.0:443", "certificates": str(self.certificates)}
+        for name, more in (("n1", {"metrics": "0.0.0.0:8405"}),
+                           ("n2", {"trusted": [TRUSTED], "connect_timeout": "300ms", "linger": "10m"})):
+            with open(self.nodes[name].config, "a", encoding="utf-8") as config:
+                config.write(f"router: {json.dumps({**router, **more})}\n")
+
+    def haproxies(self, name):
+        """The master first."""
+        def named(pid):
+            try:
+                return pathlib.Path(f"/proc/{pid}/comm").read_text(encoding="utf-8") == "haproxy\n"
+            except OSError:
+                return False
+        return sorted(filter(named, self.hosts[name].pids()))
+
+
+@unittest.skipUnless(lan.possible(), "network namespaces take root")
+class Case(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.lan = Routed()
+        cls.addClassCleanup(cls.lan.close)
+        cls.proxy = cls.lan.add_host("proxy", 99)
+        cls.router = cls.lan.nodes["n1"].address
+
+    def setUp(self):
+        self.lan.restore(20)
+        self.wait(lambda: self.get("/").status == self.get("/", at="n2").status == 404, "routers without routes")
+
+    def wait(self, condition, what):
+        return self.lan.wait_for(condition, what, 20, 0.02)
+
+    def get(self, path, host="shop.example", at="n1", **headers):
+        return harness.request(self.lan.nodes[at].address, "GET", path, port=80, headers={"Host": host, **headers})
+
+    def said(self, *words, **more):
+        return json.loads(self.get(*words, **more).body)
+
+    def place(self, name="web", replicas=2, service=None, **keys):
+        service = service or SHOP
+        self.lan.apply(backend(self.lan, name, replicas, service=service, **{"constraints": ["role == worker"], **keys}))
+        self.wait(lambda: self.lan.settled(name), f"{name} to be ready")
+
+    def shop(self, **keys):
+        self.place(**keys)
+        wait_listed(self.lan, "web", 2)
+        self.wait(lambda: {self.said("/")["node"] for _ in range(30)} == {"n4", "n5"}, "both behind the router")
+
+    def virtual(self, name="web"):
+        return self.wait(lambda: self.lan.get(f"/v1/services/{name}", "n3")["address"], "its address")
+
+    def by_address(self, address, port=8080, count=1, at="n3"):
+        with within(self.lan.hosts[at]):
+            return [json.loads(harness.request(address, "GET", "/", port=port).body) for _ in range(count)]
+
+    def reloads(self):
+        return metric(self.lan, "n1", "muster_router_reloads_total")
+
+    def cut(self, name):
+        self.addCleanup(self.lan.plug, name)
+        return self.lan.cut(name)
+
+
+class Routes(Case):
+    def test_the_longest_path_of_the_best_host_wins(self):
+        routes = {"root": [{"host": "shop.example"}], "api": [{"host": "shop.example", "path": "/api"}],
+                  "wild": [{"host": "*.example"}, {"path": "/any"}]}
+        for name, its in routes.items():
+            self.place(name, 1, {"routes": its, "drain": "0s", "balance": "least-connections"}, port="auto")
+        self.wait(lambda: self.get("/", "a.example").status == 200, "the last route")
+        for host, path, name in (
+                ("shop.example", "/api", "api"), ("SHOP.example:80", "/api/x?y=/../", "api"), ("shop.example.", "/api/", "api"),
+                ("shop.example", "/apix", "root"), ("shop.example", "/", "root"), ("shop.example", "/any", "root"),
+                ("other.example", "/api", "wild"), ("10.80.0.1", "/any/x", "wild"), ("shop.example", "/.well-known/a", "root")):
+            self.assertEqual(self.said(path, host)["workload"], name, (host, path))
+        for host, path, status in (
+                ("example", "/", 404), ("a.b.example", "/", 404), ("shop.example/api", "/", 400),
+                *(("shop.example", path, 400) for path in ("/api/../x", "/api/..", "//api", "/api/%2E%2e/x", "/./api"))):
+            self.assertEqual(self.get(path, host).status, status, (host, path))
+        self.assertEqual([self.get("/", Cookie="a" * size).status for size in (14000, 16500)], [200, 400])
+
+    def test_endpoints_weights_and_routes_change_without_a_reload(self):
+        self.shop()
+        before = self.reloads()
+        self.place("canary", 1, {"name": "web", "weight": 5, "routes": [{"host": "new.example"}], "drain": "0s"},
+                   constraints=["node == n3"])
+        self.wait(lambda: collections.Counter(self.said("/", "new.example")["node"] for _ in range(25)) ==
+                  {"n3": 5, "n4": 10, "n5": 10}, "a share by weight")
+        self.lan.remove("canary")
+        for node in ("n4", "n5"):
+            harness.request(self.lan.nodes[node].address, "GET", "/unready", port=8080)
+        self.wait(lambda: (self.get("/").status, self.get("/", "new.example").status) == (503, 404), "nobody to be left")
+        harness.request(self.lan.nodes["n4"].address, "GET", "/ready", port=8080)
+        self.wait(lambda: self.get("/").status == 200, "one to be back")
+        self.assertEqual(self.reloads(), before)
+
+    def test_only_a_trusted_proxy_says_who_the_client_is(self):
+        self.place(service={**SHOP, "balance": "ip-hash", "slowStart": "100ms"})
+        self.wait(self.shop_is_reached, "the first router")
+        with within(self.proxy):
+            self.wait(lambda: len({self.said("/", at="n2", **{"X-Forwarded-For": f"1.2.3.{i}"})["node"]
+                                   for i in range(20)}) == 2, "both behind the second")
+        forged = {"X-Forwarded-For": "1.2.3.4", "X-Forwarded-Proto": "https"}
+
+        def seen(at):
+            headers = self.said("/", at=at, **forged)["headers"]
+            return headers["x-forwarded-for"], headers["x-forwarded-proto"]
+
+        def with_proxy_header():
+            with socket.create_connection((self.lan.nodes["n2"].address, 80), 5) as client:
+                client.sendall(b"PROXY TCP4 5.6.7.8 10.80.0.2 4000 80\r\nGET / HTTP/1.0\r\nHost: shop.example\r\n\r\n")
+                return client.makefile("rb").read()
+        self.assertEqual([seen("n1"), seen("n2")], [(lan.OWN, "http")] * 2)
+        self.assertIn(b" 400 ", with_proxy_header())
+        with within(self.proxy):
+            self.assertEqual(seen("n2"), (f"1.2.3.4, {TRUSTED}", "https"))
+            self.assertIn(b'"x-forwarded-for": "5.6.7.8"', with_proxy_header())
+            self.wait(lambda: all(len({self.said("/", at="n2", **{"X-Forwarded-For": f"1.2.3.{i}"})["node"]
+                                       for _ in range(4)}) == 1 for i in range(20)), "each client to keep to one")
+
+    def shop_is_reached(self):
+        return self.get("/").status == 200
+
+    def certify(self, name):
+        made = self.lan.directory / "made"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=shop.example", "-addext", "subjectAltName=DNS:shop.example",
+                        "-keyout", self.lan.certificates / f"{name}.key", "-out", made], check=True, capture_output=True)
+        shutil.copy(made, self.lan.certificates / f"{name}.crt")
+        return ssl.PEM_cert_to_DER_cert(made.read_text())
+
+    def shown(self, at="n1"):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        try:
+            with socket.create_connection((self.lan.nodes[at].address, 443), 5) as plain, \
+                    context.wrap_socket(plain, server_hostname="shop.example") as client:
+                return client.getpeercert(True)
+        except ssl.SSLError:
+            return None
+
+    def test_certificates_come_and_change_without_a_reload_and_a_broken_one_harms_nothing(self):
+        self.shop()
+        before = self.reloads()
+        for _ in range(2):
+            made = self.certify("shop")
+            self.wait(lambda made=made: self.shown() == self.shown("n2") == made, "the certificate")
+        curl = subprocess.run(["curl", "-s", "--noproxy", "*", "--cacert", self.lan.certificates / "shop.crt", "--resolve",
+                               f"shop.example:443:{self.router}", "-w", " %{http_version}", "https://shop.example/"],
+                              capture_output=True, text=True, check=True).stdout
+        self.assertRegex(curl, r'"x-forwarded-proto": "https".* 2$')
+        self.assertEqual(self.reloads(), before)
+        (self.lan.certificates / "shop.crt").write_text("-----BEGIN CERTIFICATE-----\nhalf")
+        self.wait(lambda: "no whole certificate" in parts(self.lan, "n1")["router.certificates"], "it to be said")
+        harness.send(self.lan.haproxies("n1")[0], signal.SIGKILL)
+        self.wait(lambda: self.shop_is_reached() and self.shown() == made, "another HAProxy with the old certificate")
+        self.assertEqual(self.lan.nodes["n1"].log.read_text().count("no whole certificate"), 1)
+        (self.lan.certificates / "shop.crt").unlink()
+        self.wait(lambda: self.shown() is None, "the certificate to go")
+        self.assertEqual(self.reloads(), before)
+
+    def test_grpc_passes(self):
+        (self.lan.directory / "all").write_text("1")
+        command = ["/usr/bin/python3", "-I", str(harness.ROOT / "tests/e2e/grpc_health.py"), str(self.lan.directory)]
+        self.place("rpc", 1, {"routes": [{"path": "/grpc.health.v1.Health"}], "protocol": "http2", "drain": "0s"},
+                   command=command, readiness={"grpc": {}, "periodSeconds": 0.2})
+        self.wait(lambda: subprocess.run([*command[:2], "-c", GRPC_CLIENT, f"{self.router}:80"], capture_output=True,
+                                         check=False).stdout == b"0801\n", "SERVING")
+
+    def test_its_exporter_is_found(self):
+        found = self.wait(lambda: self.lan.get("/v1/sd/prometheus?service=muster-router", "n4"), "a target")
+        self.assertEqual([one["targets"] for one in found], [[f"{self.router}:8405"]])
+        self.assertIn(b"haproxy_process_", harness.request(self.router, "GET", "/metrics", port=8405).body)
+        self.assertEqual(metric(self.lan, "n1", "muster_router_up"), 1)
+
+
+class Addresses(Case):
+    def test_they_balance_by_weight_and_refuse_without_an_endpoint(self):
+        self.place(replicas=1, service={"address": "auto", "port": 80, "drain": "0s"}, port="auto")
+        self.place("canary", 1, {"name": "web", "weight": 5, "drain": "0s"}, port="auto")
+        address = self.virtual()
+        self.wait(lambda: collections.Counter(one["workload"] for one in self.by_address(address, 80, 12)) ==
+                  {"web": 8, "canary": 4}, "a share by weight")
+        self.assertEqual([one.data for one in dig("127.0.0.1", "web.service.muster",
+                                                  inside=self.lan.hosts["n3"].inside).answer], [address])
+        for one in self.lan.get("/v1/services/web")["endpoints"]:
+            self.assertEqual(len(self.by_address(address, 80, 3, at=one["node"])), 3)  # also to itself
+        self.lan.remove("canary")
+        self.place(replicas=0, service={"address": "auto", "port": 80}, port="auto")
+        wait_listed(self.lan, "web", 0)
+        with self.assertRaises(ConnectionRefusedError):
+            self.by_address(address, 80)
+
+    def test_ip_hash_keeps_a_client_and_datagrams_leave_who_is_not_ready(self):
+        self.place(service={"address": "auto", "balance": "ip-hash", "drain": "0s"})
+        wait_listed(self.lan, "web", 2)
+        address = self.virtual()
+        with within(self.lan.hosts["n3"]), socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
+            client.settimeout(0.2)
+            client.connect((address, 8080))
+
+            def answer():
+                client.send(b"?")
+                return client.recv(100).decode()
+            first = self.wait(lambda: {answer()} == {one["node"] for one in self.by_address(address, count=6)} and answer(),
+                              "one endpoint for all")
+            harness.request(self.lan.nodes[first].address, "GET", "/unready", port=8080)
+            self.wait(lambda: answer() != first, "the same socket to reach the other")
+
+    def test_a_table_or_link_that_somebody_takes_away_comes_back(self):
+        self.place()
+        address = self.virtual()
+        for command in (["nft", "flush", "ruleset"], ["nft", "flush", "table", "muster"], ["ip", "link", "del", "muster0"]):
+            self.wait(lambda: self.by_address(address), "an answer")
+            subprocess.run([*self.lan.hosts["n3"].inside, *command], check=True)
+        self.wait(lambda: self.by_address(address), "an answer")
+
+    def test_only_members_are_answered_over_dns(self):
+        for way in ("+notcp", "+tcp"):
+            self.assertEqual(dig(self.router, "masters.muster", way, inside=self.lan.hosts["n4"].inside).status, "NOERROR")
+            self.assertIsNone(dig(self.router, "masters.muster", way, inside=self.proxy.inside).status)
+        self.assertEqual(dig("127.0.0.9", "masters.muster", inside=self.lan.hosts["n4"].inside).status, "NOERROR")
+
+    def test_a_range_that_is_in_use_is_refused_and_who_leaves_takes_all_away(self):
+        node, host = self.lan.nodes["n2"], self.lan.hosts["n2"]
+        node.wanted = False
+        node.agent.send_signal(signal.SIGINT)
+        self.assertEqual(node.agent.wait(20), 0)
+        tables = subprocess.run([*host.inside, "nft", "list", "tables"], capture_output=True, check=True).stdout
+        self.assertEqual((self.lan.haproxies("n2"), tables, [one["ifname"] for one in host.ip("link show")]),
+                         ([], b"", ["lo", "eth0"]))
+        for kind, what, words in (("address", "10.96.3.1/24", "address 10.96.3.1/24"),
+                                  ("route", "10.0.0.0/8", "route to 10.0.0.0/8")):
+            host.ip(f"{kind} add {what} dev eth0")
+            done = subprocess.run(self.lan.command(node), capture_output=True, text=True, timeout=20, check=False)
+            host.ip(f"{kind} del {what} dev eth0")
+            self.assertEqual(done.returncode, 78)
+            self.assertIn(words, done.stderr)
+
+
+class Failures(Case):
+    def clients(self, **more):
+        return Clients(self.lan.switch, self.router, 80, headers=HOST, **more)
+
+    def test_a_pulled_cable_fails_no_get_and_ends_connections(self):
+        self.shop()
+        address = self.virtual()
+        self.wait(lambda: {one["node"] for one in self.by_address(address, count=2)} == {"n4", "n5"}, "both")
+        with within(self.lan.hosts["n3"]):
+            idle = [socket.create_connection((to, 8080), 15) for to in (address, address, self.lan.nodes["n5"].address)]
+        for one in idle:
+            self.addCleanup(one.close)
+        with self.clients(count=12) as routed:
+            routed.wait_more()
+            self.cut("n5")
+            with Clients(self.lan.hosts["n3"], address, 8080, keep=False) as direct:
+                self.assertRaises(ConnectionAbortedError, idle[2].recv, 1)
+                direct.wait_more()
+            routed.wait_more()
+        self.assertEqual((routed.failures, direct.failures), ([], []))
+        self.assertLess(max(routed.longest, direct.longest), 4 * harness.SCALE)
+        self.assertEqual(sorted(one.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) != 0 for one in idle[:2]), [False, True])
+        self.assertGreaterEqual(metric(self.lan, "n3", "muster_connections_ended_total"), 2)
+
+        def own_view(path):
+            with within(self.lan.hosts["n5"]):
+                return self.lan.get(path, "n5")
+        self.wait(lambda: own_view("/v1/status")["members"]["failed"] == 4, "n5 to miss all others")
+        self.assertEqual(own_view("/v1/services/web")["ready"], 2, "who is cut off empties nothing")
+
+    def test_a_post_to_a_dying_node_is_502_and_never_sent_twice(self):
+        self.shop()
+        notes = self.lan.directory / "notes"
+        with concurrent.futures.ThreadPoolExecutor(initializer=lan.enter, initargs=(self.lan.switch.namespace,)) as pool:
+            answer = pool.submit(harness.request, self.router, "POST", "/hang", "x", port=80, headers=HOST, timeout=15)
+            self.cut(self.wait(notes.read_text, "it to arrive").strip())
+            self.assertEqual(answer.result().status, 502)
+        self.assertEqual(len(notes.read_text().split()), 1)
+
+    def test_updates_and_new_services_break_no_kept_connection(self):
+        self.shop(port="auto")
+        before = self.reloads()
+        with self.clients(count=8, rate=500) as clients, socket.create_connection((self.router, 80), 5) as websocket:
+            websocket.sendall(b"GET /ws HTTP/1.1\r\nHost: shop.example\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                              b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n\r\n")
+            self.assertIn(b" 101 ", websocket.recv(1000))
+            quiet = http.client.HTTPConnection(self.router, 80, timeout=10)
+            self.addCleanup(quiet.close)
+            quiet.request("GET", "/", headers=HOST)
+            quiet.getresponse().read()
+            for i in range(10):
+                self.lan.apply(external(f"s{i}", ["10.80.0.77:80"], routes=[{"host": f"s{i}.example"}]))
+                self.wait(lambda i=i: self.reloads() > before + i, "a reload")
+            websocket.sendall(b"\x81\x81\0\0\0\0?")
+            self.assertRegex(websocket.recv(100), b"\x81\2n[45]")
+            old = {one["instance"] for one in self.lan.instances("web")}
+            self.assertEqual(self.lan.muster("restart", "web").returncode, 0)
+            self.wait(lambda: self.lan.settled("web") and not old & {one.instance for one in self.lan.processes("web")},
+                      "new copies")
+            clients.wait_more()
+            quiet.request("GET", "/", headers=HOST)  # a worker from before all that has it
+            self.assertEqual(quiet.getresponse().status, 200)
+        self.assertEqual(clients.failures, [])
+
+    def test_traffic_flows_on_without_a_copy_an_agent_the_coordinator_and_all_masters(self):
+        self.shop()
+        address, master = self.virtual(), self.lan.haproxies("n1")[0]
+        with self.clients() as clients:
+            harness.send(self.lan.processes("web")[0].pid, signal.SIGKILL)
+            clients.wait_more()
+            self.wait(lambda: self.lan.settled("web"), "the copy to be back")
+            self.lan.kill_agent("n1")
+            clients.wait_more()
+            self.lan.start("n1")
+            self.lan.wait_whole()
+            self.wait(lambda: parts(self.lan, "n1")["router"] == "", "the router to be adopted")
+            self.lan.kill_agent(self.lan.coordinator())
+            clients.wait_more()
+            for node in self.lan.masters():
+                if node.alive():
+                    self.lan.kill_agent(node.name)
+            self.wait(lambda: self.lan.status("n4")["members"]["failed"] == 3, "n4 to miss them")
+            clients.wait_more()
+        self.assertEqual((clients.failures, self.lan.haproxies("n1")[0]), ([], master))
+        self.assertEqual(ready_nodes(self.lan, "web", "n4"), ["n4", "n5"])
+        for at in ("n3", "n4"):
+            self.assertEqual({one["node"] for one in self.by_address(address, count=2, at=at)}, {"n4", "n5"})

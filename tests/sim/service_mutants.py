@@ -1,0 +1,49 @@
+#!/usr/bin/python3
+"""Does the simulator notice when a rule of services is broken? service_mutants.py BUILD SEEDS
+
+Each mutant is one source with one change, linked ahead of what muster-sim is made of.
+"""
+import pathlib
+import shlex
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+MUTANTS = (
+    ("no drain", "agent/core/instance_hooks.cpp", "&& now < drained_at_", "&& false"),
+    ("a drain that forgets the pause of news", "discovery/herald.cpp", "now + kServiceNewsEvery",
+     "now + 4 * kServiceNewsEvery"),
+    ("gossip is not heeded", "discovery/directory.cpp", "if (!news.in_silence || alone)", "if (alone)"),
+    ("who hears nobody believes itself", "discovery/directory.cpp", "if (!news.in_silence || alone)", "if (true)"),
+    ("who is back stays out", "discovery/directory.cpp", "if (!state) list_.down.erase(node);", ""),
+    ("every list is taken for the first", "discovery/herald.cpp", "digest == first_digest_", "digest != 0"),
+    ("endpoints never go", "discovery/news.cpp", "service->endpoints.erase(id);", "(void)service;"),
+)
+
+
+def main():
+    build, seeds = pathlib.Path(sys.argv[1]), sys.argv[2]
+    commands = subprocess.check_output(["ninja", "-C", build, "-t", "commands", "muster-sim"], text=True)
+    compiler, *words = shlex.split(commands.splitlines()[-1].strip(": &"))
+    missed = 0
+    with tempfile.TemporaryDirectory() as directory:
+        source, program = pathlib.Path(directory, "mutant.cpp"), pathlib.Path(directory, "muster-sim")
+        words[words.index("-o") + 1] = str(program)
+        for name, file, old, new in MUTANTS:
+            text = (ROOT / file).read_text()
+            if text.count(old) != 1:
+                sys.exit(f"{file} no longer has {old!r} once")
+            source.write_text(text.replace(old, new))
+            subprocess.run([compiler, "-std=c++20", f"-I{ROOT}", source, "-Wl,--allow-multiple-definition", *words],
+                           cwd=build, check=True)
+            said = subprocess.run([program, "--mode", "services", "--seconds", "45", "--seeds", f"1..{seeds}",
+                                   "--until-violation"], capture_output=True, text=True, check=False).stdout
+            found = [line for line in said.splitlines() if line.startswith("VIOLATION")]
+            print(f"{name}: {found[0] if found else f'NOT NOTICED in {seeds} seeds'}", flush=True)
+            missed += not found
+    sys.exit(missed > 0)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,70 @@
+#!/usr/bin/python3
+"""Does the sandbox of muster.service let HAProxy, nft and systemd-resolved be told, and does a restart keep all?"""
+import json
+import shutil
+
+import bed
+
+SETTINGS = """dns: {listen: "127.0.0.1:8600", resolved: true}
+services: {range: 10.96.0.0/16}
+router: {http: "0.0.0.0:80"}
+"""
+HELLO = "usr/local/bin/muster-hello"
+
+
+class Services(bed.Bed):
+    """n2 has all parts; the service runs on n3."""
+
+    @classmethod
+    def install(cls, disk, i):
+        super().install(disk, i)
+        (disk / HELLO).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(bed.BINARY.with_name("muster-hello"), disk / HELLO)
+        if i == 2:
+            with open(disk / "etc/muster/muster.yaml", "a", encoding="utf-8") as config:
+                config.write(SETTINGS)
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.muster("apply", "-f", "-", input=json.dumps({
+            "name": "web", "command": ["/" + HELLO], "port": 8080, "constraints": ["node == n3"],
+            "service": {"address": "auto", "routes": [{"path": "/"}], "drain": "0s"}}))
+
+    def shell(self, script):
+        return self.bed("sh", "n2", "bash", "-c", f"({script}) 2>&1 || true")
+
+    def greets(self, host, port):
+        return "hello from n3" in self.shell(f"exec 3<>/dev/tcp/{host}/{port} && "
+                                             "printf 'GET / HTTP/1.0\\r\\nHost: a\\r\\n\\r\\n' >&3 && timeout 2 cat <&3")
+
+    def routers(self):
+        return self.shell("cat /proc/[0-9]*/stat | grep '(haproxy) [^Z]' | cut -d ' ' -f 1 | sort -n").split()
+
+    def test_resolved_asks_muster_for_its_names_alone_also_after_a_restart(self):
+        self.shell("systemctl unmask systemd-resolved")
+        for _ in range(2):
+            self.shell("systemctl restart systemd-resolved")
+            self.wait_for("a name", lambda: "10.96.0.1" in self.shell("resolvectl query web.service.muster"))
+        self.assertIn("n3.node.muster:8080", self.shell("resolvectl service web.service.muster"))
+        self.assertIn("10.77.0.1", self.shell("resolvectl query masters.muster"))
+        self.assertRegex(self.shell("resolvectl default-route muster0"), r": no\n")
+
+    def test_traffic_outlasts_a_restart_and_all_goes_with_a_stop(self):
+        self.wait_for("both ways", lambda: self.greets("127.0.0.1", 80) and self.greets("10.96.0.1", 8080))
+        master, worker = self.routers()[0], self.routers()[-1]
+        self.assertNotIn("muster.service", self.shell(f"cat /proc/{master}/cgroup"))
+        self.assertEqual(self.shell(f"stat -c %U /proc/{worker}"), "haproxy\n")
+        self.shell("systemctl restart muster")
+        self.assertTrue(self.greets("127.0.0.1", 80) and self.greets("10.96.0.1", 8080))
+        self.wait_for("it to be adopted", lambda: self.routers()[-1] != worker)
+        self.assertEqual(self.routers()[0], master)
+        self.shell(f"kill -9 {master}")
+        self.wait_for("another", lambda: self.routers()[:1] != [master] and self.greets("127.0.0.1", 80))
+        self.shell("systemctl stop muster")
+        self.addCleanup(self.shell, "systemctl start muster")
+        self.assertEqual((self.routers(), self.shell("nft list tables; ip -o link | grep muster0")), ([], ""))
+
+
+if __name__ == "__main__":
+    bed.main()

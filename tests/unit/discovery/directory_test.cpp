@@ -1,0 +1,119 @@
+#include "discovery/directory.h"
+
+#include <gtest/gtest.h>
+
+#include "discovery/announcements.h"
+#include "tests/unit/discovery/lists.h"
+
+namespace muster::discovery {
+namespace {
+
+using gossip::MemberState;
+
+struct DirectoryOfFive : testing::Test, Told {
+  DirectoryOfFive() {
+    for (int i = 1; i <= 5; ++i) list_copy(services, "web", i);
+    list_copy(services, "db", 1);
+    tell();
+  }
+};
+
+TEST_F(DirectoryOfFive, AFailedNodeLeavesAtOnceAndOnlyItsServicesChange) {
+  const std::uint64_t before = directory.list().index;
+  hear("n2", MemberState::Suspect);
+  EXPECT_EQ(directory.list().index, before);
+  hear("n2", MemberState::Failed);
+  EXPECT_EQ(ready(), 4U);
+  EXPECT_GT(directory.list().index_of("web"), before);
+  EXPECT_EQ(directory.list().index_of("db"), before);
+  hear("n2", MemberState::Alive);
+  EXPECT_EQ(ready(), 5U);
+}
+
+TEST_F(DirectoryOfFive, WhenMoreThanHalfFailAtOnceAllStayUntilTheCoordinatorSpeaks) {
+  hear("n2", MemberState::Failed, 4);
+  hear("n3", MemberState::Failed, 3);
+  EXPECT_EQ(ready(), 3U);
+  hear("n4", MemberState::Failed, 2);
+  EXPECT_EQ(ready(), 5U);
+  services["web"].endpoints[2].state = EndpointState::NodeFailed;
+  tell();
+  EXPECT_EQ(ready(), 4U);
+}
+
+TEST_F(DirectoryOfFive, FailuresThatLieFarApartAllCount) {
+  for (int i = 2; i <= 4; ++i) {
+    now += kAtOnce + Duration{1};
+    hear("n" + std::to_string(i), MemberState::Failed, static_cast<std::size_t>(6 - i));
+  }
+  EXPECT_EQ(ready(), 2U);
+}
+
+TEST_F(DirectoryOfFive, WhoHearsNobodyBelievesNothingUnlessThereIsNobodyElse) {
+  directory.on_member({"n2", MemberState::Failed, true, true, 4}, {}, now);
+  EXPECT_EQ(ready(), 5U);
+  directory.on_member({"n3", MemberState::Failed, true, true, 1}, {}, now + 2 * kAtOnce);
+  EXPECT_EQ(ready(), 4U);
+}
+
+TEST_F(DirectoryOfFive, AnAgentThatRestartsIsNotMissedAndOneThatLeavesDrains) {
+  services["web"].endpoints[2].restarting = true;
+  tell();
+  hear("n2", MemberState::Failed);
+  EXPECT_EQ(ready(), 5U);
+  const ServiceList& list = hear("n3", MemberState::Left);
+  EXPECT_EQ(list.state_of(list.find("web")->endpoints.at(EndpointId{3})), EndpointState::Stopping);
+}
+
+TEST_F(DirectoryOfFive, TheSameListAgainIsNoNewsAndAnEndedServiceIs) {
+  const std::uint64_t before = directory.list().index;
+  EXPECT_EQ(tell().index, before);
+  services.erase("db");
+  EXPECT_GT(tell().index_of("db"), before);
+}
+
+TEST(Directory, WhatWasStoredIsStaleUntilACoordinatorSpeaks) {
+  const WallTime stored{std::chrono::seconds(5)};
+  Directory directory(StoredServices{{}, stored}, stored + std::chrono::seconds(1));
+  EXPECT_EQ(directory.list().index, 6000U);
+  EXPECT_EQ(directory.stale_since(), stored);
+  directory.on_news({}, stored);
+  EXPECT_FALSE(directory.stale_since());
+}
+
+TEST(VirtualAddress, IsItsNumberInTheRangeWithoutTheLast) {
+  const auto at = [](const char* range, std::uint32_t number) {
+    const auto ip = virtual_address({.address_number = number}, {"muster", parse_prefix(range)});
+    return ip ? ip->text() : "none";
+  };
+  EXPECT_EQ(at("10.96.0.0/16", 258), "10.96.1.2");
+  EXPECT_EQ(at("10.96.0.4/30", 2), "10.96.0.6");
+  EXPECT_EQ(at("10.96.0.4/30", 3), "none");
+  EXPECT_EQ(at("fd96::/64", 17), "fd96::11");
+  EXPECT_EQ(at("10.96.0.0/16", 0), "none");
+}
+
+TEST(Announcements, OfAThousandSixtyFourAreTriedInAMinute) {
+  std::vector<Announcement> found{{"other", "", "n1", {}, {"10.0.0.1", 1}},
+                                  {"c", "b", "n1", {}, {"10.0.0.1", 2}}};
+  for (std::uint16_t i = 1; i <= 1000; ++i) found.push_back({"c", "a", "n1", {}, {"10.0.0.2", i}});
+  Announcements announcements;
+  const auto first = announcements.due(found, "c", "a", Instant{});
+  ASSERT_EQ(first.size(), kAnnouncementsMax);
+  EXPECT_EQ(first.front().rpc.host, "10.0.0.2");
+  EXPECT_TRUE(announcements.due(found, "c", "a", Instant{kTriedEvery - Duration{1}}).empty());
+  EXPECT_EQ(announcements.due(found, "c", "a", Instant{kTriedEvery}), first);
+}
+
+TEST(Announcements, AreReadOnlyWithNamesAndNumericAddresses) {
+  const Announcement one{"c", "ab12", "n1", {"fd00::1", 7948}, {"fd00::1", 7947}};
+  EXPECT_EQ(announcement_in(txt_of(one)), one);
+  for (const char* first : {"RPC=example.org:1", "node=a\nb", "address=0.0.0.0:1", "cluster="}) {
+    std::vector<std::string> txt = txt_of(one);
+    txt.insert(txt.begin(), first);
+    EXPECT_FALSE(announcement_in(txt)) << first;
+  }
+}
+
+}  // namespace
+}  // namespace muster::discovery

@@ -1,0 +1,119 @@
+#include "discovery/herald.h"
+
+#include <gtest/gtest.h>
+
+#include "discovery/news.h"
+#include "failover/state/commands.h"
+
+namespace muster::discovery {
+namespace {
+
+struct HeraldOfAState : testing::Test {
+  HeraldOfAState() {
+    for (const char* name : {"n1", "n2"}) {
+      NodeInfo info;
+      info.name = name;
+      info.rpc = {std::string("10.0.0.") + name[1], 7947};
+      EXPECT_TRUE(run(NodeUp{info}));
+    }
+    web.name = "web";
+    web.port = 80;
+    EXPECT_TRUE(run(PutWorkload{web}));
+  }
+  Result<Outcome> run(CommandBody body) {
+    return failover::apply(state, state.index + 1,
+                           {.body = std::move(body), .at = {}, .version = kStateVersion});
+  }
+  InstanceId place(const std::string& workload, const NodeName& node) {
+    const InstanceId id = state.next_instance;
+    EXPECT_TRUE(run(PlaceInstance{workload, state.workloads.at(workload).revision, node, 0, ""}));
+    InstanceStatus status;
+    status.instance = id;
+    status.phase = Phase::Ready;
+    EXPECT_TRUE(run(ReportInstances{{status}}));
+    return id;
+  }
+  // By the listing that has followed every step, which must be what a new one makes of the state.
+  const Services& listed() {
+    listing.follow(state);
+    Listing fresh;
+    fresh.follow(state);
+    EXPECT_TRUE(listing.services() == fresh.services());
+    return listing.services();
+  }
+  EndpointState state_of(InstanceId id) { return listed().at("web").endpoints.at(id).state; }
+
+  ClusterState state;
+  WorkloadSpec web;
+  Listing listing;
+};
+
+TEST_F(HeraldOfAState, TellsTheFirstChangeAtOnceAndThenFourTimesASecondOnlyWhatHasChanged) {
+  place("web", "n1");
+  Herald herald(state);
+  const Instant now{};
+  EXPECT_FALSE(herald.take_news(state, now));
+  const InstanceId second = place("web", "n2");
+  const auto news = herald.take_news(state, now);
+  ASSERT_TRUE(news);
+  EXPECT_EQ(news->changed.at("web").endpoints.size(), 1U);
+  EXPECT_EQ(herald.deadline(), kNever);
+  ASSERT_TRUE(run(ForgetInstance{second, ""}));
+  EXPECT_FALSE(herald.take_news(state, now + kServiceNewsEvery / 2));
+  ASSERT_EQ(herald.deadline(), now + kServiceNewsEvery);
+  EXPECT_EQ(herald.take_news(state, herald.deadline()),
+            (ServiceNews{false, {}, {{"web", second}}}));
+}
+
+TEST_F(HeraldOfAState, GreetsWithTheWholeButWhoHasWhatTheTermBeganWith) {
+  place("web", "n1");
+  Services first = listed();
+  Herald herald(state);
+  place("web", "n2");
+  ASSERT_TRUE(herald.take_news(state, Instant{}));
+  EXPECT_EQ(herald.greeting(0), (ServiceNews{true, listed()}));
+  const ServiceNews little = herald.greeting(digest_of(first));
+  EXPECT_FALSE(little.whole);
+  apply_news(first, little);
+  EXPECT_TRUE(first == listed());
+}
+
+TEST_F(HeraldOfAState, ListsEachCopyAsItIs) {
+  const InstanceId one = place("web", "n1");
+  const InstanceId two = place("web", "n2");
+  EXPECT_EQ(state_of(one), EndpointState::Ready);
+  ASSERT_TRUE(run(NodeParting{"n1", {1000}}));
+  EXPECT_TRUE(listed().at("web").endpoints.at(one).restarting);
+  ASSERT_TRUE(run(NodeFailed{"n1", ""}));
+  EXPECT_EQ(state_of(one), EndpointState::NodeFailed);
+  state.workloads["web"].spec.group.emplace();
+  EXPECT_EQ(state_of(two), EndpointState::Standby);
+  ASSERT_TRUE(run(StopInstance{two, ""}));
+  EXPECT_EQ(state_of(two), EndpointState::Stopping);
+  ASSERT_TRUE(run(StopWorkload{"web"}));
+  EXPECT_TRUE(listed().empty());
+}
+
+TEST_F(HeraldOfAState, WorkloadsShareAServiceAndItsAddressWhileTheyAgree) {
+  const InstanceId copy = place("web", "n1");
+  listed();
+  WorkloadSpec canary = web;
+  canary.name = "canary";
+  canary.service = ServiceSpec{"shop", 1, Balance::IpHash, true, 0, {}};
+  ASSERT_TRUE(run(PutWorkload{canary}));
+  web.service = ServiceSpec{"shop", 7, Balance::LeastConnections, true, 0, {{"a", "/"}}};
+  EXPECT_EQ(run(PutWorkload{web}).error().code, Code::Conflict);
+  web.service->balance = Balance::RoundRobin;
+  ASSERT_TRUE(run(PutWorkload{web}));
+  ASSERT_TRUE(run(StopWorkload{"canary"}));
+  canary.service->name.clear();
+  ASSERT_TRUE(run(PutWorkload{canary}));
+  EXPECT_FALSE(listed().contains("web"));
+  EXPECT_EQ(listed().at("shop").endpoints.at(copy).weight, 7U);
+  EXPECT_EQ(listed().at("shop").terms.address_number, 1U);
+  EXPECT_EQ(listed().at("canary").terms.address_number, 2U);
+  EXPECT_EQ(state.placements.at(copy).revision, state.workloads.at("web").revision) << "it runs on";
+}
+
+}  // namespace
+}  // namespace muster::discovery

@@ -1,0 +1,37 @@
+// Lists of services for tests.
+#pragma once
+
+#include <string>
+
+#include "discovery/directory.h"
+
+namespace muster::discovery {
+
+// Copy `number` of `workload`, on node nNUMBER at 10.0.0.NUMBER.
+inline void list_copy(Services& to, const std::string& workload, int number,
+                      std::uint32_t weight = 10, std::uint16_t port = 80) {
+  const std::string digits = std::to_string(number);
+  to[workload].endpoints.put(static_cast<EndpointId>(number),
+                             {workload, "n" + digits, {"10.0.0." + digits, port}, weight});
+}
+
+// Tells one list after another, and gossip.
+struct Told {
+  const ServiceList& tell() {
+    directory.on_news({true, services}, {});
+    return directory.list();
+  }
+  const ServiceList& hear(const NodeName& node, gossip::MemberState state, std::size_t live = 4) {
+    directory.on_member({node, state, true, false, live}, {}, now);
+    return directory.list();
+  }
+  [[nodiscard]] std::size_t ready(const std::string& service = "web") const {
+    return backends_of(directory.list(), *directory.list().find(service)).size();
+  }
+
+  Services services;
+  Directory directory{std::nullopt, {}};
+  Instant now{};
+};
+
+}  // namespace muster::discovery

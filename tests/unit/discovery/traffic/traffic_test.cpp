@@ -1,0 +1,87 @@
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+#include "discovery/traffic/endings.h"
+#include "discovery/traffic/nat_rules.h"
+#include "discovery/traffic/routing.h"
+#include "tests/unit/discovery/lists.h"
+
+namespace muster::discovery {
+namespace {
+
+using Commands = std::vector<std::string>;
+
+struct TrafficOfTwo : testing::Test, Told {
+  TrafficOfTwo() {
+    list_copy(services, "web", 1);
+    list_copy(services, "web", 2);
+    services["web"].terms = {
+        .port = 80, .address_number = 1, .address_port = 80, .routes = {{"a.example", "/api"}}};
+  }
+  const Naming naming{"muster", parse_prefix("10.96.0.0/16")};
+};
+
+TEST(Turns, FollowTheWeightsAndAreSpread) {
+  EXPECT_EQ(turns_of({10, 10}), (std::vector<std::size_t>{0, 1}));
+  EXPECT_EQ(turns_of({20, 10}), (std::vector<std::size_t>{0, 1, 0}));
+  std::vector<std::uint32_t> many(500, 256);
+  many.push_back(1);
+  const auto turns = turns_of(many);
+  EXPECT_LE(turns.size(), 1024U + many.size());
+  EXPECT_EQ(std::count(turns.begin(), turns.end(), 500U), 1);
+}
+
+TEST_F(TrafficOfTwo, NftIsToldOnlyWhatHasChanged) {
+  NatRules rules(naming);
+  EXPECT_NE(rules.whole(tell()).find("{ 10.96.0.1 . 80 : goto service_web }"), std::string::npos);
+  list_copy(services, "db", 3);
+  EXPECT_EQ(rules.changes(tell()), "");
+  EXPECT_EQ(rules.changes(hear("n1", gossip::MemberState::Failed)),
+            "flush chain ip muster service_web\n"
+            "add rule ip muster service_web dnat to numgen inc mod 1 map { 0 : 10.0.0.2 }\n");
+  services["db"].terms = services.at("web").terms;
+  services.erase("web");
+  const std::string script = rules.changes(tell());
+  EXPECT_LT(script.find("delete chain ip muster service_web"), script.find("goto service_db"));
+}
+
+TEST_F(TrafficOfTwo, HaproxyIsReloadedOnlyForABackend) {
+  Routing routing;
+  EXPECT_EQ(routing.load(tell()).routes, "a.example/api/ service_web\n");
+  EXPECT_EQ(routing.follow(hear("n1", gossip::MemberState::Failed)).commands,
+            Commands{"disable server service_web/10.0.0.1_80"});
+  EXPECT_EQ(routing.follow(hear("n1", gossip::MemberState::Alive)).commands,
+            (Commands{"set server service_web/10.0.0.1_80 weight 10",
+                      "enable server service_web/10.0.0.1_80"}));
+  EXPECT_TRUE(routing.retired().empty());
+  list_copy(services, "web", 3, 5);
+  services["web"].terms.routes = {{"", "/"}, {"a\nb", "/"}};
+  const Routing::Orders orders = routing.follow(tell());
+  EXPECT_FALSE(orders.reload);
+  EXPECT_EQ(orders.commands,
+            (Commands{"add server service_web/10.0.0.3_80 10.0.0.3:80 weight 5",
+                      "enable server service_web/10.0.0.3_80", "add map routes.map */ service_web",
+                      "del map routes.map a.example/api/"}));
+  list_copy(services, "db", 4);
+  EXPECT_FALSE(routing.follow(tell()).reload);
+  services["db"].terms.routes = {{"db", "/"}};
+  EXPECT_TRUE(routing.follow(tell()).reload);
+}
+
+TEST_F(TrafficOfTwo, ConnectionsEndOnceAndOnlyToFailedNodes) {
+  Endings endings("n2", naming);
+  const std::set<Peer> first{{parse_ip("10.0.0.1").value(), 80}};
+  EXPECT_TRUE(endings.follow(tell()).empty());
+  services["web"].endpoints[1].state = EndpointState::Stopping;
+  const Ending stopping = endings.follow(tell());
+  EXPECT_TRUE(stopping.dead.empty());
+  EXPECT_EQ(stopping.unlisted, first);
+  EXPECT_EQ(endings.follow(hear("n1", gossip::MemberState::Failed)).dead, first);
+  services["web"].endpoints[1].state = EndpointState::NodeFailed;
+  services["web"].endpoints[2].state = EndpointState::NodeFailed;
+  EXPECT_TRUE(endings.follow(tell()).dead.empty()) << "neither again, nor to itself";
+}
+
+}  // namespace
+}  // namespace muster::discovery

@@ -1,5 +1,6 @@
 #include "discovery/names/ldns_question.h"
 
+#include <cstdbool>  // else ldns makes macros of bool, true and false
 #include <cstdint>
 #include <memory>
 

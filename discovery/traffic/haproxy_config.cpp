@@ -44,30 +44,48 @@ std::string trust_text(const RouterOptions& options) {
   return text;
 }
 
+// Only a trusted proxy says who the client is; ip-hash goes by req.named.
+std::string forwarding_text(const RouterOptions& options) {
+  const bool trusts = !options.trusted.empty();
+  const std::string unless = trusts ? " unless trusted\n" : "\n";
+  std::string text = trust_text(options) + "  http-request del-header X-Forwarded- -m beg" +
+                     unless + "  http-request del-header Forwarded" + unless +
+                     "  http-request del-header X-Real-IP" + unless;
+  if (trusts) text += "  http-request set-var(req.named) req.hdr_ip(X-Forwarded-For,-1)\n";
+  const std::string unsaid = trusts ? " !{ req.hdr(X-Forwarded-Proto) -m found }\n" : "\n";
+  return text + "  http-request add-header X-Forwarded-Proto https if secure" + unsaid +
+         "  http-request add-header X-Forwarded-Proto http if !secure" + unsaid +
+         "  http-request add-header X-Forwarded-For %[src]\n";
+}
+
 // A key is the host and the path with a slash behind it, and the longest beginning wins: so /api/
 // takes /api and /api/x, and not /apix.
 std::string rules_text(const RouterOptions& options) {
-  const std::string unless = options.trusted.empty() ? "\n" : " unless trusted\n";
   const std::string find = std::string(",concat(,req.path),map_beg(") + kRoutesFile + ")";
-  std::string text = trust_text(options) + R"(  http-request set-var(req.path) path,concat(/)
-  http-request set-var(req.host) req.fhdr(host),field(1,:),rtrim(.),lower
-  http-request deny deny_status 400 if { path -m sub // } || { var(req.path) -i -m sub /./ /.. %2e }
-  http-request deny deny_status 400 if { var(req.host) -m sub / * }
-  http-request del-header X-Forwarded- -m beg)" +
-                     unless + "  http-request del-header Forwarded" + unless +
-                     "  http-request del-header X-Real-IP" + unless;
-  text += "  http-request set-var(req.to) var(req.host)" + find + "\n";
   const std::string otherwise = " unless { var(req.to) -m found }\n";
-  text += "  http-request set-var(req.domain) var(req.host),field(2,.,0)" + otherwise;
-  text += "  http-request set-var(req.to) str(*.),concat(,req.domain)" + find + otherwise;
-  text += "  http-request set-var(req.to) str(*)" + find + otherwise;
-  text += "  http-request return status 404" + otherwise;
-  text += "  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]";
-  text += options.trusted.empty() ? "\n" : " unless { req.hdr(X-Forwarded-Proto) -m found }\n";
-  if (!options.trusted.empty())
-    text += "  http-request set-var(req.named) req.hdr_ip(X-Forwarded-For,-1)\n";
-  text += "  option forwardfor\n";
-  return text + "  http-request disable-l7-retry unless METH_GET\n  use_backend %[var(req.to)]\n";
+  return R"(  acl secure so_name https handed_https
+  http-request allow if { stopping } { fc_http_major 1 }
+  http-request set-var(req.path) path,concat(/)
+  http-request set-var(req.host) req.fhdr(host),field(1,:),rtrim(.),lower
+  http-request deny deny_status 400 if { path -i -m sub // /./ /.. %2e } || { var(req.host) -m sub / * }
+  http-request set-var(req.to) var(req.host))" +
+         find + "\n" + "  http-request set-var(req.domain) var(req.host),field(2,.,0)" + otherwise +
+         "  http-request set-var(req.to) str(*.),concat(,req.domain)" + find + otherwise +
+         "  http-request set-var(req.to) str(*)" + find + otherwise +
+         "  http-request return status 404" + otherwise + forwarding_text(options) +
+         R"(  http-request disable-l7-retry unless METH_GET
+  use_backend %[var(req.to)] if { var(req.to) -m found }
+  use_backend handed_https if secure
+  default_backend handed_http
+)";
+}
+
+// A worker from before a reload cannot be told of servers any more. So it hands the last request of
+// each kept connection to the present one, as it came. HTTP/2 is told to go away at once.
+std::string handing_text(const std::string& name, const std::string& socket) {
+  return "backend handed_" + name +
+         "\n  retry-on conn-failure\n  option http-server-close\n  server present " + socket +
+         " send-proxy-v2\n";
 }
 
 // HAProxy cannot leave it to the peer whether a PROXY header comes. So a door looks at the first
@@ -93,11 +111,19 @@ std::string fronts_text(const RouterOptions& options, const RouterHost& host) {
   std::string binds;
   for (const bool tls : {false, true}) {
     const Address& at = tls ? options.https : options.http;
-    if (at.port == 0) continue;
     const std::string name = tls ? "https" : "http";
     const std::string inner = "abns@muster-" + host.id + "-" + name;
+    const std::string handed = inner + "-handed";
+    text += handing_text(name, handed);
+    if (at.port == 0) continue;
     if (!options.trusted.empty()) text += door_text(options, name, at, inner);
+    binds.append("  bind ")
+        .append(handed)
+        .append(" accept-proxy name handed_")
+        .append(name)
+        .append("\n");
     binds += options.trusted.empty() ? bind_line(at) : "  bind " + inner + " accept-proxy";
+    binds += " name " + name;
     // Without strict-sni one certificate is the default, and cannot come or go without a reload.
     if (tls) binds.append(" ssl strict-sni alpn h2,http/1.1 crt-list ").append(kCertificateList);
     binds += "\n";

@@ -24,6 +24,12 @@ std::string key_file_of(const std::string& path) {
   return fs::path(path).replace_extension(".key");
 }
 
+// HAProxy takes NAME.crt for a part of NAME.
+constexpr std::string_view kKeptEnding = ".pem";
+std::string kept_file(const std::string& name) {
+  return (kKeptCertificates + ("/" + name)).append(kKeptEnding);
+}
+
 std::string stamp_of(const std::string& path) {
   std::error_code missing;  // is a stamp too
   return std::to_string(fs::last_write_time(path, missing).time_since_epoch().count()) + " " +
@@ -107,9 +113,10 @@ Result<std::set<std::string>> names_in(const std::string& directory) {
 }  // namespace
 
 OpensslCertificates::OpensslCertificates(std::string from, const std::string& router_directory)
-    : from_(std::move(from)), kept_(router_directory + "/" + kKeptCertificates) {
-  for (const std::string& name : names_in(kept_).value_or(std::set<std::string>())) {
-    seen_[name].kept = true;
+    : from_(std::move(from)), router_(router_directory + "/") {
+  for (const std::string& name :
+       names_in(router_ + kKeptCertificates).value_or(std::set<std::string>())) {
+    seen_[name.substr(0, name.size() - kKeptEnding.size())].kept = true;
   }
 }
 
@@ -124,9 +131,9 @@ std::vector<OpensslCertificates::Change> OpensslCertificates::look() {
     if (names->contains(one.first)) return false;
     if (!one.second.kept) return true;
     std::error_code error;
-    fs::remove(kept_ + "/" + one.first, error);
+    fs::remove(router_ + kept_file(one.first), error);
     if (error) return false;  // tried again
-    changes.push_back({kKeptCertificates + ("/" + one.first), ""});
+    changes.push_back({kept_file(one.first), ""});
     return true;
   });
   return changes;
@@ -140,23 +147,21 @@ void OpensslCertificates::take(const std::string& name, Seen& seen, std::vector<
       is_plain(name) ? read_pem(path)
                      : fail(Code::InvalidArgument, "name it with letters, digits and .-_ alone");
   std::error_code ignored;  // shows when it is written
-  fs::create_directory(kept_, ignored);
-  if (pem && !replace_file(kept_ + "/" + name, *pem)) {
-    pem = fail(Code::Internal, "it cannot be kept in " + kept_);
+  fs::create_directory(router_ + kKeptCertificates, ignored);
+  if (pem && !replace_file(router_ + kept_file(name), *pem)) {
+    pem = fail(Code::Internal, "it cannot be kept in " + router_);
     seen.stamp.clear();
   }
   seen.trouble = pem ? ""
                      : in_quotes(name) + " is not taken: " + pem.error().text +
                            (seen.kept ? "; the one before stays" : "");
-  if (pem)
-    changes.push_back(
-        {kKeptCertificates + ("/" + name), std::move(*pem), !std::exchange(seen.kept, true)});
+  if (pem) changes.push_back({kept_file(name), std::move(*pem), !std::exchange(seen.kept, true)});
 }
 
 std::string OpensslCertificates::list_text() const {
   std::string text;
   for (const auto& [name, seen] : seen_) {
-    if (seen.kept) text += kKeptCertificates + ("/" + name) + "\n";
+    if (seen.kept) text += kept_file(name) + "\n";
   }
   return text;
 }

@@ -38,7 +38,7 @@ class OpensslCertificates {
   void take(const std::string& name, Seen& seen, std::vector<Change>& changes);
 
   std::string from_;
-  std::string kept_;
+  std::string router_;                // its directory, with a slash
   std::map<std::string, Seen> seen_;  // by the name of the file with the certificate
   std::string unreadable_;            // why the directory is
 };

@@ -111,7 +111,8 @@ Status PosixHaproxy::await_worker(const Workers& before) {
   const auto until = std::chrono::steady_clock::now() + kLoadPatience;
   for (; runs(); std::this_thread::sleep_for(kLookEvery)) {
     const auto now = workers();
-    if (now && now->present != 0 && now->present != before.present) return {};
+    worker_ = now ? now->present : 0;
+    if (worker_ != 0 && worker_ != before.present) return {};
     if (now && now->failed && now->reloads != before.reloads) break;
     if (std::chrono::steady_clock::now() > until)
       return fail(Code::Timeout, "haproxy does not answer");
@@ -157,34 +158,25 @@ Result<PosixHaproxy::Workers> PosixHaproxy::workers() const {
   if (!table) return tl::unexpected(table.error());
   Workers found;
   std::istringstream lines(*table);
-  bool old = false;
   for (std::string line; std::getline(lines, line);) {
-    old = old || line.starts_with("# old workers");
+    if (line.starts_with("# old workers")) break;
     std::istringstream words(line);
     std::int64_t pid = 0;
     std::string type;
     if (!(words >> pid >> type)) continue;
     if (type == "master" && words >> found.reloads)
       found.failed = line.find("[failed: 0]") == std::string::npos;
-    if (type == "worker" && old) found.old.push_back(pid);
-    if (type == "worker" && !old) found.present = pid;
+    if (type == "worker") found.present = pid;
   }
   return found;
 }
 
 Result<std::string> PosixHaproxy::tell(const std::vector<std::string>& commands) {
-  const auto all = workers();
-  if (!all) return tl::unexpected(all.error());
   std::string answers;
-  for (const std::string& line : lines_of(commands, all->present)) {
+  for (const std::string& line : lines_of(commands, worker_)) {
     const auto answer = ask(line);
     if (!answer) return answer;
     answers += *answer;
-  }
-  for (const std::int64_t worker : all->old) {
-    for (const std::string& line : lines_of(commands, worker)) {
-      if (!ask(line)) break;  // it has ended, or will
-    }
   }
   // It writes a line for each server that comes or goes. A full disk is told by what needs it more.
   std::ignore = workloads::rotate_if_larger(directory_ + kRouterLog, kRouterLogBytesMax, 1);

@@ -31,15 +31,13 @@ class PosixHaproxy {
   [[nodiscard]] Status reload();
   void stop();  // and its connections
 
-  // What the present worker answers to these commands of the runtime API. Workers from before a
-  // reload may get one more request on each connection: they are told too, as far as they can be.
+  // What the worker of the last start or reload answers to these commands of the runtime API.
   [[nodiscard]] Result<std::string> tell(const std::vector<std::string>& commands);
 
  private:
   struct Workers {
     std::int64_t present = 0;  // 0: none
-    std::vector<std::int64_t> old;
-    bool failed = false;  // the last reload did
+    bool failed = false;       // the last reload did
     std::string reloads;
   };
   [[nodiscard]] Result<std::string> ask(const std::string& line) const;
@@ -51,6 +49,7 @@ class PosixHaproxy {
   std::string agent_id_;
   std::shared_ptr<workloads::Launcher> launcher_;
   std::optional<workloads::Process> master_;
+  std::int64_t worker_ = 0;
 };
 
 }  // namespace muster::discovery

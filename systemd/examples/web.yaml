@@ -32,8 +32,33 @@ env:
 #workingDir: /
 
 # Where it serves. No two workloads with one port are placed on the same node, and so no two copies
-# of this one. Default: none.
+# of this one. auto: each copy gets one of its own, in MUSTER_PORT. Default: none.
 port: 8080
+# With a port it is a service: SERVICES.md.
+#service:
+  # Default: the workload's. Several may share one.
+  #name: web
+  # Of each copy, 1 to 256.
+  #weight: 10
+  # Or least-connections, or ip-hash.
+  #balance: round-robin
+  # A virtual address, and its port. Default: none, and the workload's. Example:
+  #address: auto
+  #port: 80
+  # What routers send to it. Default: nothing. Example:
+  #routes:
+    #- host: shop.example
+      #path: /api
+  # In which they speak to it; http2 for gRPC.
+  #protocol: http1
+  # Over which they give a new copy its weight. Default: at once. Example:
+  #slowStart: 10s
+  # From leaving the list of services to preStop and SIGTERM.
+  #drain: 2s
+# More endpoints of its service, which muster does not run. Default: none. Example:
+#external: ["10.0.0.50:8080"]
+# Services that it is told of: MUSTER_SERVICE_DB=db.service.muster:5432. Default: none. Example:
+#uses: [db]
 
 # Set aside on the node that runs it. Default: nothing.
 resources:

@@ -1,5 +1,6 @@
 """What does a real Prometheus see of a cluster? Debian's, with muster's http_sd, on loopback."""
 import json
+import os
 import pathlib
 import shutil
 import socket
@@ -9,7 +10,7 @@ import urllib.parse
 
 import cluster as harness
 
-PROGRAM = "/usr/bin/prometheus"
+PROGRAM = os.environ.get("MUSTER_PROMETHEUS", "/usr/bin/prometheus")
 
 
 def free_port(address):

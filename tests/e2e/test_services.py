@@ -1,6 +1,7 @@
 """Does every agent know where services are ready, and say so over HTTP, DNS and in Consul's words?"""
 import concurrent.futures
 import json
+import os
 import signal
 import socket
 import struct
@@ -129,23 +130,20 @@ class Lists(Case):
             self.assertIn("is not a host", self.refusal(external("b", ["10.0.0.2:80"], routes=[{"host": bad}])))
             self.assertIn("is not a path", self.refusal(external("b", ["10.0.0.2:80"], routes=[{"path": "/" + bad}])))
 
-    def test_without_masters_a_restarted_agent_answers_and_failed_nodes_leave(self):
-        self.place()
-        self.wait(lambda: self.address("n5").encode() in (self.cluster.nodes["n4"].data / "services").read_bytes(),
-                  "it to be stored")
-        self.cluster.kill_agent("n1")
-        self.cluster.kill_agent("n2")
-        self.assertEqual(self.cluster.stop("n4"), 0)
+    def test_without_a_quorum_failed_nodes_leave_and_a_restarted_agent_answers(self):
+        self.place(replicas=5, constraints=None)
+        self.cluster.kill_node("n1", "n2")
+        self.wait(lambda: ready_nodes(self.cluster, "web", "n4") == ["n3", "n4", "n5"], "both to leave the list")
+        self.assertRegex(self.muster("why", "service", "web"), "n2 has failed, says this agent's gossip")
+        self.assertEqual([one.data for one in self.dig("n2.node.muster", at="n4").answer], [self.address("n2")])
+        self.assertEqual([one.data for one in self.dig("masters.muster", at="n4").answer], [self.address("n3")])
+        self.cluster.kill_agent("n3")
+        self.cluster.kill_agent("n4")
         self.cluster.start("n4")
-        self.assertEqual(len(self.wait(lambda: self.dig("web.service.muster", at="n4").answer, "an answer")), 2)
-        self.wait(lambda: "STALE" in self.muster("services"), "it to say so")
-        self.wait(lambda: metric(self.cluster, "n4", "muster_service_list_age_seconds") > 0, "its age")
-        self.wait(lambda: [one["state"] for one in self.cluster.members("n4").values()].count("alive") == 3,
-                  "n4 to know who lives")
-        self.cluster.kill_node("n5")
-        self.wait(lambda: ready_nodes(self.cluster, "web", "n4") == ["n4"], "n5 to leave the list")
-        self.assertIn("n5 has failed, says this agent's gossip", self.muster("why", "service", "web"))
-        self.assertEqual([one.data for one in self.dig("n5.node.muster", at="n4").answer], [self.address("n5")])
+        first = self.wait(lambda: (dug := self.dig("web.service.muster", at="n4")).status and dug, "an answer")
+        self.assertIn(self.address("n5"), [one.data for one in first.answer])
+        self.assertIn("STALE", self.muster("services"))
+        self.assertGreater(metric(self.cluster, "n4", "muster_service_list_age_seconds"), 0)
 
 
 class Dns(Case):
@@ -285,14 +283,18 @@ class Consul(Case):
         self.cluster.apply(external("db", ["10.0.0.2:80"]))
         self.assertEqual(sum(b"10.0.0.2" in one.recv(4096) for one in held), 1000)
 
-    def test_prometheus_finds_copies_by_consul_sd_and_http_sd(self):
+    def scraped(self, discovery):
         self.place()
-        at = self.address("n4")
-        scrape = (f"  - job_name: consul\n    consul_sd_configs: [{{server: '{at}:8500', refresh_interval: 1s}}]\n"
-                  f"  - job_name: http\n    http_sd_configs: [{{url: 'http://{at}:{harness.HTTP}/v1/sd/prometheus"
-                  "?service=web', refresh_interval: 1s}]\n")
-        wanted = {(job, f"{self.address(node)}:8080") for job in ("consul", "http") for node in ("n4", "n5")}
-        with Prometheus(self.cluster, scrape=scrape) as prometheus:
+        wanted = {f"{self.address(node)}:8080" for node in ("n4", "n5")}
+        with Prometheus(self.cluster, scrape=f"  - {json.dumps({'job_name': 'web', **discovery})}\n") as prometheus:
             prometheus.wait_ready()
-            self.cluster.wait_for(lambda: {(one["job"], one["instance"]) for one, _ in prometheus.query("up")} == wanted,
+            self.cluster.wait_for(lambda: {one["instance"] for one, _ in prometheus.query("up")} == wanted,
                                   "all targets", 40, 0.1)
+
+    def test_prometheus_finds_copies_by_http_sd(self):
+        self.scraped({"http_sd_configs": [{"url": f"http://{self.address('n4')}:{harness.HTTP}/v1/sd/prometheus"
+                                                  "?service=web", "refresh_interval": "1s"}]})
+
+    @unittest.skipUnless("MUSTER_PROMETHEUS" in os.environ, "Debian's Prometheus is built without consul_sd")
+    def test_prometheus_finds_copies_by_consul_sd(self):
+        self.scraped({"consul_sd_configs": [{"server": f"{self.address('n4')}:8500", "refresh_interval": "1s"}]})

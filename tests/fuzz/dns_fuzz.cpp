@@ -1,5 +1,6 @@
 // Can a message of DNS harm an agent? libFuzzer's entry point: whatever comes, what goes back fits
 // what the client takes, and is a message that another parser reads.
+#include <cstdbool>  // else ldns makes macros of bool, true and false
 #include <cstddef>
 #include <cstdint>
 #include <memory>

@@ -8,7 +8,7 @@ namespace muster::sim {
 namespace {
 
 constexpr Duration kJustHeard = std::chrono::milliseconds(200);  // less than any suspicion lasts
-constexpr Duration kNewsTake = std::chrono::milliseconds(20);    // to the coordinator's own agent
+constexpr Duration kClocksDiffer = std::chrono::milliseconds(1);
 constexpr Duration kSteadyFor = std::chrono::seconds(5);
 
 std::size_t ready_on(const discovery::ServiceList& list, const NodeName& node, bool as_told) {
@@ -43,12 +43,24 @@ void ServiceChecker::observe(HostId id, const agent::Node& node, Instant now) {
   Agent& agent = agents_[id];
   const bool leads = node.master() != nullptr && node.master()->active();
   agent.leads_since = leads ? std::min(agent.leads_since, now) : kNever;
-  if (agent.services.shares_all_with(node.services().services)) return;
-  agent.services = node.services().services;
-  for (auto& [instance, until] : agent.ready_until) until = std::min(until, now);
-  for (const auto& [name, service] : agent.services) {
+  if (!leads) agent.listed.clear();
+}
+
+void ServiceChecker::tells(HostId id, const ServiceNews& news, Instant now) {
+  std::map<InstanceId, Listed>& listed = agents_[id].listed;
+  const auto unlist = [&](const std::string& service, InstanceId instance) {
+    const auto found = listed.find(instance);
+    if (found == listed.end() || found->second.service != service) return;
+    found->second.until = std::min(found->second.until, now);
+  };
+  for (const std::string& service : news.ended) {
+    for (const auto& [instance, one] : listed) unlist(service, instance);
+  }
+  for (const auto& [service, instance] : news.gone) unlist(service, instance);
+  for (const auto& [name, service] : news.changed) {
     for (const auto& [instance, one] : service.endpoints) {
-      if (one.state == EndpointState::Ready) agent.ready_until[instance] = kNever;
+      if (one.state == EndpointState::Ready) listed[instance] = {name, kNever};
+      if (one.state != EndpointState::Ready) unlist(name, instance);
     }
   }
 }
@@ -78,15 +90,15 @@ void ServiceChecker::believes(HostId id, const agent::Node& node, HostId member,
 void ServiceChecker::terminated(HostId id, const agent::SignalProcess& order, HostId coordinator,
                                 Instant steady, Instant now) {
   const Agent& teller = agents_[coordinator];
-  const auto ready = teller.ready_until.find(order.instance);
-  if (!order.spec.service || ready == teller.ready_until.end()) return;
+  const auto ready = teller.listed.find(order.instance);
+  if (!order.spec.service || ready == teller.listed.end()) return;
   if (std::max(steady, teller.leads_since) > now - kSteadyFor) return;
-  if (ready->second <= now - order.spec.service->drain + kNewsTake) return;
+  if (ready->second.until <= now - order.spec.service->drain + kClocksDiffer) return;
   add(id, "no SIGTERM before the drain is over",
       "ends instance " + std::to_string(order.instance) + ", which " + names_[coordinator] +
-          (ready->second == kNever
+          (ready->second.until == kNever
                ? " lists"
-               : " listed " + std::to_string(seconds(now - ready->second)) + " s ago"),
+               : " listed " + std::to_string(seconds(now - ready->second.until)) + " s ago"),
       now);
 }
 

@@ -22,6 +22,7 @@ class ServiceChecker {
 
   void started(HostId id) { agents_[id] = {}; }
   void arrived(HostId id, const agent::Event& event, Instant now);  // before it is handled
+  void tells(HostId id, const ServiceNews& news, Instant now);
   // After every event of an agent.
   void observe(HostId id, const agent::Node& node, Instant now);
   void believes(HostId id, const agent::Node& node, HostId member, const Belief& belief,
@@ -31,12 +32,15 @@ class ServiceChecker {
                   Instant now);
 
  private:
+  struct Listed {
+    std::string service;
+    Instant until;  // as ready; kNever: it still is
+  };
   struct Agent {
     Instant heard = Instant::min();   // any gossip
     Instant pinged = Instant::min();  // a datagram
     std::map<HostId, Instant> suspected;
-    Services services;
-    std::map<InstanceId, Instant> ready_until;  // in its list; kNever: it still is
+    std::map<InstanceId, Listed> listed;  // by what it has told as the coordinator
     Instant leads_since = kNever;
   };
   void add(HostId id, const char* rule, const std::string& text, Instant now);

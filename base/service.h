@@ -61,7 +61,8 @@ struct Endpoint {
   Address address;
   std::uint32_t weight = kWeightUsual;
   EndpointState state = EndpointState::Ready;
-  bool restarting = false;  // its agent has said that it is back soon: gossip may miss it
+  // Parting::return_within_ms of an agent that restarts: for so long gossip may miss it.
+  std::uint32_t return_within_ms = 0;
   bool operator==(const Endpoint&) const = default;
 };
 

@@ -15,237 +15,14 @@
 
 #include "base/error.h"
 #include "base/version.h"
+#include "collector/declarations.h"
 #include "collector/exposition.h"
 #include "collector/family_table.h"
 
 namespace muster::collector {
 namespace {
 
-enum class Type { Counter, Gauge, Histogram };
-
-struct Declaration {
-  Type type;
-  const char* name;
-  std::vector<std::string> labels;
-  const char* help;
-  std::vector<double> buckets = {};  // Histogram: upper bounds in seconds
-};
-
-const std::vector<double> kFailoverBuckets{0.05, 0.1, 0.2, 0.3, 0.5, 0.75, 1, 1.5, 2, 3, 5, 10, 30};
-const std::vector<double> kProbeBuckets{0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 30};
-const std::vector<double> kLagBuckets{0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5};
-
-// Everything that muster counts of itself, in the order of /metrics. Instruments are made in main()
-// and never before it, so that this table is there by then.
-using enum Type;
-const std::vector<Declaration> kDeclarations{
-    // The agent itself.
-    {Gauge, "muster_build_info", {"version"}, "Always 1; the version of this agent."},
-    {Gauge, "muster_insecure", {}, "Whether this agent listens without identity (1) or not (0)."},
-    {Gauge, "muster_disk_failing", {}, "Whether this agent cannot write its state (1) or can (0)."},
-    {Gauge,
-     "muster_certificate_expiry_timestamp_seconds",
-     {},
-     "When this agent's own certificate expires, in seconds since 1970."},
-    {Histogram,
-     "muster_loop_lag_seconds",
-     {},
-     "How late the control loop ran what was due.",
-     kLagBuckets},
-    {Counter,
-     "muster_series_dropped_total",
-     {"metric"},
-     "Updates not recorded because the metric has too many series already."},
-
-    // The collectors of the node's metrics.
-    {Gauge, "muster_collectors_parked", {}, "Collectors that were given up and still hang."},
-    {Gauge, "muster_mounts_parked", {}, "Mounts whose usage was given up and that still hang."},
-    {Counter,
-     "muster_collector_timeouts_total",
-     {"collector"},
-     "Collections of the node's metrics that did not end in time."},
-
-    // Membership, as this agent sees it.
-    {Gauge, "muster_members", {"state"}, "Members of the cluster by gossip state."},
-    {Counter,
-     "muster_gossip_packets_total",
-     {"direction", "kind"},
-     "Gossip messages by direction (sent, received) and kind."},
-    {Counter,
-     "muster_gossip_dropped_total",
-     {"reason"},
-     "Gossip messages that were refused, by reason."},
-    {Gauge,
-     "muster_gossip_health_score",
-     {},
-     "How far this agent distrusts its own judgement: 0 (well) to 7."},
-    {Counter, "muster_gossip_probes_total", {}, "Probes of other members."},
-    {Counter, "muster_gossip_probes_failed_total", {}, "Probes that nobody answered."},
-    {Counter,
-     "muster_gossip_refutations_total",
-     {},
-     "Claims about this agent itself that it refuted."},
-    {Counter, "muster_gossip_hints_total", {}, "Probes begun by a sign of trouble."},
-    {Counter,
-     "muster_gossip_stream_acks_total",
-     {},
-     "Probes that were answered over TCP only: UDP is lost or blocked."},
-    {Counter,
-     "muster_gossip_digest_syncs_total",
-     {},
-     "Tables exchanged because they went on to differ."},
-    {Counter,
-     "muster_gossip_stalls_total",
-     {},
-     "Times that the control loop stood still for longer than a probe interval."},
-    {Counter,
-     "muster_member_flaps_total",
-     {},
-     "Members that began to fail, or to refute suspicions, again and again."},
-
-    // Masters and the coordinator.
-    {Gauge, "muster_is_coordinator", {}, "Whether this agent is the coordinator (1) or not (0)."},
-    {Gauge, "muster_raft_has_leader", {}, "Whether this master knows a leader (1) or not (0)."},
-    {Gauge, "muster_raft_term", {}, "Term of the consensus group that this master is in."},
-    {Gauge, "muster_raft_commit_index", {}, "Last log entry known to be on a quorum."},
-    {Gauge, "muster_raft_applied_index", {}, "Last log entry applied to the cluster state."},
-    {Gauge, "muster_raft_last_index", {}, "Last log entry of this master, agreed on or not."},
-    {Gauge, "muster_master_vote", {"master"}, "Whether a master votes (1) or is joining (0)."},
-    {Gauge,
-     "muster_master_lag_entries",
-     {"master"},
-     "Log entries that the coordinator has and a master has not stored yet."},
-    {Gauge,
-     "muster_master_last_contact_seconds",
-     {"master"},
-     "How long ago the coordinator heard from a master."},
-    {Gauge,
-     "muster_master_certificate_expiry_timestamp_seconds",
-     {"master"},
-     "When the certificate of a master expires, in seconds since 1970."},
-    {Counter, "muster_commands_total", {"kind"}, "Commands applied to the cluster state."},
-    {Gauge, "muster_nodes", {"state"}, "Registered nodes by state in the cluster state."},
-    {Gauge, "muster_rpc_streams", {}, "Open RPC streams."},
-    {Counter,
-     "muster_rpc_dropped_total",
-     {"reason"},
-     "RPC frames and streams that were refused or given up, by reason."},
-    {Counter,
-     "muster_rpc_bytes_total",
-     {"direction"},
-     "Bytes of frames on RPC streams, before they are sealed."},
-    {Counter,
-     "muster_http_dropped_total",
-     {"reason"},
-     "HTTP connections and requests that were refused before anybody read them, by reason."},
-    {Counter,
-     "muster_http_auth_failures_total",
-     {},
-     "Requests whose token, certificate or password proved nobody, or was not looked at after "
-     "many."},
-    {Counter, "muster_audit_lost_total", {}, "Changes that could not be written to the audit log."},
-    {Gauge,
-     "muster_lease_remaining_seconds",
-     {},
-     "Time until this node's lease runs out; 0 when it has none."},
-
-    {Gauge,
-     "muster_clock_offset_seconds",
-     {},
-     "How far the coordinator's wall clock is ahead of this node's."},
-
-    // Workloads.
-    {Gauge, "muster_workload_wanted", {"workload"}, "Copies that shall run."},
-    {Gauge, "muster_workload_instances", {"workload", "phase"}, "Placed copies by phase."},
-    {Gauge,
-     "muster_workload_active",
-     {"workload"},
-     "Of a workload with standbys: whether a copy is active (1) or none (0)."},
-    {Gauge, "muster_workload_unmanaged", {"workload"}, "Always 1; a workload that is not managed."},
-    {Gauge,
-     "muster_node_maintenance",
-     {"member", "mode"},
-     "Always 1; a node that is cordoned or draining."},
-    {Gauge,
-     "muster_brake_engaged",
-     {},
-     "Whether the brake holds the work of failed nodes back (1) or not (0)."},
-    {Counter,
-     "muster_probe_results_total",
-     {"workload", "probe", "result"},
-     "Results of probes run by this agent."},
-    {Histogram,
-     "muster_probe_duration_seconds",
-     {"workload", "probe"},
-     "From the start of a probe's check to its answer.",
-     kProbeBuckets},
-    {Counter,
-     "muster_restarts_total",
-     {"workload"},
-     "Restarts of workloads by this agent after an exit or a failed liveness probe."},
-
-    // Failover.
-    {Histogram,
-     "muster_detection_seconds",
-     {},
-     "From the last contact with a node to its being declared failed.",
-     kFailoverBuckets},
-    {Histogram,
-     "muster_election_seconds",
-     {},
-     "From the loss of a leader to the next coordinator's being ready.",
-     kFailoverBuckets},
-    {Histogram,
-     "muster_replacement_seconds",
-     {},
-     "From a node's being declared failed to its workload's replacement being ready.",
-     kFailoverBuckets},
-
-    // Alerts.
-    {Gauge, "muster_alerts_firing", {}, "Alerts that fire now."},
-    {Counter,
-     "muster_alerts_notifications_total",
-     {"receiver", "outcome"},
-     "Notifications by receiver and outcome."},
-    {Gauge,
-     "muster_alerts",
-     {"state"},
-     "Alerts that fire now: active, acknowledged, inhibited or silenced."},
-    {Counter,
-     "muster_notifications_total",
-     {"receiver", "outcome"},
-     "Attempts at a notification: accepted, failed (it is tried again) or rejected (it is not)."},
-    {Histogram,
-     "muster_notification_seconds",
-     {},
-     "From the start of an attempt at a notification to its end.",
-     kProbeBuckets},
-    {Histogram,
-     "muster_rule_evaluation_seconds",
-     {},
-     "Time that this node takes for all of its rules, once.",
-     kLagBuckets},
-
-    // Services.
-    {Gauge,
-     "muster_service_endpoints",
-     {"service", "state"},
-     "Endpoints in this agent's list of services."},
-    {Gauge,
-     "muster_service_list_age_seconds",
-     {},
-     "For how long no coordinator has kept that list up to date."},
-    {Counter,
-     "muster_dns_queries_total",
-     {"type", "rcode"},
-     "Questions over DNS, by their answer."},
-    {Gauge, "muster_router_up", {}, "Whether this node's HAProxy runs (1) or not (0)."},
-    {Counter, "muster_router_reloads_total", {}, "Reloads of this node's HAProxy."},
-    {Counter,
-     "muster_connections_ended_total",
-     {},
-     "Connections to failed nodes that this agent has ended."},
-};
+using Type = Declaration::Type;
 
 template <class T>
 struct Series {
@@ -268,7 +45,7 @@ bool has_declared_labels(const Declaration& declared, const Labels& labels) {
 
 // How many samples one series of the instrument is.
 std::size_t samples_each(const Instrument& instrument) {
-  const bool histogram = instrument.declared->type == Histogram;
+  const bool histogram = instrument.declared->type == Type::Histogram;
   return histogram ? instrument.bounds.size() + 2 : 1;  // buckets, sum and count
 }
 
@@ -280,7 +57,7 @@ std::size_t series_of(const Instrument& instrument) {
 // is +Inf, are as they are written.
 void add_series(std::vector<Sample>& out, const Instrument& instrument, const Labels& names) {
   const SampleLabels labels(names.begin(), names.end());
-  if (instrument.declared->type != Histogram) {
+  if (instrument.declared->type != Type::Histogram) {
     out.push_back({labels, 0});
     return;
   }

@@ -1,7 +1,7 @@
 // What does muster count of itself?
 //
 // Driver of prometheus-cpp: owns its registry and every instrument of muster, declared in one table
-// in prometheus_exposition.cpp. May be used from any thread; no call blocks but on its own lock.
+// in declarations.cpp. May be used from any thread; no call blocks but on its own lock.
 // An unknown name, the wrong verb for a type, or label names other than the declared ones are
 // mistakes of our own and abort; label values may be anything.
 #pragma once

@@ -55,10 +55,35 @@ void Directory::on_member(const MemberNews& news, WallTime wall, Instant now) {
   }
   // Of two members, neither can tell the other's end from a cut.
   const bool alone = news.live + failed_.size() <= 2;
-  if (!news.in_silence || alone) set_down(news.node, news.state, wall);
+  if (news.in_silence && !alone) return;
+  const Duration wait = return_within(news.node);
+  if (wait == Duration{0}) return set_down(news.node, news.state, wall);
+  expected_[news.node] = now + wait;
+}
+
+Duration Directory::return_within(const NodeName& node) const {
+  for (const auto& [name, service] : list_.services) {
+    for (const auto& [id, one] : service.endpoints) {
+      if (one.node == node) return std::chrono::milliseconds(one.return_within_ms);
+    }
+  }
+  return Duration{0};
+}
+
+void Directory::tick(WallTime wall, Instant now) {
+  for (const auto& [node, until] : std::map(expected_)) {
+    if (until <= now) set_down(node, MemberState::Failed, wall);
+  }
+}
+
+Instant Directory::deadline() const {
+  Instant next = kNever;
+  for (const auto& [node, until] : expected_) next = std::min(next, until);
+  return next;
 }
 
 void Directory::set_down(const NodeName& node, std::optional<MemberState> state, WallTime wall) {
+  expected_.erase(node);
   const auto known = list_.down.find(node);
   if (state == (known == list_.down.end() ? std::nullopt : std::optional(known->second))) return;
   if (state) list_.down.put(node, *state);

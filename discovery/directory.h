@@ -39,6 +39,8 @@ class Directory {
   void on_news(const ServiceNews& news, WallTime wall);
   void on_coordinator_lost(WallTime wall);
   void on_member(const MemberNews& news, WallTime wall, Instant now);
+  void tick(WallTime wall, Instant now);
+  [[nodiscard]] Instant deadline() const;
 
   [[nodiscard]] const ServiceList& list() const { return list_; }
   // Since when no coordinator keeps the list up to date; nothing: one does, or there is none.
@@ -47,11 +49,14 @@ class Directory {
  private:
   void take(const ServiceNews& news, WallTime wall);
   void set_down(const NodeName& node, std::optional<gossip::MemberState> state, WallTime wall);
+  [[nodiscard]] Duration return_within(const NodeName& node) const;  // 0: it has not said so
   [[nodiscard]] std::uint64_t next_index(WallTime wall) const;
 
   ServiceList list_;
   std::optional<WallTime> stale_since_;
   std::map<NodeName, Instant> failed_;  // within kAtOnce, believed or not
+  std::map<NodeName, Instant>
+      expected_;  // failed while their agents restart: believed from then on
 };
 
 }  // namespace muster::discovery

@@ -4,6 +4,9 @@
 #include <tuple>
 #include <utility>
 
+#include "base/hosts.h"
+#include "workloads/container.h"
+
 namespace muster::discovery {
 namespace {
 
@@ -27,7 +30,9 @@ EndpointId id_of(const std::string& owner, const Address& address) {
   return kNoCopy | fnv1a64(address.text(), fnv1a64(owner));
 }
 
-bool restarts(const NodeRecord& node) { return node.parting && !node.parting->for_good(); }
+std::uint32_t restarts(const NodeRecord& node) {
+  return node.parting ? node.parting->return_within_ms : 0;
+}
 
 // What endpoints have of their node.
 auto shown(const NodeRecord& node) {
@@ -51,6 +56,14 @@ EndpointState state_of(const Placement& copy, const WorkloadSpec& spec, const No
   }
   const bool active = copy.active && copy.status.standing == Standing::Active;
   return spec.group && !active ? EndpointState::Standby : EndpointState::Ready;
+}
+
+// A container may be published on one address. Empty: no other node can reach that.
+std::string served_at(const Placement& copy, const WorkloadSpec& spec, const NodeRecord& node) {
+  const std::string& own = node.info.rpc.host;
+  const auto port = workloads::published_as(spec, copy.port);
+  if (!port || port->address.empty() || is_everywhere(port->address)) return own;
+  return is_loopback(port->address) && !is_loopback(own) ? "" : port->address;
 }
 
 template <class Entry>
@@ -135,10 +148,12 @@ void Listing::follow_copy(InstanceId instance, const ClusterState& state) {
   const Placement& copy = is->second;
   const WorkloadSpec& spec = state.workloads.at(copy.workload).spec;
   const NodeRecord& node = state.nodes.at(copy.node);
+  const std::string host = served_at(copy, spec, node);
+  if (host.empty()) return erase(service, instance);
   put(service, instance,
       {copy.workload,
        copy.node,
-       {node.info.rpc.host, copy.port},
+       {host, copy.port},
        weight_of(spec),
        state_of(copy, spec, node),
        restarts(node)});

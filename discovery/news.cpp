@@ -73,8 +73,8 @@ std::uint64_t digest_of(const Services& services) {
     digest.add(routes.size(), service.endpoints.size());
     for (const auto& [host, path] : routes) digest.add(host, path);
     for (const auto& [id, endpoint] : service.endpoints) {
-      const auto& [workload, node, address, weight, state, restarting] = endpoint;
-      digest.add(id, workload, node, address.host, address.port, weight, state, restarting);
+      const auto& [workload, node, address, weight, state, return_within_ms] = endpoint;
+      digest.add(id, workload, node, address.host, address.port, weight, state, return_within_ms);
     }
   }
   return digest.value();

@@ -16,7 +16,7 @@ std::uint64_t ServiceList::index_of(std::string_view name) const {
 
 EndpointState ServiceList::state_of(const Endpoint& endpoint) const {
   const auto gone = down.find(endpoint.node);
-  if (gone == down.end() || endpoint.restarting) return endpoint.state;
+  if (gone == down.end()) return endpoint.state;
   const bool left = gone->second == gossip::MemberState::Left;  // its copies still drain
   return left ? EndpointState::Stopping : EndpointState::NodeFailed;
 }

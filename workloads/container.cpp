@@ -116,6 +116,15 @@ std::vector<PublishedPort> published_ports(const WorkloadSpec& spec) {
   return all;
 }
 
+std::optional<PublishedPort> published_as(const WorkloadSpec& spec, std::uint16_t port) {
+  std::optional<PublishedPort> found;
+  if (spec.driver != "podman") return found;
+  for (PublishedPort& one : published_ports(spec)) {
+    if (one.node == port && (!found || found->udp)) found = std::move(one);
+  }
+  return found;
+}
+
 std::uint16_t first_port(const std::vector<std::string>& ports) {
   std::uint16_t first = 0;
   for (const std::string& text : ports) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,6 +37,10 @@ struct Volume {
 // All of spec.ports; without them its own port, which is then the same on both sides.
 // Pre: container_problems() finds none.
 [[nodiscard]] std::vector<PublishedPort> published_ports(const WorkloadSpec& spec);
+
+// How this port of the node is published, by TCP if it is; nothing: it is no container's.
+[[nodiscard]] std::optional<PublishedPort> published_as(const WorkloadSpec& spec,
+                                                        std::uint16_t port);
 
 // The port of the node that `ports` is about in the first place, for a workload that names no
 // `port`; 0: none.

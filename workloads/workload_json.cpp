@@ -34,6 +34,7 @@ struct JsonKeys {
   void automatic(const char* key, bool value) {
     if (value) out[key] = "auto";
   }
+  void weight(const char* key, std::uint32_t value) { count(key, value); }
   void addresses(const char* key, const std::vector<Address>& value) {
     for (const Address& one : value) out[key].push_back(one.text());
   }

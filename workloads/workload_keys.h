@@ -14,7 +14,7 @@ template <class Part, class Keys>
 void service_keys(Part& part, Keys& keys) {
   auto& [name, weight, balance, address, port, routes, protocol, slow_start, drain] = part;
   keys.text("name", name);
-  keys.count("weight", weight);
+  keys.weight("weight", weight);
   keys.choice("balance", balance, Balance::IpHash);
   keys.automatic("address", address);
   keys.port("port", port);

@@ -62,6 +62,10 @@ constexpr std::array kForeign{
     ForeignKey{"scale", "write replicas"},
     ForeignKey{"deploy", "write replicas and resources"},
     ForeignKey{"nodeSelector", "write constraints, such as [\"disk == ssd\"]"},
+    ForeignKey{"ingress", "write service: {routes: [{host: ..., path: ...}]}"},
+    ForeignKey{"routes", "write service: {routes: [{host: ..., path: ...}]}"},
+    ForeignKey{"upstreams", "write uses, a list of services"},
+    ForeignKey{"endpoints", "write external, a list of address:port"},
     ForeignKey{"depends_on", "write after"},
     ForeignKey{"disconnect", "write exclusive, or onReturn"},
     ForeignKey{"spread", "copies are spread over zones and nodes unless strategy is binpack"},
@@ -98,6 +102,16 @@ constexpr std::array kForeignRestart{
     ForeignKey{"delay", "write initialDelay"},
     ForeignKey{"max_attempts", "write attempts"},
     ForeignKey{"window", "write interval"},
+};
+constexpr std::array kForeignService{
+    ForeignKey{"targetPort", "write port beside service; service.port is that of its address"},
+    ForeignKey{"ports", "write port beside service: a service has one"},
+    ForeignKey{"clusterIP", "write address: auto"},
+    ForeignKey{"type", "write address: auto for clients within the cluster, routes for others"},
+    ForeignKey{"sessionAffinity", "write balance: ip-hash"},
+    ForeignKey{"selector", "give several workloads the same service.name"},
+    ForeignKey{"tags", "an endpoint's one tag is the name of its workload"},
+    ForeignKey{"check", "write readiness beside service"},
 };
 constexpr std::array kForeignProbe{
     ForeignKey{"http", "write httpGet"},
@@ -248,6 +262,9 @@ class YamlKeys {
     out = lower_case(written) == "auto";
     if (!out && lower_case(written) != "none")
       at.wrong("expected auto or none, found " + in_quotes(written));
+  }
+  void weight(const char* key, std::uint32_t& out) {
+    from_.key(key).read_number(out, 1U, kWeightMax);
   }
   void addresses(const char* key, std::vector<Address>& out) {
     for (const YamlNode& item : from_.key(key).items(kExternalMax, "a list of address:port")) {
@@ -409,6 +426,7 @@ bool speaks_grpc(const WorkloadSpec& spec) {
 WorkloadSpec read_workload(const YamlNode& document) {
   WorkloadSpec spec;
   document.foreign(kForeign);
+  document.key("service").foreign(kForeignService);
   YamlKeys keys(document);
   workload_keys(spec, keys);
   read_reschedule(document.key("reschedule"), spec.restart);
@@ -419,7 +437,7 @@ WorkloadSpec read_workload(const YamlNode& document) {
   }
   if (runs_nothing(spec) && !document.key("replicas").present()) spec.replicas = 0;
   const bool runs = spec.driver == "podman" || document.key("command").present() ||
-                    !spec.unit.empty() || !spec.image.empty() || !spec.external.empty();
+                    !spec.unit.empty() || !spec.image.empty() || document.key("external").present();
   if (!runs) read_command(document.key("command"), spec.command);  // says that it is missing
   return spec;
 }

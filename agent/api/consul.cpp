@@ -28,6 +28,9 @@ constexpr std::array<std::pair<std::string_view, Of>, 6> kConsulPaths{{
     {"/v1/health/service/", Of::Health},
 }};
 
+constexpr std::string_view kNo = "0,f,false";  // as Go reads truth
+constexpr std::string_view kYes = "1,t,true";
+
 std::uint64_t index_for(const ConsulRead& read, const View& view) {
   return read.service.empty() ? view.services.index : view.services.index_of(read.service);
 }
@@ -96,12 +99,15 @@ json entries_json(const ConsulRead& read, const View& view) {
   json all = json::array();
   const Service* service = view.services.find(read.service);
   if (service == nullptr) return all;
-  const std::string wanted = lower_case(read.query.text("passing"));
-  const bool passing = read.of == Of::Health && read.query.has("passing") && wanted != "0" &&
-                       wanted != "false" && wanted != "f";
+  const bool passing = read.of == Of::Health && read.query.has("passing") &&
+                       !listed(kNo, lower_case(read.query.text("passing")));
+  const std::vector<std::string> tags = read.query.all("tag");
   for (const auto& [id, one] : service->endpoints) {
     if (passing && view.services.state_of(one) != EndpointState::Ready) continue;
-    if (read.query.has("tag") && read.query.text("tag") != one.workload) continue;
+    const auto lacks = [&own = one.workload](const std::string& tag) {
+      return lower_case(tag) != own;
+    };
+    if (std::any_of(tags.begin(), tags.end(), lacks)) continue;
     all.push_back(entry_json(read, view, id, one));
   }
   return all;
@@ -149,8 +155,15 @@ Result<ConsulRead> parse_consul_read(std::string_view target) {
       return fail(Code::InvalidArgument, std::string(name) + " is not supported");
   }
   const auto service = percent_decoded(path.substr(known->first.size()));
-  const auto index = query->number("index", 0, std::numeric_limits<std::uint64_t>::max());
-  const auto wait = query->duration("wait", kWaitUsual, kWaitMax);
+  const auto index = query->text("index").empty()
+                         ? 0
+                         : query->number("index", 0, std::numeric_limits<std::uint64_t>::max());
+  const auto wait =
+      query->text("wait").empty() ? kWaitUsual : query->duration("wait", kWaitUsual, kWaitMax);
+  const std::string passing = lower_case(query->text("passing"));
+  if (!passing.empty() && !listed(kNo, passing) && !listed(kYes, passing)) {
+    return fail(Code::InvalidArgument, "passing is true or false");
+  }
   if (!service) return fail(Code::InvalidArgument, "the name of the service cannot be decoded");
   if (!index) return tl::unexpected(index.error());
   if (!wait) return tl::unexpected(wait.error());

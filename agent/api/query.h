@@ -28,7 +28,7 @@ class Query {
  public:
   Query() = default;
   // Fails with InvalidArgument for an encoding that is none and for a name that is there twice, but
-  // for `filter` and one that ends in [].
+  // for `filter`, `tag` and one that ends in [].
   [[nodiscard]] static Result<Query> parse(std::string_view raw);
 
   // `name` or `name=anything`.

@@ -33,7 +33,8 @@ std::string why_listed(const View& view, const Endpoint& endpoint) {
   if (member == view.members->end() || member->second.state != gossip::MemberState::Failed) {
     return "it is ready";
   }
-  if (endpoint.restarting) return "it was ready, and the agent of " + endpoint.node + " restarts";
+  if (endpoint.return_within_ms != 0)
+    return "it was ready, and the agent of " + endpoint.node + " restarts";
   return "it was ready; gossip misses " + endpoint.node + ", but this agent may be cut off itself";
 }
 

@@ -109,6 +109,7 @@ struct InstanceView {  // what this agent runs itself
   std::string log_path;
   std::uint64_t start_time = 0;  // of status.pid, in ticks since boot
   std::optional<Probed> probed{};
+  std::uint16_t container_port = 0;  // to which its workload's port is published; 0: it is none
 };
 
 struct View {

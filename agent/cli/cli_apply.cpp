@@ -106,8 +106,15 @@ Exit apply(const Target& target, const ApplyArguments& from) {
   if (!text) return complain(text.error(), Exit::BadConfiguration);
   const auto specs = workloads::parse_workloads(*text, input_name(from.file));
   if (!specs) return complain(specs.error(), Exit::BadConfiguration);
-  if (from.dry) return show_plans(target, *specs);
   const AgentClient client(target);
+  // Only the masters know whose a route is. Whom they do not tell, sees the differences alone.
+  const auto serves = [](const WorkloadSpec& spec) { return spec.service.has_value(); };
+  if (from.dry && std::any_of(specs->begin(), specs->end(), serves)) {
+    const auto tried = client.post("/v1/plan", *text);
+    if (!tried && tried.error().code == Code::Conflict)
+      return complain(tried.error(), Exit::Failed);
+  }
+  if (from.dry) return show_plans(target, *specs);
   const Exit done = say_results(target, client.post("/v1/workloads", std::move(*text)));
   if (done != Exit::Done) return done;
   std::vector<std::string> names;

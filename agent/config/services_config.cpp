@@ -57,8 +57,10 @@ void check_dns(const discovery::DnsOptions& dns, std::vector<Problem>& out) {
   if (dns.ttl % std::chrono::seconds(1) != Duration{0}) {
     out.push_back({"dns.ttl", duration_text(dns.ttl) + " is not whole seconds"});
   }
-  if (dns.resolved && dns.listen.port == 0) {
-    out.push_back({"dns.resolved", "needs dns.listen, such as 127.0.0.1:8600"});
+  // resolved would send to any other address over muster0.
+  if (dns.resolved && !is_loopback(dns.listen.host) && !is_everywhere(dns.listen.host)) {
+    out.push_back({"dns.resolved",
+                   "needs dns.listen on loopback or everywhere: 127.0.0.1:8600, 0.0.0.0:8600"});
   }
 }
 

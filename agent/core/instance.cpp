@@ -94,7 +94,7 @@ std::map<std::string, std::string> Instance::environment() const {
 void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
   stage_ = std::move(stage);
   status_.phase = phase;
-  if (std::exchange(listed_, phase == Phase::Ready)) drained_at_ = now + drain_of(spec());
+  note_listed(now);
   status_.why = why.empty() && phase == Phase::Ready ? remark_ : std::move(why);
   status_.at = context_.wall.wall_at(now);
   status_.next_start = WallTime{};

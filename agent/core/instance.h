@@ -231,6 +231,7 @@ class Instance {
   void begin_hook(Hook hook, Instant by, Instant now);
   void drop_hook();
   void tick_hook(Instant now);
+  void note_listed(Instant now);  // its phase or standing may have changed
   // Tells its process to end: when it has drained and its preStop has ended, if it has one. The
   // drain puts `kill_at` off. Pre: it is Ending.
   void terminate(Instant kill_at, Instant now);

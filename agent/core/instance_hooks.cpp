@@ -41,6 +41,12 @@ Duration drain_of(const WorkloadSpec& spec) {
   return drains ? kServiceNewsEvery + spec.service->drain : Duration{0};
 }
 
+void Instance::note_listed(Instant now) {
+  const bool serves =
+      status_.phase == Phase::Ready && (!spec().group || status_.standing == Standing::Active);
+  if (std::exchange(listed_, serves)) drained_at_ = now + drain_of(spec());
+}
+
 void Instance::begin_hook(Hook hook, Instant by, Instant now) {
   RunHook order{status_.instance, ++last_hook_, hook, by - now, spec(), environment()};
   if (hook == Hook::Promote) order.env["MUSTER_ROLE"] = "standby";

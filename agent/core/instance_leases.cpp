@@ -125,6 +125,7 @@ void Instance::heed_lease(Instant now) {
   }
   if (std::holds_alternative<Awaiting>(stage_)) launch(now);
   if (!spec().exclusive && std::holds_alternative<Up>(stage_)) heed_turn(now);
+  if (spec().group) note_listed(now);
   align(now);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "identity/clock.h"
+#include "workloads/container.h"
 
 namespace muster::agent {
 namespace {
@@ -197,6 +198,7 @@ void Node::on(const Tick& /*event*/, Instant now) {
   if (master_) session_.set_vitals(master_->applied(), master_->disk_failing());
   session_.tick(now);
   supervisor_.tick(now);
+  directory_.tick(wall_.wall_at(now), now);
   if (master_) master_->tick(now);
   for (Effect& effect : questions_.tick(now)) emit(std::move(effect));
   for (Effect& effect : hand_overs_.tick(now)) emit(std::move(effect));
@@ -214,7 +216,7 @@ void Node::emit(Effect effect) {
 Instant Node::deadline() const {
   Instant next =
       std::min({swim_.deadline(), session_.deadline(), supervisor_.deadline(), leave_by_});
-  next = std::min({next, renewing_.deadline(), take_again_});
+  next = std::min({next, renewing_.deadline(), take_again_, directory_.deadline()});
   if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
   next = std::min({next, questions_.deadline(), hand_overs_.deadline()});
@@ -273,11 +275,13 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->health_score = swim_.health_score();
   for (const auto& [id, instance] : supervisor_.instances()) {
     const bool in_journal = instance.spec().driver == "systemd";  // no file is to be looked after
+    const auto published = workloads::published_as(instance.spec(), instance.spec().port);
     view->instances.emplace_hint(
         view->instances.end(), id,
         InstanceView{instance.status(), instance.spec().name,
                      in_journal ? "" : options_.log_dir + "/" + std::to_string(id) + ".log",
-                     instance.start_time(), instance.probed()});
+                     instance.start_time(), instance.probed(),
+                     published ? published->container : std::uint16_t{0}});
   }
   view->settled = supervisor_.heard();
   view->images = images_;

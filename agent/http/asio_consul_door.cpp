@@ -27,8 +27,10 @@ constexpr Duration kConsulAcceptAgain = std::chrono::milliseconds(100);  // with
 bool asks_by_a_name(const HttpHead& head) {
   for (const auto& [name, value] : head.fields) {
     if (!same_word(name, "host")) continue;
-    const std::string_view host = value.substr(0, value.find(':'));
-    return !host.empty() && !host.starts_with('[') && host != "localhost" && !parse_ip(host);
+    std::string_view host = value.substr(0, value.find(':'));
+    if (host.ends_with('.')) host.remove_suffix(1);
+    return !host.empty() && !host.starts_with('[') && !same_word(host, "localhost") &&
+           !parse_ip(host);
   }
   return false;
 }

@@ -95,7 +95,7 @@ void AsioServices::follow_traffic() {
                                                       : Duration(std::chrono::hours(1));
   followers_.push_back(
       std::make_unique<PosixFollower>("muster-traffic", views_, [traffic, every](const View& view) {
-        traffic->follow(view.services);
+        traffic->follow(view);
         return PosixFollower::Next{{}, every};
       }));
 }

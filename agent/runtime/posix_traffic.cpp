@@ -1,5 +1,6 @@
 #include "agent/runtime/posix_traffic.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -10,7 +11,7 @@
 #include "agent/runtime/spdlog_journal.h"
 #include "base/hosts.h"
 #include "base/posix_file.h"
-#include "discovery/traffic/conntrack_flows.h"
+#include "discovery/traffic/nfct_flows.h"
 #include "discovery/traffic/posix_link.h"
 #include "discovery/traffic/posix_sockets.h"
 
@@ -70,6 +71,26 @@ Result<IpAddress> source_for(const Config& config) {
       "neither node.address nor listen.address is an address of this node of the range's kind");
 }
 
+discovery::Containers containers_of(const View& view, bool six) {
+  discovery::Containers containers;
+  const auto is_container = [](const auto& one) { return one.second.container_port != 0; };
+  if (std::none_of(view.instances.begin(), view.instances.end(), is_container)) return containers;
+  for (const auto& [name, service] : view.services.services) {
+    if (service.terms.address_number == 0) continue;
+    for (const auto& [id, endpoint] : service.endpoints) {
+      const auto own =
+          endpoint.node == view.self.name ? view.instances.find(id) : view.instances.end();
+      if (own == view.instances.end() || !is_container(*own)) continue;
+      const auto outer = parse_ip(endpoint.address.host);
+      const auto inner = discovery::address_of_container(own->second.status.pid, six);
+      if (outer && inner && !has_address(inner->text())) {  // else it is in the node's own network
+        containers[{*outer, endpoint.address.port}] = {*inner, own->second.container_port};
+      }
+    }
+  }
+  return containers;
+}
+
 }  // namespace
 
 Status prepare_traffic(const Config& config, const TrafficHost& host) {
@@ -112,24 +133,33 @@ PosixTraffic::PosixTraffic(const Config& config, const TrafficHost& host,
   }
 }
 
-void PosixTraffic::follow(const discovery::ServiceList& list) {
-  if (list.known() && nat_) follow_addresses(list);
+void PosixTraffic::follow(const View& view) {
+  const discovery::ServiceList& list = view.services;
+  discovery::Ending ending = endings_.follow(list);
+  if (list.known() && nat_) follow_addresses(view, ending);
   if (list.known() && router_) follow_routes(list);
   if (router_) instruments_.set("muster_router_up", {}, router_->up() ? 1 : 0);
-  const discovery::Ending ending = endings_.follow(list);
-  if (!ending.empty()) report_("ending connections", end_connections(ending));
+  if (ending.empty()) return;
+  const Status ended = end_connections(ending);
+  if (!ended || !ending.dead.empty()) report_("ending connections", ended);
 }
 
-// The rules come before the route: a connection that the kernel has seen without them stays so.
-void PosixTraffic::follow_addresses(const discovery::ServiceList& list) {
+void PosixTraffic::follow_addresses(const View& view, discovery::Ending& ending) {
+  const IpPrefix range = config_.services.range.value();
   const auto now = std::chrono::steady_clock::now();
-  if (std::exchange(nat_index_, list.index) == list.index && now < nat_again_) return;
+  if (std::exchange(nat_index_, view.services.index) == view.services.index && now < nat_again_)
+    return;
   nat_again_ = now + kNatLookEvery;
-  const auto route = [&](const IpAddress& source) {
-    return discovery::keep_route(*config_.services.range, source);
-  };
-  const Status done = nat_->follow(list);
-  report_("services.range", done ? source_for(config_).and_then(route) : done);
+  const discovery::Containers before =
+      std::exchange(containers_, containers_of(view, range.ip.six));
+  for (const auto& [published, inner] : before) {
+    if (ending.unlisted.contains(published)) ending.unlisted.insert(inner);
+  }
+  const Result<bool> anew = nat_->follow(view.services, containers_);
+  ending.unled = anew.value_or(false);
+  const auto route = [&](const IpAddress& source) { return discovery::keep_route(range, source); };
+  report_("services.range",
+          anew ? source_for(config_).and_then(route) : tl::unexpected(anew.error()));
 }
 
 void PosixTraffic::follow_routes(const discovery::ServiceList& list) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "collector/prometheus_exposition.h"
 #include "discovery/traffic/endings.h"
@@ -34,10 +35,10 @@ class PosixTraffic {
                ReportPart report);
 
   // With every change, and several times a second. Until there is a list, all stays as it is.
-  void follow(const discovery::ServiceList& list);
+  void follow(const View& view);
 
  private:
-  void follow_addresses(const discovery::ServiceList& list);
+  void follow_addresses(const View& view, discovery::Ending& ending);
   void follow_routes(const discovery::ServiceList& list);
   [[nodiscard]] Status end_connections(const discovery::Ending& ending);
 
@@ -45,7 +46,8 @@ class PosixTraffic {
   collector::Instruments& instruments_;
   ReportPart report_;
   std::optional<discovery::PosixNat> nat_;
-  std::uint64_t nat_index_ = 0;  // of the list that it has
+  std::uint64_t nat_index_ = 0;       // of the list that it has
+  discovery::Containers containers_;  // likewise
   std::chrono::steady_clock::time_point nat_again_{};
   std::optional<discovery::PosixRouter> router_;
   discovery::Endings endings_;

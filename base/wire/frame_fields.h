@@ -235,7 +235,7 @@ MESSAGE(Endpoint,
         field(4, "address", &T::address, Required{}),
         field(5, "weight", &T::weight, kWeight),
         field(6, "state", &T::state, Later{}),
-        field(7, "restarting", &T::restarting));
+        field(7, "return_within_ms", &T::return_within_ms));
 
 MESSAGE(ServiceTerms,
         "service_terms",

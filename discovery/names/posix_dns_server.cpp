@@ -9,20 +9,19 @@
 #include <vector>
 
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
 #include "discovery/names/dns_message.h"
+#include "discovery/posix_bound.h"
 
 namespace muster::discovery {
 namespace {
 
 constexpr unsigned kBatch = 16;
 constexpr std::size_t kQuestionBytesMax = 1500;  // more than any needs
-constexpr int kReceiveBytes = 1 << 20;
 
 // Who comes by IPv4 to a socket of both kinds has an address of IPv4.
 IpAddress sender_of(const sockaddr_storage& from) {
@@ -35,34 +34,6 @@ IpAddress sender_of(const sockaddr_storage& from) {
   ip.six = !IN6_IS_ADDR_V4MAPPED(&six);
   std::memcpy(ip.bytes.data(), six.s6_addr + 16 - ip.size(), ip.size());
   return ip;
-}
-
-// None: errno says why.
-Descriptor bound_socket(const IpAddress& ip, std::uint16_t port, int type) {
-  Descriptor made(::socket(ip.six ? AF_INET6 : AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (!made.good()) return made;
-  const auto set = [&](int level, int name, int value) {
-    ::setsockopt(made.get(), level, name, &value, sizeof value);
-  };
-  if (ip.six) set(IPPROTO_IPV6, IPV6_V6ONLY, 0);
-  if (type == SOCK_STREAM) set(SOL_SOCKET, SO_REUSEADDR, 1);
-  if (type == SOCK_STREAM) set(IPPROTO_TCP, TCP_NODELAY, 1);
-  if (type == SOCK_DGRAM) set(SOL_SOCKET, SO_RCVBUF, kReceiveBytes);
-  // An answer counts only from the address that was asked.
-  if (type == SOCK_DGRAM && ip == IpAddress{ip.six, {}}) {
-    ip.six ? set(IPPROTO_IPV6, IPV6_RECVPKTINFO, 1) : set(IPPROTO_IP, IP_PKTINFO, 1);
-  }
-  sockaddr_in four{AF_INET, htons(port), {}, {}};
-  sockaddr_in6 six{AF_INET6, htons(port), 0, {}, 0};
-  std::memcpy(&four.sin_addr, ip.bytes.data(), 4);
-  std::memcpy(&six.sin6_addr, ip.bytes.data(), 16);
-  const int bound = ip.six ? ::bind(made.get(), reinterpret_cast<sockaddr*>(&six), sizeof six)
-                           : ::bind(made.get(), reinterpret_cast<sockaddr*>(&four), sizeof four);
-  if (bound == 0 && (type == SOCK_DGRAM || ::listen(made.get(), SOMAXCONN) == 0)) return made;
-  const int error = errno;
-  made.reset();
-  errno = error;
-  return made;
 }
 
 // What came with a question says where it went; routes say by which interface the answer goes.

@@ -123,8 +123,8 @@ DnsReply Zone::of_service(std::string_view name, std::uint16_t type, Rng& rng) c
   }
   const Service* service = list_.find(name);
   if (service == nullptr && above_.contains(name)) return nothing(Rcode::NoError, options_.ttl);
-  if (const std::size_t dot = name.find('.');
-      service == nullptr && consul && !rfc2782 && dot != std::string_view::npos) {
+  for (std::size_t dot = consul && !rfc2782 ? name.find('.') : std::string_view::npos;
+       service == nullptr && dot != std::string_view::npos; dot = name.find('.', dot + 1)) {
     tag = name.substr(0, dot);
     service = list_.find(name.substr(dot + 1));
   }
@@ -134,13 +134,16 @@ DnsReply Zone::of_service(std::string_view name, std::uint16_t type, Rng& rng) c
   if (address && tag.empty() && type != record::kSrv)
     return of_address(*address, type, options_.ttl);
   std::vector<Place> places;
+  bool of_its_kind = false;  // is an endpoint that may be ready in a moment
   for (const auto& [id, one] : service->endpoints) {
-    if (list_.state_of(one) != EndpointState::Ready || (!tag.empty() && tag != one.workload))
-      continue;
-    const auto ip = parse_ip(one.address.host);
-    if (ip) places.push_back({one.node, *ip, one.address.port, one.weight});
+    const auto ip = tag.empty() || tag == one.workload ? parse_ip(one.address.host) : std::nullopt;
+    if (!ip) continue;
+    of_its_kind = of_its_kind || type == type_of(*ip);
+    if (list_.state_of(one) != EndpointState::Ready) continue;
+    places.push_back({one.node, *ip, one.address.port, one.weight});
   }
-  return of_places(std::move(places), type, rng);
+  DnsReply reply = of_places(std::move(places), type, rng);
+  return reply.answers.empty() && of_its_kind ? nothing(Rcode::NoError, options_.ttl) : reply;
 }
 
 DnsReply Zone::of_masters(std::uint16_t type, Rng& rng) const {
@@ -163,6 +166,7 @@ DnsReply Zone::of_places(std::vector<Place> places, std::uint16_t type, Rng& rng
   rng.shuffle(places);
   DnsReply reply{Rcode::NoError, true};
   std::set<std::pair<std::string_view, IpAddress>> named;
+  std::set<std::pair<IpAddress, std::uint16_t>> served_at;  // two workloads may name one
   const std::string& domain = options_.naming.domain;
   for (const Place& place : places) {
     if (type != record::kSrv) {
@@ -170,6 +174,7 @@ DnsReply Zone::of_places(std::vector<Place> places, std::uint16_t type, Rng& rng
       reply.answers.push_back({"", type, options_.ttl, data_of(place.ip)});
       continue;
     }
+    if (!served_at.emplace(place.ip, place.port).second) continue;
     // A router's exporter may listen elsewhere than its node does.
     const auto node = hosts_->nodes.find(place.node);
     const bool own =

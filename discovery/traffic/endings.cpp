@@ -29,7 +29,8 @@ Ending Endings::follow(const ServiceList& list) {
     if (was == nullptr || !virtual_address(was->terms, naming_)) return;
     std::set<Peer> unlisted;
     for (const Backend& one : backends_of(before_, *was)) unlisted.insert({one.ip, one.port});
-    if (is != nullptr) {
+    if (is != nullptr && is->terms.address_number == was->terms.address_number &&
+        is->terms.address_port == was->terms.address_port) {
       for (const Backend& one : backends_of(list, *is)) unlisted.erase({one.ip, one.port});
     }
     ending.unlisted.merge(unlisted);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -22,12 +23,17 @@ struct Flow {  // as its socket has it
   auto operator<=>(const Flow&) const = default;
 };
 
+// The kernel changes where a connection goes only once. So a virtual address cannot lead to a port
+// that podman publishes on this node, but must to the container itself: by the first, the second.
+using Containers = std::map<Peer, Peer>;
+
 struct Ending {
   std::set<Peer> dead;  // their nodes have failed: open connections end
   // Behind a virtual address, and out of the list: the kernel would go on sending there what has no
   // connection to end, datagrams and the retries of a SYN.
   std::set<Peer> unlisted;
-  [[nodiscard]] bool empty() const { return dead.empty() && unlisted.empty(); }
+  bool unled = false;  // likewise what went to a virtual address while there were no rules
+  [[nodiscard]] bool empty() const { return dead.empty() && unlisted.empty() && !unled; }
 };
 
 class Endings {

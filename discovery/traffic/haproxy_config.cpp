@@ -9,8 +9,12 @@ std::string millis(Duration time) {
   return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(time).count()) + "ms";
 }
 
-std::string bind_line(const Address& at) {
-  return "  bind " + at.text() + (at.host == "::" ? " v4v6" : "");
+// One socket for both kinds would name clients of IPv4 ::ffff:10.0.0.1.
+std::string bind_lines(const Address& at, const std::string& name, const std::string& words = "") {
+  const auto line = [&](const std::string& host, const char* only) {
+    return "  bind " + Address{host, at.port}.text() + " name " + name + only + words + "\n";
+  };
+  return at.host == "::" ? line("::", " v6only") + line("0.0.0.0", "") : line(at.host, "");
 }
 
 // After a reload an idle connection is ended with its next answer: else the client's next request
@@ -61,11 +65,11 @@ std::string forwarding_text(const RouterOptions& options) {
 // A key is the host and the path with a slash behind it, and the longest beginning wins: so /api/
 // takes /api and /api/x, and not /apix.
 std::string rules_text(const RouterOptions& options) {
-  const std::string find = std::string(",concat(,req.path),map_beg(") + kRoutesFile + ")";
+  const std::string find = std::string(",concat(,req.path,/),map_beg(") + kRoutesFile + ")";
   const std::string otherwise = " unless { var(req.to) -m found }\n";
   return R"(  acl secure so_name https handed_https
   http-request allow if { stopping } { fc_http_major 1 }
-  http-request set-var(req.path) path,concat(/)
+  http-request set-var(req.path) path
   http-request set-var(req.host) req.fhdr(host),field(1,:),rtrim(.),lower
   http-request deny deny_status 400 if { path -i -m sub // /./ /.. %2e } || { var(req.host) -m sub / * }
   http-request set-var(req.to) var(req.host))" +
@@ -92,7 +96,7 @@ std::string handing_text(const std::string& name, const std::string& socket) {
 // bytes, and hands every connection on with one: a trusted peer's, or its own.
 std::string door_text(const RouterOptions& options, const std::string& name, const Address& at,
                       const std::string& inner) {
-  return "frontend door_" + name + "\n  mode tcp\n" + bind_line(at) + "\n" + trust_text(options) +
+  return "frontend door_" + name + "\n  mode tcp\n" + bind_lines(at, name) + trust_text(options) +
          R"(  tcp-request inspect-delay 10s
   tcp-request content accept if !trusted || { req.len ge 12 }
   tcp-request content reject
@@ -105,6 +109,10 @@ std::string door_text(const RouterOptions& options, const std::string& name, con
 }
 
 }  // namespace
+
+bool binds_port(std::string_view configuration, std::uint16_t port) {
+  return configuration.find(":" + std::to_string(port) + " name ") != std::string_view::npos;
+}
 
 std::string fronts_text(const RouterOptions& options, const RouterHost& host) {
   std::string text = common_text(options, host);
@@ -122,16 +130,21 @@ std::string fronts_text(const RouterOptions& options, const RouterHost& host) {
         .append(" accept-proxy name handed_")
         .append(name)
         .append("\n");
-    binds += options.trusted.empty() ? bind_line(at) : "  bind " + inner + " accept-proxy";
-    binds += " name " + name;
     // Without strict-sni one certificate is the default, and cannot come or go without a reload.
-    if (tls) binds.append(" ssl strict-sni alpn h2,http/1.1 crt-list ").append(kCertificateList);
-    binds += "\n";
+    const std::string words =
+        tls ? std::string(" ssl strict-sni alpn h2,http/1.1 crt-list ") + kCertificateList : "";
+    if (options.trusted.empty()) binds += bind_lines(at, name, words);
+    if (options.trusted.empty()) continue;
+    binds.append("  bind ")
+        .append(inner)
+        .append(" accept-proxy name ")
+        .append(name)
+        .append(words) += "\n";
   }
   text += "frontend routes\n" + binds + rules_text(options);
   if (options.metrics.port == 0) return text;
-  return text + "frontend exporter\n" + bind_line(options.metrics) +
-         "\n  http-request use-service prometheus-exporter if { path /metrics }\n"
+  return text + "frontend exporter\n" + bind_lines(options.metrics, "exporter") +
+         "  http-request use-service prometheus-exporter if { path /metrics }\n"
          "  http-request return status 404\n";
 }
 

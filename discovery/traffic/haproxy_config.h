@@ -3,7 +3,9 @@
 // Pure; for HAProxy 2.6 and later. Files are named as seen from the router's directory.
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "discovery/options.h"
 
@@ -17,5 +19,7 @@ struct RouterHost {
   std::string user;  // that workers become; empty: they stay who the master is
 };
 [[nodiscard]] std::string fronts_text(const RouterOptions& options, const RouterHost& host);
+// Of one that begins with fronts_text().
+[[nodiscard]] bool binds_port(std::string_view configuration, std::uint16_t port);
 
 }  // namespace muster::discovery

@@ -41,6 +41,10 @@ NatRules::Chain NatRules::chain_of(const ServiceList& list, const std::string& n
   std::vector<Backend> backends = backends_of(list, *service);
   std::erase_if(backends, [&](const Backend& one) { return one.ip.six != address->six; });
   if (backends.empty()) return {};
+  for (Backend& one : backends) {
+    const auto inner = containers_.find({one.ip, one.port});
+    if (inner != containers_.end()) one = {inner->second.ip, inner->second.port, one.weight};
+  }
   const std::uint16_t port = service->terms.address_port;
   const bool ports = std::any_of(backends.begin(), backends.end(),
                                  [&](const Backend& one) { return one.port != port; });
@@ -68,7 +72,7 @@ std::string NatRules::removal(bool six) {
   return "add table " + table_of(six) + "\ndelete table " + table_of(six) + "\n";
 }
 
-std::string NatRules::whole(const ServiceList& list) {
+std::string NatRules::whole(const ServiceList& list, const Containers& containers) {
   const bool six = naming_.range->ip.six;
   const std::string bound = family_of(six) + " daddr " + naming_.range->text();
   std::string script = removal(six) + "table " + table_of(six) + " {\n  map services { type " +
@@ -85,19 +89,21 @@ std::string NatRules::whole(const ServiceList& list) {
                              bound + " ct state new reject";
   add("nat", "output", "-100", choose);
   add("nat", "prerouting", "-100", choose);  // of containers
+  // Else the answer of a container would go straight to its neighbour on the bridge.
+  add("nat", "postrouting", "100", "ct original " + bound + " fib saddr type != local masquerade");
   add("filter", "output", "0", refuse);
   add("filter", "forward", "0", refuse);
   told_ = {};
   chains_.clear();
-  return script + "}\n" + changes(list);
+  return script + "}\n" + changes(list, containers);
 }
 
 // What goes comes first: another service may take its address in the same script.
-std::string NatRules::changes(const ServiceList& list) {
+std::string NatRules::changes(const ServiceList& list, const Containers& containers) {
   const std::string table = table_of(naming_.range->ip.six);
   std::string going;
   std::string coming;
-  list.changes_since(told_, [&](const std::string& name) {
+  const auto follow = [&](const std::string& name) {
     const Chain now = chain_of(list, name);
     const Chain before = std::exchange(chains_[name], now);
     if (now.key.empty()) chains_.erase(name);
@@ -113,7 +119,10 @@ std::string NatRules::changes(const ServiceList& list) {
     coming += "add rule " + chain + " " + now.rule + "\n";
     if (before.key != now.key)
       coming += "add" + element + now.key + " : goto service_" + name + " }\n";
-  });
+  };
+  const bool moved = std::exchange(containers_, containers) != containers;
+  list.changes_since(told_, follow);
+  if (moved) list.changes_since({}, follow);
   told_ = list;
   return going + coming;
 }

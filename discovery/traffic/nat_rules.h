@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "discovery/service_list.h"
+#include "discovery/traffic/endings.h"
 
 namespace muster::discovery {
 
@@ -22,9 +23,9 @@ class NatRules {
   explicit NatRules(Naming naming) : naming_(std::move(naming)) {}
 
   // In the place of whatever table there is.
-  [[nodiscard]] std::string whole(const ServiceList& list);
+  [[nodiscard]] std::string whole(const ServiceList& list, const Containers& containers = {});
   // After the last script was carried out; costs what has changed. Empty: nothing is to be done.
-  [[nodiscard]] std::string changes(const ServiceList& list);
+  [[nodiscard]] std::string changes(const ServiceList& list, const Containers& containers = {});
   // Takes the table away, if it is there.
   [[nodiscard]] static std::string removal(bool six);
 
@@ -38,6 +39,7 @@ class NatRules {
 
   Naming naming_;
   ServiceList told_;
+  Containers containers_;
   std::map<std::string, Chain> chains_;  // by service
 };
 

@@ -90,8 +90,10 @@ Result<std::string> read_pem(const std::string& path) {
   std::string text;
   std::string key;
   if (!read_file(path, kPemBytesMax, text)) return fail(Code::NotFound, "it cannot be read");
-  if (text.find("PRIVATE KEY") == std::string::npos &&
-      read_file(key_file_of(path), kPemBytesMax, key)) {
+  if (text.find("PRIVATE KEY") == std::string::npos) {
+    if (!read_file(key_file_of(path), kPemBytesMax, key)) {
+      return fail(Code::NotFound, "no key is in it, and " + key_file_of(path) + " cannot be read");
+    }
     if (key.starts_with("\xef\xbb\xbf")) key.erase(0, 3);
     text += "\n" + key;
   }

@@ -111,8 +111,10 @@ Status PosixHaproxy::await_worker(const Workers& before) {
   const auto until = std::chrono::steady_clock::now() + kLoadPatience;
   for (; runs(); std::this_thread::sleep_for(kLookEvery)) {
     const auto now = workers();
-    worker_ = now ? now->present : 0;
-    if (worker_ != 0 && worker_ != before.present) return {};
+    if (now && now->present != 0 && now->present != before.present) {
+      worker_ = now->present;
+      return {};
+    }
     if (now && now->failed && now->reloads != before.reloads) break;
     if (std::chrono::steady_clock::now() > until)
       return fail(Code::Timeout, "haproxy does not answer");

@@ -1,5 +1,6 @@
 #include "discovery/traffic/posix_nat.h"
 
+#include <fstream>
 #include <utility>
 
 #include <fcntl.h>
@@ -69,14 +70,30 @@ Status run_nft(const std::string& directory, const std::string& script) {
 PosixNat::PosixNat(const Naming& naming, std::string directory)
     : six_(naming.range->ip.six), directory_(std::move(directory)), rules_(naming) {}
 
-Status PosixNat::follow(const ServiceList& list) {
+Result<bool> PosixNat::follow(const ServiceList& list, const Containers& containers) {
   if (table_ != 0 && table_ == table_handle(six_) && has_rules(six_)) {
-    const std::string script = rules_.changes(list);
-    if (script.empty() || run_nft(directory_, script)) return {};  // else the whole says why
+    const std::string script = rules_.changes(list, containers);
+    if (script.empty() || run_nft(directory_, script)) return false;  // else the whole says why
   }
-  Status done = run_nft(directory_, rules_.whole(list));
+  const Status done = run_nft(directory_, rules_.whole(list, containers));
   table_ = done ? table_handle(six_) : 0;
-  return done;
+  return done.map([] { return true; });
+}
+
+// proc(5). fib_trie: "|-- 10.88.0.5", "/32 host LOCAL". if_inet6: 32 digits, index, length, scope.
+std::optional<IpAddress> address_of_container(std::int64_t pid, bool six) {
+  std::ifstream words("/proc/" + std::to_string(pid) + (six ? "/net/if_inet6" : "/net/fib_trie"));
+  std::optional<IpAddress> last;
+  for (std::string word; words >> word;) {
+    if (six && word.size() == 32) {
+      for (std::size_t at = 28; at > 0; at -= 4) word.insert(at, ":");
+      last = parse_ip(word);
+      if (words >> word >> word >> word && word == "00") return last;
+    }
+    if (!six && word == "|--" && words >> word) last = parse_ip(word);
+    if (!six && word == "LOCAL" && last && last->bytes[0] != 127) return last;
+  }
+  return std::nullopt;
 }
 
 Status remove_nat(const std::string& directory) {

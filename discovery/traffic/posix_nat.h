@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/error.h"
@@ -19,8 +20,8 @@ class PosixNat {
   PosixNat(const Naming& naming, std::string directory);
 
   // To be called with every change and from time to time: a table that somebody has flushed or
-  // replaced is made anew. NotFound: nft is not installed.
-  [[nodiscard]] Status follow(const ServiceList& list);
+  // replaced is made anew. True: it was. NotFound: nft is not installed.
+  [[nodiscard]] Result<bool> follow(const ServiceList& list, const Containers& containers);
 
  private:
   bool six_;
@@ -28,6 +29,9 @@ class PosixNat {
   NatRules rules_;
   std::uint64_t table_ = 0;  // the kernel's handle of the one that was made here; 0: none
 };
+
+// Of the network in which this process lives; nothing: it has none of this kind, or has ended.
+[[nodiscard]] std::optional<IpAddress> address_of_container(std::int64_t pid, bool six);
 
 // Success also where there is no table.
 [[nodiscard]] Status remove_nat(const std::string& directory);

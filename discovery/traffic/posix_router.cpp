@@ -1,13 +1,18 @@
 #include "discovery/traffic/posix_router.h"
 
+#include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <sstream>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include <fcntl.h>
+#include <sys/socket.h>
 
 #include "base/posix_file.h"
+#include "discovery/posix_bound.h"
 #include "discovery/traffic/haproxy_config.h"
 #include "workloads/posix_user.h"
 
@@ -16,11 +21,17 @@ namespace {
 
 constexpr auto kRouterChoresEvery = std::chrono::seconds(1);
 constexpr auto kLoadAgain = std::chrono::seconds(2);
+constexpr auto kReloadPauseMax = std::chrono::seconds(60);
+constexpr std::size_t kFrontsBytesMax = std::size_t{64} << 10;
 constexpr std::size_t kDeletionsMax = 64;  // at once: changes wait meanwhile
 
 // The user of Debian's package, where the agent can become another at all.
 std::string worker_user() {
   return ::geteuid() != 0 ? "" : workloads::find_user("haproxy") ? "haproxy" : "nobody";
+}
+
+int bind_error(const Address& at) {
+  return bound_socket(parse_ip(at.host).value(), at.port, SOCK_STREAM).good() ? 0 : errno;
 }
 
 bool obeyed(const Result<std::string>& answers) {
@@ -44,36 +55,75 @@ PosixRouter::PosixRouter(RouterOptions options, const std::string& directory,
 
 // One that was adopted is reloaded: nobody knows what it was told last.
 Status PosixRouter::follow(const ServiceList& list) {
-  loaded_ = loaded_ && haproxy_.runs() && follow_services(list);
+  const bool runs = haproxy_.runs();
+  if (loaded_ && !runs) load_at_ = {};
+  loaded_ = loaded_ && runs;
+  if (loaded_ && !follow_services(list)) outdated_ = true;
   if (Clock::now() >= chores_at_) {
     chores_at_ = Clock::now() + kRouterChoresEvery;
-    loaded_ = follow_certificates() && loaded_;
+    if (!follow_certificates()) outdated_ = true;
     if (loaded_) delete_retired();
+    if (const std::string before = unbound_; !before.empty()) {
+      std::ignore = bindable();
+      outdated_ = outdated_ || unbound_ != before;
+    }
   }
-  if (loaded_ || Clock::now() < load_at_) return last_load_;
-  last_load_ = load(list);
-  loaded_ = last_load_.has_value();
-  if (!loaded_) load_at_ = Clock::now() + kLoadAgain;
-  return last_load_;
+  if ((!loaded_ || outdated_) && Clock::now() >= load_at_) {
+    last_load_ = load(list);
+    // A reload that fails may have made the worker before pause.
+    const Clock::duration longest = runs ? kReloadPauseMax : kLoadAgain;
+    load_pause_ = last_load_ ? Clock::duration{}
+                             : std::clamp<Clock::duration>(2 * load_pause_, kLoadAgain, longest);
+    load_at_ = Clock::now() + load_pause_;
+  }
+  return unbound_.empty() ? last_load_ : fail(Code::Unavailable, unbound_);
+}
+
+// To get a port that is taken, HAProxy would have its own worker give up all others for a while.
+RouterOptions PosixRouter::bindable() {
+  std::string running;
+  if (!haproxy_.runs() ||
+      !read_file(directory_ + "/" + kRouterConfigFile, kFrontsBytesMax, running))
+    running.clear();
+  RouterOptions usable = options_;
+  unbound_.clear();
+  for (Address* at : {&usable.http, &usable.https, &usable.metrics}) {
+    const int error = at->port == 0 || binds_port(running, at->port) ? 0 : bind_error(*at);
+    if (error != EADDRINUSE && error != EADDRNOTAVAIL) continue;
+    unbound_ += (unbound_.empty() ? "" : "; ") + ("cannot listen on " + at->text()) + ": " +
+                std::generic_category().message(error);
+    *at = {};
+  }
+  return usable;
 }
 
 // Nothing needs to be durable: all is written anew before it is read.
 Status PosixRouter::load(const ServiceList& list) {
-  const Routing::Files files = routing_.load(list);
+  const RouterOptions usable = bindable();
+  if (!usable.on()) return fail(Code::Unavailable, unbound_);
+  Routing next;
+  const Routing::Files files = next.load(list);
   for (const auto& [name, text] :
        {std::pair{kRouterConfigFile,
-                  fronts_text(options_, {agent_id_, worker_user()}) + files.backends},
+                  fronts_text(usable, {agent_id_, worker_user()}) + files.backends},
         std::pair{kRoutesFile, files.routes},
         std::pair{kCertificateList, certificates_ ? certificates_->list_text() : ""}}) {
     const std::string path = directory_ + "/" + name;
-    const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-    if (file.good() && write_all(file.get(), text)) continue;
+    const Descriptor file(
+        ::open((path + ".new").c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    if (file.good() && write_all(file.get(), text) &&
+        ::rename((path + ".new").c_str(), path.c_str()) == 0)
+      continue;
     return fail(Code::Internal,
                 "cannot write " + path + ": " + std::generic_category().message(errno));
   }
-  if (!haproxy_.runs()) return haproxy_.start();
-  ++reloads_;
-  return haproxy_.reload();
+  const bool runs = haproxy_.runs();
+  if (Status done = runs ? haproxy_.reload() : haproxy_.start(); !done) return done;
+  reloads_ += runs ? 1 : 0;
+  routing_ = std::move(next);
+  loaded_ = true;
+  outdated_ = false;
+  return {};
 }
 
 bool PosixRouter::follow_services(const ServiceList& list) {

@@ -35,6 +35,8 @@ class PosixRouter {
  private:
   using Clock = std::chrono::steady_clock;
   [[nodiscard]] Status load(const ServiceList& list);
+  // Those options whose addresses HAProxy can have. Sets unbound_.
+  [[nodiscard]] RouterOptions bindable();
   [[nodiscard]] bool follow_services(const ServiceList& list);  // false: it takes a reload
   [[nodiscard]] bool follow_certificates();                     // likewise
   void delete_retired();
@@ -45,9 +47,12 @@ class PosixRouter {
   PosixHaproxy haproxy_;
   std::optional<OpensslCertificates> certificates_;
   Routing routing_;
-  bool loaded_ = false;  // it has what routing_ takes it to have
+  bool loaded_ = false;    // its worker has what routing_ takes it to have, and can be told more
+  bool outdated_ = false;  // it lacks something that takes a reload
   Status last_load_;
+  std::string unbound_;          // why it does not listen everywhere; empty: it does
   Clock::time_point load_at_{};  // not before, after one that failed
+  Clock::duration load_pause_{};
   Clock::time_point chores_at_{};
   std::uint64_t reloads_ = 0;
 };

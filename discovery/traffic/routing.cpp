@@ -17,10 +17,18 @@ std::string server_name(const Backend& backend) {
   return backend.ip.text() + "_" + std::to_string(backend.port);
 }
 
+// The ring of a consistent hash is made of the servers' numbers, of which 20 bits count. By their
+// addresses, it is the same after a reload and on every router.
+constexpr std::uint64_t kServerNumbers = (1 << 20) - 1;
+std::uint64_t number_of(const Backend& backend) {
+  return 1 + fnv1a64(server_name(backend)) % kServerNumbers;
+}
+
 // `add server` knows no default-server, so every server says all.
-std::string server_words(const Backend& backend, const ServiceTerms& terms) {
+std::string server_words(const Backend& backend, const ServiceTerms& terms, std::uint64_t number) {
   std::string words = " " + backend.text() + " weight " + std::to_string(backend.weight);
   if (terms.protocol == HttpVersion::Http2) words += " proto h2";
+  if (terms.balance == Balance::IpHash) words += " id " + std::to_string(number);
   const auto slow = std::chrono::ceil<std::chrono::milliseconds>(terms.slow_start).count();
   return slow > 0 ? words + " slowstart " + std::to_string(slow) + "ms" : words;
 }
@@ -64,9 +72,13 @@ Routing::Files Routing::load(const ServiceList& list) {
     if (service.terms.routes.empty()) continue;
     Loaded& loaded = backends_[name] = {service.terms};
     files.backends += "backend " + backend_name(name) + "\n" + balance_text(service.terms.balance);
+    std::set<std::uint64_t> numbers;  // one that is taken is refused at runtime, which leads here
     for (const Backend& one : backends_of(list, service)) {
+      std::uint64_t number = number_of(one);
+      while (!numbers.insert(number).second) ++number;
       loaded.servers[server_name(one)] = one.weight;
-      files.backends += "  server " + server_name(one) + server_words(one, service.terms) + "\n";
+      files.backends +=
+          "  server " + server_name(one) + server_words(one, service.terms, number) + "\n";
     }
     for (const std::string& key : keys_of(service.terms)) {
       files.routes += key + " " + backend_name(name) + "\n";
@@ -121,7 +133,8 @@ void Routing::follow_servers(const std::string& name, Loaded& loaded,
     const auto had = before.extract(server_name(one));
     if (had && had.mapped() == one.weight) continue;
     const bool fresh = !had && retired_.erase(server) == 0;
-    commands.push_back(fresh ? "add server " + server + server_words(one, loaded.terms)
+    commands.push_back(fresh ? "add server " + server +
+                                   server_words(one, loaded.terms, number_of(one))
                              : "set server " + server + " weight " + std::to_string(one.weight));
     if (!had) commands.push_back("enable server " + server);
   }

@@ -13,8 +13,20 @@ import lan
 from services import Clients, backend, dig, external, metric, running, wait_listed, within
 from test_traffic import HOST, SHOP, Routed
 
-PLAIN = """global\n  nbthread 2\ndefaults\n  mode http\n  timeout connect 250ms\n  timeout client 1m\n  timeout server 1m
-  retries 3\n  option redispatch 1\nlisten web\n  bind :81\n  option forwardfor\n  balance roundrobin\n"""
+PLAIN = """global
+  nbthread 2
+defaults
+  mode http
+  timeout connect 250ms
+  timeout client 1m
+  timeout server 1m
+  retries 3
+  option redispatch 1
+listen web
+  bind :81
+  option forwardfor
+  balance roundrobin
+"""
 NGINX = """daemon off; master_process off; pid {0}/nginx{1}.pid; error_log /dev/null; events {{}}
 http {{ access_log off; keepalive_requests 100000000; {2} }}"""
 
@@ -49,7 +61,8 @@ def dns(figures, trials, _):
         (directory / "asked").write_text("".join(f"s{i}.service.muster A\n" for i in range(1000)))
         (directory / "hosts").write_text("".join(f"{ip} {name}\n" for name, ip in records))
         (directory / "unbound.conf").write_text(
-            "server:\n interface: 127.0.0.1@8601\n username: ''\n chroot: ''\n pidfile: ''\n local-zone: muster static\n" +
+            "server:\n interface: 127.0.0.1@8601\n username: ''\n chroot: ''\n pidfile: ''\n"
+            " local-zone: muster static\n" +
             "".join(f" local-data: '{name} 1 A {ip}'\n" for name, ip in records))
         unbound = stack.enter_context(running(*inside, "unbound", "-d", "-c", directory / "unbound.conf"))
         dnsmasq = stack.enter_context(running(*inside, "dnsmasq", "-d", "-R", "-h", "-p", 8602, "-C", "/dev/null",
@@ -124,11 +137,13 @@ def request(figures, trials, _):
         to = f"{cluster.nodes['n4'].address}:8080"
         cluster.start().wait_whole().apply(external("web", [to], routes=[{"host": "shop.example"}]))
         nginx(cluster, stack, "n4", 1, "server { listen 8080; return 200 hello; }")
-        peer = nginx(cluster, stack, "n3", 2, f"upstream web {{ server {to}; keepalive 32; keepalive_requests 100000000; }} "
+        peer = nginx(cluster, stack, "n3", 2,
+                     f"upstream web {{ server {to}; keepalive 32; keepalive_requests 100000000; }} "
                      "server { listen 80; location / { proxy_pass http://web; proxy_http_version 1.1; "
                      "proxy_set_header Connection ''; } }")
         (cluster.directory / "plain.cfg").write_text(PLAIN + f"  server one {to}\n")
-        plain = stack.enter_context(running(*cluster.hosts["n3"].inside, "haproxy", "-f", cluster.directory / "plain.cfg"))
+        plain = stack.enter_context(running(*cluster.hosts["n3"].inside, "haproxy", "-f",
+                                            cluster.directory / "plain.cfg"))
         for _ in range(min(trials, 7)):
             took = {}
             for name, node, port, pids in (
@@ -143,7 +158,8 @@ def request(figures, trials, _):
                                                 f"http://{address}:{port}/"], text=True)
                 took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", said)[1])
                 figures.add(f"routed request, {name}", "us", took[name])
-            figures.add("routed request, against HAProxy", "ratio", took["muster"] / took["HAProxy by hand"], median=1.05)
+            figures.add("routed request, against HAProxy", "ratio", took["muster"] / took["HAProxy by hand"],
+                        median=1.05)
 
 
 def reloads(figures, trials, _):
@@ -153,7 +169,8 @@ def reloads(figures, trials, _):
                 for i in range(10 * trial, 10 * trial + 10):
                     before = metric(cluster, "n1", "muster_router_reloads_total")
                     fill(cluster, i, i + 1, 1, routed=True)
-                    cluster.wait_for(lambda before=before: metric(cluster, "n1", "muster_router_reloads_total") > before,
+                    cluster.wait_for(lambda before=before: metric(cluster, "n1",
+                                                                  "muster_router_reloads_total") > before,
                                      "a reload", every=0.1)
                 figures.add("ten services added: failed", "requests", len(clients.failures), max=0)
                 clients.failures.clear()
@@ -162,7 +179,8 @@ def reloads(figures, trials, _):
                 cluster.muster("restart", "web")
                 cluster.wait_for(lambda old=old: not old & {one.instance for one in cluster.processes("web")},
                                  "new copies", 30, 0.1)
-                figures.add("rolling update: rate", "1/s", (len(clients.answers) - answered) / (time.monotonic() - began))
+                figures.add("rolling update: rate", "1/s",
+                            (len(clients.answers) - answered) / (time.monotonic() - began))
             figures.add("rolling update: failed", "requests", len(clients.failures), max=0)
 
 
@@ -204,7 +222,8 @@ def size(figures, trials, _):
         for name, more in (("n2", settings), ("n3", settings + "router: {http: '0.0.0.0:80'}\n")):
             cluster.nodes[name].config.write_text(cluster.nodes[name].config.read_text() + more)
         cluster.start().wait_whole()
-        cluster.wait_for(lambda: harness.request(cluster.nodes["n3"].address, "GET", "/", port=80).status == 404, "HAProxy")
+        cluster.wait_for(lambda: harness.request(cluster.nodes["n3"].address, "GET", "/", port=80).status == 404,
+                         "HAProxy")
 
         def worker():
             return mebibytes(Routed.haproxies(cluster, "n3")[-1])
@@ -212,7 +231,8 @@ def size(figures, trials, _):
         figures.add("HAProxy's worker, empty", "MiB", worker())
         fill(cluster, 0, 1000, address="auto", routed=True)
         cluster.wait_for(lambda: harness.request(cluster.nodes["n3"].address, "GET", "/", port=80, timeout=5,
-                                                 headers={"Host": "s999.example"}).status == 503, "the last route", 60, 0.5)
+                                                 headers={"Host": "s999.example"}).status == 503, "the last route", 60,
+                         0.5)
         for name, what in (("n2", "10,000 endpoints add to an agent"), ("n3", "... to one with a router")):
             figures.add(what, "MiB", mebibytes(cluster.nodes[name].agent.pid) - before[name], max=4)
         figures.add("HAProxy's worker, 10,000 servers", "MiB", worker())

@@ -1,6 +1,6 @@
 """A real podman for tests: its service, with a directory of its own and one small image.
 
-Its containers have no network: so nothing of this machine's is changed, and no registry is asked.
+Its containers have no network, unless it runs in a namespace of its own: so nothing of this machine's is changed, and no registry is asked.
 """
 import io
 import os
@@ -29,16 +29,17 @@ exit_command_delay = 20
 class RealPodman:
     """close() ends and removes everything."""
 
-    def __init__(self):
+    def __init__(self, inside=()):
+        self.inside = inside
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-podman-"))
         self.socket = None
         configuration = self.directory / "containers.conf"
-        configuration.write_text(CONFIGURATION)
+        configuration.write_text(CONFIGURATION.replace('"none"', '"bridge"') if inside else CONFIGURATION)
         self.environment = {**os.environ, "CONTAINERS_CONF": str(configuration)}
         self.service = None
 
     def command(self, *words):
-        return ["podman", "--root", str(self.directory / "root"), "--runroot",
+        return [*self.inside, "podman", "--root", str(self.directory / "root"), "--runroot",
                 str(self.directory / "run"), "--storage-driver", "vfs", *words]
 
     def run(self, *words, **options):

@@ -50,7 +50,8 @@ class Announced(unittest.TestCase):
         config = self.lan.directory / f"{name}.yaml"
         config.write_text(config.read_text() + "discovery: {mdns: true}\n")
         with open(self.lan.directory / f"{name}.log", "wb") as log:
-            agent = subprocess.Popen([str(word) for word in (*self.inside[name], self.lan.binary, "agent", "-c", config)],
+            agent = subprocess.Popen([str(word)
+                                      for word in (*self.inside[name], self.lan.binary, "agent", "-c", config)],
                                      stdout=log, stderr=log)
         self.stack.callback(agent.wait)
         self.stack.callback(agent.kill)
@@ -67,9 +68,11 @@ class Announced(unittest.TestCase):
         a = self.lan.hosts["a"].address
         self.on("a", self.lan.binary, "init", "--cluster", "prod", *self.place("a"))
         self.start("a")
-        token = self.wait(lambda: json.loads(self.ask("a", "token", "create", "--role", "agent", "-o", "json")), "a token")
+        token = self.wait(lambda: json.loads(self.ask("a", "token", "create", "--role", "agent", "-o", "json")),
+                          "a token")
         cluster_id = json.loads(self.ask("a", "status", "-o", "json"))["cluster_id"]
-        for i, more in enumerate((["address=10.80.0.2:1", "rpc=10.80.0.2:1"], ["address=10.80.0.1:7947", "rpc=10.80.0.2:2"],
+        for i, more in enumerate((["address=10.80.0.2:1", "rpc=10.80.0.2:1"],
+                                  ["address=10.80.0.1:7947", "rpc=10.80.0.2:2"],
                                   ["address=$(reboot)", "rpc=x"])):
             self.stack.enter_context(running(*self.inside["b"], "avahi-publish", "-s", f"false{i}", "_muster._tcp", 1,
                                              "cluster=prod", f"id={cluster_id}", "node=a", *more))
@@ -84,7 +87,8 @@ class Announced(unittest.TestCase):
         config = self.lan.directory / "b.yaml"
         config.write_text(config.read_text().replace(f"{a}:", "10.80.0.77:"))
         self.start("b")
-        self.wait(lambda: [(one["name"], one["state"]) for one in json.loads(self.ask("a", "nodes", "-o", "json"))["nodes"]]
+        self.wait(lambda: [(one["name"], one["state"])
+                           for one in json.loads(self.ask("a", "nodes", "-o", "json"))["nodes"]]
                   == [("a", "alive"), ("b", "alive")], "b to be taken in")
 
 

@@ -122,10 +122,14 @@ class Lists(Case):
                 (external("b", ["10.0.0.2:80"], routes=[{"host": "shop.example", "path": "/api"}]), "by workload shop"),
                 (external("b", ["10.0.0.2:81"], name="shop"), "port 80 by workload shop"),
                 (external("b", ["db.example:80"]), "not a numeric address"),
-                (external("b", ["10.0.0.2:80"], weight=257), "between 1 and 256"),
+                (external("b", ["10.0.0.2:80"], weight=257), "from 1 to 256"),
                 (external("b", ["10.0.0.2:80"], address="10.96.0.1"), "expected auto or none"),
+                (external("b", ["10.0.0.2:80"], clusterIP="None"), "write address: auto"),
                 (backend(self.cluster, port=None, readiness=None, service={}), "needs port")):
             self.assertIn(words, self.refusal(spec))
+        file = self.cluster.directory / "taken.yaml"
+        file.write_text(external("b", ["10.0.0.2:81"], name="shop"))
+        self.assertIn("by workload shop", self.cluster.muster("apply", "--dry-run", "-f", file).stderr)
         for bad in ("a b", 'a"b', "a\nb", "a;b", "a#b", "a\\b", "a'b"):
             self.assertIn("is not a host", self.refusal(external("b", ["10.0.0.2:80"], routes=[{"host": bad}])))
             self.assertIn("is not a path", self.refusal(external("b", ["10.0.0.2:80"], routes=[{"path": "/" + bad}])))
@@ -173,7 +177,8 @@ class Dns(Case):
                 ("none.service.muster", "A", "NXDOMAIN", 1), ("x.muster", "A", "NXDOMAIN", 1),
                 ("web\\.service.muster", "A", "NXDOMAIN", 1)):
             dug = self.dig(name, kind)
-            self.assertEqual((dug.status, dug.answer, [(one.type, one.ttl, one.data.split()[-1]) for one in dug.authority]),
+            self.assertEqual((dug.status, dug.answer,
+                              [(one.type, one.ttl, one.data.split()[-1]) for one in dug.authority]),
                              (status, [], [("SOA", ttl, "60")]), name)
         for words in (["example.org"], ["xmuster"], ["-x", n4], ["web.service.muster", "PTR"], ["muster", "TXT", "CH"]):
             self.assertEqual(self.dig(*words).status, "REFUSED", words)
@@ -181,6 +186,13 @@ class Dns(Case):
         self.wait(lambda: self.dig("web.service.muster").answer[0].data == n4, "one order")
         self.wait(lambda: self.dig("web.service.muster").answer[0].data == n5, "the other")
         self.assertGreaterEqual(metric(self.cluster, "n1", 'muster_dns_queries_total{rcode="NXDOMAIN",type="A"}'), 3)
+
+    def test_that_one_kind_of_address_is_not_ready_is_not_remembered_for_long(self):
+        self.cluster.apply(backend(self.cluster, replicas=1, external=["[fd00::5]:8080"], constraints=["node == n4"]))
+        wait_listed(self.cluster, "web", 2)
+        harness.request(self.address("n4"), "GET", "/unready", port=8080)
+        wait_listed(self.cluster, "web", 1)
+        self.assertEqual([one.ttl for one in self.dig("web.service.muster").authority], [1])
 
     def test_what_does_not_fit_loses_its_additional_records_and_then_says_so(self):
         self.cluster.apply(external("few", [f"10.0.0.{i}:80" for i in range(1, 11)]) + "---\n" +
@@ -256,18 +268,27 @@ class Consul(Case):
         wait_listed(self.cluster, "web", 1)
         self.assertEqual(json.loads(self.ask("/v1/catalog/services").body), {"web": ["web"]})
         self.assertEqual(json.loads(self.ask("/v1/agent/self").body)["Config"]["Datacenter"], self.cluster.name)
-        self.assertEqual([one["ServicePort"] for one in json.loads(self.ask("/v1/catalog/service/web").body)], [8080] * 2)
+        self.assertEqual([one["ServicePort"] for one in json.loads(self.ask("/v1/catalog/service/web").body)],
+                         [8080] * 2)
         for query, nodes in (("", ["n4", "n5"]), ("?passing", ["n4"]), ("?passing=false&stale=", ["n4", "n5"]),
-                             ("?tag=other", [])):
+                             ("?tag=web&tag=other", []), ("?tag=WEB&index=&wait=&passing=1", ["n4"])):
             self.assertEqual(sorted(one["Node"]["Node"] for one in json.loads(
                 self.ask("/v1/health/service/web" + query).body)), nodes)
         self.assertEqual(json.loads(self.ask("/v1/health/service/none").body), [])
         self.assertEqual([self.ask("/v1/kv/a").status, self.ask("/v1/catalog/register", "PUT").status,
-                          self.ask("/v1/catalog/services?filter=a").status, self.ask("/v1/catalog/services?dc=x").status,
+                          self.ask("/v1/catalog/services?filter=a").status,
+                          self.ask("/v1/catalog/services?dc=x").status,
                           self.ask("/v1/catalog/services", headers={"Host": "evil.example"}).status],
                          [404, 405, 400, 500, 421])
         for name in ("web.service.consul", f"web.service.{self.cluster.name}.consul", "web.web.service.consul"):
             self.assertEqual([(one.ttl, one.data) for one in self.dig(name, at="n5").answer], [(3, self.address("n4"))])
+
+    def test_a_tag_may_have_dots_and_an_endpoint_is_named_once(self):
+        for name in ("v1.2", "v2"):
+            self.cluster.apply(external(name, ["10.0.0.53:5432"], name="db"))
+        wait_listed(self.cluster, "db", 2)
+        self.assertEqual([one.data for one in self.dig("v1.2.db.service.consul", at="n5").answer], ["10.0.0.53"])
+        self.assertEqual(len(self.dig("db.service.muster", "SRV").answer), 1)
 
     def test_a_thousand_wait_and_all_hear_of_a_change(self):
         self.cluster.apply(external("db", ["10.0.0.1:80"]))
@@ -277,7 +298,8 @@ class Consul(Case):
         held = [socket.create_connection((self.address("n4"), 8500), 10) for _ in range(1000)]
         for one in held:
             self.addCleanup(one.close)
-            one.sendall(f"GET /v1/health/service/db?index={index}&wait=60000ms HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+            one.sendall(f"GET /v1/health/service/db?index={index}&wait=60000ms HTTP/1.1\r\n"
+                        "Host: localhost\r\n\r\n".encode())
         self.cluster.apply(external("other", ["10.0.0.3:80"]))
         wait_listed(self.cluster, "other", 1)
         self.cluster.apply(external("db", ["10.0.0.2:80"]))

@@ -13,6 +13,7 @@ import unittest
 
 import cluster as harness
 import lan
+from real_podman import IMAGE, RealPodman
 from services import Clients, backend, dig, external, metric, parts, ready_nodes, wait_listed, within
 
 SETTINGS = ("services: {range: 10.96.0.0/16}\ndns: {listen: '0.0.0.0:8600'}\n"
@@ -32,7 +33,7 @@ class Routed(lan.Lan):
         super().__init__(settings=SETTINGS, label="traffic", **keys)
         self.certificates = self.directory / "certificates"
         self.certificates.mkdir()
-        router = {"http": "0.0.0.0:80", "https": "0.0.0.0:443", "certificates": str(self.certificates)}
+        router = {"http": "[::]:80", "https": "0.0.0.0:443", "certificates": str(self.certificates)}
         for name, more in (("n1", {"metrics": "0.0.0.0:8405"}),
                            ("n2", {"trusted": [TRUSTED], "connect_timeout": "300ms", "linger": "10m"})):
             with open(self.nodes[name].config, "a", encoding="utf-8") as config:
@@ -72,7 +73,8 @@ class Case(unittest.TestCase):
 
     def place(self, name="web", replicas=2, service=None, **keys):
         service = service or SHOP
-        self.lan.apply(backend(self.lan, name, replicas, service=service, **{"constraints": ["role == worker"], **keys}))
+        self.lan.apply(backend(self.lan, name, replicas, service=service,
+                               **{"constraints": ["role == worker"], **keys}))
         self.wait(lambda: self.lan.settled(name), f"{name} to be ready")
 
     def shop(self, **keys):
@@ -103,13 +105,16 @@ class Routes(Case):
             self.place(name, 1, {"routes": its, "drain": "0s", "balance": "least-connections"}, port="auto")
         self.wait(lambda: self.get("/", "a.example").status == 200, "the last route")
         for host, path, name in (
-                ("shop.example", "/api", "api"), ("SHOP.example:80", "/api/x?y=/../", "api"), ("shop.example.", "/api/", "api"),
+                ("shop.example", "/api", "api"), ("SHOP.example:80", "/api/x?y=/../", "api"),
+                ("shop.example.", "/api/", "api"),
                 ("shop.example", "/apix", "root"), ("shop.example", "/", "root"), ("shop.example", "/any", "root"),
-                ("other.example", "/api", "wild"), ("10.80.0.1", "/any/x", "wild"), ("shop.example", "/.well-known/a", "root")):
+                ("other.example", "/api", "wild"), ("10.80.0.1", "/any/x", "wild"),
+                ("shop.example", "/.well-known/a", "root")):
             self.assertEqual(self.said(path, host)["workload"], name, (host, path))
         for host, path, status in (
                 ("example", "/", 404), ("a.b.example", "/", 404), ("shop.example/api", "/", 400),
-                *(("shop.example", path, 400) for path in ("/api/../x", "/api/..", "//api", "/api/%2E%2e/x", "/./api"))):
+                *(("shop.example", path, 400)
+                  for path in ("/api/../x", "/api/..", "//api", "/api/%2E%2e/x", "/./api"))):
             self.assertEqual(self.get(path, host).status, status, (host, path))
         self.assertEqual([self.get("/", Cookie="a" * size).status for size in (14000, 16500)], [200, 400])
 
@@ -123,17 +128,29 @@ class Routes(Case):
         self.lan.remove("canary")
         for node in ("n4", "n5"):
             harness.request(self.lan.nodes[node].address, "GET", "/unready", port=8080)
-        self.wait(lambda: (self.get("/").status, self.get("/", "new.example").status) == (503, 404), "nobody to be left")
+        self.wait(lambda: (self.get("/").status, self.get("/", "new.example").status) == (503, 404),
+                  "nobody to be left")
         harness.request(self.lan.nodes["n4"].address, "GET", "/ready", port=8080)
         self.wait(lambda: self.get("/").status == 200, "one to be back")
         self.assertEqual(self.reloads(), before)
 
+    def test_a_new_copy_starts_slowly(self):
+        self.place(service={**SHOP, "slowStart": "10m"})
+        before = self.reloads()
+        self.lan.apply(external("other", ["10.80.0.77:80"], routes=[{"host": "other.example"}]))
+        self.wait(lambda: self.reloads() > before, "a reload, after which all have their whole weight")
+        self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])
+        self.wait(lambda: "n3" in {self.said("/")["node"] for _ in range(100)}, "the new one")
+        self.assertLess([self.said("/")["node"] for _ in range(90)].count("n3"), 10)
+
     def test_only_a_trusted_proxy_says_who_the_client_is(self):
-        self.place(service={**SHOP, "balance": "ip-hash", "slowStart": "100ms"})
+        self.place(service={**SHOP, "balance": "ip-hash"})
         self.wait(self.shop_is_reached, "the first router")
-        with within(self.proxy):
-            self.wait(lambda: len({self.said("/", at="n2", **{"X-Forwarded-For": f"1.2.3.{i}"})["node"]
-                                   for i in range(20)}) == 2, "both behind the second")
+
+        def chosen():
+            with within(self.proxy):
+                return [self.said("/", at="n2", **{"X-Forwarded-For": f"1.2.3.{i}"})["node"] for i in range(30)]
+        self.wait(lambda: len(set(chosen())) == 2, "both behind the second")
         forged = {"X-Forwarded-For": "1.2.3.4", "X-Forwarded-Proto": "https"}
 
         def seen(at):
@@ -149,8 +166,32 @@ class Routes(Case):
         with within(self.proxy):
             self.assertEqual(seen("n2"), (f"1.2.3.4, {TRUSTED}", "https"))
             self.assertIn(b'"x-forwarded-for": "5.6.7.8"', with_proxy_header())
-            self.wait(lambda: all(len({self.said("/", at="n2", **{"X-Forwarded-For": f"1.2.3.{i}"})["node"]
-                                       for _ in range(4)}) == 1 for i in range(20)), "each client to keep to one")
+        self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])  # sorts before the others
+        before = self.wait(lambda: "n3" in (first := chosen()) and first == chosen() and first, "a share for all three")
+        reloads = metric(self.lan, "n2", "muster_router_reloads_total")
+        self.lan.apply(external("other", ["10.80.0.77:80"], routes=[{"host": "other.example"}]))
+        self.wait(lambda: metric(self.lan, "n2", "muster_router_reloads_total") > reloads, "a reload")
+        self.assertEqual(chosen(), before, "a reload moves no client")
+
+    def test_a_port_that_is_taken_harms_no_other(self):
+        self.shop()
+        node = self.lan.nodes["n1"]
+        usual = node.config.read_text()
+        for text in (usual.replace("8405", "8406"), usual):
+            port = 8406 if text != usual else 8405
+            self.lan.stop("n1")
+            node.config.write_text(text)
+            with Clients(self.lan.switch, self.router, 80, keep=False, headers=HOST) as clients:
+                with within(self.lan.hosts["n1"]):
+                    taken = socket.create_server(("0.0.0.0", port))
+                with taken:
+                    self.lan.start("n1")
+                    self.wait(lambda port=port: f":{port}: Address already" in parts(self.lan, "n1")["router"],
+                              "it to be said")
+                    clients.wait_more()
+                self.wait(lambda port=port: harness.request(self.router, "GET", "/metrics", port=port).status == 200,
+                          "the port to be used")
+            self.assertEqual(clients.failures, [])
 
     def shop_is_reached(self):
         return self.get("/").status == 200
@@ -159,7 +200,8 @@ class Routes(Case):
         made = self.lan.directory / "made"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-subj", "/CN=shop.example", "-addext", "subjectAltName=DNS:shop.example",
-                        "-keyout", self.lan.certificates / f"{name}.key", "-out", made], check=True, capture_output=True)
+                        "-keyout", self.lan.certificates / f"{name}.key", "-out", made], check=True,
+                       capture_output=True)
         shutil.copy(made, self.lan.certificates / f"{name}.crt")
         return ssl.PEM_cert_to_DER_cert(made.read_text())
 
@@ -179,7 +221,8 @@ class Routes(Case):
         for _ in range(2):
             made = self.certify("shop")
             self.wait(lambda made=made: self.shown() == self.shown("n2") == made, "the certificate")
-        curl = subprocess.run(["curl", "-s", "--noproxy", "*", "--cacert", self.lan.certificates / "shop.crt", "--resolve",
+        curl = subprocess.run(["curl", "-s", "--noproxy", "*", "--cacert", self.lan.certificates / "shop.crt",
+                               "--resolve",
                                f"shop.example:443:{self.router}", "-w", " %{http_version}", "https://shop.example/"],
                               capture_output=True, text=True, check=True).stdout
         self.assertRegex(curl, r'"x-forwarded-proto": "https".* 2$')
@@ -236,7 +279,8 @@ class Addresses(Case):
             def answer():
                 client.send(b"?")
                 return client.recv(100).decode()
-            first = self.wait(lambda: {answer()} == {one["node"] for one in self.by_address(address, count=6)} and answer(),
+            first = self.wait(lambda: {answer()} == {one["node"] for one in self.by_address(address, count=6)}
+                              and answer(),
                               "one endpoint for all")
             harness.request(self.lan.nodes[first].address, "GET", "/unready", port=8080)
             self.wait(lambda: answer() != first, "the same socket to reach the other")
@@ -244,14 +288,33 @@ class Addresses(Case):
     def test_a_table_or_link_that_somebody_takes_away_comes_back(self):
         self.place()
         address = self.virtual()
-        for command in (["nft", "flush", "ruleset"], ["nft", "flush", "table", "muster"], ["ip", "link", "del", "muster0"]):
+        for command in (["nft", "flush", "ruleset"], ["nft", "flush", "table", "muster"],
+                        ["ip", "link", "del", "muster0"]):
             self.wait(lambda: self.by_address(address), "an answer")
             subprocess.run([*self.lan.hosts["n3"].inside, *command], check=True)
         self.wait(lambda: self.by_address(address), "an answer")
 
+    def test_datagrams_that_were_sent_while_there_were_no_rules_get_through_afterwards(self):
+        self.place()
+        address, inside = self.virtual(), self.lan.hosts["n3"].inside
+        self.wait(lambda: self.by_address(address), "an answer")
+        self.lan.kill_agent("n3")
+        subprocess.run([*inside, "nft",
+                        "delete table muster; table other { chain out { type nat hook output priority 0; "
+                        "ip daddr 1.1.1.1 dnat to 1.1.1.2; }; }"], check=True)
+        self.addCleanup(subprocess.run, [*inside, "nft", "delete table other"], check=True)
+        with within(self.lan.hosts["n3"]):
+            client = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        with client:
+            client.settimeout(0.2)
+            client.sendto(b"?", (address, 8080))
+            self.lan.start("n3")
+            self.wait(lambda: client.sendto(b"?", (address, 8080)) and client.recv(10), "an answer")
+
     def test_only_members_are_answered_over_dns(self):
         for way in ("+notcp", "+tcp"):
-            self.assertEqual(dig(self.router, "masters.muster", way, inside=self.lan.hosts["n4"].inside).status, "NOERROR")
+            self.assertEqual(dig(self.router, "masters.muster", way, inside=self.lan.hosts["n4"].inside).status,
+                             "NOERROR")
             self.assertIsNone(dig(self.router, "masters.muster", way, inside=self.proxy.inside).status)
         self.assertEqual(dig("127.0.0.9", "masters.muster", inside=self.lan.hosts["n4"].inside).status, "NOERROR")
 
@@ -293,7 +356,8 @@ class Failures(Case):
             routed.wait_more()
         self.assertEqual((routed.failures, direct.failures), ([], []))
         self.assertLess(max(routed.longest, direct.longest), 4 * harness.SCALE)
-        self.assertEqual(sorted(one.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) != 0 for one in idle[:2]), [False, True])
+        self.assertEqual(sorted(one.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) != 0 for one in idle[:2]),
+                         [False, True])
         self.assertGreaterEqual(metric(self.lan, "n3", "muster_connections_ended_total"), 2)
 
         def own_view(path):
@@ -305,7 +369,8 @@ class Failures(Case):
     def test_a_post_to_a_dying_node_is_502_and_never_sent_twice(self):
         self.shop()
         notes = self.lan.directory / "notes"
-        with concurrent.futures.ThreadPoolExecutor(initializer=lan.enter, initargs=(self.lan.switch.namespace,)) as pool:
+        with concurrent.futures.ThreadPoolExecutor(initializer=lan.enter,
+                                                   initargs=(self.lan.switch.namespace,)) as pool:
             answer = pool.submit(harness.request, self.router, "POST", "/hang", "x", port=80, headers=HOST, timeout=15)
             self.cut(self.wait(notes.read_text, "it to arrive").strip())
             self.assertEqual(answer.result().status, 502)
@@ -359,3 +424,24 @@ class Failures(Case):
         self.assertEqual(ready_nodes(self.lan, "web", "n4"), ["n4", "n5"])
         for at in ("n3", "n4"):
             self.assertEqual({one["node"] for one in self.by_address(address, count=2, at=at)}, {"n4", "n5"})
+
+
+@unittest.skipUnless(lan.possible(), "network namespaces take root")
+class Containers(unittest.TestCase):
+    def test_a_virtual_address_leads_to_a_container_of_the_same_node_also_from_itself(self):
+        cluster = lan.Lan(masters=1, workers=0, settings=SETTINGS)
+        self.addCleanup(cluster.close)
+        podman = RealPodman(cluster.hosts["n1"].inside)
+        self.addCleanup(podman.close)
+        if trouble := podman.trouble():
+            self.skipTest(trouble)
+        podman.start(cluster.nodes["n1"].directory / "podman.sock")
+        cluster.start().wait_whole().apply(json.dumps({
+            "name": "web", "driver": "podman", "image": IMAGE, "ports": ["8080:80"], "service": {"address": "auto"},
+            "command": ["/bin/busybox", "httpd", "-f", "-h", "/bin"]}))
+        with within(cluster.hosts["n1"]):
+            cluster.wait_for(lambda: harness.request("10.96.0.1", "HEAD", "/busybox", port=8080, timeout=0.5).status
+                             == 200,
+                             "an answer", 60, 0.1)
+        subprocess.run(["nsenter", "-n", "-t", str(cluster.instances("web")[0]["pid"]), "curl", "-sfI", "-m", "5",
+                        "--noproxy", "*", "http://10.96.0.1:8080/busybox"], check=True, stdout=subprocess.DEVNULL)

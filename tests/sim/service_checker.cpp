@@ -16,7 +16,8 @@ std::size_t ready_on(const discovery::ServiceList& list, const NodeName& node, b
   for (const auto& [name, service] : list.services) {
     for (const auto& [id, one] : service.endpoints) {
       const EndpointState state = as_told ? one.state : list.state_of(one);
-      count += one.node == node && !one.restarting && state == EndpointState::Ready ? 1U : 0U;
+      count +=
+          one.node == node && one.return_within_ms == 0 && state == EndpointState::Ready ? 1U : 0U;
     }
   }
   return count;

@@ -36,7 +36,8 @@ class Services(bed.Bed):
 
     def greets(self, host, port):
         return "hello from n3" in self.shell(f"exec 3<>/dev/tcp/{host}/{port} && "
-                                             "printf 'GET / HTTP/1.0\\r\\nHost: a\\r\\n\\r\\n' >&3 && timeout 2 cat <&3")
+                                             "printf 'GET / HTTP/1.0\\r\\nHost: a\\r\\n\\r\\n' >&3 && "
+                                             "timeout 2 cat <&3")
 
     def routers(self):
         return self.shell("cat /proc/[0-9]*/stat | grep '(haproxy) [^Z]' | cut -d ' ' -f 1 | sort -n").split()

@@ -56,11 +56,15 @@ TEST_F(DirectoryOfFive, WhoHearsNobodyBelievesNothingUnlessThereIsNobodyElse) {
   EXPECT_EQ(ready(), 4U);
 }
 
-TEST_F(DirectoryOfFive, AnAgentThatRestartsIsNotMissedAndOneThatLeavesDrains) {
-  services["web"].endpoints[2].restarting = true;
+TEST_F(DirectoryOfFive, AnAgentThatRestartsIsMissedOnlyAfterItsTimeAndOneThatLeavesDrains) {
+  services["web"].endpoints[2].return_within_ms = 10'000;
   tell();
   hear("n2", MemberState::Failed);
   EXPECT_EQ(ready(), 5U);
+  ASSERT_EQ(directory.deadline(), now + std::chrono::seconds(10));
+  directory.tick({}, directory.deadline());
+  EXPECT_EQ(ready(), 4U);
+  EXPECT_EQ(directory.deadline(), kNever);
   const ServiceList& list = hear("n3", MemberState::Left);
   EXPECT_EQ(list.state_of(list.find("web")->endpoints.at(EndpointId{3})), EndpointState::Stopping);
 }

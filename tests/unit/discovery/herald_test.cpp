@@ -83,7 +83,7 @@ TEST_F(HeraldOfAState, ListsEachCopyAsItIs) {
   const InstanceId two = place("web", "n2");
   EXPECT_EQ(state_of(one), EndpointState::Ready);
   ASSERT_TRUE(run(NodeParting{"n1", {1000}}));
-  EXPECT_TRUE(listed().at("web").endpoints.at(one).restarting);
+  EXPECT_EQ(listed().at("web").endpoints.at(one).return_within_ms, 1000U);
   ASSERT_TRUE(run(NodeFailed{"n1", ""}));
   EXPECT_EQ(state_of(one), EndpointState::NodeFailed);
   state.workloads["web"].spec.group.emplace();
@@ -92,6 +92,15 @@ TEST_F(HeraldOfAState, ListsEachCopyAsItIs) {
   EXPECT_EQ(state_of(two), EndpointState::Stopping);
   ASSERT_TRUE(run(StopWorkload{"web"}));
   EXPECT_TRUE(listed().empty());
+}
+
+TEST_F(HeraldOfAState, AContainerIsListedWhereItIsPublished) {
+  const InstanceId copy = place("web", "n1");
+  state.workloads["web"].spec.driver = "podman";
+  state.workloads["web"].spec.ports = {"10.1.0.1:80:8080"};
+  EXPECT_EQ(listed().at("web").endpoints.at(copy).address.text(), "10.1.0.1:80");
+  state.workloads["web"].spec.ports = {"127.0.0.1:80:8080"};
+  EXPECT_TRUE(listed().at("web").endpoints.empty());
 }
 
 TEST_F(HeraldOfAState, WorkloadsShareAServiceAndItsAddressWhileTheyAgree) {

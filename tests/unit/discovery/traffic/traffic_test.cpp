@@ -81,6 +81,10 @@ TEST_F(TrafficOfTwo, ConnectionsEndOnceAndOnlyToFailedNodes) {
   services["web"].endpoints[1].state = EndpointState::NodeFailed;
   services["web"].endpoints[2].state = EndpointState::NodeFailed;
   EXPECT_TRUE(endings.follow(tell()).dead.empty()) << "neither again, nor to itself";
+  list_copy(services, "web", 3);
+  EXPECT_TRUE(endings.follow(tell()).empty());
+  services["web"].terms.address_number = 0;
+  EXPECT_EQ(endings.follow(tell()).unlisted.size(), 1U) << "another service may get its address";
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "discovery/traffic/conntrack_flows.h"
+#include "discovery/traffic/nfct_flows.h"
 
 #include <cerrno>
 #include <cstring>
@@ -38,7 +38,8 @@ struct Dump {
     const bool tcp = nfct_get_attr_u8(entry, ATTR_L4PROTO) == IPPROTO_TCP;
     const bool connected = tcp && (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_SEEN_REPLY) != 0;
     const bool dead = dump.ending.dead.contains(endpoint);
-    if (!dead && (connected || !dump.ending.unlisted.contains(endpoint))) return NFCT_CB_CONTINUE;
+    const bool astray = dump.ending.unlisted.contains(endpoint) || endpoint == flow.to;
+    if (!dead && (connected || !astray)) return NFCT_CB_CONTINUE;
     if (connected) dump.connections.insert(flow);
     dump.doomed.emplace_back(entry, nfct_destroy);
     return NFCT_CB_STOLEN;

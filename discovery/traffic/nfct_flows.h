@@ -11,8 +11,8 @@
 
 namespace muster::discovery {
 
-// Forgets those from `range` to what is dead, and those to what is unlisted that are of UDP or have
-// had no answer. Returns the connections of TCP among the first.
+// Forgets those from `range` to what is dead, and those to what is unlisted, or to nothing, that
+// are of UDP or have had no answer. Returns the connections of TCP among the first.
 [[nodiscard]] Result<std::set<Flow>> forget_flows(const IpPrefix& range, const Ending& ending);
 
 }  // namespace muster::discovery

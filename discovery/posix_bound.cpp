@@ -1,0 +1,40 @@
+#include "discovery/posix_bound.h"
+
+#include <cerrno>
+#include <cstring>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+namespace muster::discovery {
+
+Descriptor bound_socket(const IpAddress& ip, std::uint16_t port, int type) {
+  Descriptor made(::socket(ip.six ? AF_INET6 : AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (!made.good()) return made;
+  constexpr int kReceiveBytes = 1 << 20;
+  const auto set = [&](int level, int name, int value) {
+    ::setsockopt(made.get(), level, name, &value, sizeof value);
+  };
+  if (ip.six) set(IPPROTO_IPV6, IPV6_V6ONLY, 0);
+  if (type == SOCK_STREAM) set(SOL_SOCKET, SO_REUSEADDR, 1);
+  if (type == SOCK_STREAM) set(IPPROTO_TCP, TCP_NODELAY, 1);
+  if (type == SOCK_DGRAM) set(SOL_SOCKET, SO_RCVBUF, kReceiveBytes);
+  // An answer counts only from the address that was asked.
+  if (type == SOCK_DGRAM && ip == IpAddress{ip.six, {}}) {
+    ip.six ? set(IPPROTO_IPV6, IPV6_RECVPKTINFO, 1) : set(IPPROTO_IP, IP_PKTINFO, 1);
+  }
+  sockaddr_in four{AF_INET, htons(port), {}, {}};
+  sockaddr_in6 six{AF_INET6, htons(port), 0, {}, 0};
+  std::memcpy(&four.sin_addr, ip.bytes.data(), 4);
+  std::memcpy(&six.sin6_addr, ip.bytes.data(), 16);
+  const int bound = ip.six ? ::bind(made.get(), reinterpret_cast<sockaddr*>(&six), sizeof six)
+                           : ::bind(made.get(), reinterpret_cast<sockaddr*>(&four), sizeof four);
+  if (bound == 0 && (type == SOCK_DGRAM || ::listen(made.get(), SOMAXCONN) == 0)) return made;
+  const int error = errno;
+  made.reset();
+  errno = error;
+  return made;
+}
+
+}  // namespace muster::discovery

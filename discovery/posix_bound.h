@@ -1,0 +1,17 @@
+// How does one get a socket that listens at an address?
+//
+// A driver (POSIX), without state; any thread.
+#pragma once
+
+#include <cstdint>
+
+#include "base/ip_address.h"
+#include "base/posix_file.h"
+
+namespace muster::discovery {
+
+// `type`: SOCK_STREAM or SOCK_DGRAM. It never blocks, and at :: takes both kinds. Where it listens
+// everywhere, datagrams come with their IP_PKTINFO. None: errno says why.
+[[nodiscard]] Descriptor bound_socket(const IpAddress& ip, std::uint16_t port, int type);
+
+}  // namespace muster::discovery

@@ -152,8 +152,8 @@ PosixFollower::Next AsioServices::store(const View& view) {
 
 void AsioServices::published(const std::shared_ptr<const View>& view) {
   if (consul_) consul_->published(view);
-  if (index_ == view->services.index) return;
-  index_ = view->services.index;
+  const std::pair seen(view->services.index, config_.services.range ? view->member_changes : 0);
+  if (std::exchange(seen_, seen) == seen) return;
   for (const auto& follower : followers_) follower->changed();
 }
 

@@ -32,7 +32,7 @@ class AsioServices {
   // Binds its ports and begins. Pre: a view is published.
   Status open();
   void published(const std::shared_ptr<const View>& view);
-  [[nodiscard]] std::uint64_t index() const { return index_; }  // of the list that was published
+  [[nodiscard]] std::uint64_t index() const { return seen_.first; }  // of the published list
   // Traffic flows on, unless this node has `left`.
   void stop(bool left);
 
@@ -50,9 +50,9 @@ class AsioServices {
   const Published<View>& views_;
   TrafficHost host_;
   Happened happened_;
-  std::uint64_t index_ = 0;
-  std::optional<Services> stored_;  // of the follower that stores
-  bool unstored_ = false;           // likewise: that has failed, and was said
+  std::pair<std::uint64_t, std::uint64_t> seen_;  // the list's index; changes of members
+  std::optional<Services> stored_;                // of the follower that stores
+  bool unstored_ = false;                         // likewise: that has failed, and was said
   std::unique_ptr<discovery::PosixDnsServer> dns_;
   std::unique_ptr<AsioConsulDoor> consul_;
   std::vector<std::unique_ptr<PosixFollower>> followers_;

@@ -137,6 +137,7 @@ void PosixTraffic::follow(const View& view) {
   const discovery::ServiceList& list = view.services;
   discovery::Ending ending = endings_.follow(list);
   if (list.known() && nat_) follow_addresses(view, ending);
+  if (nat_) follow_suspects(view);
   if (list.known() && router_) follow_routes(list);
   if (router_) instruments_.set("muster_router_up", {}, router_->up() ? 1 : 0);
   if (ending.empty()) return;
@@ -160,6 +161,19 @@ void PosixTraffic::follow_addresses(const View& view, discovery::Ending& ending)
   const auto route = [&](const IpAddress& source) { return discovery::keep_route(range, source); };
   report_("services.range",
           anew ? source_for(config_).and_then(route) : tl::unexpected(anew.error()));
+}
+
+void PosixTraffic::follow_suspects(const View& view) {
+  if (std::exchange(member_changes_, view.member_changes) == view.member_changes) return;
+  const std::set<NodeName> before = std::exchange(suspects_, {});
+  for (const auto& [name, member] : *view.members) {
+    if (member.state == gossip::MemberState::Suspect) suspects_.insert(name);
+  }
+  if (std::ranges::includes(before, suspects_)) return;
+  const discovery::Detours detours =
+      discovery::detours_around(suspects_, view.services, view.naming, containers_);
+  if (detours.empty()) return;
+  report_("ending connections", discovery::divert_flows(config_.services.range.value(), detours));
 }
 
 void PosixTraffic::follow_routes(const discovery::ServiceList& list) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "agent/api/view.h"
@@ -39,6 +40,7 @@ class PosixTraffic {
 
  private:
   void follow_addresses(const View& view, discovery::Ending& ending);
+  void follow_suspects(const View& view);
   void follow_routes(const discovery::ServiceList& list);
   [[nodiscard]] Status end_connections(const discovery::Ending& ending);
 
@@ -49,6 +51,8 @@ class PosixTraffic {
   std::uint64_t nat_index_ = 0;       // of the list that it has
   discovery::Containers containers_;  // likewise
   std::chrono::steady_clock::time_point nat_again_{};
+  std::uint64_t member_changes_ = 0;  // when suspects_ were taken
+  std::set<NodeName> suspects_;
   std::optional<discovery::PosixRouter> router_;
   discovery::Endings endings_;
 };

@@ -2,6 +2,29 @@
 
 namespace muster::discovery {
 
+Detours detours_around(const std::set<NodeName>& suspects, const ServiceList& list,
+                       const Naming& naming, const Containers& containers) {
+  Detours detours;
+  for (const auto& [name, service] : list.services) {
+    const auto address = virtual_address(service.terms, naming);
+    if (!address) continue;
+    Detour detour;
+    for (const auto& [id, one] : service.endpoints) {
+      const auto ip = suspects.contains(one.node) ? parse_ip(one.address.host) : std::nullopt;
+      if (ip) detour.from.insert({*ip, one.address.port});
+    }
+    if (detour.from.empty()) continue;
+    for (const Backend& one : backends_of(list, service)) {
+      const Peer outer{one.ip, one.port};
+      if (one.ip.six != address->six || detour.from.contains(outer)) continue;
+      const auto inner = containers.find(outer);
+      detour.to.push_back(inner != containers.end() ? inner->second : outer);
+    }
+    if (!detour.to.empty()) detours[{*address, service.terms.address_port}] = std::move(detour);
+  }
+  return detours;
+}
+
 // Not where another copy has taken the place, and never this node: it knows better.
 std::set<Peer> Endings::dead_of(const ServiceList& list, const Service* service) const {
   std::set<Peer> dead;

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "discovery/service_list.h"
 
@@ -35,6 +36,17 @@ struct Ending {
   bool unled = false;  // likewise what went to a virtual address while there were no rules
   [[nodiscard]] bool empty() const { return dead.empty() && unlisted.empty() && !unled; }
 };
+
+// A SYN is sent again after a second, and then after one or two more: the first time comes before
+// most failures are certain. So those that a suspect has not answered are sent elsewhere.
+struct Detour {
+  std::set<Peer> from;   // on suspect nodes
+  std::vector<Peer> to;  // never empty
+};
+using Detours = std::map<Peer, Detour>;  // by virtual address and port
+// Costs a look at every endpoint that has a virtual address.
+[[nodiscard]] Detours detours_around(const std::set<NodeName>& suspects, const ServiceList& list,
+                                     const Naming& naming, const Containers& containers);
 
 class Endings {
  public:

@@ -22,7 +22,8 @@ std::string bind_lines(const Address& at, const std::string& name, const std::st
 std::string common_text(const RouterOptions& options, const RouterHost& host) {
   return "# Written by muster before every start and reload: a change here is lost.\nglobal\n" +
          (host.user.empty() ? "" : "  user " + host.user + "\n") +
-         "  noreuseport\n  fd-hard-limit 65536\n  hard-stop-after " + millis(options.linger) + R"(
+         "  noreuseport\n  tune.pattern.cache-size 0\n  fd-hard-limit 65536\n  hard-stop-after " +
+         millis(options.linger) + R"(
 defaults
   mode http
   timeout connect )" +

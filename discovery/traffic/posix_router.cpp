@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <malloc.h>
 #include <sys/socket.h>
 
 #include "base/posix_file.h"
@@ -70,6 +71,7 @@ Status PosixRouter::follow(const ServiceList& list) {
   }
   if ((!loaded_ || outdated_) && Clock::now() >= load_at_) {
     last_load_ = load(list);
+    malloc_trim(0);  // the text of 10,000 servers
     // A reload that fails may have made the worker before pause.
     const Clock::duration longest = runs ? kReloadPauseMax : kLoadAgain;
     load_pause_ = last_load_ ? Clock::duration{}

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <tuple>
-#include <utility>
 
 #include "discovery/traffic/haproxy_config.h"
 #include "workloads/service_check.h"
@@ -57,6 +56,12 @@ std::set<std::string> keys_of(const ServiceTerms& terms) {
   return keys;
 }
 
+std::vector<Backend> servers_of(const ServiceList& list, const std::string& name) {
+  const Service* service = list.find(name);
+  if (service == nullptr || service->terms.routes.empty()) return {};
+  return backends_of(list, *service);
+}
+
 auto fixed_by_load(const ServiceTerms& terms) {
   return std::tuple(terms.balance, terms.protocol, terms.slow_start);
 }
@@ -70,13 +75,12 @@ Routing::Files Routing::load(const ServiceList& list) {
   retired_.clear();
   for (const auto& [name, service] : list.services) {
     if (service.terms.routes.empty()) continue;
-    Loaded& loaded = backends_[name] = {service.terms};
+    backends_[name] = service.terms;
     files.backends += "backend " + backend_name(name) + "\n" + balance_text(service.terms.balance);
     std::set<std::uint64_t> numbers;  // one that is taken is refused at runtime, which leads here
     for (const Backend& one : backends_of(list, service)) {
       std::uint64_t number = number_of(one);
       while (!numbers.insert(number).second) ++number;
-      loaded.servers[server_name(one)] = one.weight;
       files.backends +=
           "  server " + server_name(one) + server_words(one, service.terms, number) + "\n";
     }
@@ -99,14 +103,13 @@ Routing::Orders Routing::follow(const ServiceList& list) {
       orders.reload = orders.reload || routed;
       return;
     }
-    Loaded& loaded = found->second;
+    ServiceTerms& loaded = found->second;
     orders.reload =
-        orders.reload || (routed && fixed_by_load(service->terms) != fixed_by_load(loaded.terms));
-    follow_servers(name, loaded, routed ? backends_of(list, *service) : std::vector<Backend>(),
-                   orders.commands);
-    std::set<std::string> before = keys_of(loaded.terms);
-    loaded.terms.routes = routed ? service->terms.routes : std::vector<HttpRoute>();
-    for (const std::string& key : keys_of(loaded.terms)) {
+        orders.reload || (routed && fixed_by_load(service->terms) != fixed_by_load(loaded));
+    follow_servers(name, list, orders.commands);
+    std::set<std::string> before = keys_of(loaded);
+    loaded.routes = routed ? service->terms.routes : std::vector<HttpRoute>();
+    for (const std::string& key : keys_of(loaded)) {
       if (before.erase(key) == 0) coming[key] = backend_name(name);
     }
     going.merge(before);
@@ -122,19 +125,18 @@ Routing::Orders Routing::follow(const ServiceList& list) {
 }
 
 // The new ones first: a service is not without servers in between.
-void Routing::follow_servers(const std::string& name, Loaded& loaded,
-                             const std::vector<Backend>& wanted,
+void Routing::follow_servers(const std::string& name, const ServiceList& list,
                              std::vector<std::string>& commands) {
-  auto before = std::exchange(loaded.servers, {});
+  std::map<std::string, std::uint32_t> before;
+  for (const Backend& one : servers_of(told_, name)) before[server_name(one)] = one.weight;
   const std::string backend = backend_name(name) + "/";
-  for (const Backend& one : wanted) {
+  for (const Backend& one : servers_of(list, name)) {
     const std::string server = backend + server_name(one);
-    loaded.servers[server_name(one)] = one.weight;
     const auto had = before.extract(server_name(one));
     if (had && had.mapped() == one.weight) continue;
     const bool fresh = !had && retired_.erase(server) == 0;
     commands.push_back(fresh ? "add server " + server +
-                                   server_words(one, loaded.terms, number_of(one))
+                                   server_words(one, backends_.at(name), number_of(one))
                              : "set server " + server + " weight " + std::to_string(one.weight));
     if (!had) commands.push_back("enable server " + server);
   }

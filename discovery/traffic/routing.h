@@ -35,15 +35,11 @@ class Routing {
   void deleted(const std::string& server) { retired_.erase(server); }
 
  private:
-  struct Loaded {
-    ServiceTerms terms;
-    std::map<std::string, std::uint32_t> servers{};  // the weights of those that are enabled
-  };
-  void follow_servers(const std::string& name, Loaded& loaded, const std::vector<Backend>& wanted,
+  void follow_servers(const std::string& name, const ServiceList& list,
                       std::vector<std::string>& commands);
 
-  ServiceList told_;
-  std::map<std::string, Loaded> backends_;  // by service
+  ServiceList told_;                              // its backends are the servers that are enabled
+  std::map<std::string, ServiceTerms> backends_;  // by service
   std::set<std::string> retired_;
 };
 

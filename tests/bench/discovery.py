@@ -103,7 +103,7 @@ def cable(figures, trials, _):
         router, config = cluster.nodes["n1"].address, cluster.directory / "checks.cfg"
         config.write_text(PLAIN + "".join(f"  server {name} {cluster.nodes[name].address}:8080 check\n"
                                           for name in ("n4", "n5")))
-        for trial in range(min(trials, 10)):
+        for trial in range(min(trials, 20)):
             ways = {"router": Clients(cluster.switch, router, 80, 12, 240, headers=HOST),
                     "virtual address": Clients(cluster.hosts["n3"], "10.96.0.1", 8080, 12, 120, keep=False)}
             if trial == 0:
@@ -120,7 +120,10 @@ def cable(figures, trials, _):
             for way, clients in ways.items():
                 aim = {"router": {"max": 1.3}, "virtual address": {"max": 1.1}}.get(way, {})
                 figures.add(f"cable, {way}: longest", "s", clients.longest, **aim)
-                figures.add(f"cable, {way}: failed", "requests", len(clients.failures), **({"max": 0} if aim else {}))
+                failed = len(clients.failures) if clients.keep else clients.unconnected
+                figures.add(f"cable, {way}: failed", "requests", failed, **({"max": 0} if aim else {}))
+                if not clients.keep:
+                    figures.add(f"cable, {way}: open ones ended", "requests", len(clients.failures) - failed)
             cluster.plug("n5")
             cluster.wait_whole()
             wait_routed(cluster)
@@ -198,16 +201,16 @@ def spread(figures, trials, _):
             for first, last in ((0, 100), (100, 1000)):
                 fill(cluster, first, last)
                 times, before = [], processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid)
-                for trial in range(-3, trials):  # the first ones wait behind the filling
+                for trial in range(-3, 5 * trials):  # the first ones wait behind the filling
                     if trial == 0:
                         times, before = [], processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid)
                     began = time.monotonic()
                     harness.request(coordinator.address, "POST", "/v1/workloads",
-                                    external("marker", [f"10.82.0.1:{first + trial + 100}"]), timeout=30)
+                                    external("marker", [f"10.82.0.1:{first + trial + 1000}"]), timeout=30)
                     while "told" not in (line := json.loads(agents.stdout.readline())):
                         pass
                     times.append(line["told"] - began)
-                    harness.pause(0.2 + 0.01 * (trial % 10))  # some meet the pause of news, some do not
+                    harness.pause(0.03 * (trial % 10))  # some meet the pause of news, some do not
                 for one in times:
                     figures.add(f"99 % of 1,000 know, {10 * last} endpoints", "s", one, p99=0.4)
                 costs.append((processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid) - before,

@@ -92,6 +92,7 @@ class Clients:
     def __init__(self, host, address, port, count=4, rate=100, keep=True, headers=None):
         self.place, self.keep, self.headers, self.pause = (address, port), keep, headers or {}, count / rate
         self.failures, self.longest, self.answers = [], 0.0, []
+        self.unconnected = 0  # failures before there was a connection
         self.ended = threading.Event()
         self.threads = [threading.Thread(target=self.ask, args=(host,), daemon=True) for _ in range(count)]
 
@@ -102,13 +103,18 @@ class Clients:
         while not self.ended.wait(due - time.monotonic()):
             began = time.monotonic()
             due = max(due + self.pause, began - 0.1)
+            connected = False
             try:
+                if connection.sock is None:
+                    connection.connect()
+                connected = True
                 connection.request("GET", "/", headers=self.headers)
                 answer = connection.getresponse()
                 body = answer.read()
                 (self.answers if answer.status == 200 else self.failures).append(body)
             except (OSError, http.client.HTTPException) as problem:
                 self.failures.append(repr(problem))
+                self.unconnected += not connected
                 connection.close()
             self.longest = max(self.longest, time.monotonic() - began)
             if not self.keep:

@@ -29,8 +29,8 @@ TRUSTED = f"{lan.NETWORK}99"
 class Routed(lan.Lan):
     """n1 is a router, n2 one behind a trusted proxy; n4 and n5 take the workloads."""
 
-    def __init__(self, **keys):
-        super().__init__(settings=SETTINGS, label="traffic", **keys)
+    def __init__(self, more_settings="", **keys):
+        super().__init__(settings=SETTINGS + more_settings, label="traffic", **keys)
         self.certificates = self.directory / "certificates"
         self.certificates.mkdir()
         router = {"http": "[::]:80", "https": "0.0.0.0:443", "certificates": str(self.certificates)}
@@ -51,9 +51,11 @@ class Routed(lan.Lan):
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Case(unittest.TestCase):
+    more_settings = ""
+
     @classmethod
     def setUpClass(cls):
-        cls.lan = Routed()
+        cls.lan = Routed(cls.more_settings)
         cls.addClassCleanup(cls.lan.close)
         cls.proxy = cls.lan.add_host("proxy", 99)
         cls.router = cls.lan.nodes["n1"].address
@@ -333,6 +335,27 @@ class Addresses(Case):
             host.ip(f"{kind} del {what} dev eth0")
             self.assertEqual(done.returncode, 78)
             self.assertIn(words, done.stderr)
+
+
+class Suspects(Case):
+    more_settings = "membership: {suspicion_mult: 20}\n"
+
+    def test_a_connection_that_a_suspect_does_not_answer_goes_to_another(self):
+        self.shop()
+        address = self.virtual()
+        self.wait(lambda: {one["node"] for one in self.by_address(address, count=2)} == {"n4", "n5"}, "both")
+        with within(self.lan.hosts["n3"]):
+            clients = [self.enterContext(socket.socket()) for _ in range(32)]
+        self.cut("n5")
+        for one in clients:
+            one.setblocking(False)
+            one.connect_ex((address, 8080))
+        self.wait(lambda: all(one.getpeername() for one in clients), "all to be connected")
+        self.assertEqual(self.lan.get("/v1/services/web", "n3")["ready"], 2, "n5 is no more than suspect")
+        for one in clients:
+            one.settimeout(5)
+            one.sendall(b"GET / HTTP/1.0\r\n\r\n")
+            self.assertIn(b'"node": "n4"', one.makefile("rb").read())
 
 
 class Failures(Case):

@@ -47,7 +47,7 @@ class Services(bed.Bed):
         for _ in range(2):
             self.shell("systemctl restart systemd-resolved")
             self.wait_for("a name", lambda: "10.96.0.1" in self.shell("resolvectl query web.service.muster"))
-        self.assertIn("n3.node.muster:8080", self.shell("resolvectl service web.service.muster"))
+        self.assertIn("n3.node.muster:8080", self.shell("resolvectl service _web._tcp service.muster"))
         self.assertIn("10.77.0.1", self.shell("resolvectl query masters.muster"))
         self.assertRegex(self.shell("resolvectl default-route muster0"), r": no\n")
 

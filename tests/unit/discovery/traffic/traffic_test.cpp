@@ -87,5 +87,18 @@ TEST_F(TrafficOfTwo, ConnectionsEndOnceAndOnlyToFailedNodes) {
   EXPECT_EQ(endings.follow(tell()).unlisted.size(), 1U) << "another service may get its address";
 }
 
+TEST_F(TrafficOfTwo, ThereIsADetourAroundASuspectWhileAnotherIsReady) {
+  const Peer first{parse_ip("10.0.0.1").value(), 80};
+  const Peer second{parse_ip("10.0.0.2").value(), 80};
+  const Peer inner{parse_ip("10.88.0.2").value(), 8080};
+  const ServiceList list = tell();
+  const Detours detours = detours_around({"n1"}, list, naming, {{second, inner}});
+  ASSERT_EQ(detours.size(), 1U);
+  EXPECT_EQ(detours.begin()->second.from, std::set{first});
+  EXPECT_EQ(detours.begin()->second.to, std::vector{inner});
+  EXPECT_TRUE(detours_around({"n1", "n2"}, list, naming, {}).empty());
+  EXPECT_TRUE(detours_around({"n3"}, list, naming, {}).empty());
+}
+
 }  // namespace
 }  // namespace muster::discovery

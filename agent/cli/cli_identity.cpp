@@ -118,7 +118,7 @@ void add_tokens(CLI::App& app, Chosen& chosen) {
 }
 
 // Looked at before a master is asked, who would take a use of the token.
-void add_advertise(CLI::App& to, std::string& address) {
+CLI::Option* add_advertise(CLI::App& to, std::string& address) {
   const CLI::Validator is_address(
       [](std::string& text) {
         const std::string host = plain_host(text);
@@ -133,8 +133,8 @@ void add_advertise(CLI::App& to, std::string& address) {
         return std::string();
       },
       "");
-  to.add_option("--advertise", address, "IPv4 or IPv6 address to listen on and be reached at")
-      ->required()
+  return to
+      .add_option("--advertise", address, "IPv4 or IPv6 address to listen on and be reached at")
       ->transform(is_address);
 }
 
@@ -144,7 +144,7 @@ void add_init(CLI::App& app, Chosen& chosen) {
                             [from](const Target&) { return run_init(*from); });
   init->add_option("--name", from->name, "of this node")->required();
   init->add_option("--cluster", from->cluster, "its name")->capture_default_str();
-  add_advertise(*init, from->advertise);
+  add_advertise(*init, from->advertise)->required();
   init->add_option("--data-dir", from->data_dir, "absolute")->capture_default_str();
   init->add_option("-c,--config", from->config, "the file to write")->capture_default_str();
 }
@@ -159,8 +159,9 @@ void add_join(CLI::App& app, Chosen& chosen) {
       ->excludes(token);
   join->add_option("master", from->address,
                    "HOST:PORT of a master, its HTTP port; else found by mDNS");
-  join->add_option("--name", from->name, "of this node")->required();
-  add_advertise(*join, from->advertise);
+  join->add_option("--name", from->name, "of this node; else the host's");
+  add_advertise(*join, from->advertise)
+      ->description("address to listen on and be reached at; else the one towards the master");
   join->add_option("--data-dir", from->data_dir, "absolute")->capture_default_str();
   join->add_option("-c,--config", from->config, "the file to write")->capture_default_str();
 }

@@ -10,6 +10,7 @@
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
 #include "discovery/names/sdbus_avahi.h"
+#include "discovery/posix_bound.h"
 #include "health/membership/keyring_file.h"
 #include "identity/join_json.h"
 #include "identity/openssl_authority.h"
@@ -107,18 +108,29 @@ Result<std::vector<Address>> masters_to_try(const JoinArguments& from) {
   return masters;
 }
 
+Result<std::string> address_towards(const Address& master) {
+  const auto ip = parse_ip(master.host);
+  const auto source = ip ? discovery::source_towards(*ip) : std::nullopt;
+  if (source && !is_loopback(source->text())) return source->text();
+  return fail(Code::InvalidArgument, "which address of this machine leads to " + master.host +
+                                         " is not clear: give --advertise");
+}
+
 // Who does not prove to be a master of the token's cluster is not shown the token, and what a true
-// one has said counts for more than that.
-Result<std::string> ask_in_turn(const std::vector<Address>& masters, const JoinArguments& from,
+// one has said counts for more than that. With an answer, `from` has an address.
+Result<std::string> ask_in_turn(const std::vector<Address>& masters, JoinArguments& from,
                                 const identity::JoinToken& token, const std::string& request) {
   Result<std::string> last = fail(Code::Unavailable, "nobody was asked");
   bool heard_one = false;
   for (const Address& master : masters) {
     bool proved = false;
     const identity::JoinRequest join{identity::text_of(token), from.name, request, wall_now()};
-    auto answer = identity::post_pinned(
-        {master, token.pin, "/v1/join", identity::text_of(join), wall_now(), from.advertise},
-        &proved);
+    const auto own = from.advertise.empty() ? address_towards(master) : from.advertise;
+    auto answer = own.and_then([&](const std::string& source) {
+      return identity::post_pinned(
+          {master, token.pin, "/v1/join", identity::text_of(join), wall_now(), source}, &proved);
+    });
+    if (proved && answer) from.advertise = *own;
     if (proved && (answer || answer.error().code != Code::Unavailable)) return answer;
     if (proved || !heard_one) last = std::move(answer);
     heard_one = heard_one || proved;
@@ -126,7 +138,8 @@ Result<std::string> ask_in_turn(const std::vector<Address>& masters, const JoinA
   return last;
 }
 
-Status join(const JoinArguments& from) {
+Status join(JoinArguments from) {
+  if (from.name.empty()) from.name = lower_case(own_hostname());
   const auto text = token_text(from);
   if (!text) return tl::unexpected<Error>(text.error());
   const auto token = identity::parse_join_token(*text);
@@ -162,11 +175,12 @@ Status join(const JoinArguments& from) {
   if (!done) return done;
   std::printf(
       "%s is %s of cluster %s\n"
+      "  address        %s\n"
       "  identity       %s (keep it secret)\n"
       "  configuration  %s\n"
       "Next: %s\n%s",
       from.name.c_str(), answer->role == NodeRole::Master ? "a master" : "an agent",
-      answer->cluster.c_str(), directory.c_str(), from.config.c_str(),
+      answer->cluster.c_str(), from.advertise.c_str(), directory.c_str(), from.config.c_str(),
       start_command(from.config).c_str(), missing_address(from.advertise).c_str());
   return {};
 }

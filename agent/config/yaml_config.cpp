@@ -20,15 +20,6 @@ constexpr std::size_t kJoinMax = 64;
 constexpr std::size_t kTrustedMax = 256;
 constexpr std::size_t kListMax = 64;  // masters, receivers: config.cpp says how many make sense
 
-// The kernel's own word for it, as gethostname() gives. Empty when it cannot be read: then
-// node.name has to be set, and the check says so.
-std::string own_hostname() {
-  std::ifstream in("/proc/sys/kernel/hostname");
-  std::string name;
-  std::getline(in, name);
-  return name;
-}
-
 void read_name(const YamlNode& from, NodeName& out) {
   if (from.read(out)) out = lower_case(out);
 }
@@ -211,6 +202,13 @@ Config read_config(const YamlNode& root, const ConfigContext& context) {
 }
 
 }  // namespace
+
+std::string own_hostname() {
+  std::ifstream in("/proc/sys/kernel/hostname");
+  std::string name;
+  std::getline(in, name);
+  return name;
+}
 
 Result<Config> parse_config(std::string_view text, const std::string& file,
                             const ConfigContext& context) {

@@ -29,6 +29,9 @@ struct ConfigContext {
 [[nodiscard]] Result<Config> load_config(const std::string& path,
                                          const ConfigContext& context = {});
 
+// The default of node.name, as gethostname() gives it. Empty when it cannot be read.
+[[nodiscard]] std::string own_hostname();
+
 // The paths of the keys that `text` could hold and does not: an annotated example leaves out none.
 // Fails when `text` is not YAML.
 [[nodiscard]] Result<std::vector<std::string>> unset_keys(std::string_view text);

@@ -163,13 +163,18 @@ void PosixTraffic::follow_addresses(const View& view, discovery::Ending& ending)
           anew ? source_for(config_).and_then(route) : tl::unexpected(anew.error()));
 }
 
+// At once for a new one, and again for as long as it lasts: a suspect still gets new connections.
 void PosixTraffic::follow_suspects(const View& view) {
-  if (std::exchange(member_changes_, view.member_changes) == view.member_changes) return;
-  const std::set<NodeName> before = std::exchange(suspects_, {});
-  for (const auto& [name, member] : *view.members) {
-    if (member.state == gossip::MemberState::Suspect) suspects_.insert(name);
+  if (std::exchange(member_changes_, view.member_changes) != view.member_changes) {
+    const std::set<NodeName> before = std::exchange(suspects_, {});
+    for (const auto& [name, member] : *view.members) {
+      if (member.state == gossip::MemberState::Suspect) suspects_.insert(name);
+    }
+    if (!std::ranges::includes(before, suspects_)) divert_at_ = {};
   }
-  if (std::ranges::includes(before, suspects_)) return;
+  const auto now = std::chrono::steady_clock::now();
+  if (suspects_.empty() || now < divert_at_) return;
+  divert_at_ = now + kNatLookEvery;
   const discovery::Detours detours =
       discovery::detours_around(suspects_, view.services, view.naming, containers_);
   if (detours.empty()) return;

@@ -53,6 +53,7 @@ class PosixTraffic {
   std::chrono::steady_clock::time_point nat_again_{};
   std::uint64_t member_changes_ = 0;  // when suspects_ were taken
   std::set<NodeName> suspects_;
+  std::chrono::steady_clock::time_point divert_at_{};
   std::optional<discovery::PosixRouter> router_;
   discovery::Endings endings_;
 };

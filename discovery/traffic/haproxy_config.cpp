@@ -49,7 +49,8 @@ std::string trust_text(const RouterOptions& options) {
   return text;
 }
 
-// Only a trusted proxy says who the client is; ip-hash goes by req.named.
+// Only a trusted proxy says who the client is; ip-hash goes by req.named. Backends add
+// X-Forwarded-For.
 std::string forwarding_text(const RouterOptions& options) {
   const bool trusts = !options.trusted.empty();
   const std::string unless = trusts ? " unless trusted\n" : "\n";
@@ -59,27 +60,30 @@ std::string forwarding_text(const RouterOptions& options) {
   if (trusts) text += "  http-request set-var(req.named) req.hdr_ip(X-Forwarded-For,-1)\n";
   const std::string unsaid = trusts ? " !{ req.hdr(X-Forwarded-Proto) -m found }\n" : "\n";
   return text + "  http-request add-header X-Forwarded-Proto https if secure" + unsaid +
-         "  http-request add-header X-Forwarded-Proto http if !secure" + unsaid +
-         "  http-request add-header X-Forwarded-For %[src]\n";
+         "  http-request add-header X-Forwarded-Proto http if !secure" + unsaid;
 }
 
 // A key is the host and the path with a slash behind it, and the longest beginning wins: so /api/
-// takes /api and /api/x, and not /apix.
+// takes /api and /api/x, and not /apix. Most hosts come as their route has them: `allow` spares
+// those the rest.
 std::string rules_text(const RouterOptions& options) {
-  const std::string find = std::string(",concat(,req.path,/),map_beg(") + kRoutesFile + ")";
+  const std::string map = std::string(",map_beg(") + kRoutesFile + ")";
+  const std::string find = ",concat(,req.path,/)" + map;
   const std::string otherwise = " unless { var(req.to) -m found }\n";
   return R"(  acl secure so_name https handed_https
   http-request allow if { stopping } { fc_http_major 1 }
+  http-request deny deny_status 400 if { path -i -m sub // /./ /.. %2e } || { req.fhdr(host) -m sub / * , }
+  http-request disable-l7-retry unless METH_GET
+)" + forwarding_text(options) +
+         "  http-request allow if { base,concat(/)" + map + R"(,set-var(req.to) -m found }
   http-request set-var(req.path) path
   http-request set-var(req.host) req.fhdr(host),field(1,:),rtrim(.),lower
-  http-request deny deny_status 400 if { path -i -m sub // /./ /.. %2e } || { var(req.host) -m sub / * }
   http-request set-var(req.to) var(req.host))" +
          find + "\n" + "  http-request set-var(req.domain) var(req.host),field(2,.,0)" + otherwise +
          "  http-request set-var(req.to) str(*.),concat(,req.domain)" + find + otherwise +
          "  http-request set-var(req.to) str(*)" + find + otherwise +
-         "  http-request return status 404" + otherwise + forwarding_text(options) +
-         R"(  http-request disable-l7-retry unless METH_GET
-  use_backend %[var(req.to)] if { var(req.to) -m found }
+         "  http-request return status 404" + otherwise +
+         R"(  use_backend %[var(req.to)] if { var(req.to) -m found }
   use_backend handed_https if secure
   default_backend handed_http
 )";

@@ -27,6 +27,15 @@ listen web
   option forwardfor
   balance roundrobin
 """
+# The least that does a router's work: one map, and a GET that is sent again.
+ROUTING = """frontend routes
+  bind :81
+  option forwardfor
+  use_backend %[base,map_beg({0})]
+backend web
+  retry-on all-retryable-errors
+  http-request disable-l7-retry unless METH_GET
+"""
 NGINX = """daemon off; master_process off; pid {0}/nginx{1}.pid; error_log /dev/null; events {{}}
 http {{ access_log off; keepalive_requests 100000000; {2} }}"""
 
@@ -53,33 +62,40 @@ def fill(cluster, first, last, each=10, **service):
     wait_listed(cluster, f"s{last - 1}", each)
 
 
+def dns_peers(cluster, stack):
+    """With the same records, each in the quickest form that it has."""
+    inside, directory = cluster.hosts["n1"].inside, cluster.directory
+    records = [(f"s{i}.service.muster", f"10.81.{i % 250}.{j + 1}", f"0a51{i % 250:02x}{j + 1:02x}.addr.muster")
+               for i in range(1000) for j in range(3)]
+    (directory / "hosts").write_text("".join(f"{ip} {name} {target}\n" for name, ip, target in records))
+    (directory / "srv").write_text("".join(f"srv-host={name},{target},80,1,10\n" for name, _, target in records))
+    (directory / "unbound.conf").write_text(
+        "server:\n interface: 127.0.0.1@8601\n username: ''\n chroot: ''\n pidfile: ''\n local-zone: muster static\n" +
+        "".join(f" local-data: '{name} 1 A {ip}'\n local-data: '{name} 1 SRV 1 10 80 {target}'\n"
+                for name, ip, target in records))
+    return {"unbound": stack.enter_context(running(*inside, "unbound", "-d", "-c", directory / "unbound.conf")),
+            "dnsmasq": stack.enter_context(running(*inside, "dnsmasq", "-d", "-R", "-h", "-p", 8602, "-C",
+                                                   directory / "srv", "-H", directory / "hosts"))}
+
+
 def dns(figures, trials, _):
     with lan.Lan(1, 0, "dns: {listen: '127.0.0.1:8600'}\n") as cluster, contextlib.ExitStack() as stack:
         fill(cluster.start().wait_whole(), 0, 1000, 3)
-        inside, directory = cluster.hosts["n1"].inside, cluster.directory
-        records = [(f"s{i}.service.muster", f"10.81.{i % 250}.{j + 1}") for i in range(1000) for j in range(3)]
-        (directory / "asked").write_text("".join(f"s{i}.service.muster A\n" for i in range(1000)))
-        (directory / "hosts").write_text("".join(f"{ip} {name}\n" for name, ip in records))
-        (directory / "unbound.conf").write_text(
-            "server:\n interface: 127.0.0.1@8601\n username: ''\n chroot: ''\n pidfile: ''\n"
-            " local-zone: muster static\n" +
-            "".join(f" local-data: '{name} 1 A {ip}'\n" for name, ip in records))
-        unbound = stack.enter_context(running(*inside, "unbound", "-d", "-c", directory / "unbound.conf"))
-        dnsmasq = stack.enter_context(running(*inside, "dnsmasq", "-d", "-R", "-h", "-p", 8602, "-C", "/dev/null",
-                                              "-H", directory / "hosts"))
-        for _ in range(min(trials, 5)):
+        inside, asked = cluster.hosts["n1"].inside, cluster.directory / "asked"
+        servers = {"muster": cluster.nodes["n1"].agent, **dns_peers(cluster, stack)}
+        for kind in ("A", "SRV") * min(trials, 5):
+            asked.write_text("".join(f"s{i}.service.muster {kind}\n" for i in range(1000)))
             took = {}
-            for port, (name, server) in enumerate((("muster", cluster.nodes["n1"].agent), ("unbound", unbound),
-                                                   ("dnsmasq", dnsmasq)), 8600):
-                cluster.wait_for(lambda port=port: len(dig("127.0.0.1", "s7.service.muster", port=port,
-                                                           inside=inside).answer) == 3, name)
+            for port, (name, server) in enumerate(servers.items(), 8600):
+                cluster.wait_for(lambda port=port, kind=kind: len(dig("127.0.0.1", "s7.service.muster", kind, port=port,
+                                                                      inside=inside).answer) == 3, name)
                 before = processor_seconds(server.pid)
                 said = subprocess.check_output([*inside, "dnsperf", "-s", "127.0.0.1", "-p", str(port), "-l", "2", "-d",
-                                                directory / "asked"], text=True)
+                                                asked], text=True)
                 took[name] = (processor_seconds(server.pid) - before) * 1e6 / int(re.search(r"NOERROR (\d+)", said)[1])
-                figures.add(f"DNS answer, {name}", "us", took[name])
-            figures.add("DNS answer, against dnsmasq", "ratio", took["muster"] / took["dnsmasq"], median=0.333)
-            figures.add("DNS answer, against unbound", "ratio", took["muster"] / took["unbound"], median=2)
+                figures.add(f"DNS {kind}, {name}", "us", took[name])
+            figures.add(f"DNS {kind}, against dnsmasq", "ratio", took["muster"] / took["dnsmasq"], median=0.333)
+            figures.add(f"DNS {kind}, against unbound", "ratio", took["muster"] / took["unbound"], median=2)
 
 
 @contextlib.contextmanager
@@ -119,7 +135,8 @@ def cable(figures, trials, _):
                     clients.wait_more(200)
             for way, clients in ways.items():
                 aim = {"router": {"max": 1.3}, "virtual address": {"max": 1.1}}.get(way, {})
-                figures.add(f"cable, {way}: longest", "s", clients.longest, **aim)
+                figures.add(f"cable, {way}: longest", "s",
+                            clients.longest if clients.keep else clients.longest_connect, **aim)
                 failed = len(clients.failures) if clients.keep else clients.unconnected
                 figures.add(f"cable, {way}: failed", "requests", failed, **({"max": 0} if aim else {}))
                 if not clients.keep:
@@ -147,10 +164,16 @@ def request(figures, trials, _):
         (cluster.directory / "plain.cfg").write_text(PLAIN + f"  server one {to}\n")
         plain = stack.enter_context(running(*cluster.hosts["n3"].inside, "haproxy", "-f",
                                             cluster.directory / "plain.cfg"))
+        (cluster.directory / "map").write_text("shop.example/ web\n")
+        (cluster.directory / "routing.cfg").write_text(
+            PLAIN.split("listen")[0] + ROUTING.format(cluster.directory / "map") + f"  server one {to}\n")
+        routing = stack.enter_context(running(*cluster.hosts["n5"].inside, "haproxy", "-f",
+                                              cluster.directory / "routing.cfg"))
         for _ in range(min(trials, 7)):
             took = {}
             for name, node, port, pids in (
-                    ("muster", "n1", 80, None), ("HAProxy by hand", "n3", 81, [plain.pid]),
+                    ("muster", "n1", 80, None), ("bare HAProxy", "n3", 81, [plain.pid]),
+                    ("routing HAProxy", "n5", 81, [routing.pid]),
                     ("nginx", "n3", 80, [peer.pid]), ("muster with trusted", "n2", 80, None)):
                 address = cluster.nodes[node].address
                 cluster.wait_for(lambda address=address, port=port: harness.request(
@@ -161,8 +184,8 @@ def request(figures, trials, _):
                                                 f"http://{address}:{port}/"], text=True)
                 took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", said)[1])
                 figures.add(f"routed request, {name}", "us", took[name])
-            figures.add("routed request, against HAProxy", "ratio", took["muster"] / took["HAProxy by hand"],
-                        median=1.05)
+            for name in ("bare HAProxy", "routing HAProxy"):
+                figures.add(f"against {name}", "ratio", took["muster"] / took[name], median=1.05)
 
 
 def reloads(figures, trials, _):
@@ -240,6 +263,10 @@ def size(figures, trials, _):
             figures.add(what, "MiB", mebibytes(cluster.nodes[name].agent.pid) - before[name], max=4)
         figures.add("HAProxy's worker, 10,000 servers", "MiB", worker())
         change_address(figures, trials, cluster)
+        fill(cluster, 0, 1001, 3, routed=True)
+        cluster.wait_for(lambda: harness.request(cluster.nodes["n3"].address, "GET", "/", port=80, timeout=5,
+                                                 headers={"Host": "s1000.example"}).status == 503, "a reload", 60, 0.5)
+        figures.add("HAProxy's worker, 3,000 servers", "MiB", worker())
 
 
 def change_address(figures, trials, cluster):

@@ -23,10 +23,10 @@ class Prometheus:
     """Discovers agents at every node's /v1/sd/prometheus; scrapes twice a second by default.
 
     `configuration`: the text of a prometheus.yml to run instead; `scrape`: other entries of
-    scrape_configs instead.
+    scrape_configs instead; `inside`: words before its own.
     """
 
-    def __init__(self, cluster, interval="500ms", address=None, configuration=None, scrape=None):
+    def __init__(self, cluster, interval="500ms", address=None, configuration=None, scrape=None, inside=()):
         if not pathlib.Path(PROGRAM).exists():
             raise SystemExit(f"{PROGRAM} is not there: run ./run deps")
         self.address = address or cluster.network + "200"
@@ -43,7 +43,7 @@ class Prometheus:
             (scrape or f"  - job_name: node\n    http_sd_configs:\n{urls}"))
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(
-                [PROGRAM, f"--config.file={self.directory}/prometheus.yml",
+                [*inside, PROGRAM, f"--config.file={self.directory}/prometheus.yml",
                  f"--storage.tsdb.path={self.directory}/data",
                  f"--web.listen-address={self.address}:{self.port}", "--log.level=warn"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.directory,

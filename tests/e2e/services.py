@@ -78,8 +78,9 @@ def within(host):
 
 @contextlib.contextmanager
 def running(*command, **options):
+    """In a session of its own, as a service is: the kernel shares processors between sessions."""
     with subprocess.Popen([str(word) for word in command], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                          stderr=subprocess.DEVNULL, **options) as process:
+                          stderr=subprocess.DEVNULL, start_new_session=True, **options) as process:
         try:
             yield process
         finally:
@@ -92,7 +93,7 @@ class Clients:
     def __init__(self, host, address, port, count=4, rate=100, keep=True, headers=None):
         self.place, self.keep, self.headers, self.pause = (address, port), keep, headers or {}, count / rate
         self.failures, self.longest, self.answers = [], 0.0, []
-        self.unconnected = 0  # failures before there was a connection
+        self.unconnected, self.longest_connect = 0, 0.0  # failures and seconds before there was a connection
         self.ended = threading.Event()
         self.threads = [threading.Thread(target=self.ask, args=(host,), daemon=True) for _ in range(count)]
 
@@ -108,6 +109,7 @@ class Clients:
                 if connection.sock is None:
                     connection.connect()
                 connected = True
+                self.longest_connect = max(self.longest_connect, time.monotonic() - began)
                 connection.request("GET", "/", headers=self.headers)
                 answer = connection.getresponse()
                 body = answer.read()

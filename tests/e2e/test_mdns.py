@@ -28,7 +28,7 @@ class Announced(unittest.TestCase):
             host = self.lan.add_host(name)
             avahi = self.stack.enter_context(running(*host.inside, "unshare", "--mount", "--uts", "sh", "-ec",
                                                      DAEMONS.format(name=name)))
-            self.inside[name] = ["nsenter", "-t", avahi.pid, "-m", "-n", "--"]
+            self.inside[name] = ["nsenter", "-t", avahi.pid, "-m", "-n", "-u", "--"]
             self.wait(lambda avahi=avahi: os.path.exists(f"/proc/{avahi.pid}/root/run/avahi-daemon/socket"), "Avahi")
 
     def wait(self, condition, what):
@@ -80,7 +80,8 @@ class Announced(unittest.TestCase):
         self.wait(lambda: len(found := self.discovered()) == 3 and true in found, "three announcements")
         self.assertIn(f'"address={a}:7948"', self.on("b", "avahi-browse", "-rt", "_muster._tcp"))
         self.assertIn("b is an agent of cluster prod", self.on("b", self.lan.binary, "join", "--token", token["token"],
-                                                               *self.place("b")))
+                                                               *self.place("b")[4:]))
+        self.assertIn(self.lan.hosts["b"].address, (self.lan.directory / "b.yaml").read_text())
         for name, hosts in (("a", "DNS:a.node.muster, DNS:masters.muster"), ("b", "DNS:b.node.muster, IP")):
             self.assertIn(hosts, self.on(name, "openssl", "x509", "-noout", "-ext", "subjectAltName", "-in",
                                          self.lan.directory / name / "identity/node.pem"))

@@ -5,14 +5,17 @@ import http.client
 import json
 import pathlib
 import shutil
+import re
 import signal
 import socket
 import ssl
 import subprocess
+import time
 import unittest
 
 import cluster as harness
 import lan
+from prometheus import Prometheus
 from real_podman import IMAGE, RealPodman
 from services import Clients, backend, dig, external, metric, parts, ready_nodes, wait_listed, within
 
@@ -115,6 +118,7 @@ class Routes(Case):
             self.assertEqual(self.said(path, host)["workload"], name, (host, path))
         for host, path, status in (
                 ("example", "/", 404), ("a.b.example", "/", 404), ("shop.example/api", "/", 400),
+                ("shop.example,x", "/", 400),
                 *(("shop.example", path, 400)
                   for path in ("/api/../x", "/api/..", "//api", "/api/%2E%2e/x", "/./api"))):
             self.assertEqual(self.get(path, host).status, status, (host, path))
@@ -138,9 +142,8 @@ class Routes(Case):
 
     def test_a_new_copy_starts_slowly(self):
         self.place(service={**SHOP, "slowStart": "10m"})
-        before = self.reloads()
         self.lan.apply(external("other", ["10.80.0.77:80"], routes=[{"host": "other.example"}]))
-        self.wait(lambda: self.reloads() > before, "a reload, after which all have their whole weight")
+        self.wait(lambda: self.get("/", "other.example").status == 503, "a reload, which gives all their whole weight")
         self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])
         self.wait(lambda: "n3" in {self.said("/")["node"] for _ in range(100)}, "the new one")
         self.assertLess([self.said("/")["node"] for _ in range(90)].count("n3"), 10)
@@ -424,6 +427,22 @@ class Failures(Case):
             self.assertEqual(quiet.getresponse().status, 200)
         self.assertEqual(clients.failures, [])
 
+    def test_a_router_that_is_killed_under_load_is_back_at_once(self):
+        self.shop()
+        before = self.lan.haproxies("n1")
+        with self.clients() as clients:
+            clients.wait_more()
+            for pid in before:
+                harness.send(pid, signal.SIGKILL)
+            began = time.monotonic()
+            self.wait(lambda: not set(before) & set(self.lan.haproxies("n1")) and self.get("/").status == 200,
+                      "another")
+            self.assertLess(time.monotonic() - began, 2 * harness.SCALE)
+            clients.wait_more()
+            clients.failures.clear()
+            clients.wait_more()
+        self.assertEqual((clients.failures, metric(self.lan, "n1", "muster_router_up")), ([], 1))
+
     def test_traffic_flows_on_without_a_copy_an_agent_the_coordinator_and_all_masters(self):
         self.shop()
         address, master = self.virtual(), self.lan.haproxies("n1")[0]
@@ -447,6 +466,46 @@ class Failures(Case):
         self.assertEqual(ready_nodes(self.lan, "web", "n4"), ["n4", "n5"])
         for at in ("n3", "n4"):
             self.assertEqual({one["node"] for one in self.by_address(address, count=2, at=at)}, {"n4", "n5"})
+
+
+@unittest.skipUnless(lan.possible(), "network namespaces take root")
+class Alone(unittest.TestCase):
+    def test_prometheus_finds_copies_by_dns_sd(self):
+        cluster = self.enterContext(lan.Lan(1, 1, "dns: {listen: '127.0.0.1:53'}\n"))
+        cluster.start().wait_whole().apply(backend(cluster, port="auto"))
+        wait_listed(cluster, "web", 2)
+        wanted = {f"{one['node']}.node.muster:{one['port']}" for one in cluster.get("/v1/services/web")["endpoints"]}
+        resolver = cluster.directory / "resolv.conf"
+        resolver.write_text("nameserver 127.0.0.1\n")
+        job = {"job_name": "web", "dns_sd_configs": [{"names": ["_web._tcp.service.muster"], "refresh_interval": "1s"}]}
+        inside = ["unshare", "--mount", "sh", "-ec", f'mount --bind {resolver} /etc/resolv.conf; exec "$@"', "sh"]
+        with within(cluster.hosts["n2"]), Prometheus(cluster, address="127.0.0.1", scrape=f"  - {json.dumps(job)}\n",
+                                                     inside=inside) as prometheus:
+            cluster.wait_for(lambda: {one["instance"] for one, _ in prometheus.query("up")} == wanted,
+                             "all targets", 40, 0.1)
+
+    def test_addresses_and_routes_over_ipv6(self):
+        cluster = self.enterContext(lan.Lan(1, 2, "services: {range: 'fd96::/112'}\nrouter: {http: '[::]:80'}\n"
+                                                  "membership: {suspicion_mult: 20, probe_interval: 400ms}\n"))
+        for node in cluster.nodes.values():
+            text = re.sub(rf'"?{lan.NETWORK}(\d+):(\d+)"?', rf'"[{lan.NETWORK6}\1]:\2"', node.config.read_text())
+            node.config.write_text(text.replace(lan.NETWORK, lan.NETWORK6))
+            node.address = cluster.hosts[node.name].address6
+        cluster.start().wait_whole().apply(backend(cluster, service=SHOP, constraints=["role == worker"]))
+        router = cluster.nodes["n1"].address
+
+        def nodes(address, port):
+            return {json.loads(harness.request(address, "GET", "/", None, port, 4, HOST).body)["node"]
+                    for _ in range(4)}
+        cluster.wait_for(lambda: nodes(router, 80) == {"n2", "n3"}, "both behind the router")
+        with within(cluster.hosts["n1"]):
+            cluster.wait_for(lambda: nodes("fd96::1", 8080) == {"n2", "n3"}, "both behind the address")
+            idle = self.enterContext(socket.create_connection((cluster.nodes["n3"].address, 8080), 20))
+        cluster.cut("n3")
+        with within(cluster.hosts["n1"]):
+            self.assertEqual(nodes("fd96::1", 8080), {"n2"})
+        self.assertEqual(cluster.get("/v1/services/web", "n1")["ready"], 2, "n3 is no more than suspect")
+        self.assertRaises(ConnectionAbortedError, idle.recv, 1)
 
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")

@@ -32,6 +32,7 @@ void ServiceChecker::add(HostId id, const char* rule, const std::string& text, I
 void ServiceChecker::arrived(HostId id, const agent::Event& event, Instant now) {
   const auto* sync = std::get_if<agent::SyncEnded>(&event);
   const auto* ping = std::get_if<agent::StreamPingEnded>(&event);
+  if (std::holds_alternative<agent::ProcessStarted>(event)) agents_[id].launched = now;
   if (std::holds_alternative<agent::PacketArrived>(event)) agents_[id].pinged = now;
   if (agents_[id].pinged == now || (sync != nullptr && sync->sync) ||
       (ping != nullptr && ping->answer) || std::holds_alternative<agent::SyncArrived>(event) ||
@@ -75,9 +76,13 @@ void ServiceChecker::believes(HostId id, const agent::Node& node, HostId member,
   if (belief.state != gossip::MemberState::Failed) return;
   const health::MemberTable& table = node.swim().members();
   std::size_t live = 0;
-  for (const health::Member& one : table) live += is_live(one) ? 1U : 0U;
+  std::size_t before = 0;  // the same datagram may have brought some back, behind the failure
+  for (const health::Member& one : table) {
+    live += is_live(one) ? 1U : 0U;
+    before += is_live(one) && one.since < now ? 1U : 0U;
+  }
   const std::size_t listed = ready_on(node.services(), names_[member], false);
-  if (listed != 0 && 2 * live >= table.size() && agent.pinged >= now - kJustHeard &&
+  if (listed != 0 && 2 * before >= table.size() && agent.pinged >= now - kJustHeard &&
       agent.pinged != Instant::min()) {
     add(id, "no failed node is listed once gossip knows", "lists " + names_[member], now);
   }
@@ -93,6 +98,7 @@ void ServiceChecker::terminated(HostId id, const agent::SignalProcess& order, Ho
   const Agent& teller = agents_[coordinator];
   const auto ready = teller.listed.find(order.instance);
   if (!order.spec.service || ready == teller.listed.end()) return;
+  if (agents_[id].launched == now) return;  // it was never ready: what is listed is the one before
   if (std::max(steady, teller.leads_since) > now - kSteadyFor) return;
   if (ready->second.until <= now - order.spec.service->drain + kClocksDiffer) return;
   add(id, "no SIGTERM before the drain is over",

@@ -39,6 +39,7 @@ class ServiceChecker {
   struct Agent {
     Instant heard = Instant::min();   // any gossip
     Instant pinged = Instant::min();  // a datagram
+    Instant launched = kNever;        // a process has started
     std::map<HostId, Instant> suspected;
     std::map<InstanceId, Listed> listed;  // by what it has told as the coordinator
     Instant leads_since = kNever;

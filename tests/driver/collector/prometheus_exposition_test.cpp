@@ -69,6 +69,12 @@ void fill(Instruments& instruments) {
   instruments.count("muster_collector_timeouts_total", {{"collector", "filesystem"}});
   instruments.count("muster_alerts_notifications_total",
                     {{"receiver", "ops"}, {"outcome", "delivered"}});
+  instruments.replace("muster_service_endpoints", {{{{"service", "web"}, {"state", "ready"}}, 2}});
+  instruments.set("muster_service_list_age_seconds", {}, 0);
+  instruments.count("muster_dns_queries_total", {{"type", "A"}, {"rcode", "NOERROR"}});
+  instruments.set("muster_router_up", {}, 1);
+  instruments.count("muster_router_reloads_total", {});
+  instruments.count("muster_connections_ended_total", {});
   instruments.count("muster_commands_total", {{"kind", "node-failed"}});
   for (const char* name : {"muster_detection_seconds", "muster_election_seconds",
                            "muster_replacement_seconds", "muster_loop_lag_seconds"}) {
@@ -93,7 +99,7 @@ TEST(Instruments, AreCleanForPromtoolWhenNewAndWhenFull) {
   const std::string text = instruments.text();
   const Verdict full = promtool(text);
   EXPECT_EQ(full.exit_code, 0) << full.complaints << text;
-  EXPECT_EQ(lines_with(text, "# TYPE ").size(), 50U) << text;
+  EXPECT_EQ(lines_with(text, "# TYPE ").size(), 56U) << text;
 }
 
 TEST(Instruments, TogetherWithTheHostsMetricsOnlyNodeExportersNamesAreComplainedOf) {

@@ -138,10 +138,11 @@ TEST(Joining, ATokenThatOnlyAWrongClockCallsExpiredIsRefusedNamingBothClocks) {
 }
 
 TEST(Joining, ACertificateIsForTheAddressThatTheRequestCameFromUnlessAnotherNodeHasIt) {
-  EXPECT_EQ(admit(state(), request(), "10.0.0.9", issuer(), kNow)->order.hosts,
-            (std::vector<std::string>{"localhost", "127.0.0.1", "n1", "10.0.0.9"}));
+  EXPECT_EQ(
+      admit(state(), request(), "10.0.0.9", issuer(), kNow)->order.hosts,
+      (std::vector<std::string>{"localhost", "127.0.0.1", "n1", "n1.node.muster", "10.0.0.9"}));
   EXPECT_EQ(admit(state(), request(), "10.0.0.1", issuer(), kNow)->order.hosts,
-            (std::vector<std::string>{"localhost", "127.0.0.1", "n1"}));
+            (std::vector<std::string>{"localhost", "127.0.0.1", "n1", "n1.node.muster"}));
   ClusterState near = state();  // everybody is on one machine
   near.nodes.edit("m1")->info.http.host = "127.0.0.1";
   EXPECT_TRUE(has(admit(near, request(), "127.0.0.1", issuer(), kNow)->order.hosts, "127.0.0.1"));
@@ -154,7 +155,8 @@ TEST(Joining, AHostNameThatTheNodeIsCalledByIsNoHostOfItsCertificate) {
   JoinRequest wide = request();
   wide.name = "muster.example.com";
   EXPECT_EQ(admit(state(), wide, "10.0.0.9", issuer(), kNow)->order.hosts,
-            (std::vector<std::string>{"localhost", "127.0.0.1", "10.0.0.9"}));
+            (std::vector<std::string>{"localhost", "127.0.0.1", "muster.example.com.node.muster",
+                                      "10.0.0.9"}));
 }
 
 TEST(Joining, ANameThatReadsAsAnAddressIsRefused) {

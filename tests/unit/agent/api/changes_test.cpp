@@ -85,7 +85,8 @@ TEST(Changes, WhateverWaitsForTheMastersWaitsForAPartOfTheirState) {
     if (!blocks(route) && route.source != Source::Stream) continue;
     const auto read = blocking(topic_of(route), "", *query);
     ASSERT_TRUE(read && *read) << route.path;
-    EXPECT_EQ((*read)->topic == Topic::Members, route.source == Source::Agent) << route.path;
+    const bool own = (*read)->topic == Topic::Members || (*read)->topic == Topic::Services;
+    EXPECT_EQ(own, route.source == Source::Agent) << route.path;
   }
 }
 

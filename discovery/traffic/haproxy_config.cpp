@@ -51,30 +51,28 @@ std::string trust_text(const RouterOptions& options) {
 
 // Only a trusted proxy says who the client is; ip-hash goes by req.named. Backends add
 // X-Forwarded-For.
-std::string forwarding_text(const RouterOptions& options) {
+std::string forwarding_text(const RouterOptions& options, const std::string& scheme) {
   const bool trusts = !options.trusted.empty();
   const std::string unless = trusts ? " unless trusted\n" : "\n";
   std::string text = trust_text(options) + "  http-request del-header X-Forwarded- -m beg" +
                      unless + "  http-request del-header Forwarded" + unless +
                      "  http-request del-header X-Real-IP" + unless;
   if (trusts) text += "  http-request set-var(req.named) req.hdr_ip(X-Forwarded-For,-1)\n";
-  const std::string unsaid = trusts ? " !{ req.hdr(X-Forwarded-Proto) -m found }\n" : "\n";
-  return text + "  http-request add-header X-Forwarded-Proto https if secure" + unsaid +
-         "  http-request add-header X-Forwarded-Proto http if !secure" + unsaid;
+  const std::string unsaid = trusts ? " if !{ req.hdr(X-Forwarded-Proto) -m found }\n" : "\n";
+  return text + "  http-request add-header X-Forwarded-Proto " + scheme + unsaid;
 }
 
 // A key is the host and the path with a slash behind it, and the longest beginning wins: so /api/
 // takes /api and /api/x, and not /apix. Most hosts come as their route has them: `allow` spares
 // those the rest.
-std::string rules_text(const RouterOptions& options) {
+std::string rules_text(const RouterOptions& options, const std::string& scheme) {
   const std::string map = std::string(",map_beg(") + kRoutesFile + ")";
   const std::string find = ",concat(,req.path,/)" + map;
   const std::string otherwise = " unless { var(req.to) -m found }\n";
-  return R"(  acl secure so_name https handed_https
-  http-request allow if { stopping } { fc_http_major 1 }
+  return R"(  http-request allow if { stopping } { fc_http_major 1 }
   http-request deny deny_status 400 if { path -i -m sub // /./ /.. %2e } || { req.fhdr(host) -m sub / * , }
   http-request disable-l7-retry unless METH_GET
-)" + forwarding_text(options) +
+)" + forwarding_text(options, scheme) +
          "  http-request allow if { base,concat(/)" + map + R"(,set-var(req.to) -m found }
   http-request set-var(req.path) path
   http-request set-var(req.host) req.fhdr(host),field(1,:),rtrim(.),lower
@@ -83,10 +81,7 @@ std::string rules_text(const RouterOptions& options) {
          "  http-request set-var(req.to) str(*.),concat(,req.domain)" + find + otherwise +
          "  http-request set-var(req.to) str(*)" + find + otherwise +
          "  http-request return status 404" + otherwise +
-         R"(  use_backend %[var(req.to)] if { var(req.to) -m found }
-  use_backend handed_https if secure
-  default_backend handed_http
-)";
+         "  use_backend %[var(req.to)]\n  default_backend handed_" + scheme + "\n";
 }
 
 // A worker from before a reload cannot be told of servers any more. So it hands the last request of
@@ -113,6 +108,18 @@ std::string door_text(const RouterOptions& options, const std::string& name, con
          "\n  mode tcp\n  server inner " + inner + " send-proxy-v2\n";
 }
 
+std::string front_text(const RouterOptions& options, const RouterHost& host,
+                       const std::string& scheme, const Address& at, const std::string& words) {
+  const std::string inner = "abns@muster-" + host.id + "-" + scheme;
+  const std::string handed = inner + "-handed";
+  const bool door = !options.trusted.empty();
+  return handing_text(scheme, handed) + (door ? door_text(options, scheme, at, inner) : "") +
+         "frontend routes_" + scheme + "\n  bind " + handed + " accept-proxy\n" +
+         (door ? "  bind " + inner + " accept-proxy" + words + "\n"
+               : bind_lines(at, scheme, words)) +
+         rules_text(options, scheme);
+}
+
 }  // namespace
 
 bool binds_port(std::string_view configuration, std::uint16_t port) {
@@ -121,32 +128,13 @@ bool binds_port(std::string_view configuration, std::uint16_t port) {
 
 std::string fronts_text(const RouterOptions& options, const RouterHost& host) {
   std::string text = common_text(options, host);
-  std::string binds;
-  for (const bool tls : {false, true}) {
-    const Address& at = tls ? options.https : options.http;
-    const std::string name = tls ? "https" : "http";
-    const std::string inner = "abns@muster-" + host.id + "-" + name;
-    const std::string handed = inner + "-handed";
-    text += handing_text(name, handed);
-    if (at.port == 0) continue;
-    if (!options.trusted.empty()) text += door_text(options, name, at, inner);
-    binds.append("  bind ")
-        .append(handed)
-        .append(" accept-proxy name handed_")
-        .append(name)
-        .append("\n");
-    // Without strict-sni one certificate is the default, and cannot come or go without a reload.
-    const std::string words =
-        tls ? std::string(" ssl strict-sni alpn h2,http/1.1 crt-list ") + kCertificateList : "";
-    if (options.trusted.empty()) binds += bind_lines(at, name, words);
-    if (options.trusted.empty()) continue;
-    binds.append("  bind ")
-        .append(inner)
-        .append(" accept-proxy name ")
-        .append(name)
-        .append(words) += "\n";
+  if (options.http.port != 0) text += front_text(options, host, "http", options.http, "");
+  // Without strict-sni one certificate is the default, and cannot come or go without a reload.
+  if (options.https.port != 0) {
+    text +=
+        front_text(options, host, "https", options.https,
+                   std::string(" ssl strict-sni alpn h2,http/1.1 crt-list ") + kCertificateList);
   }
-  text += "frontend routes\n" + binds + rules_text(options);
   if (options.metrics.port == 0) return text;
   return text + "frontend exporter\n" + bind_lines(options.metrics, "exporter") +
          "  http-request use-service prometheus-exporter if { path /metrics }\n"

@@ -169,7 +169,7 @@ def request(figures, trials, _):
             PLAIN.split("listen")[0] + ROUTING.format(cluster.directory / "map") + f"  server one {to}\n")
         routing = stack.enter_context(running(*cluster.hosts["n5"].inside, "haproxy", "-f",
                                               cluster.directory / "routing.cfg"))
-        for _ in range(min(trials, 7)):
+        for _ in range(2 * trials):  # many short turns: the speed of the machine drifts
             took = {}
             for name, node, port, pids in (
                     ("muster", "n1", 80, None), ("bare HAProxy", "n3", 81, [plain.pid]),
@@ -180,7 +180,7 @@ def request(figures, trials, _):
                     address, "GET", "/", port=port, headers=HOST).status == 200, name)
                 pids = pids or cluster.haproxies(node)
                 before = processor_seconds(*pids)
-                said = subprocess.check_output(["wrk", "-t1", "-c12", "-d2s", "-H", "Host: shop.example",
+                said = subprocess.check_output(["wrk", "-t1", "-c12", "-d1s", "-H", "Host: shop.example",
                                                 f"http://{address}:{port}/"], text=True)
                 took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", said)[1])
                 figures.add(f"routed request, {name}", "us", took[name])

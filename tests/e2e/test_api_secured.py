@@ -187,7 +187,11 @@ class SecuredApi(Described, SecuredCase):
         self.check("GET", "/v1/why/instance/{instance}", instance=str(copy["instance"]))
         self.check("POST", "/v1/workloads/{name}/restart", name="web")
         self.check("DELETE", "/v1/workloads/{name}", name="web")
-        self.wait(lambda: self.body("GET", "/v1/workloads")["workloads"] == [], "web to be gone")
+        self.check("POST", "/v1/workloads", "name: far\nexternal: ['10.0.0.50:5432']\n")
+        self.wait(lambda: self.body("GET", "/v1/services")["services"], "a service")
+        self.check("GET", "/v1/services/{name}", name="far")
+        self.check("DELETE", "/v1/workloads/{name}", name="far")
+        self.wait(lambda: self.body("GET", "/v1/workloads")["workloads"] == [], "both to be gone")
 
     def maintenance(self):
         group = "name: db\ncommand: [/bin/sleep, '60']\nlease: 8s\ngroup: {standbys: 1}\n"

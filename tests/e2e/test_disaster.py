@@ -404,7 +404,8 @@ class SecuredDisaster(OnThePage, test_secured.SecuredCase):
             self.assertEqual(path.stat().st_mode & 0o077, 0, path)
         hosts = ssl._ssl._test_decode_cert(str(identity / "node.pem"))["subjectAltName"]
         self.assertEqual([value for kind, value in hosts if kind in ("DNS", "IP Address")],
-                         ["localhost", "127.0.0.1", "n1", self.address("n1")])
+                         ["localhost", "127.0.0.1", "n1", "n1.node.muster", "masters.muster",
+                          self.address("n1")])
         self.assertNotEqual((identity / "admin.token").read_text(),
                             (self.root / "admin.token").read_text())
         self.assertEqual(self.key("n1"), "green")

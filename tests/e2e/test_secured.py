@@ -360,7 +360,7 @@ class Secured(SecuredCase):
         pem = self.directory / "n4" / "identity" / "node.pem"
         hosts = ssl._ssl._test_decode_cert(str(pem))["subjectAltName"]
         self.assertEqual([value for kind, value in hosts if kind in ("DNS", "IP Address")],
-                         ["localhost", "127.0.0.1", "n4", self.address("n4")])
+                         ["localhost", "127.0.0.1", "n4", "n4.node.muster", self.address("n4")])
 
     def test_secrets_are_for_their_owner_only(self):
         for node in ("n1", "n2", "n4"):

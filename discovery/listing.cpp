@@ -90,7 +90,7 @@ void Listing::follow(const ClusterState& state) {
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
     if (was != nullptr && is != nullptr && shown(was->second) == shown(is->second)) return;
-    concern(by_node_.of((is != nullptr ? is : was)->first));
+    if (const auto* either = is != nullptr ? is : was) concern(by_node_.of(either->first));
     follow_node(value_of(was), value_of(is));
   });
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {

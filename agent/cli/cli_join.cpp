@@ -72,7 +72,7 @@ Result<identity::KeyAndRequest> request_of(const std::string& directory, const N
 Status write(const std::string& directory, const std::map<std::string, std::string>& identity,
              const std::string& config, const std::string& text) {
   if (Status done = identity::create_identity(directory, identity); !done) return done;
-  const Status done = identity::create_file(config, text);
+  Status done = identity::create_file(config, text);
   if (done) {
     const Status gone = identity::remove_draft(directory);
     if (gone) return {};
@@ -166,12 +166,12 @@ Status join(JoinArguments from) {
   if (const auto good = parse_config(config_text(node), "muster join"); !good) {
     return tl::unexpected<Error>(good.error());
   }
-  const Status done = write(directory,
-                            {{"ca.pem", answer->bundle},
-                             {"node.pem", answer->certificate},
-                             {"node.key", made->key},
-                             {"keyring", keyring_text(answer->gossip_keys)}},
-                            from.config, config_text(node));
+  Status done = write(directory,
+                      {{"ca.pem", answer->bundle},
+                       {"node.pem", answer->certificate},
+                       {"node.key", made->key},
+                       {"keyring", keyring_text(answer->gossip_keys)}},
+                      from.config, config_text(node));
   if (!done) return done;
   std::printf(
       "%s is %s of cluster %s\n"

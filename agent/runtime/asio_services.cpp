@@ -110,7 +110,7 @@ void AsioServices::follow_resolved() {
     return PosixFollower::Next{kDaemonLookEvery, kDaemonLookEvery};
   };
   followers_.push_back(std::make_unique<PosixFollower>("muster-resolved", views_, work));
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the follower's thread owns its copy
 
 void AsioServices::follow_avahi() {
   const auto work = [this, avahi = std::make_shared<discovery::SdbusAvahi>(), report = reporter(),
@@ -130,7 +130,7 @@ void AsioServices::follow_avahi() {
     return PosixFollower::Next{kDaemonLookEvery, kDaemonLookEvery};
   };
   followers_.push_back(std::make_unique<PosixFollower>("muster-mdns", views_, work));
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the follower's thread owns its copy
 
 PosixFollower::Next AsioServices::store(const View& view) {
   const Services& services = view.services.services;

@@ -35,8 +35,8 @@ void PosixDnsAnswers::refresh() {
 }
 
 bool PosixDnsAnswers::admits(const IpAddress& from) {
-  static const IpAddress kLoopbackSix = parse_ip("::1").value();
-  if (from.six ? from == kLoopbackSix : from.bytes[0] == 127) return true;
+  static const IpAddress loopback_six = parse_ip("::1").value();
+  if (from.six ? from == loopback_six : from.bytes[0] == 127) return true;
   refresh();
   // A program of this machine may have bound another of its addresses.
   if (is_loopback(options_.naming.dns.host) || hosts_->addresses.contains(from) ||

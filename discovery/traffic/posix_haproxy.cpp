@@ -176,7 +176,7 @@ Result<PosixHaproxy::Workers> PosixHaproxy::workers() const {
 Result<std::string> PosixHaproxy::tell(const std::vector<std::string>& commands) {
   std::string answers;
   for (const std::string& line : lines_of(commands, worker_)) {
-    const auto answer = ask(line);
+    auto answer = ask(line);
     if (!answer) return answer;
     answers += *answer;
   }

@@ -1,6 +1,7 @@
 """A real podman for tests: its service, with a directory of its own and one small image.
 
-Its containers have no network, unless it runs in a namespace of its own: so nothing of this machine's is changed, and no registry is asked.
+Its containers have no network, unless it runs in a namespace of its own: so nothing of this machine's is changed, and
+no registry is asked.
 """
 import io
 import os

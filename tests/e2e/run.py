@@ -30,7 +30,7 @@ FILES = ("run_script_test", "test_bad_input", "test_web_config", "test_workloads
          "test_parting", "test_clocks", "test_snapshots", "test_disaster", "test_readme", "linearizable_test",
          "test_torture", "test_ipv6", "test_settings", "test_options", "test_reload", "test_addresses",
          "test_alert_document", "test_alert_rules", "test_alert_receivers", "test_alert_mail", "test_alertmanager",
-         "test_alert_reports", "test_services", "test_traffic", "test_mdns",
+         "test_alert_reports", "test_services", "test_traffic", "test_networks", "test_mdns",
          "test_browser", "test_used")  # last: it looks back on all others
 
 

@@ -1,46 +1,14 @@
 #include "discovery/posix_bound.h"
 
 #include <cerrno>
-#include <cstring>
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include "base/posix_route.h"
+
 namespace muster::discovery {
-namespace {
-
-struct SocketAddress {
-  SocketAddress(const IpAddress& ip, std::uint16_t port)
-      : four{AF_INET, htons(port), {}, {}},
-        six{AF_INET6, htons(port), 0, {}, 0},
-        size(ip.six ? sizeof six : sizeof four) {
-    std::memcpy(bytes(), ip.bytes.data(), ip.size());
-  }
-  sockaddr* any() {
-    return size == sizeof six ? reinterpret_cast<sockaddr*>(&six)
-                              : reinterpret_cast<sockaddr*>(&four);
-  }
-  void* bytes() { return size == sizeof six ? static_cast<void*>(&six.sin6_addr) : &four.sin_addr; }
-
-  sockaddr_in four;
-  sockaddr_in6 six;
-  socklen_t size;  // of the one that counts
-};
-
-}  // namespace
-
-std::optional<IpAddress> source_towards(const IpAddress& ip) {
-  const Descriptor made(::socket(ip.six ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  SocketAddress at(ip, 1);
-  if (!made.good() || ::connect(made.get(), at.any(), at.size) != 0 ||
-      ::getsockname(made.get(), at.any(), &at.size) != 0) {
-    return std::nullopt;
-  }
-  IpAddress source{ip.six, {}};
-  std::memcpy(source.bytes.data(), at.bytes(), source.size());
-  return source;
-}
 
 Descriptor bound_socket(const IpAddress& ip, std::uint16_t port, int type) {
   Descriptor made(::socket(ip.six ? AF_INET6 : AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));

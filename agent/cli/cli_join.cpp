@@ -9,8 +9,8 @@
 #include "agent/config/identity_config.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
+#include "base/posix_route.h"
 #include "discovery/names/sdbus_avahi.h"
-#include "discovery/posix_bound.h"
 #include "health/membership/keyring_file.h"
 #include "identity/join_json.h"
 #include "identity/openssl_authority.h"
@@ -110,7 +110,7 @@ Result<std::vector<Address>> masters_to_try(const JoinArguments& from) {
 
 Result<std::string> address_towards(const Address& master) {
   const auto ip = parse_ip(master.host);
-  const auto source = ip ? discovery::source_towards(*ip) : std::nullopt;
+  const auto source = ip ? source_towards(*ip) : std::nullopt;
   if (source && !is_loopback(source->text())) return source->text();
   return fail(Code::InvalidArgument, "which address of this machine leads to " + master.host +
                                          " is not clear: give --advertise");

@@ -17,6 +17,7 @@
 #include "agent/runtime/posix_held_signals.h"
 #include "base/ip_address.h"
 #include "base/posix_file.h"
+#include "base/posix_route.h"
 
 namespace muster::agent {
 namespace {
@@ -33,13 +34,6 @@ Descriptor address_changes() {
   const auto* const at = reinterpret_cast<const sockaddr*>(&whose);
   if (!changes.good() || ::bind(changes.get(), at, sizeof whose) != 0) return Descriptor();
   return changes;
-}
-
-template <class At>
-bool can_bind(int family, const At& at) {
-  const Descriptor socket(::socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  const auto* const address = reinterpret_cast<const sockaddr*>(&at);
-  return ::bind(socket.get(), address, sizeof at) == 0 || errno != EADDRNOTAVAIL;
 }
 
 std::optional<IpAddress> ip_of(const sockaddr& at) {
@@ -61,16 +55,10 @@ std::optional<IpAddress> ip_of(const sockaddr& at) {
 bool has_address(const std::string& ip) {
   const auto numeric = parse_ip(ip);
   if (!numeric) return true;
-  if (numeric->six) {
-    sockaddr_in6 at{};
-    at.sin6_family = AF_INET6;
-    std::memcpy(&at.sin6_addr, numeric->bytes.data(), sizeof at.sin6_addr);
-    return can_bind(AF_INET6, at);
-  }
-  sockaddr_in at{};
-  at.sin_family = AF_INET;
-  std::memcpy(&at.sin_addr, numeric->bytes.data(), sizeof at.sin_addr);
-  return can_bind(AF_INET, at);
+  const Descriptor socket(
+      ::socket(numeric->six ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  SocketAddress at(*numeric, 0);
+  return ::bind(socket.get(), at.any(), at.size) == 0 || errno != EADDRNOTAVAIL;
 }
 
 std::vector<std::string> own_addresses() {

@@ -33,6 +33,7 @@ pkg_check_modules(LDNS REQUIRED IMPORTED_TARGET ldns)
 pkg_check_modules(CONNTRACK REQUIRED IMPORTED_TARGET libnetfilter_conntrack)
 find_library(CIVETWEB_LIBRARY civetweb REQUIRED)
 find_path(MUSTACHE_HEADER kainjow/mustache.hpp REQUIRED)
+find_path(DTL_HEADER dtl/dtl.hpp REQUIRED)
 # Archives: for one function, every agent would else map a dozen shared libraries.
 foreach(part time time_zone civil_time strings strings_internal int128 raw_logging_internal base throw_delegate)
   find_library(ABSL_${part} libabsl_${part}.a REQUIRED)
@@ -165,7 +166,7 @@ function(muster_folder folder)
 endfunction()
 
 muster_folder(base DRIVER_LINK protobuf::libprotobuf-lite yaml-cpp PkgConfig::CURL PkgConfig::SQLITE
-              PkgConfig::SYSTEMD)
+              PkgConfig::SYSTEMD OpenSSL::Crypto)
 muster_folder(collector PURE_LINK base_core DRIVER_LINK base prometheus-cpp::core PkgConfig::ISAL
               Threads::Threads)
 muster_folder(health PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto)
@@ -174,9 +175,11 @@ muster_folder(workloads PURE_LINK base_core DRIVER_LINK base)
 muster_folder(failover PURE_LINK workloads_core ${MUSTER_RAFT} DRIVER_LINK base OpenSSL::Crypto)
 muster_folder(discovery PURE_LINK failover_core DRIVER_LINK base workloads PkgConfig::LDNS PkgConfig::CONNTRACK
               OpenSSL::SSL Threads::Threads)
+muster_folder(configuration PURE_LINK discovery_core DRIVER_LINK base workloads)
 muster_folder(alerting PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto ${ABSL_ARCHIVES})
-muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core alerting_core
-              DRIVER_LINK collector health identity workloads failover discovery alerting ${CIVETWEB_LIBRARY}
+muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core
+              configuration_core alerting_core
+              DRIVER_LINK collector health identity workloads failover discovery configuration alerting ${CIVETWEB_LIBRARY}
               PkgConfig::SPDLOG PkgConfig::RE2 PkgConfig::CRYPT Threads::Threads)
 
 # docs/openapi.yaml, which every agent serves.

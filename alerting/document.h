@@ -18,6 +18,7 @@
 #include "alerting/node_rule.h"
 #include "alerting/time_intervals.h"
 #include "base/error.h"
+#include "base/key_value.h"
 #include "base/time.h"
 
 namespace muster::alerting {
@@ -25,7 +26,9 @@ namespace muster::alerting {
 struct Secret {
   std::string text{};
   std::string file{};  // on the master, read for each notification; empty: it is `text`
-  [[nodiscard]] bool given() const { return !text.empty() || !file.empty(); }
+  std::string name{};  // of one that the masters keep: with_secrets() puts it into `text`
+
+  [[nodiscard]] bool given() const { return !text.empty() || !file.empty() || !name.empty(); }
 };
 
 enum class Channel {
@@ -49,6 +52,7 @@ struct Integration {
   bool send_resolved = true;
   Secret key{};  // Webhook: for signatures; PagerDuty: the routing key; Telegram: the bot's token
   std::vector<std::pair<std::string, std::string>> headers{};  // secrets, too
+  std::map<std::string, std::string> secret_headers{};  // Secret::name of those that have one
   std::string username{};  // with `password`: HTTP's Basic, or SMTP's AUTH
   Secret password{};
   std::string scheme = "Bearer";  // with `credentials`: the header Authorization
@@ -113,7 +117,14 @@ struct Document {
   std::string for_nodes = "{}";       // `nodes` as a document of its own, without a secret
   std::string shown = "{}";           // all as it was written, as JSON, without a secret
   std::vector<std::string> warnings;  // what this machine lacks for it
+  std::vector<std::string> secrets;   // every Secret::name, sorted
 };
+
+// The names that Document::secrets is to have.
+[[nodiscard]] std::vector<std::string> secrets_in(Document& document);
+// With their values, less the line end behind each. One that is none, or no line, is a warning.
+[[nodiscard]] Document with_secrets(Document document,
+                                    const std::function<Result<Blob>(const std::string&)>& open);
 
 struct Reading {                // of a document
   std::string file = "alerts";  // what problems begin with

@@ -48,6 +48,7 @@ class Evaluation {
       : state_(state), now_(now), options_(options) {}
 
   void brake_engaged();
+  void configuration_reverted();
   void coordinator_changed();
   void group_failed_over();
   void no_active_copy();
@@ -105,6 +106,14 @@ void Evaluation::brake_engaged() {
       "failed: " + joined(failed) +
           "; the fault may be in the network, and their copies may still run; if the nodes are "
           "dead, `muster brake release` has their work moved");
+}
+
+void Evaluation::configuration_reverted() {
+  const Rollout& rollout = state_.rollout;
+  if (rollout.stage != Stage::Reverted) return;
+  add("ConfigurationReverted", "warning", rollout.step_at,
+      "version " + std::to_string(rollout.version) + " of the agents' configuration was taken back",
+      rollout.why + "; this ends with the next `muster config put agents` or `revert agents`");
 }
 
 // The one before, from "n2 is coordinator in term 7, after n1 (why)"; empty when the event names
@@ -371,6 +380,7 @@ void Evaluation::workload_unplaceable() {
 std::vector<Alert> evaluate(const ClusterState& state, WallTime now, const RuleOptions& options) {
   Evaluation evaluation(state, now, options);
   evaluation.brake_engaged();
+  evaluation.configuration_reverted();
   evaluation.coordinator_changed();
   evaluation.group_failed_over();
   evaluation.no_active_copy();

@@ -17,10 +17,13 @@
 namespace muster::alerting {
 
 // Every alert, its severities, and every label that an alert may have.
-inline constexpr std::array<std::string_view, 11> kAlertNames{
-    "BrakeEngaged",     "CoordinatorChanged", "GroupFailedOver",    "NoActiveCopy",
-    "NodeFailed",       "NodeFlapping",       "QuorumLost",         "WorkloadFailing",
-    "WorkloadFlapping", "WorkloadGivenUp",    "WorkloadUnplaceable"};
+inline constexpr std::array<std::string_view, 12> kAlertNames{
+    "BrakeEngaged",       "ConfigurationReverted",
+    "CoordinatorChanged", "GroupFailedOver",
+    "NoActiveCopy",       "NodeFailed",
+    "NodeFlapping",       "QuorumLost",
+    "WorkloadFailing",    "WorkloadFlapping",
+    "WorkloadGivenUp",    "WorkloadUnplaceable"};
 inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warning"};
 inline constexpr std::array<std::string_view, 8> kAlertLabels{
     "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
@@ -39,6 +42,7 @@ struct RuleOptions {
 
 // Everything that fires now, ordered by alertname, then by what it is about:
 //   BrakeEngaged        so many nodes have failed that their work is not moved
+//   ConfigurationReverted  a version of the agents' was taken back, and none was put since
 //   CoordinatorChanged  for a while after an election that changed the coordinator
 //   GroupFailedOver     a failure made another copy the active one, and nobody has acknowledged it
 //   NoActiveCopy        for a while no copy is active of a workload that has_active()

@@ -55,6 +55,7 @@ struct AuthorityRecord {
   std::string key;          // PEM, secret
   WallTime created{};
   bool active = false;
+  std::string sealed_by{};  // Sealed::key of `key` (base/config_set.h)
   bool operator==(const AuthorityRecord&) const = default;
 };
 

@@ -14,6 +14,7 @@
 
 #include "base/access.h"
 #include "base/alert_record.h"
+#include "base/config_set.h"
 #include "base/cow_list.h"
 #include "base/cow_map.h"
 #include "base/ids.h"
@@ -29,8 +30,8 @@ namespace muster {
 // keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
-// kAlertingSince; 7: before kServicesSince.
-inline constexpr std::uint32_t kStateVersion = 8;
+// kAlertingSince; 7: before kServicesSince; 8: before kConfigSince.
+inline constexpr std::uint32_t kStateVersion = 9;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.
@@ -69,7 +70,8 @@ struct NodeInfo {  // what an agent says of itself when it registers
   std::vector<std::string> fencers{};
   std::map<std::string, std::string> volumes{};  // data that lies there: directories, by name
   Duration history_keep{0};                      // 0: it keeps no history, and so runs no rules
-  Address router_metrics{};  // where its router's exporter listens; empty: nowhere
+  Address router_metrics{};                // where its router's exporter listens; empty: nowhere
+  std::vector<std::string> secret_keys{};  // ids of those in its secrets.keyring; the first seals
   bool operator==(const NodeInfo&) const = default;
 };
 
@@ -120,6 +122,7 @@ struct WorkloadRecord {
   bool unmanaged = false;            // its copies are neither probed, restarted nor moved
   std::vector<Setback> setbacks{};   // since they were acknowledged; oldest first
   std::uint32_t address_number = 0;  // ServiceTerms::address_number, where its spec asks for one
+  Pins pins{};                       // of this revision
   bool operator==(const WorkloadRecord&) const = default;
 };
 
@@ -160,6 +163,7 @@ struct InstanceStatus {
   std::string probe{};
   WallTime next_start{};  // with Backoff and Refused: when it is tried again; 0: unknown
   Standing standing = Standing::Standby;
+  FilesStatus files{};
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -185,6 +189,8 @@ struct Placement {
   bool exclusive = false;  // as its spec
   bool active = false;     // it shall be the active one; of a workload's copies one at most
   std::uint32_t failed_promotions = 0;  // since one succeeded here
+  Pins pins{};
+  std::uint32_t turn = 0;  // how many it was granted (GrantTurn)
   // It runs, or is active, only under a lease.
   [[nodiscard]] bool leased() const { return exclusive || active; }
   bool operator==(const Placement&) const = default;
@@ -278,6 +284,11 @@ struct ClusterState {
   WallTime brake_released{};    // by an operator: failures until then engage it no more
   CowList<Decision> decisions;  // oldest first; since version 6
   AlertDocument alerting;
+  CowMap<std::string, ConfigSet> sets;
+  CowMap<std::string, Content> contents;  // by SHA-256, in hex
+  CowMap<std::string, SecretRecord> secrets;
+  std::uint64_t config_bytes = 0;  // of contents and secrets
+  Rollout rollout;                 // of kAgentsSet
   bool operator==(const ClusterState&) const = default;
 };
 // These many are remembered however old they are, and more while they are younger than agents go on

@@ -16,6 +16,7 @@
 #include "base/cluster_state.h"
 #include "base/command_kind.h"
 #include "base/compiled_once.h"
+#include "base/config_commands.h"
 #include "base/identity.h"
 
 namespace muster {
@@ -128,8 +129,7 @@ struct PutKey {
   Blob value;  // never null
   std::optional<std::uint64_t> expected{};
   bool operator==(const PutKey& other) const {
-    return key == other.key && expected == other.expected &&
-           (value == other.value || (value && other.value && *value == *other.value));
+    return key == other.key && expected == other.expected && same_bytes(value, other.value);
   }
 };
 struct DeleteKey {
@@ -387,7 +387,8 @@ using CommandBody = CompiledOnce<std::variant<
     PutSilence, DeleteSilence, RecordUserCertificate, RevokeUserCertificates, ForgetNode,
     RestartWorkload, NodeCutOff, NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload,
     SetBrake, ReleaseBrake, Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts,
-    NoteTelling, AcknowledgeAlert>>;
+    NoteTelling, AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal,
+    GrantTurn, StepConfig, SteerConfig>>;
 extern template class CompiledOnce<CommandBody::Variant>;
 
 template <class... Bodies>

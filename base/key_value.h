@@ -15,6 +15,9 @@
 namespace muster {
 
 using Blob = std::shared_ptr<const std::string>;  // never null in a value that left its maker
+[[nodiscard]] inline bool same_bytes(const Blob& one, const Blob& other) {
+  return one == other || (one && other && *one == *other);
+}
 
 inline constexpr std::size_t kKeyBytesMax = 512;  // printable text of one line
 inline constexpr std::size_t kValueBytesMax = std::size_t{512} << 10;
@@ -49,7 +52,7 @@ struct KeyRecord {
   std::uint64_t version = 1;   // how often it was written since it was made
   bool operator==(const KeyRecord& other) const {
     return created == other.created && modified == other.modified && version == other.version &&
-           (value == other.value || (value && other.value && *value == *other.value));
+           same_bytes(value, other.value);
   }
 };
 

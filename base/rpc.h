@@ -14,6 +14,7 @@
 #include "base/compiled_once.h"
 #include "base/ids.h"
 #include "base/raft_types.h"
+#include "base/supplies.h"
 
 namespace muster::rpc {
 
@@ -68,6 +69,8 @@ struct Register {
   std::vector<InstanceStatus> instances;  // everything that runs there
   MasterId master_id = 0;                 // of one that is a master, or may become one
   std::uint64_t services = 0;  // discovery::digest_of() the list that it has; 0: it has none
+  std::vector<HeldSupply> supplies{};
+  AgentsReport config{};
   bool operator==(const Register&) const = default;
 };
 // A copy wants its workload's lease, or to keep it. One that an agent's next heartbeat does not
@@ -118,6 +121,10 @@ struct Assignment {
   bool active = false;                 // Placement::active
   bool unmanaged = false;              // WorkloadRecord::unmanaged
   std::vector<std::string> members{};  // of a group: the hosts of the other copies' nodes
+  Pins pins{};
+  std::uint32_t turn = 0;  // Placement::turn; as an agent stores it: FilesStatus::turn
+  // Only as an agent stores it: the digest of the files that its process has seen; 0: not known.
+  std::uint64_t files_seen = 0;
   bool operator==(const Assignment&) const = default;
 };
 struct Assignments {  // always the whole list of the node
@@ -249,11 +256,11 @@ struct NodeAlerts {
   bool operator==(const NodeAlerts&) const = default;
 };
 // Parting: agent to coordinator, and back when the masters know.
-using Frame =
-    CompiledOnce<std::variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport,
-                              Assignments, Write, WriteReply, Read, ReadReply, Consensus,
-                              ChangeMasters, Facts, FactsInstalled, Join, Renew, Rotate,
-                              CertifyUser, Parting, AlertRules, NodeAlerts, ServiceNews>>;
+using Frame = CompiledOnce<
+    std::variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments,
+                 Write, WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts,
+                 FactsInstalled, Join, Renew, Rotate, CertifyUser, Parting, AlertRules, NodeAlerts,
+                 ServiceNews, SupplyNews, AgentsConfig, AgentsReport>>;
 
 }  // namespace muster::rpc
 

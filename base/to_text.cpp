@@ -27,6 +27,15 @@ std::string to_text(const Constraint& constraint) {
   return constraint.label + (constraint.equal ? " == " : " != ") + constraint.value;
 }
 
+std::string_view to_text(FileSource source) {
+  switch (source) {
+    case FileSource::Config: break;
+    case FileSource::Template: return "template";
+    case FileSource::Secret: return "secret";
+  }
+  return "config";
+}
+
 std::string_view to_text(OnReturn rule) {
   switch (rule) {
     case OnReturn::KeepReplacement: return "keep-replacement";

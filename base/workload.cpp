@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/config_set.h"
 #include "base/hosts.h"
 
 namespace muster {
@@ -40,8 +41,9 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                resources, labels, constraints, restart, startup, liveness, readiness, stop_grace,
                limits, post_start, pre_stop, unit, dynamic_user, delegate, image, ports, volumes,
                prefetch, exclusive, lease, floating_address, group, on_return, priority, strategy,
-               affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses] =
-      spec;
+               affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses,
+               files, secret_env, on_file_change] = spec;
+  if (is_configured(spec) || on_file_change != OnFileChange{}) return kConfigSince;
   if (service || auto_port || !external.empty() || !uses.empty()) return kServicesSince;
   if (exclusive || lease != Duration{0} || floating_address || group ||
       on_return != OnReturn::KeepReplacement || priority != 0 || strategy != Strategy::Spread ||

@@ -104,6 +104,25 @@ enum class OnReturn { KeepReplacement, KeepOriginal, BestScore, LongestRunning }
 enum class Strategy { Spread, Binpack };
 [[nodiscard]] std::string_view to_text(Strategy strategy);  // "spread", "binpack"
 
+enum class FileSource { Config, Template, Secret };
+[[nodiscard]] std::string_view to_text(FileSource source);  // "config", "template", "secret"
+
+struct FileSpec {
+  FileSource source = FileSource::Config;
+  std::string from;          // "SET/FILE", or the name of a secret
+  std::uint32_t mode = 0;    // as chmod's; 0: 0400 where a secret is in it, else 0644
+  bool allow_empty = false;  // Template: it is rendered also with a service that has no copy
+  bool operator==(const FileSpec&) const = default;
+};
+
+enum class Reaction { Restart, None, Signal };
+
+struct OnFileChange {
+  Reaction reaction = Reaction::Restart;
+  std::string signal{};  // with Signal: "SIGHUP"
+  bool operator==(const OnFileChange&) const = default;
+};
+
 inline constexpr Duration kLeaseUsual = std::chrono::seconds(2);
 
 struct WorkloadSpec {
@@ -153,8 +172,16 @@ struct WorkloadSpec {
   bool auto_port = false;           // each copy is given a port: its assignment has that in `port`
   std::vector<Address> external{};  // endpoints of its service that muster does not run
   std::vector<std::string> uses{};  // services that its copies are told of in their environment
+  std::map<std::string, FileSpec> files{};          // by their names in a copy's directory
+  std::map<std::string, std::string> secret_env{};  // variables, and the secret that each holds
+  OnFileChange on_file_change{};
   bool operator==(const WorkloadSpec&) const = default;
 };
+
+// It takes something from the masters' sets or secrets.
+[[nodiscard]] inline bool is_configured(const WorkloadSpec& spec) {
+  return !spec.files.empty() || !spec.secret_env.empty();
+}
 
 // One of its copies is the active one: that of a group, or the one that has the address.
 [[nodiscard]] inline bool has_active(const WorkloadSpec& spec) {

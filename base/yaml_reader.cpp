@@ -109,6 +109,8 @@ YamlPosition locate(const YamlTree& tree, std::size_t index, std::string_view pa
 
 bool YamlNode::is_list() const { return present() && tree_->items[item_].kind == Kind::List; }
 
+bool YamlNode::is_mapping() const { return present() && tree_->items[item_].kind == Kind::Map; }
+
 bool YamlNode::is_text() const { return present() && tree_->items[item_].kind == Kind::Scalar; }
 
 void YamlNode::foreign(std::span<const ForeignKey> keys) const {

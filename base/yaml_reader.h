@@ -50,6 +50,7 @@ class YamlNode {
  public:
   [[nodiscard]] bool present() const { return item_ != kAbsent; }
   [[nodiscard]] bool is_list() const;
+  [[nodiscard]] bool is_mapping() const;
   [[nodiscard]] bool is_text() const;
   // It is there and says nothing: a key without a value, or an empty text.
   [[nodiscard]] bool is_blank() const;

@@ -217,6 +217,17 @@ const std::vector<Declaration> kDeclarations{
      "muster_connections_ended_total",
      {},
      "Connections to failed nodes that this agent has ended."},
+    // Configuration.
+    {Gauge, "muster_config_version", {"set"}, "The oldest version of a set that this node uses."},
+    {Counter,
+     "muster_config_failures_total",
+     {"reason"},
+     "Files that stayed as they were, and versions that this agent gave up."},
+    {Histogram,
+     "muster_config_propagation_seconds",
+     {},
+     "From a change being known to its being in use on this node.",
+     kLagBuckets},
 };
 
 }  // namespace muster::collector

@@ -11,6 +11,8 @@ using gossip::MemberState;
 Directory::Directory(const std::optional<StoredServices>& stored, WallTime wall) {
   if (!stored) return;
   take({true, stored->services}, wall);
+  // Without masters nobody would say so again: gossip does not speak of those long dead.
+  for (const NodeName& node : stored->down) set_down(node, MemberState::Failed, wall);
   stale_since_ = stored->at;
 }
 

@@ -20,7 +20,8 @@ inline constexpr Duration kAtOnce = std::chrono::seconds(30);
 
 struct StoredServices {
   Services services;
-  WallTime at{};  // when it was stored
+  WallTime at{};                 // when it was stored
+  std::vector<NodeName> down{};  // ServiceList::down
 };
 
 struct MemberNews {

@@ -23,12 +23,15 @@ Result<std::optional<StoredServices>> load_services(const std::string& data_dir)
     return fail(Code::DataLoss,
                 path + " cannot be read: no service is known until a coordinator is");
   }
-  return StoredServices{std::move(news->changed), WallTime(std::chrono::seconds(file.st_mtime))};
+  return StoredServices{std::move(news->changed), WallTime(std::chrono::seconds(file.st_mtime)),
+                        std::move(news->ended)};
 }
 
-Status save_services(const std::string& data_dir, const Services& services) {
+Status save_services(const std::string& data_dir, const ServiceList& list) {
+  ServiceNews news{true, list.services};
+  for (const auto& [node, state] : list.down) news.ended.push_back(node);
   const std::string path = data_dir + "/services";
-  if (replace_file(path, encode(rpc::Frame(ServiceNews{true, services})))) return {};
+  if (replace_file(path, encode(rpc::Frame(std::move(news))))) return {};
   return fail(Code::Internal,
               "cannot write " + path + ": " + std::generic_category().message(errno));
 }

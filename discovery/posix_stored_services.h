@@ -13,6 +13,6 @@ namespace muster::discovery {
 
 // Nothing: none was stored. DataLoss: it cannot be read; the coordinator sends it anew.
 [[nodiscard]] Result<std::optional<StoredServices>> load_services(const std::string& data_dir);
-[[nodiscard]] Status save_services(const std::string& data_dir, const Services& services);
+[[nodiscard]] Status save_services(const std::string& data_dir, const ServiceList& list);
 
 }  // namespace muster::discovery

@@ -1,5 +1,6 @@
 #include "failover/assigning.h"
 
+#include <functional>
 #include <tuple>
 
 #include "failover/reconcile.h"
@@ -9,8 +10,8 @@ namespace {
 
 // What assignments_of() reads of a copy, and can change.
 auto assigned(const Placement& copy) {
-  return std::tuple(copy.lost, copy.wanted, copy.status.phase == Phase::Done, copy.token,
-                    copy.revision, copy.active, copy.lease);
+  return std::make_tuple(copy.lost, copy.wanted, copy.status.phase == Phase::Done, copy.token,
+                         copy.revision, copy.active, copy.lease, copy.turn, std::cref(copy.pins));
 }
 
 }  // namespace

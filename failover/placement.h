@@ -54,6 +54,8 @@ struct Circumstances {
 // - a workload that is not managed is left alone;
 // - a changed spec is rolled out copy by copy, the new one ready before an old one is stopped,
 //   unless only the old one's port is in the way; on every node: node by node, old copy first;
+// - copies take new versions of their files, and restart for files that have changed, one after
+//   another: the next when the last is ready again;
 // - a copy on a node that is gone for good, or that ended, is forgotten.
 class Planner {
  public:

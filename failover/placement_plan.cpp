@@ -84,6 +84,7 @@ void Planning::plan_for(const WorkloadRecord& record) {
     roll(record);
     trim(record);
   }
+  grant_turns(record);
   watch(record);
   if (inactive.empty()) return;
   unsettled_ = true;

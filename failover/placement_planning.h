@@ -84,6 +84,9 @@ class Planning {
   [[nodiscard]] bool keeps_original(const WorkloadSpec& spec, const Placement& original,
                                     const Placement& replacement);
 
+  // placement_turns.cpp
+  void grant_turns(const WorkloadRecord& record);
+
   // placement_every_node.cpp
   void cover_nodes(const WorkloadRecord& record);
   [[nodiscard]] std::string why_kept(const WorkloadRecord& record, const Copies& all,

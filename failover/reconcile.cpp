@@ -11,7 +11,8 @@ bool only_adopted(const Placement& placement, const InstanceStatus& status) {
   const InstanceStatus& known = placement.status;
   return !placement.lost && known.phase == Phase::Ready && status.phase == Phase::Running &&
          status.pid == known.pid && status.why == kAdopted && status.probe.empty() &&
-         status.standing == known.standing;
+         status.standing == known.standing && status.files.turn == known.files.turn &&
+         status.files.stale == known.files.stale;
 }
 
 // Those that are lost come last: one may be back while a hook runs.
@@ -64,6 +65,8 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Pla
     }
     if (item.spec.auto_port) item.spec.port = placement.port;
     item.active = placement.active;
+    item.pins = placement.pins;
+    item.turn = placement.turn;
     if (item.spec.group && by_workload != nullptr) {
       item.members = other_members(state, placement, by_workload->of(placement.workload));
     }

@@ -120,12 +120,13 @@ add_test(NAME sim.leases.without_margin COMMAND muster-sim --mode leases --seeds
                                                 --without-margin --until-violation)
 add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
 add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
+add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
 # An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
 foreach(seed 559 1675 2824 4858)
   add_test(NAME sim.alerts.${seed} COMMAND muster-sim --mode alerts --seed ${seed} --seconds 45)
   set_tests_properties(sim.alerts.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
-set_tests_properties(sim.alerts sim.services sim.leases sim.leases.without_margin
+set_tests_properties(sim.alerts sim.services sim.config sim.leases sim.leases.without_margin
                      PROPERTIES LABELS sim TIMEOUT ${patience})
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 add_test(NAME sim.consensus.one COMMAND muster-sim --mode consensus --masters 1 --seeds 1..100)
@@ -180,7 +181,10 @@ set_target_properties(bench_codec PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_
 add_executable(bench_placement EXCLUDE_FROM_ALL bench/placement.cpp)
 target_link_libraries(bench_placement PRIVATE failover_core)
 set_target_properties(bench_placement PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-# etcd's own protocol, for the same bench, which installs the library; nothing else needs it.
+add_executable(bench_template EXCLUDE_FROM_ALL bench/template.cpp)
+target_link_libraries(bench_template PRIVATE configuration)
+set_target_properties(bench_template PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+# etcd's own protocol, for ./run bench masters and config, which install the library; nothing else needs it.
 pkg_check_modules(GRPC IMPORTED_TARGET grpc++)
 if(GRPC_FOUND)
   add_executable(muster-load-grpc EXCLUDE_FROM_ALL bench/etcd_grpc.cpp bench/load_report.cpp)
@@ -202,6 +206,8 @@ set(history_libraries collector_core base)
 set(history_drivers ${PROJECT_SOURCE_DIR}/collector/sqlite_history.cpp)
 set(neighbours_libraries workloads_core)
 set(systemd_libraries collector_core)
+set(template_libraries configuration_core)
+set(template_drivers ${PROJECT_SOURCE_DIR}/configuration/mustache_render.cpp)
 set(web_config_drivers ${PROJECT_SOURCE_DIR}/agent/config/posix_file_stamp.cpp
                        ${PROJECT_SOURCE_DIR}/agent/config/yaml_web_config.cpp)
 file(GLOB sources CONFIGURE_DEPENDS fuzz/*_fuzz.cpp)

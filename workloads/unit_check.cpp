@@ -11,7 +11,8 @@ namespace {
 
 // What only a command can be given, and whether it was.
 std::vector<std::string> for_commands(const WorkloadSpec& spec) {
-  const std::array given{std::pair{"env", !spec.env.empty()},
+  const std::array given{std::pair{"env", !spec.env.empty() || !spec.secret_env.empty()},
+                         std::pair{"files", !spec.files.empty()},
                          std::pair{"user", !spec.user.empty()},
                          std::pair{"dynamicUser", spec.dynamic_user},
                          std::pair{"delegate", spec.delegate},

@@ -12,6 +12,7 @@
 #include "base/quantity.h"
 #include "workloads/container.h"
 #include "workloads/failover_check.h"
+#include "workloads/files_check.h"
 #include "workloads/service_check.h"
 #include "workloads/unit_check.h"
 
@@ -128,6 +129,7 @@ class Check {
     for (Problem& problem : container_problems(spec_)) problems_.push_back(std::move(problem));
     for (Problem& problem : failover_problems(spec_)) problems_.push_back(std::move(problem));
     for (Problem& problem : service_problems(spec_)) problems_.push_back(std::move(problem));
+    for (Problem& problem : file_problems(spec_)) problems_.push_back(std::move(problem));
     if (spec_.labels.size() > kLabelsMax) {
       add("labels", "more than " + std::to_string(kLabelsMax));
     }
@@ -181,8 +183,10 @@ class Check {
   }
 
   void environment() {
-    if (spec_.env.size() > kEnvMax) add("env", "more than " + std::to_string(kEnvMax));
-    for (const auto& [name, value] : spec_.env) {
+    std::map<std::string, std::string> all = spec_.env;
+    all.insert(spec_.secret_env.begin(), spec_.secret_env.end());
+    if (all.size() > kEnvMax) add("env", "more than " + std::to_string(kEnvMax));
+    for (const auto& [name, value] : all) {
       const std::string path = "env." + name;
       const bool named = !name.empty() && name.size() <= kEnvNameBytesMax && only(name, "_") &&
                          !digit(name.front());

@@ -9,6 +9,7 @@
 
 #include "base/quantity.h"
 #include "base/time.h"
+#include "workloads/files_check.h"
 #include "workloads/workload_keys.h"
 
 namespace muster::workloads {
@@ -75,8 +76,21 @@ struct JsonKeys {
   void texts(const char* key, const std::vector<std::string>& value) {
     optional_command(key, value);
   }
-  void environment(const char* key, const std::map<std::string, std::string>& value) {
+  void environment(const char* key, const std::map<std::string, std::string>& value,
+                   const std::map<std::string, std::string>& secrets) {
     out[key] = value;
+    for (const auto& [variable, secret] : secrets) out[key][variable] = {{"secret", secret}};
+  }
+  void files(const char* key, const std::map<std::string, FileSpec>& value) {
+    for (const auto& [called, file] : value) {
+      json& one = out[key][called] = {{to_text(file.source), file.from}};
+      if (file.mode != 0) one["mode"] = mode_text(file.mode);
+      if (file.allow_empty) one["allowEmpty"] = true;
+    }
+  }
+  void reaction(const char* key, const OnFileChange& value) {
+    if (value.reaction == Reaction::None) out[key] = "none";
+    if (value.reaction == Reaction::Signal) out[key] = {{"signal", value.signal}};
   }
   void labels(const char* key, const std::map<std::string, std::string>& value) {
     out[key] = value;

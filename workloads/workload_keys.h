@@ -30,7 +30,8 @@ void workload_keys(Spec& spec, Keys& keys) {
          labels, constraints, restart, startup, liveness, readiness, stop_grace, limits, post_start,
          pre_stop, unit, dynamic_user, delegate, image, ports, volumes, prefetch, exclusive, lease,
          floating_address, group, on_return, priority, strategy, affinity, anti_affinity,
-         host_volumes, after, service, auto_port, external, uses] = spec;
+         host_volumes, after, service, auto_port, external, uses, files, secret_env,
+         on_file_change] = spec;
   keys.name("name", name);
   keys.copies(replicas, on_every_node);
   keys.text("driver", driver);
@@ -39,7 +40,9 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.optional_command("command", command);
   keys.optional_command("postStart", post_start);
   keys.optional_command("preStop", pre_stop);
-  keys.environment("env", env);
+  keys.environment("env", env, secret_env);
+  keys.files("files", files);
+  keys.reaction("onFileChange", on_file_change);
   keys.text("user", user);
   keys.flag("dynamicUser", dynamic_user);
   keys.flag("delegate", delegate);

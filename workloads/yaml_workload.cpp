@@ -12,6 +12,7 @@
 #include "workloads/service_check.h"
 #include "workloads/workload_check.h"
 #include "workloads/workload_keys.h"
+#include "workloads/yaml_files.h"
 
 namespace muster::workloads {
 namespace {
@@ -32,6 +33,11 @@ constexpr std::array kForeign{
     ForeignKey{"Environment", "write env"},
     ForeignKey{"envFrom", "write env"},
     ForeignKey{"env_file", "write env"},
+    ForeignKey{"template", "write files: {NAME: {template: SET/FILE}}"},
+    ForeignKey{"configs", "write files: {NAME: {config: SET/FILE}}"},
+    ForeignKey{"volumeMounts", "write files, or volumes for a container"},
+    ForeignKey{"secrets", "write files: {NAME: {secret: SECRET}}"},
+    ForeignKey{"change_mode", "write onFileChange"},
     ForeignKey{"livenessProbe", "write liveness"},
     ForeignKey{"readinessProbe", "write readiness"},
     ForeignKey{"startupProbe", "write startup"},
@@ -143,30 +149,6 @@ void read_texts(const YamlNode& from, std::size_t max, std::map<std::string, std
   for (const auto& [name, value] : from.entries(max)) value.read(out[name]);
 }
 
-// A mapping of names to values, or a list: of {name, value} as Kubernetes has it, or of NAME=VALUE
-// as Compose has it.
-void read_env(const YamlNode& from, std::map<std::string, std::string>& out) {
-  if (!from.is_list()) return read_texts(from, kEnvMax, out);
-  for (const YamlNode& item : from.items(kEnvMax, "a mapping of names to text")) {
-    std::string name;
-    std::string value;
-    if (item.is_text()) {
-      item.read(value);
-      const std::size_t at = value.find('=');
-      if (at == std::string::npos) {
-        item.wrong(in_quotes(value) + " has no value: write NAME=VALUE");
-        continue;
-      }
-      name = value.substr(0, at);
-      value.erase(0, at + 1);
-    } else {
-      if (!item.key("name").read(name)) item.wrong("has no name: write {name: A, value: b}");
-      item.key("value").read(value);
-    }
-    if (!out.emplace(name, value).second) item.wrong(in_quotes(name) + " is there twice");
-  }
-}
-
 void read_port(const YamlNode& from, std::uint16_t& out) {
   std::string text;
   if (from.is_text() && from.read(text)) {
@@ -192,19 +174,6 @@ void read_copies(const YamlNode& document, std::uint32_t& out, bool& on_every_no
         "contradicts replicas: a workload runs on every node or as so many copies, remove one");
   }
   on_every_node = true;
-}
-
-void read_constraints(const YamlNode& from, std::vector<Constraint>& out) {
-  for (const YamlNode& item :
-       from.items(kConstraintsMax, "a list of constraints, such as [\"zone == a\"]")) {
-    std::string text;
-    if (!item.read(text)) continue;
-    if (auto constraint = parse_constraint(text)) {
-      out.push_back(std::move(*constraint));
-    } else {
-      item.wrong(constraint.error().text);
-    }
-  }
 }
 
 // Kubernetes, Compose and systemd: Always, OnFailure, unless-stopped, no. Who stops a workload here
@@ -324,9 +293,14 @@ class YamlKeys {
   void texts(const char* key, std::vector<std::string>& out) {
     read_items(from_.key(key), "a list of texts", out);
   }
-  void environment(const char* key, std::map<std::string, std::string>& out) {
-    read_env(from_.key(key), out);
+  void environment(const char* key, std::map<std::string, std::string>& out,
+                   std::map<std::string, std::string>& secrets) {
+    read_env(from_.key(key), out, secrets);
   }
+  void files(const char* key, std::map<std::string, FileSpec>& out) {
+    read_files(from_.key(key), out);
+  }
+  void reaction(const char* key, OnFileChange& out) { read_reaction(from_.key(key), out); }
   void labels(const char* key, std::map<std::string, std::string>& out) {
     read_texts(from_.key(key), kLabelsMax, out);
   }
@@ -443,6 +417,19 @@ WorkloadSpec read_workload(const YamlNode& document) {
 }
 
 }  // namespace
+
+void read_constraints(const YamlNode& from, std::vector<Constraint>& out) {
+  for (const YamlNode& item :
+       from.items(kConstraintsMax, "a list of constraints, such as [\"zone == a\"]")) {
+    std::string text;
+    if (!item.read(text)) continue;
+    if (auto constraint = parse_constraint(text)) {
+      out.push_back(std::move(*constraint));
+    } else {
+      item.wrong(constraint.error().text);
+    }
+  }
+}
 
 Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text, const std::string& file) {
   auto yaml = YamlFile::parse(text, file);

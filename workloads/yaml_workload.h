@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/workload.h"
+#include "base/yaml_reader.h"
 
 namespace muster::workloads {
 
@@ -23,5 +24,8 @@ inline constexpr std::size_t kDocumentsMax = 1000;  // workloads in one file
                                                                 const std::string& file);
 // The same for the file at `path`; fails also as read_yaml_text() does.
 [[nodiscard]] Result<std::vector<WorkloadSpec>> load_workloads(const std::string& path);
+
+// A list such as ["zone == a"].
+void read_constraints(const YamlNode& from, std::vector<Constraint>& out);
 
 }  // namespace muster::workloads

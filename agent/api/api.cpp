@@ -13,6 +13,7 @@
 #include "agent/api/workloads.h"
 #include "base/problem.h"
 #include "base/quantity.h"
+#include "configuration/vault.h"
 #include "workloads/node_limits.h"
 
 namespace muster::agent {
@@ -98,6 +99,14 @@ json outsiders(const View& view) {
                     {"heard_ms", heard.time_since_epoch().count()}});
   }
   return list;
+}
+
+json secrets_json(const View& view) {
+  if (!view.master) return nullptr;
+  const ClusterState& state = *view.master->state;
+  return {{"keys", view.self.secret_keys},
+          {"clear_text", configuration::keys_in_use(state).contains("")},
+          {"problem", configuration::lack_of(state, view.self.secret_keys)}};
 }
 
 json parts_json(const View& view) {
@@ -203,6 +212,7 @@ ApiResponse agent_status(const ViewRead& read) {
         "nodes_alive", "workloads_total", "workloads_ready", "brake_engaged"}) {
     out[key] = nullptr;  // what only masters know
   }
+  out["secrets"] = secrets_json(view);
   if (view.master) add_master_status(*view.master, out);
   return ok_json(out);
 }

@@ -58,6 +58,9 @@ void Changes::observe(const std::shared_ptr<const View>& view) {
   note(Topic::Workloads, nodes || placements || differs(&ClusterState::workloads) ||
                              differs(&ClusterState::unplaceable));
   note(Topic::Events, differs(&ClusterState::next_event));
+  note(Topic::Config, placements || differs(&ClusterState::workloads) ||
+                          differs(&ClusterState::sets) || differs(&ClusterState::secrets) ||
+                          differs(&ClusterState::rollout));
   note(Topic::Leases, differs(&ClusterState::leases));
   note(Topic::Tokens, differs(&ClusterState::tokens));
   note(Topic::UserCertificates,

@@ -14,12 +14,6 @@
 namespace muster::agent {
 namespace {
 
-// One command, and what became of it.
-ApiResponse propose_only(Request& request, CommandBody command) {
-  const auto outcome = request.propose(std::move(command));
-  return outcome ? changed_response(*outcome) : problem(outcome.error());
-}
-
 ApiResponse none_called(const char* what, const std::string& name) {
   return problem(
       Error{Code::NotFound, "no " + std::string(what) + " is called " + in_quotes(name)});
@@ -90,6 +84,11 @@ ApiResponse change_key(Request& request, std::shared_ptr<const std::string> valu
 }
 
 }  // namespace
+
+ApiResponse propose_only(Request& request, CommandBody command) {
+  const auto outcome = request.propose(std::move(command));
+  return outcome ? changed_response(*outcome) : problem(outcome.error());
+}
 
 // --- workloads and nodes ---
 ApiResponse put_workloads(Request& request) {

@@ -8,6 +8,9 @@
 
 namespace muster::agent {
 
+// One command, and what became of it.
+[[nodiscard]] ApiResponse propose_only(Request& request, CommandBody command);
+
 [[nodiscard]] ApiResponse put_workloads(Request& request);
 [[nodiscard]] ApiResponse stop_workload(Request& request);
 [[nodiscard]] ApiResponse restart_workload(Request& request);

@@ -4,6 +4,14 @@
 
 namespace muster::agent {
 
+std::optional<Role> required_role(const CommandBody& body) {
+  const auto* put = std::get_if<PutConfig>(&body);
+  const auto* erase = std::get_if<DeleteConfig>(&body);
+  const bool own =
+      (put != nullptr && is_own_set(put->name)) || (erase != nullptr && is_own_set(erase->name));
+  return own ? Role::Admin : kind_of(body).role;
+}
+
 void attribute(Command& command, const Actor& actor) {
   command.by = actor;
   if (auto* token = std::get_if<PutToken>(&command.body)) token->token.created_by = actor.name;

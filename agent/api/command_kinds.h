@@ -15,9 +15,7 @@ namespace muster::agent {
 inline constexpr std::size_t kCommandKinds = kCommandTable.size();
 
 // The least role of a client that may have it proposed; nothing: no client may.
-[[nodiscard]] inline std::optional<Role> required_role(const CommandBody& body) {
-  return kind_of(body).role;
-}
+[[nodiscard]] std::optional<Role> required_role(const CommandBody& body);
 
 // Makes it the command of this client, whatever whoever passes it on says of that.
 void attribute(Command& command, const Actor& actor);

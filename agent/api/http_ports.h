@@ -23,6 +23,7 @@
 #include "base/identity.h"
 #include "base/ids.h"
 #include "base/rpc.h"
+#include "base/setting.h"
 #include "collector/scrape.h"
 
 namespace muster::agent {
@@ -103,9 +104,10 @@ struct HttpPorts {
   std::function<Result<LogText>(InstanceId, const LogQuery&)> log_read;
   std::function<std::vector<KeptLog>()> logs_kept;
 
-  // Both left out: no history is recorded.
+  // Both left out, or Unavailable: no history is recorded.
   std::function<Result<HistoryRead>(const HistoryQuery&)> history;
   std::function<Result<std::set<std::string>>()> history_series;
+  std::function<std::vector<Setting>()> settings;  // may be left out
 
   // Fails with PermissionDenied when nobody is known by these, Unavailable when that cannot be
   // found out now. Without it everybody who reaches the port is an admin: a plain cluster.

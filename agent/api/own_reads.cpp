@@ -71,12 +71,14 @@ ApiResponse node_history(Request& request) {
   const auto wanted = history_query(request.query);
   if (!wanted) return problem(wanted.error());
   const auto read = request.agent.history(*wanted);
+  if (!read && read.error().code == Code::Unavailable) return no_history();
   return read ? history_response(request.agent.view()->self.name, *read) : problem(read.error());
 }
 
 ApiResponse recorded_series(Request& request) {
   if (!request.agent.history) return no_history();
   const auto series = request.agent.history_series();
+  if (!series && series.error().code == Code::Unavailable) return no_history();
   return series ? series_response(request.agent.view()->self.name, *series)
                 : problem(series.error());
 }

@@ -15,6 +15,7 @@
 #include "agent/api/plans.h"
 #include "agent/api/query.h"
 #include "agent/api/services.h"
+#include "agent/api/sets.h"
 #include "agent/api/why.h"
 #include "agent/api/workloads.h"
 
@@ -112,6 +113,31 @@ constexpr std::array kRoutes{
     Route{"DELETE", "/v1/kv/{key...}", Source::Change, kOperator, "", FromAgent{delete_key}},
     Route{"GET", "/v1/watch", Source::Stream, kViewer, "prefix,index",
           FromView{key_events, Topic::Keys}},
+    Route{"GET", "/v1/config", Source::Cluster, kViewer, kListing,
+          FromView{set_list, Topic::Config}},
+    Route{"GET", "/v1/config/{name}", Source::Cluster, kViewer, "stale,index,wait,version,file",
+          FromView{one_set, Topic::Config}},
+    Route{"PUT", "/v1/config/{name}", Source::Change, kOperator, "", FromAgent{put_set}, kPosted},
+    Route{"DELETE", "/v1/config/{name}", Source::Change, kOperator, "", FromAgent{delete_set}},
+    Route{"GET", "/v1/config/{name}/versions", Source::Cluster, kViewer, kListing,
+          FromView{set_versions, Topic::Config}},
+    Route{"POST", "/v1/config/{name}/revert", Source::Change, kOperator, "", FromAgent{revert_set},
+          kSmall},
+    Route{"POST", "/v1/config/agents/pause", Source::Change, kAdmin, "", FromAgent{pause_agents},
+          kSmall},
+    Route{"POST", "/v1/config/agents/resume", Source::Change, kAdmin, "", FromAgent{resume_agents},
+          kSmall},
+    Route{"POST", "/v1/config/agents/promote", Source::Change, kAdmin, "",
+          FromAgent{promote_agents}, kSmall},
+    Route{"GET", "/v1/secrets", Source::Cluster, kViewer, kListing,
+          FromView{secret_list, Topic::Config}},
+    Route{"GET", "/v1/secrets/{name}", Source::Cluster, kViewer, kListing,
+          FromView{secret_versions, Topic::Config}},
+    Route{"PUT", "/v1/secrets/{name}", Source::Change, kOperator, "", FromAgent{put_secret},
+          kValueBytes},
+    Route{"DELETE", "/v1/secrets/{name}", Source::Change, kOperator, "", FromAgent{delete_secret}},
+    Route{"GET", "/v1/files/{name}", Source::Agent, kViewer, "", FromView{copy_files}},
+    Route{"GET", "/v1/settings", Source::Agent, kViewer, "", FromAgent{own_settings}},
     Route{"GET", "/v1/leases", Source::Cluster, kViewer, kListing,
           FromView{lease_list, Topic::Leases}},
     Route{"GET", "/v1/leases/{name}", Source::Cluster, kViewer, kListing,

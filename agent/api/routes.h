@@ -32,9 +32,10 @@ enum class Topic {
   Masters,
   GossipKeys,
   Alerts,
-  Services
+  Services,
+  Config
 };
-inline constexpr std::size_t kTopics = 13;
+inline constexpr std::size_t kTopics = 14;
 
 // Where the answer comes from.
 enum class Source {

@@ -20,6 +20,7 @@
 #include "base/cluster_state.h"
 #include "base/gossip.h"
 #include "base/raft_types.h"
+#include "base/supplies.h"
 #include "base/time.h"
 #include "discovery/service_list.h"
 #include "health/membership/member_history.h"
@@ -103,6 +104,8 @@ struct Probed {  // what the last probes of a copy found
   return {std::max(a.took, b.took), a.failed || b.failed, first == WallTime{} ? last : first};
 }
 
+using ShownFiles = std::map<std::string, Blob>;  // by name, without their secrets
+
 struct InstanceView {  // what this agent runs itself
   InstanceStatus status;
   std::string workload;
@@ -110,6 +113,8 @@ struct InstanceView {  // what this agent runs itself
   std::uint64_t start_time = 0;  // of status.pid, in ticks since boot
   std::optional<Probed> probed{};
   std::uint16_t container_port = 0;  // to which its workload's port is published; 0: it is none
+  Pins pins{};
+  std::shared_ptr<const ShownFiles> files{};  // that this agent has written; null: none
 };
 
 struct View {
@@ -144,6 +149,8 @@ struct View {
   std::optional<WallTime> services_stale_since;  // as discovery::Directory's
   discovery::Naming naming;
   std::map<std::string, std::string> parts;  // PartChanged::trouble of those that are set up
+  std::uint64_t config_version = 0;          // of kAgentsSet, in use; 0: none
+  AgentsReport config;
   std::shared_ptr<const MasterView> master;  // null on agents that are not masters
 };
 

@@ -60,6 +60,19 @@ json active_node_json(const Placements& placed) {
   return nullptr;
 }
 
+json files_json(const Placement& copy) {
+  if (copy.pins.empty()) return nullptr;
+  json out{{"sets", json::object()},
+           {"secrets", json::object()},
+           {"kept", copy.status.files.kept},
+           {"waits_for_restart", copy.status.files.stale}};
+  for (const Pin& pin : copy.pins) {
+    out[pin.source == FileSource::Secret ? "secrets" : "sets"][std::string(set_of(pin.name))] =
+        pin.version;
+  }
+  return out;
+}
+
 json instance_json(const Placement& placement, const ClusterState& state) {
   const auto node = state.nodes.find(placement.node);
   return {{"instance", placement.instance},
@@ -88,6 +101,7 @@ json instance_json(const Placement& placement, const ClusterState& state) {
           {"active", placement.active},
           {"standing", to_text(placement.status.standing)},
           {"floating_address", floating_address_json(placement, state)},
+          {"files", files_json(placement)},
           {"replaces", placement.replaces}};
 }
 

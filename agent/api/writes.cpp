@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "alerting/silences.h"
+#include "base/base64.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "identity/json_fields.h"
@@ -98,6 +99,29 @@ class Fields {
   }
   json object_;
 };
+
+Result<PutConfig> set_of_fields(const std::string& name, const Fields& fields) {
+  const auto comment = fields.text("comment", false, kCommentBytesMax);
+  if (!comment) return tl::unexpected(comment.error());
+  const auto canary = fields.text("canary", false, kIdBytesMax);
+  if (!canary || !(canary->empty() || valid_name(*canary))) return wrong("canary", "a node's name");
+  return PutConfig{.name = name, .comment = *comment, .canary = *canary};
+}
+
+Result<PutFile> file_of(const json& item) {
+  const auto fields = Fields::of(item, {"name", "content", "content_base64"});
+  if (!fields) return tl::unexpected(fields.error());
+  const auto name = fields->text("name", true, kCommentBytesMax);
+  if (!name) return tl::unexpected(name.error());
+  const char* key = fields->has("content") ? "content" : "content_base64";
+  if (fields->has("content") == fields->has("content_base64") || !fields->at(key).is_string()) {
+    return wrong(in_quotes(*name), "either content or content_base64, a text");
+  }
+  std::optional<std::string> bytes = fields->at(key).get<std::string>();
+  if (!fields->has("content")) bytes = from_base64(*bytes);
+  if (!bytes) return wrong(in_quotes(*name), "base64 with its padding, on one line");
+  return PutFile{*name, std::move(*bytes)};
+}
 
 std::int64_t milliseconds(WallTime at) { return at.time_since_epoch().count(); }
 WallTime wall(std::uint64_t ms) {
@@ -347,6 +371,32 @@ Result<std::string> parse_release(std::string_view body) {
   const auto fields = Fields::parse(body, {"comment"});
   if (!fields) return tl::unexpected<Error>(fields.error());
   return fields->text("comment", false, kCommentBytesMax);
+}
+
+Result<CommandBody> parse_set(const std::string& name, std::string_view body) {
+  const auto fields = Fields::parse(body, {"files", "comment", "canary"});
+  Result<PutConfig> put =
+      fields.and_then([&](const Fields& all) { return set_of_fields(name, all); });
+  if (!put) return tl::unexpected(put.error());
+  if (!fields->has("files") || !fields->at("files").is_array())
+    return wrong("files", "a list of {name, content}");
+  for (const json& item : fields->at("files")) {
+    Result<PutFile> file = file_of(item);
+    if (!file) return tl::unexpected(file.error());
+    put->files.push_back(std::move(*file));
+  }
+  return check_files(put->files).map([&] { return CommandBody(std::move(*put)); });
+}
+
+Result<CommandBody> parse_revert(const std::string& name, std::string_view body) {
+  const auto fields = Fields::parse(body.empty() ? "{}" : body, {"version", "comment", "canary"});
+  Result<PutConfig> put =
+      fields.and_then([&](const Fields& all) { return set_of_fields(name, all); });
+  if (!put) return tl::unexpected(put.error());
+  return fields->integer("version", 0, ~std::uint64_t{0}).map([&](std::uint64_t version) {
+    put->like = version;
+    return CommandBody(std::move(*put));
+  });
 }
 
 }  // namespace muster::agent

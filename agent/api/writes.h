@@ -50,6 +50,11 @@ namespace muster::agent {
 [[nodiscard]] Result<AcknowledgeAlert> parse_acknowledgement(const std::string& id,
                                                              std::string_view body);
 
+// {"files": [{"name", "content" or "content_base64"}], "comment", "canary"}
+[[nodiscard]] Result<CommandBody> parse_set(const std::string& name, std::string_view body);
+// {"version", "comment", "canary"}; without a version, or a body, the one before the newest.
+[[nodiscard]] Result<CommandBody> parse_revert(const std::string& name, std::string_view body);
+
 // {"name": "n4"}; an empty body where `may_be_empty` is no name.
 [[nodiscard]] Result<NodeName> parse_master(std::string_view body, bool may_be_empty);
 

@@ -10,6 +10,7 @@
 
 #include "agent/config/identity_config.h"
 #include "agent/net/posix_clock.h"
+#include "agent/runtime/asio_start.h"
 #include "base/hosts.h"
 #include "base/key_value.h"
 #include "identity/clock.h"
@@ -69,10 +70,13 @@ Result<FoundIdentity> make(const Config& config, ClusterState& state) {
     return fail(Code::DataLoss,
                 "no authority in the cluster's state can sign: nothing was changed");
   }
+  const Result<Blob> key = open_vault(config).and_then(
+      [&](const configuration::Vault& vault) { return vault.key_of(authority->second); });
+  if (!key) return fail(Code::Conflict, key.error().text + ": nothing was changed");
   const WallTime now = wall_now();
   auto request = identity::make_request();
   if (!request) return tl::unexpected(request.error());
-  const auto made = identity::sign({{authority->second.certificate, authority->second.key},
+  const auto made = identity::sign({{authority->second.certificate, **key},
                                     request->request,
                                     {config.cluster, self, NodeRole::Master},
                                     hosts_of(config),

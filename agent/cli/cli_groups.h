@@ -55,6 +55,7 @@ void add_agent(CLI::App& app, Chosen& chosen);
 void add_alerts(CLI::App& app, Chosen& chosen);
 void add_apply(CLI::App& app, Chosen& chosen);
 void add_completion(CLI::App& app, Chosen& chosen);
+void add_config(CLI::App& app, Chosen& chosen);
 void add_events(CLI::App& app, Chosen& chosen);
 void add_history(CLI::App& app, Chosen& chosen);
 void add_identity(CLI::App& app, Chosen& chosen);
@@ -71,6 +72,7 @@ void add_plan(CLI::App& app, Chosen& chosen);
 void add_reads(CLI::App& app, Chosen& chosen);
 void add_recover(CLI::App& app, Chosen& chosen);
 void add_reload(CLI::App& app, Chosen& chosen);
+void add_secrets(CLI::App& app, Chosen& chosen);
 void add_services(CLI::App& app, Chosen& chosen);  // after add_why()
 void add_silences(CLI::App& app, Chosen& chosen);
 void add_snapshot(CLI::App& app, Chosen& chosen);

@@ -93,6 +93,11 @@ std::string masters_text(const json& body, bool moving) {
   out += "\n";
   const std::string election = word(body, "election");
   if (!election.empty()) out += "last election: " + election + "\n";
+  for (const json& one : objects(body, "masters")) {
+    const std::string problem = text(one, "secrets_problem");
+    if (!problem.empty())
+      out += text(one, "name") + " " + problem + ": it leads only while no other can\n";
+  }
   return out + even_text(field(body, "masters")) + table.text();
 }
 

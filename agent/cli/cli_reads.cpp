@@ -24,6 +24,15 @@ namespace {
 
 using nlohmann::json;
 
+std::string sealing_text(const json& secrets) {
+  const std::string keys = words_in(secrets, "keys");
+  if (const std::string problem = text(secrets, "problem"); !problem.empty())
+    return "THIS MASTER " + problem;
+  if (keys.empty()) return "not sealed on the masters' disks: set secrets.keyring";
+  return "sealed with key " + keys.substr(0, keys.find(',')) +
+         (yes(secrets, "clear_text") ? ", but not all yet" : "");
+}
+
 std::string or_dash(const std::string& value) { return value.empty() ? "-" : value; }
 
 // An agent that is no master does not know; the status does not wait long for the coordinator.
@@ -70,6 +79,8 @@ std::string status_text(const Target& target, const json& body) {
     line("NO FENCER",
          "on " + nodes + ": exclusive copies there outlive an agent that hangs or dies");
   }
+  if (const json& secrets = field(body, "secrets"); secrets.is_object())
+    line("secrets", sealing_text(secrets));
   std::string working;
   for (const json& part : objects(body, "parts")) {
     if (yes(part, "works")) working += (working.empty() ? "" : ", ") + text(part, "name");

@@ -102,7 +102,11 @@ int run_dev_agent(const AgentArguments& arguments) {
           ? ""
           : (" --address " + config.advertised_http().text()).c_str());
   std::fflush(stdout);
-  if (!arguments.data_dir.empty()) return run_agent(config, {});
+  const auto run = [&] {
+    config.run_dir = config.data_dir + "/run";  // whoever tries it may not write to /run
+    return run_agent(config, {});
+  };
+  if (!arguments.data_dir.empty()) return run();
   const ThrowAwayDirectory directory;
   if (directory.path().empty()) {
     return static_cast<int>(complain(
@@ -110,7 +114,7 @@ int run_dev_agent(const AgentArguments& arguments) {
         Exit::BadConfiguration));
   }
   config.data_dir = directory.path();
-  return run_agent(config, {});
+  return run();
 }
 
 // glibc learns from each large piece to keep more of what is free, up to 64 MiB for each thread. An

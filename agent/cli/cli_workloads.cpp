@@ -143,6 +143,11 @@ std::string reasons_of(const json& workload) {
 }
 
 std::string remark_on(const json& copy) {
+  const json& files = field(copy, "files");
+  if (phase_of(copy) == "ready" && !text(files, "kept").empty())
+    return "files stay as they are: " + text(files, "kept");
+  if (phase_of(copy) == "ready" && yes(files, "waits_for_restart"))
+    return "waits for its turn to restart";
   const std::string why = text(copy, "why");
   return phase_of(copy) == "ready" && why != "adopted" ? why : "";
 }

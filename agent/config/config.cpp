@@ -133,6 +133,10 @@ class Check {
         add(path, in_quotes(value) + " is not a label's value");
     }
     absolute_path("data_dir", config_.data_dir);
+    absolute_path("run_dir", config_.run_dir);
+    if (config_.secrets.keyring.find('/') != std::string::npos) {
+      absolute_path("secrets.keyring", config_.secrets.keyring);
+    }
     absolute_path("podman.socket", config_.podman.socket);
     if (config_.podman.socket.size() > kSocketBytesMax) {
       add("podman.socket", "is longer than " + std::to_string(kSocketBytesMax) + " bytes");

@@ -76,6 +76,11 @@ struct GossipConfig {
   std::string keyring;  // absolute path; empty: gossip is not sealed
 };
 
+struct SecretsConfig {
+  // Masters. An absolute path, or the name of a credential of systemd's; empty: nothing is sealed.
+  std::string keyring;
+};
+
 // An election begins after a random time between one and two election_timeouts of silence.
 struct ConsensusConfig {
   Duration election_timeout = std::chrono::milliseconds(450);    // >= 3 heartbeat_intervals, <= 1m
@@ -145,6 +150,7 @@ struct Config {
   std::string cluster = "muster";  // valid_name(); agents of another cluster are not talked to
   NodeConfig node;
   std::string data_dir = "/var/lib/muster";  // absolute; consensus log, adopted processes, output
+  std::string run_dir = "/run/muster";       // absolute, in memory; files of copies
   ListenConfig listen;
   std::vector<Address> join;  // gossip addresses asked first; masters are asked too
   // "master": this node wants to be one, although it is not listed: it is added to those that there
@@ -157,6 +163,7 @@ struct Config {
   bool insecure = false;  // listen beyond loopback although nothing is authenticated
   Resources resources;    // offered to workloads; 0: what the machine has
   GossipConfig gossip;
+  SecretsConfig secrets;
   MembershipConfig membership;
   ConsensusConfig consensus;
   FailoverConfig failover;
@@ -171,6 +178,7 @@ struct Config {
   bool leave_on_terminate = false;   // SIGTERM: say goodbye, so that the workloads move at once
   bool allow_workloads = true;       // false: nothing is placed here
   bool allow_root_workloads = true;  // false: nothing that would run as root
+  std::string written = "{}";        // what its file says of agent/config/shared_keys.h, as JSON
 
   // What others connect to.
   [[nodiscard]] std::string advertised_host() const;

@@ -14,13 +14,14 @@ class Renewal {
   explicit Renewal(const Config& running) { out_.config = running; }
 
   Renewed take(const Config& read) {
-    auto& [cluster, node, data_dir, listen, join, role, masters, identity, insecure, resources,
-           gossip, membership, consensus, failover, alerts, services, snapshots, metrics, logs,
-           podman, history, log, leave_on_terminate, allow_workloads, allow_root_workloads] =
-        out_.config;
+    auto& [cluster, node, data_dir, run_dir, listen, join, role, masters, identity, insecure,
+           resources, gossip, secrets, membership, consensus, failover, alerts, services, snapshots,
+           metrics, logs, podman, history, log, leave_on_terminate, allow_workloads,
+           allow_root_workloads, written] = out_.config;
     fixed("cluster", cluster, read.cluster);
     section(node, read.node);
     fixed("data_dir", data_dir, read.data_dir);
+    fixed("run_dir", run_dir, read.run_dir);
     section(listen, read.listen);
     fixed("join", join, read.join);
     fixed("role", role, read.role);
@@ -29,6 +30,7 @@ class Renewal {
     fixed("insecure", insecure, read.insecure);
     section(resources, read.resources);
     section(gossip, read.gossip);
+    fixed("secrets.keyring", secrets.keyring, read.secrets.keyring);
     section(membership, read.membership);
     section(consensus, read.consensus);
     section(failover, read.failover);
@@ -43,6 +45,7 @@ class Renewal {
     live("leave_on_terminate", leave_on_terminate, read.leave_on_terminate);
     live("allow_workloads", allow_workloads, read.allow_workloads);
     fixed("allow_root_workloads", allow_root_workloads, read.allow_root_workloads);
+    written = read.written;
     return std::move(out_);
   }
 
@@ -211,18 +214,18 @@ class Renewal {
     live("logs.max_ended_bytes", max_ended_bytes, read.max_ended_bytes);
   }
 
-  void section(const collector::HistoryOptions& running, const collector::HistoryOptions& read) {
-    const auto& [interval, keep, downsample_after, max_bytes] = running;
-    fixed("history.interval", interval, read.interval);
-    fixed("history.keep", keep, read.keep);
-    fixed("history.downsample_after", downsample_after, read.downsample_after);
-    fixed("history.max_bytes", max_bytes, read.max_bytes);
+  void section(collector::HistoryOptions& running, const collector::HistoryOptions& read) {
+    auto& [interval, keep, downsample_after, max_bytes] = running;
+    live("history.interval", interval, read.interval);
+    live("history.keep", keep, read.keep);
+    live("history.downsample_after", downsample_after, read.downsample_after);
+    live("history.max_bytes", max_bytes, read.max_bytes);
   }
 
   void section(LogConfig& running, const LogConfig& read) {
     auto& [level, format] = running;
     live("log.level", level, read.level);
-    fixed("log.format", format, read.format);
+    live("log.format", format, read.format);
   }
 
   Renewed out_;

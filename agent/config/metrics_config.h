@@ -1,6 +1,6 @@
 // What can be set on the metrics of this machine, and what does it default to?
 //
-// Pure values; agent/config/yaml_metrics.h fills them from the section `metrics` of the
+// Pure values; agent/config/yaml_config.h fills them from the section `metrics` of the
 // configuration, whose keys have these names. What a pattern means is node_exporter's: a regular
 // expression of RE2 that is searched for, so that ^ and $ have to be written; that of a systemd
 // unit must be the whole name.

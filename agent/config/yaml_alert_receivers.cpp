@@ -51,15 +51,26 @@ bool read_path(const YamlNode& from, std::string& out) {
   return true;
 }
 
+// {secret: NAME}. False: it is something else, which is not shown.
+bool read_secret_name(const YamlNode& from, std::string& out) {
+  const YamlNode name = from.is_mapping() ? from.key("secret") : from;
+  if (!from.is_mapping() || !name.is_text()) {
+    from.conceal();
+    return false;
+  }
+  name.read(out);
+  if (!valid_name(out)) name.wrong("expected the name of a secret, as in `muster secret list`");
+  return true;
+}
+
 // KEY or KEY_file. False: it is not there inline.
 bool read_secret(const YamlNode& from, const std::string& key, Secret& out) {
   const YamlNode text = from.key(key);
   const YamlNode file = from.key(key + "_file");
-  text.conceal();
   if (text.present() && file.present()) file.wrong("write either this or " + key);
   if (text.present() || file.present()) out = {};
   read_path(file, out.file);
-  if (!text.read(out.text)) return false;
+  if (read_secret_name(text, out.name) || !text.read(out.text)) return false;
   if (out.text == YamlNode::kConcealed)
     text.wrong("this is how a secret is shown: write the secret itself");
   if (out.text.empty() || !one_line_text(out.text)) text.wrong("expected one line of text");
@@ -125,9 +136,10 @@ void read_webhook(const YamlNode& from, Integration& out) {
         "expected whsec_ and base64 of 24 to 64 bytes: `openssl rand -base64 32` makes those");
   }
   for (const auto& [name, node] : from.key("headers").entries(kEachMax)) {
-    node.conceal();
     std::string& value = out.headers.emplace_back(name, "").second;
-    if (node.read(value) && !workloads::valid_header(name, value))
+    std::string secret;
+    if (read_secret_name(node, secret)) out.secret_headers[name] = secret;
+    if ((!secret.empty() || node.read(value)) && !workloads::valid_header(name, value))
       node.wrong("is not a header that HTTP can carry");
   }
   const YamlNode payload = from.key("payload");

@@ -251,6 +251,7 @@ Result<std::shared_ptr<const Document>> read_alert_document(std::string_view tex
   if (const std::vector<Error> errors = file->finish(); !errors.empty())
     return tl::unexpected(joined(errors));
   document->shown = root.json();
+  document->secrets = alerting::secrets_in(*document);
   if (!reading.stored) {
     const auto again = read_alert_document(
         document->for_nodes, {reading.file + ", as nodes get it", reading.over_max, true});

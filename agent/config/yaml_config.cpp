@@ -6,7 +6,7 @@
 #include <limits>
 
 #include "agent/config/membership_settings.h"
-#include "agent/config/yaml_metrics.h"
+#include "agent/config/yaml_layers.h"
 #include "base/hosts.h"
 #include "base/yaml_reader.h"
 #include "health/membership/swim_profile.h"
@@ -149,12 +149,22 @@ void read_services(const YamlNode& root, ServicesConfig& out) {
   root.key("consul").key("listen").read_address(out.consul);
 }
 
+void read_metrics(const YamlNode& from, MetricsConfig& out) {
+  from.key("listen").read_address(out.listen);
+  from.key("web_config").read(out.web_config);
+  from.key("procfs").read(out.procfs);
+  from.key("sysfs").read(out.sysfs);
+  from.key("rootfs").read(out.rootfs);
+  from.key("textfile").key("directory").read(out.textfile_directory);
+}
+
 Config read_config(const YamlNode& root, const ConfigContext& context) {
   Config config;
   root.key("cluster").read(config.cluster);
   config.node.name = lower_case(context.hostname.empty() ? own_hostname() : context.hostname);
   read_node(root.key("node"), config.node);
   root.key("data_dir").read(config.data_dir);
+  root.key("run_dir").read(config.run_dir);
   read_listen(root.key("listen"), config.listen);
   for (const YamlNode& item : root.key("join").items(kJoinMax, "a list of host:port")) {
     item.read_address(config.join.emplace_back());
@@ -170,31 +180,18 @@ Config read_config(const YamlNode& root, const ConfigContext& context) {
   resources.key("cpu").read_cpu(config.resources.cpu_millis);
   resources.key("memory").read_size(config.resources.memory_bytes);
   root.key("gossip").key("keyring").read(config.gossip.keyring);
+  root.key("secrets").key("keyring").read(config.secrets.keyring);
   read_membership(root.key("membership"), config.membership);
   read_consensus(root.key("consensus"), config.consensus);
   read_failover(root.key("failover"), config.failover);
   read_alerts(root.key("alerts"), config.alerts);
   read_services(root, config.services);
   const YamlNode snapshots = root.key("snapshots");
-  snapshots.key("interval").read_duration(config.snapshots.interval);
-  snapshots.key("keep").read_number<std::uint32_t>(config.snapshots.keep, 1, 10'000);
   snapshots.key("dir").read(config.snapshots.dir);
   snapshots.key("passphrase_file").read(config.snapshots.passphrase_file);
   read_metrics(root.key("metrics"), config.metrics);
-  const YamlNode logs = root.key("logs");
-  logs.key("max_bytes").read_size(config.logs.max_bytes);
-  logs.key("keep").read_number<std::uint32_t>(config.logs.keep, 1, 100);
-  logs.key("keep_ended").read_duration(config.logs.keep_ended);
-  logs.key("max_ended_bytes").read_size(config.logs.max_ended_bytes);
   root.key("podman").key("socket").read(config.podman.socket);
-  const YamlNode history = root.key("history");
-  history.key("interval").read_duration(config.history.interval);
-  history.key("keep").read_duration(config.history.keep);
-  history.key("downsample_after").read_duration(config.history.downsample_after);
-  history.key("max_bytes").read_size(config.history.max_bytes);
-  const YamlNode log = root.key("log");
-  log.key("level").read(config.log.level);
-  log.key("format").read(config.log.format);
+  read_shared(root, config);
   root.key("leave_on_terminate").read(config.leave_on_terminate);
   root.key("allow_workloads").read(config.allow_workloads);
   root.key("allow_root_workloads").read(config.allow_root_workloads);

@@ -74,7 +74,7 @@ class Coordinator::Batch {
 };
 
 Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
-    : options_(options), self_(std::move(self)) {}
+    : options_(std::move(options)), self_(std::move(self)) {}
 
 void Coordinator::on_leader(const NodeName& leader, const Address& rpc, std::uint64_t term) {
   if (leader == leader_ && term == term_) return;
@@ -105,6 +105,7 @@ void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now)
   herald_.reset();
   planner_ = std::make_unique<failover::Planner>();
   assigning_ = std::make_unique<failover::Assigning>();
+  supplier_.emplace(options_.sends_secrets ? &options_.vault : nullptr);
   commit_.reset();
   announcement_ = CoordinatorElected{self_, term, why};
   reply_all();
@@ -116,6 +117,7 @@ void Coordinator::end() {
   waits_.reset();
   planner_.reset();
   assigning_.reset();
+  supplier_.reset();
   granting_.reset();
   herald_.reset();
   proposed_.reset();
@@ -170,6 +172,7 @@ void Coordinator::push_assignments(const ClusterState& state) {
   const std::set<NodeName> changed = assigning_->follow(state);
   if (!changed.empty()) ahead_ = failover::images_ahead(state);
   for (auto& [stream, agent] : agents_) {
+    if (agent.admitted) tell_config(state, stream, agent);
     const bool told =
         agent.sent && !changed.contains(agent.node) && agent.images == images_for(agent.node);
     if (!agent.admitted || told) continue;
@@ -185,7 +188,10 @@ void Coordinator::push_assignments(const ClusterState& state, StreamId stream, A
   if (agent.sent == items && agent.images == images) return;
   // What it said of copies that are forgotten by now is of no use any more.
   std::erase_if(agent.said, [&](const auto& one) { return !state.placements.contains(one.first); });
+  configuration::Supplier::Parcel parcel = supplier_->assign(stream, items, state);
+  supply(stream, std::move(parcel.before));
   effects_.emplace_back(SendFrame{stream, rpc::Assignments{term_, items, images}});
+  supply(stream, std::move(parcel.after));
   agent.images = images;
   agent.sent = std::move(items);
 }
@@ -395,6 +401,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   take_contenders(now);
   grant_leases(state, now);
   tell_services(state, now);
+  tell_supplies(state, wall, now);
   if (commit_ && commit_->last == 0)
     commit_ = NoteCommit{commit_->first, state.next_event - 1, wall};
   for (Instant* check : {&cut_off_check_, &expected_check_, &unseen_check_, &plan_check_}) {
@@ -417,6 +424,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   add_cut_offs(batch, now);
   add_reports(batch);
   batch.add_all(notes_);
+  if (auto next = config_step(batch.scratch(), wall)) batch.add(std::move(*next));
   add_plan(batch, now);
   const std::uint64_t id = ++last_batch_;
   proposed_ = Proposed{id, now, announcement_.has_value(), std::exchange(notes_, {})};
@@ -442,9 +450,10 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
 
 Instant Coordinator::deadline() const {
   if (!active_) return kNever;
-  const Instant checks = std::min(
-      {silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_, plan_check_,
-       granting_ ? granting_->deadline() : kNever, herald_ ? herald_->deadline() : kNever});
+  const Instant checks =
+      std::min({silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_,
+                plan_check_, granting_ ? granting_->deadline() : kNever,
+                herald_ ? herald_->deadline() : kNever, supplier_->deadline()});
   return dirty_ && !proposed_ ? std::min(not_before_, checks) : checks;
 }
 

@@ -26,6 +26,9 @@
 #include "base/gossip.h"
 #include "base/rpc.h"
 #include "base/time.h"
+#include "configuration/layers.h"
+#include "configuration/steps.h"
+#include "configuration/supplier.h"
 #include "discovery/herald.h"
 #include "failover/assigning.h"
 #include "failover/placement.h"
@@ -53,6 +56,9 @@ struct CoordinatorOptions {
   Duration pause = std::chrono::milliseconds(10);
   Brakes brakes{};
   Duration own_lease = kLeaseUsual;  // of the coordinator's address
+  configuration::Vault vault{};
+  bool sends_secrets = true;                // false: streams are plain, and others may listen
+  configuration::ReadLayers read_layers{};  // none: no version of kAgentsSet is taken
 };
 
 struct ProposeBatch {  // answered by on_batch_done() once every command is applied or has failed
@@ -84,6 +90,7 @@ class Coordinator {
   void on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Instant now, WallTime wall = {});
   void on_status(StreamId stream, const rpc::StatusReport& report, Instant now);
 
+  void on_config(StreamId stream, const AgentsReport& report);
   // It is told so, too, when the masters know.
   void on_parting(StreamId stream, const Parting& parting);
 
@@ -162,6 +169,9 @@ class Coordinator {
     std::uint64_t facts_told = 0;    // the revision of those that answered its registration
     rpc::Heartbeat beat;             // the last one
     bool lists = false;              // it was greeted with the services of this term
+    AgentsReport config;
+    // AgentsConfig::attempt and version that it was last sent.
+    std::optional<std::pair<std::uint64_t, std::uint64_t>> config_sent;
   };
   class Batch;
   struct Proposed {  // the batch in flight
@@ -192,6 +202,14 @@ class Coordinator {
   [[nodiscard]] rpc::HelloReply reply() const;
   void cut_silent(Instant now);
   void tell_services(const ClusterState& state, Instant now);
+  // coordinator_configuration.cpp
+  void supply(StreamId stream, SupplyNews news);
+  void tell_supplies(const ClusterState& state, WallTime wall, Instant now);
+  void tell_config(const ClusterState& state, StreamId stream, Agent& agent);
+  [[nodiscard]] std::vector<configuration::Taker> takers(const ClusterState& state) const;
+  [[nodiscard]] std::optional<StepConfig> config_step(const ClusterState& state,
+                                                      WallTime wall) const;
+
   void grant_leases(const ClusterState& state, Instant now);
   void add_plan(Batch& batch, Instant now);
   // What an agent says of its instances, the last word on each; false: of more than there can be.
@@ -257,6 +275,8 @@ class Coordinator {
   std::shared_ptr<const Waits> waits_;
   std::optional<discovery::Herald> herald_;      // from the first step() of a term
   std::map<StreamId, std::uint64_t> ungreeted_;  // rpc::Register::services
+  std::optional<configuration::Supplier> supplier_;
+  std::set<StreamId> owed_;  // supplies, and heard since they got some
   std::vector<CoordinatorEffect> effects_;
 };
 

@@ -29,6 +29,7 @@ Coordinator::Agents::iterator Coordinator::forget(Agents::iterator agent) {
   masters_.erase(agent->first);
   contenders_.erase(agent->first);
   if (granting_) granting_->on_closed(agent->first);
+  if (supplier_) supplier_->on_closed(agent->first);
   dirty_ = true;  // somebody else may have its name now, or it is cut off
   return agents_.erase(agent);
 }
@@ -177,6 +178,7 @@ void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Inst
     agent.last_heard = now;
     agent.given_up = false;
     agent.beat = beat;
+    if (supplier_->owes(stream)) owed_.insert(stream);
     lease_ms = static_cast<std::uint32_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(failover::kLease).count());
     refuse_contenders(agent, now);

@@ -101,6 +101,9 @@ void Coordinator::take(StreamId stream, Agent& agent, const rpc::Register& regis
   agent.facts_told = facts_.revision;
   effects_.emplace_back(SendFrame{stream, facts_});
   send_rules(stream, agent);
+  supplier_->on_registered(stream, registration.supplies);
+  agent.config = registration.config;
+  agent.config_sent.reset();
   if (agent.info.state_version >= kServicesSince) ungreeted_[stream] = registration.services;
   if (!hear(agent.said, registration.instances)) cut_boundless(stream);
 }

@@ -19,6 +19,7 @@
 #include "base/error.h"
 #include "base/raft_types.h"
 #include "base/rpc.h"
+#include "configuration/trial.h"
 #include "failover/consensus/raft_effects.h"
 #include "health/membership/swim_types.h"
 
@@ -63,6 +64,10 @@ struct RetireMaster {  // this node is no master any more: its log is put aside
 struct RunRules {    // from now on; answered by a RulesEvaluated for each measurement
   std::string text;  // alerting::Document::for_nodes
 };
+struct KeepSupplies {  // for the next agent of this boot; not answered
+  SupplyNews news;
+};
+
 enum class Level { Info, Warning, Error };
 struct Subject {  // whom a line of the log is about; each is a field in systemd's journal
   // May hold a stranger's words.
@@ -89,14 +94,15 @@ struct Halt {  // this agent must not go on: exit with this code after saying wh
   std::string why;
 };
 
-using Effect = CompiledOnce<
-    std::variant<health::SendPacket, health::StartSync, health::AnswerSync, health::StartStreamPing,
-                 health::AnswerStreamPing, OpenStream, SendFrame, CloseStream, failover::SaveVote,
-                 failover::AppendLog, failover::PutSnapshot, SaveInstance, ForgetStored,
-                 StartProcess, SignalProcess, WatchProcess, RunCheck, RunHook, EndHook,
-                 alerting::Deliver, WriteDone, ReadDone, AnswerRead, EncodeSnapshot, SaveClusterId,
-                 SaveMasters, InstallFacts, MakeCertificateRequest, StoreCertificate, RetireMaster,
-                 Notice, Measured, Halt, Guard, Unguard, HoldAddress, DropAddress, RunRules>>;
+using Effect = CompiledOnce<std::variant<
+    health::SendPacket, health::StartSync, health::AnswerSync, health::StartStreamPing,
+    health::AnswerStreamPing, OpenStream, SendFrame, CloseStream, failover::SaveVote,
+    failover::AppendLog, failover::PutSnapshot, SaveInstance, ForgetStored, StartProcess,
+    SignalProcess, WatchProcess, RunCheck, RunHook, EndHook, alerting::Deliver, WriteDone, ReadDone,
+    AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts, MakeCertificateRequest,
+    StoreCertificate, RetireMaster, Notice, Measured, Halt, Guard, Unguard, HoldAddress,
+    DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies, configuration::KeepTrial,
+    configuration::UseAgentsConfig>>;
 
 }  // namespace muster::agent
 

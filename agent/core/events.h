@@ -23,6 +23,7 @@
 #include "base/raft_types.h"
 #include "base/rpc.h"
 #include "base/time.h"
+#include "configuration/copy_files.h"
 #include "discovery/announcements.h"
 #include "health/probes/probe.h"
 #include "health/probes/strain.h"
@@ -223,13 +224,14 @@ struct CertifyRequested {  // answered by one WriteDone, whose text is JSON for 
 struct WallRead {  // first of all events, and from time to time
   WallTime wall{};
 };
-struct SettingsChanged {               // what may change while an agent runs
-  Duration return_within{};            // NodeOptions
-  std::uint32_t busy_percent = 80;     // likewise
-  bool takes_workloads = true;         // NodeInfo
-  Duration forget_after{};             // CoordinatorOptions
-  alerting::DeliveryOptions alerts{};  // MasterOptions
-  Brakes brakes{};                     // CoordinatorOptions
+struct SettingsChanged {                   // what may change while an agent runs
+  Duration return_within{};                // NodeOptions
+  std::uint32_t busy_percent = 80;         // likewise
+  bool takes_workloads = true;             // NodeInfo
+  Duration forget_after{};                 // CoordinatorOptions
+  alerting::DeliveryOptions alerts{};      // MasterOptions
+  Brakes brakes{};                         // CoordinatorOptions
+  std::optional<Duration> history_keep{};  // NodeInfo; nothing: as it is
 };
 struct DriverChanged {  // NodeInfo::drivers
   std::string driver;
@@ -241,6 +243,14 @@ struct MastersAnnounced {  // on the link, while this agent has no coordinator
 struct PartChanged {    // of what brings services to clients; repeats do nothing
   std::string part;     // its key in muster.yaml: "router", "dns.resolved"
   std::string trouble;  // for people; empty: it works
+};
+struct FilesWritten {  // of a WriteFiles
+  InstanceId instance = 0;
+  configuration::Written written;
+};
+struct AgentsConfigUsed {  // of a UseAgentsConfig
+  AgentsConfig config;
+  Status used;
 };
 struct LeaveRequested {};    // answered by Halt{0} when everything has ended
 struct RestartRequested {};  // answered by Halt{0}; workloads run on
@@ -254,7 +264,7 @@ using Event = CompiledOnce<std::variant<
     ProcessExited, CheckEnded, HookEnded, DeliveryEnded, WriteRequested, ReadRequested,
     MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested, WallRead,
     SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick, AddressChanged,
-    FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged>>;
+    FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed>>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

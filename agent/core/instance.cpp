@@ -27,6 +27,12 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
   status_.instance = assignment_.instance;
   status_.restarts = restarts;
   if (lease_of(spec()) != Duration{0}) tenure_.emplace(status_.instance, lease_of(spec()));
+  if (is_configured(spec())) {
+    assignment_.spec = configuration::with_directory(spec(), directory());
+    assignment_.files_seen = 0;
+    files_.emplace().gathering.on_change(now);
+    files_->stamp = configuration::stamp_of(context_.stock, pins());
+  }
   enter(Saving{false}, Phase::Starting, "", now);
   save();
 }
@@ -45,6 +51,13 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
       WatchProcess{status_.instance, status_.pid, start_time_, assignment_.spec});
   post_start_due_ = running.post_start_due;
   started_ = running.started;
+  status_.files.turn = assignment_.turn;
+  if (is_configured(spec())) {
+    files_ = Files{.complete = true,
+                   .digest = assignment_.files_seen,
+                   .taken_at = started_at_,
+                   .told = status_.files};
+  }
   if (post_start_due_) {  // the agent before died meanwhile
     follow(Progress::Up, "", now);
   } else {
@@ -74,11 +87,13 @@ std::map<std::string, std::string> Instance::environment() const {
   env["MUSTER_FENCING_TOKEN"] = std::to_string(assignment_.token);
   if (assignment_.spec.port != 0) env["MUSTER_PORT"] = std::to_string(assignment_.spec.port);
   for (const std::string& name : spec().uses) {
-    const auto used = context_.services.find(name);
-    if (used == context_.services.end()) continue;  // no longer: of a hook or a probe
+    const auto used = context_.stock.services.services.find(name);
+    if (used == context_.stock.services.services.end())
+      continue;  // no longer: of a hook or a probe
     env[discovery::variable_of(name)] =
         discovery::reached_at(name, used->second.terms, context_.naming);
   }
+  add_files(env);
   if (const std::optional<FloatingAddress>& address = spec().floating_address) {
     env["MUSTER_FLOATING_ADDRESS"] = address->ip.substr(0, address->ip.find('/'));
   }
@@ -113,6 +128,8 @@ void Instance::save() {
   workloads::StoredInstance stored{assignment_, status_.pid, start_time_, status_.restarts,
                                    post_start_due_};
   stored.started = started_;
+  stored.assignment.turn = status_.files.turn;
+  if (files_) ++files_->saves;
   stored.assignment.active =
       status_.standing ==
       Standing::Active;  // what the next agent must know of a process that it finds
@@ -121,6 +138,10 @@ void Instance::save() {
 
 void Instance::on(const InstanceSaved& event, Instant now) {
   if (over()) return;
+  if (files_ && --files_->saves == 0 && std::exchange(files_->storing, false)) {
+    // Also where the disk fails: it has run, or was stored, before.
+    if (std::holds_alternative<Awaiting>(stage_)) launch(now);
+  }
   const auto* first = std::get_if<Saving>(&stage_);
   if (first != nullptr && first->unwanted) return enter(Over{}, Phase::Stopped, "", now);
   if (!event.saved) {
@@ -138,6 +159,7 @@ void Instance::launch(Instant now) {
     if (std::holds_alternative<Awaiting>(stage_) && status_.why == why) return;
     return enter(Awaiting{}, never ? Phase::Refused : Phase::Starting, why, now);
   }
+  if (!begin_with_files(now)) return enter(Awaiting{}, Phase::Starting, status_.why, now);
   if (status_.phase != Phase::Starting || std::holds_alternative<Awaiting>(stage_)) {
     enter(Launching{false}, Phase::Starting, "", now);
   }
@@ -355,7 +377,7 @@ void Instance::tick(Instant now) {
 }
 
 Instant Instance::deadline() const {
-  Instant next = std::min(save_retry_at_, tell_at_);
+  Instant next = std::min({save_retry_at_, tell_at_, files_deadline()});
   const auto* ending = std::get_if<Ending>(&stage_);
   if (ending != nullptr) next = std::min(next, ending->kill_at);
   if (ending != nullptr && ending->draining) next = std::min(next, drained_at_);

@@ -19,6 +19,8 @@
 #include "base/cluster_state.h"
 #include "base/rng.h"
 #include "base/time.h"
+#include "configuration/copy_files.h"
+#include "configuration/gathering.h"
 #include "discovery/service_list.h"
 #include "health/probes/probe.h"
 #include "health/probes/strain.h"
@@ -84,6 +86,25 @@ struct EndHook {  // nobody waits for its answer any more: it is killed
   InstanceId instance = 0;
   std::uint64_t id = 0;
 };
+struct WriteFiles {  // answered by one FilesWritten; they go with ForgetStored
+  InstanceId instance = 0;
+  WorkloadSpec spec;
+  Pins pins;
+  configuration::Stock stock;
+};
+struct NudgeProcess {  // a signal to its main process alone; not answered
+  InstanceId instance = 0;
+  std::int64_t pid = 0;
+  std::uint64_t start_time = 0;
+  std::string signal;  // of workloads::kFileSignals
+};
+struct FilesTold {  // status.files is another one
+  InstanceStatus status;
+  std::string workload;
+  FilesStatus before;
+  Code failure = Code::Internal;  // of status.files.kept
+  WallTime caused_at{};           // what has changed them; 0: nobody knows
+};
 struct StatusChanged {
   InstanceStatus status;
   std::string workload{};  // empty: nothing is known of it here
@@ -97,7 +118,7 @@ struct ProbeCounted {  // for metrics
 using InstanceEffect =
     std::variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunCheck,
                  RunHook, EndHook, StatusChanged, ProbeCounted, WantLease, Guard, Unguard,
-                 HoldAddress, DropAddress>;
+                 HoldAddress, DropAddress, WriteFiles, NudgeProcess, FilesTold>;
 
 // What all instances of an agent share. Referenced, never copied.
 struct InstanceContext {
@@ -108,8 +129,9 @@ struct InstanceContext {
   Rng& rng;
   std::vector<InstanceEffect>& effects;
   health::Busy busy{};  // this machine
-  Services services{};
+  configuration::Stock stock{};
   discovery::Naming naming{};
+  std::string files_dir{};  // has a directory for each copy with files
 };
 
 // From the moment when a copy is no longer ready, or is to be stopped, to its preStop or SIGTERM:
@@ -138,7 +160,10 @@ class Instance {
   void heed_lease(Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void doubt_lease(Instant now);  // as Tenure::doubt()
-  void on_services(Instant now);  // InstanceContext::services has changed
+  // InstanceContext::stock may have changed, by something that happened `at`.
+  void on_stock(WallTime at, Instant now);
+  void heed_files(Instant now);  // does what they ask for now; after everything that it is told
+  void on(const FilesWritten& event, Instant now);
 
   void on(const InstanceSaved& event, Instant now);
   void on(const ProcessStarted& event, Instant now);
@@ -155,8 +180,12 @@ class Instance {
   [[nodiscard]] const InstanceStatus& status() const { return status_; }
   [[nodiscard]] const WorkloadSpec& spec() const { return assignment_.spec; }
   [[nodiscard]] std::uint64_t start_time() const { return start_time_; }  // of status().pid
-  // Nothing of it runs and nothing of it will.
+  [[nodiscard]] const Pins& pins() const { return assignment_.pins; }
+  [[nodiscard]] std::shared_ptr<const ShownFiles> shown_files() const {
+    return files_ ? files_->shown : nullptr;
+  }
   [[nodiscard]] std::optional<Probed> probed() const;  // nothing: no probe has had an answer
+  // Nothing of it runs and nothing of it will.
   [[nodiscard]] bool over() const { return std::holds_alternative<Over>(stage_); }
   // Its state could not be written and is written again later.
   [[nodiscard]] bool unsaved() const { return save_retry_at_ != kNever; }
@@ -191,6 +220,7 @@ class Instance {
     std::uint64_t running = 0;  // the last check started, by the probe's count
     std::uint64_t asked = 0;    // ... and by this instance's
     Instant asked_at{};
+    Instant answered{};    // when the last one that has an answer was asked
     std::string answer{};  // the last one, for people; empty: it passed, without a warning
     health::CheckResult result = health::CheckResult::Passed;  // the last one
     std::string_view excuse{};       // why its failure does not count; empty: it does
@@ -236,6 +266,36 @@ class Instance {
   // drain puts `kill_at` off. Pre: it is Ending.
   void terminate(Instant kill_at, Instant now);
   [[nodiscard]] std::map<std::string, std::string> environment() const;
+
+  // instance_files.cpp
+  struct Files {
+    configuration::Gathering gathering{};
+    std::optional<std::uint64_t> stamp{};  // configuration::stamp_of() what is, or will be, written
+    bool writing = false;
+    bool written = false;   // by this agent
+    bool complete = false;  // all are there
+    int saves = 0;          // that are not answered
+    bool storing = false;   // a start waits for those
+    std::uint64_t digest = 0;
+    Instant retry_at = kNever;
+    Instant look_at = kNever;  // time alone lets it go on
+    Instant taken_at{};        // by its process: at its start, or later
+    bool restarted = false;    // in this turn
+    bool renewed = false;      // it has other pins than at its last start
+    Code failure = Code::Internal;
+    WallTime caused_at{};
+    FilesStatus told{};
+    std::shared_ptr<const ShownFiles> shown{};
+  };
+  [[nodiscard]] std::string directory() const;
+  [[nodiscard]] std::string why_no_files() const;  // as why_not_yet()
+  void add_files(std::map<std::string, std::string>& env) const;
+  void take_pins(const rpc::Assignment& assignment, Instant now);
+  [[nodiscard]] bool begin_with_files(Instant now);  // false: which ones is being stored first
+  void react(Instant now);
+  void end_turn(Instant now);
+  [[nodiscard]] bool has_come(Instant moment, Instant now);  // else it looks again then
+  [[nodiscard]] Instant files_deadline() const;
 
   // instance_leases.cpp
   [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may
@@ -287,6 +347,7 @@ class Instance {
   Instant fit_at_ = kNever;              // of one that is Unfit
   bool listed_ = false;                  // agents may take it for ready
   Instant drained_at_ = Instant::min();  // since it last was
+  std::optional<Files> files_;           // where its spec is_configured()
 };
 
 }  // namespace muster::agent

@@ -26,6 +26,7 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   assignment_.token = assignment.token;
   assignment_.active = assignment.active;
   assignment_.members = assignment.members;
+  take_pins(assignment, now);
   // Of a workload that was stopped, nothing is said any more.
   const bool serves_anew =
       assignment.wanted == Wanted::Run && spec().service != assignment.spec.service;
@@ -64,10 +65,6 @@ void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant
   tenure_->on_answer(answer, sent_at, now);
 }
 
-void Instance::on_services(Instant now) {
-  if (std::holds_alternative<Awaiting>(stage_)) launch(now);
-}
-
 void Instance::doubt_lease(Instant now) {
   if (tenure_) tenure_->doubt(now);
 }
@@ -84,8 +81,10 @@ std::string Instance::why_no_lease() const {
 std::string Instance::why_not_yet(Instant now) const {
   if (assignment_.unmanaged) return "is not started while its workload is not managed";
   for (const std::string& name : spec().uses) {
-    if (!context_.services.contains(name)) return "waits for service " + name + ": there is none";
+    if (!context_.stock.services.services.contains(name))
+      return "waits for service " + name + ": there is none";
   }
+  if (std::string why = why_no_files(); !why.empty()) return why;
   if (!spec().exclusive) return "";
   if (!tenure_->held(now)) return why_no_lease();
   if (!spec().floating_address || tenure_->has_address()) return "";

@@ -110,6 +110,7 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
     check->result = result;
   }
   if (result != CheckResult::NotMade) {
+    check->answered = check->asked_at;
     check->probed = {now - check->asked_at, result == CheckResult::Failed, event.certificate_ends};
   }
   context_.effects.emplace_back(

@@ -16,9 +16,15 @@ tl::unexpected<Error> plain() {
 }  // namespace
 
 template <class Issue>
-Result<Issuing::Signed> Issuing::signed_by_us(Result<Issue> issue) {
+Result<Issuing::Signed> Issuing::signed_by_us(const ClusterState& state, Result<Issue> issue) {
   if (!issue) return tl::unexpected<Error>(issue.error());
   if (!options_.sign) return plain();
+  for (const auto& [id, authority] : state.authorities) {
+    if (authority.certificate != issue->order.authority.certificate) continue;
+    const Result<Blob> key = vault_.key_of(authority);
+    if (!key) return tl::unexpected<Error>(key.error());
+    issue->order.authority.key = **key;
+  }
   auto made = options_.sign(issue->order);
   if (!made) return tl::unexpected<Error>(made.error());
   Signed out{++last_, identity::recording(*issue, *made)};
@@ -32,20 +38,21 @@ Result<Issuing::Signed> Issuing::join(const ClusterState& state, const rpc::Join
   if (!options_.sign) return plain();
   const auto request = identity::parse_join_request(join.request);
   if (!request) return tl::unexpected<Error>(request.error());
-  return signed_by_us(identity::admit(state, *request, join.from, options_.issuer, now));
+  return signed_by_us(state, identity::admit(state, *request, join.from, options_.issuer, now));
 }
 
 Result<Issuing::Signed> Issuing::renew(const ClusterState& state, const PeerIdentity& peer,
                                        const rpc::Renew& renew, WallTime now) {
   if (!options_.sign) return plain();
-  return signed_by_us(identity::admit_renewal(state, peer, {renew.request, renew.host, renew.clock},
+  return signed_by_us(state,
+                      identity::admit_renewal(state, peer, {renew.request, renew.host, renew.clock},
                                               options_.issuer, now));
 }
 
 Result<Issuing::Signed> Issuing::certify(const ClusterState& state, const rpc::CertifyUser& ask,
                                          WallTime now) {
   if (!options_.sign) return plain();
-  return signed_by_us(identity::admit_user(state, ask, options_.issuer, now));
+  return signed_by_us(state, identity::admit_user(state, ask, options_.issuer, now));
 }
 
 Result<Outcome> Issuing::answer(std::uint64_t number, const ClusterState& state,

@@ -20,6 +20,7 @@
 #include "base/error.h"
 #include "base/identity.h"
 #include "base/rpc.h"
+#include "configuration/vault.h"
 #include "identity/founding.h"
 #include "identity/issue.h"
 #include "identity/joining.h"
@@ -50,7 +51,8 @@ class Issuing {
     CommandBody command;       // records it
   };
 
-  explicit Issuing(IssuingOptions options) : options_(std::move(options)) {}
+  explicit Issuing(IssuingOptions options, configuration::Vault vault = {})
+      : options_(std::move(options)), vault_(std::move(vault)) {}
 
   // Pre for all: `state` is the coordinator's.
   [[nodiscard]] Result<Signed> join(const ClusterState& state, const rpc::Join& join, WallTime now);
@@ -83,9 +85,10 @@ class Issuing {
     identity::SignedCertificate made;
   };
   template <class Issue>
-  [[nodiscard]] Result<Signed> signed_by_us(Result<Issue> issue);
+  [[nodiscard]] Result<Signed> signed_by_us(const ClusterState& state, Result<Issue> issue);
 
   IssuingOptions options_;
+  configuration::Vault vault_;
   std::map<std::uint64_t, Pending> pending_;
   std::uint64_t last_ = 0;
 };

@@ -69,7 +69,7 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
       wall_(wall),
       empty_(stored.has_no_log()),
       electorate_(options_.masters, self_),
-      issuing_(options_.issuing),
+      issuing_(options_.issuing, options_.coordinator.vault),
       rpc_(self.rpc),
       boot_(self.boot),
       id_(own_id(stored, empty_, options_.masters.contains(self_), self)),
@@ -127,6 +127,8 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     coordinator_.on_heartbeat(stream, *beat, now, wall_.wall_at(now));
   } else if (const auto* report = std::get_if<rpc::StatusReport>(&frame)) {
     coordinator_.on_status(stream, *report, now);
+  } else if (const auto* config = std::get_if<AgentsReport>(&frame)) {
+    coordinator_.on_config(stream, *config);
   } else if (const auto* alerts = std::get_if<rpc::NodeAlerts>(&frame)) {
     const NodeName node = coordinator_.registered_on(stream);
     if (coordinating_ && !node.empty()) coordinating_->alerts->of_node(node, *alerts);
@@ -261,8 +263,10 @@ void Master::submit(const Origin& origin, const Command& command, Instant now) {
   if (const Status ok = check_readable(stamped.body, common); !ok) {
     return finish(origin, tl::unexpected(ok.error()));
   }
-  if (const Status ok = prepare_alerts(stamped); !ok)
-    return finish(origin, tl::unexpected(ok.error()));
+  const Status prepared = prepare_configuration(stamped, common.version).and_then([&] {
+    return prepare_alerts(stamped);
+  });
+  if (!prepared) return finish(origin, tl::unexpected(prepared.error()));
   stamped.version = version_for(stamped.body, common.version);
   Result<std::string> bytes = encoded(stamped);
   if (!bytes) return finish(origin, tl::unexpected(bytes.error()));
@@ -342,6 +346,10 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                  },
                  // One that was lost is due again after a while; one that was renewed lives on.
                  [](const OwnExpiry&) {},
+                 [&](const OwnUpkeep&) {
+                   in_upkeep_ = false;
+                   keys_due_ = result.has_value();  // else with the next change of keys or masters
+                 },
                  [&](const OwnAlerting& own) { on_alerts_written(own, result.has_value()); },
                  [&](const Issued& issued) {
                    tell(issued.to, issuing_.answer(issued.number, *state_, result));

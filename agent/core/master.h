@@ -181,6 +181,7 @@ class Master {
   struct OwnStep {};      // towards the masters that there should be
   struct OwnRotation {};  // the next step of one
   struct OwnExpiry {};    // of a named lease
+  struct OwnUpkeep {};    // of secrets and sets
   struct OwnAlerting {    // one of the commands of the dispatcher of this term
     raft::Term term;
   };
@@ -189,7 +190,7 @@ class Master {
     std::variant<LocalWrite, RemoteWrite> to;
   };
   using Origin = std::variant<LocalWrite, RemoteWrite, InBatch, OwnStep, OwnRotation, OwnExpiry,
-                              OwnAlerting, Issued>;
+                              OwnUpkeep, OwnAlerting, Issued>;
 
   // What it has only while it is the coordinator.
   struct Coordinating {
@@ -295,6 +296,18 @@ class Master {
   bool on_confirmed(std::uint64_t read, bool leads);  // false: it is another read
   [[nodiscard]] Status check_lease(const WorkloadSpec& spec) const;
   void yield_lead(Instant now);
+  // master_configuration.cpp
+  [[nodiscard]] const configuration::Vault& vault() const { return options_.coordinator.vault; }
+  // Of a client's command: checks files and says what they name, seals secrets.
+  [[nodiscard]] Status prepare_configuration(Command& command, std::uint32_t version) const;
+  [[nodiscard]] Status prepare_set(PutConfig& put) const;
+  [[nodiscard]] Status prepare_secret(PutSecret& put) const;
+  [[nodiscard]] PutConfig alerts_as_set(const std::string& text) const;
+  [[nodiscard]] std::shared_ptr<const alerting::Document> with_secrets(
+      std::shared_ptr<const alerting::Document> document);
+  void look_at_keys(Instant now);
+  [[nodiscard]] std::optional<CommandBody> next_upkeep() const;
+
   // master_alerts.cpp
   void follow_document();
   void evaluate_alerts(Instant now);
@@ -350,6 +363,9 @@ class Master {
   };
   std::optional<HandOver> handing_over_;  // as somebody asked
   bool facts_due_ = false;
+  bool keys_due_ = false;   // a look at those of secrets
+  bool in_upkeep_ = false;  // a command of it is under way
+  std::string lacks_keys_;  // configuration::lack_of(), as it was said
   MasterId leader_id_ = 0;
   NodeName leader_;  // empty: none is known
   std::optional<Instant> leader_lost_at_;

@@ -21,7 +21,7 @@ void Master::follow_document() {
   alerting_.external_url = options_.alerts.external_url;
   if (!kept.text.empty() && options_.read_document) {
     const auto read = options_.read_document(kept.text, {.stored = true});
-    alerting_.document = read ? *read : before;
+    alerting_.document = read ? with_secrets(*read) : before;
     // Not what is wrong with it: that may quote a secret.
     if (!read)
       emit(Notice{Level::Error,
@@ -45,7 +45,9 @@ Status Master::prepare_alerts(Command& command) const {
   if (put == nullptr || put->text.empty()) return {};
   if (!options_.read_document) return fail(Code::Internal, "this master reads no documents");
   const auto read = options_.read_document(put->text, alerting::reading_for(*state_));
-  return read ? Status() : tl::unexpected(read.error());
+  if (!read) return tl::unexpected(read.error());
+  if ((*read)->secrets.empty()) return {};
+  return fail(Code::Conflict, "it names secrets, for which a master is too old: upgrade it first");
 }
 
 void Master::evaluate_alerts(Instant now) {

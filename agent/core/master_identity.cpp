@@ -135,7 +135,14 @@ void Master::look_at_clocks(Instant now) {
 }
 
 void Master::bring_founding() {
-  for (CommandBody& body : issuing_.founding(*state_)) coordinator_.note(std::move(body));
+  for (CommandBody& body : issuing_.founding(*state_)) {
+    // The only master that there is reads what is sealed.
+    auto* put = std::get_if<PutAuthority>(&body);
+    if (const Status sealed = put != nullptr ? vault().seal(put->authority) : Status(); !sealed) {
+      return emit(Halt{78, sealed.error().text});
+    }
+    coordinator_.note(std::move(body));
+  }
 }
 
 }  // namespace muster::agent

@@ -42,7 +42,7 @@ MasterId Master::successor(Instant now) const {
   if (!coordinating_) return 0;
   const ClusterState& state = *state_;
   MasterId best = 0;
-  raft::Index furthest = 0;
+  std::pair<bool, raft::Index> furthest{false, 0};  // with the keys of secrets, then by its log
   for (const ServerView& server : servers_view()) {
     const auto node = state.nodes.find(server.name);
     if (!server.voter || server.name == self_ || node == state.nodes.end()) continue;
@@ -50,9 +50,11 @@ MasterId Master::successor(Instant now) const {
         server.last_contact != kNever && now - server.last_contact < options_.raft.election_timeout;
     const bool stays =
         node->second.state == NodeState::Alive && !node->second.vacates() && !node->second.parting;
-    if (!heard || !stays || server.disk_failing || server.match < furthest) continue;
+    const std::pair rank(configuration::lack_of(state, node->second.info.secret_keys).empty(),
+                         server.match);
+    if (!heard || !stays || server.disk_failing || rank < furthest) continue;
     best = electorate_.id_of(server.name);
-    furthest = server.match;
+    furthest = rank;
   }
   return best;
 }
@@ -62,12 +64,19 @@ void Master::yield_lead(Instant now) {
   const ClusterState& state = *state_;
   const auto own = state.nodes.find(self_);
   // An agent before this one may have been leaving.
-  if (own == state.nodes.end() || own->second.info.boot != boot_ || !own->second.vacates()) return;
-  const MasterId next = successor(now);
-  if (next == 0 || !engine_->transfer(next, now)) return;
+  if (own == state.nodes.end() || own->second.info.boot != boot_) return;
+  const bool vacates = own->second.vacates();
+  const MasterId next = vacates || !lacks_keys_.empty() ? successor(now) : 0;
+  if (next == 0) return;
+  const NodeName name = electorate_.name_of(next);
+  const NodeRecord& other = state.nodes.at(name);
+  // It would hand back at once; a node that leaves is gone by then.
+  if (!own->second.leaves() && !configuration::lack_of(state, other.info.secret_keys).empty())
+    return;
+  if (!engine_->transfer(next, now)) return;
   coordinating_->yield_not_before = now + kYieldEvery;
-  emit(Notice{Level::Info, "handing leadership over to " + electorate_.name_of(next) +
-                               ": this node is being vacated"});
+  emit(Notice{Level::Info, "handing leadership over to " + name + ": this node " +
+                               (vacates ? "is being vacated" : lacks_keys_)});
 }
 
 }  // namespace muster::agent

@@ -47,6 +47,7 @@ void Master::settle(Instant now) {
     proposed = step_alerts(now);
     step_electorate(now);
     step_rotation(now);
+    look_at_keys(now);
     expire_leases(now);
     coordinator_.write_for(common_version(*state_, electorate_.masters()).version);
     coordinator_.step(*state_, wall_.wall_at(now), now);
@@ -148,6 +149,14 @@ void Master::on(const failover::Applied& applied) {
   }
   ++commands_[command->body.index()];
   if (!leaves_plan(command->body)) state_changed_ = true;
+  const auto is = [&]<class... Kinds>() {
+    return (std::holds_alternative<Kinds>(command->body) || ...);
+  };
+  keys_due_ = keys_due_ || is.operator()<PutSecret, DeleteSecret, Reseal, PutAuthority,
+                                         RetireAuthority, PutAlertDocument>();
+  if (const auto* up = std::get_if<NodeUp>(&command->body))
+    keys_due_ = keys_due_ || up->info.master;
+  if (is.operator()<PutSecret>() && !alerting_.document->secrets.empty()) document_.reset();
   const std::size_t events_before = state_->next_event;
   const Result<Outcome> result = failover::apply(writable(), applied.index, *command);
   if (coordinating_ && state_->next_event != events_before) {
@@ -188,6 +197,8 @@ void Master::on(const failover::Restore& restore) {
     return;
   }
   writable() = std::move(*state);
+  keys_due_ = true;
+  if (!alerting_.document->secrets.empty()) document_.reset();
   state_changed_ = true;
   facts_due_ = true;
   refresh_electorate();
@@ -275,6 +286,7 @@ void Master::take_over(raft::Term term, Instant now) {
     coordinator_.note(ClusterFormed{id});
   }
   bring_founding();
+  keys_due_ = true;
   rotation_due_ = true;
   state_changed_ = true;
   step_due_ = true;

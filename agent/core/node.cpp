@@ -57,8 +57,9 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
                rng_, now),
       renewing_(options_.info.name, options_.certificate),
       supervisor_(options_.cluster, options_.info.name, options_.info.rpc.host, wall_, rng_,
-                  recovered.instances, now),
+                  recovered.instances, now, options_.files_dir),
       directory_(recovered.services, wall),
+      trial_(std::move(recovered.trial)),
       begun_(now) {
   if (options_.info.master) {
     options_.master.masters = options_.masters;
@@ -80,7 +81,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
   session_.set_wall(wall_);
   session_.on_masters(masters_);
   swim_.belong_to(gossip::cluster_number(cluster_id()), now);
-  supervisor_.on_services(directory_.list().services, options_.naming, now);
+  supervisor_.begin({std::move(recovered.supplies), directory_.list()}, options_.naming, now);
   join_masters(now);
   settle(now);
 }
@@ -154,8 +155,11 @@ void Node::on(const SettingsChanged& event, Instant now) {
   options_.return_within = event.return_within;
   supervisor_.set_busy_percent(event.busy_percent);
   if (master_) master_->on(event, now);
-  if (std::exchange(options_.info.takes_workloads, event.takes_workloads) == event.takes_workloads)
-    return;
+  const NodeInfo before = options_.info;
+  options_.info.takes_workloads = event.takes_workloads;
+  options_.info.history_keep = event.history_keep.value_or(before.history_keep);
+  if (options_.info == before) return;
+  if (options_.info.history_keep == Duration{0}) alerts_.on_evaluated({});  // no rule runs
   register_anew();
 }
 
@@ -199,6 +203,7 @@ void Node::on(const Tick& /*event*/, Instant now) {
   session_.tick(now);
   supervisor_.tick(now);
   directory_.tick(wall_.wall_at(now), now);
+  trial_.tick(now);
   if (master_) master_->tick(now);
   for (Effect& effect : questions_.tick(now)) emit(std::move(effect));
   for (Effect& effect : hand_overs_.tick(now)) emit(std::move(effect));
@@ -216,7 +221,8 @@ void Node::emit(Effect effect) {
 Instant Node::deadline() const {
   Instant next =
       std::min({swim_.deadline(), session_.deadline(), supervisor_.deadline(), leave_by_});
-  next = std::min({next, renewing_.deadline(), take_again_, directory_.deadline()});
+  next =
+      std::min({next, renewing_.deadline(), take_again_, directory_.deadline(), trial_.deadline()});
   if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
   next = std::min({next, questions_.deadline(), hand_overs_.deadline()});
@@ -281,7 +287,8 @@ std::shared_ptr<const View> Node::view(Instant now) const {
         InstanceView{instance.status(), instance.spec().name,
                      in_journal ? "" : options_.log_dir + "/" + std::to_string(id) + ".log",
                      instance.start_time(), instance.probed(),
-                     published ? published->container : std::uint16_t{0}});
+                     published ? published->container : std::uint16_t{0}, instance.pins(),
+                     instance.shown_files()});
   }
   view->settled = supervisor_.heard();
   view->images = images_;
@@ -289,6 +296,8 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->services_stale_since = directory_.stale_since();
   view->naming = options_.naming;
   view->parts = parts_;
+  view->config_version = trial_.version();
+  view->config = trial_.report();
   if (master_) view->master = std::make_shared<const MasterView>(master_->view());
   return view;
 }

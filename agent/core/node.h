@@ -57,6 +57,7 @@ struct NodeOptions {
   std::uint64_t seed = 0;
   std::optional<FloatingAddress> coordinator_address{};  // masters: the coordinator has it
   discovery::Naming naming{};
+  std::string files_dir{};  // InstanceContext::files_dir
 };
 
 // What the runtime found on the disk.
@@ -67,6 +68,8 @@ struct Recovered {
   std::vector<rpc::MasterAddress> masters;  // that were last known
   std::optional<Leaderless> leaderless;     // MasterOptions::leaderless, out of the history
   std::optional<discovery::StoredServices> services{};
+  Supplies supplies{};
+  configuration::KeepTrial trial{};
 };
 
 class Node {
@@ -90,6 +93,7 @@ class Node {
   [[nodiscard]] const health::Swim& swim() const { return swim_; }
   [[nodiscard]] static gossip::Meta card_meta(const NodeInfo& info);  // what others see of it
   [[nodiscard]] const Supervisor& supervisor() const { return supervisor_; }
+  [[nodiscard]] std::uint64_t config_version() const { return trial_.version(); }  // in use
   [[nodiscard]] const discovery::ServiceList& services() const { return directory_.list(); }
   [[nodiscard]] const Master* master() const { return master_.get(); }  // null: is no master
 
@@ -183,6 +187,14 @@ class Node {
   void heed_in_services(const health::MemberChanged& change, Instant now);
   void join_masters(Instant now);  // in gossip: those that were last known
 
+  // node_configuration.cpp
+  void on(const FilesWritten& event, Instant now) { supervisor_.on(event, now); }
+  void on(const AgentsConfigUsed& event, Instant now);
+  void on_supplies(const SupplyNews& news, Instant now);
+  void tell_files(const FilesTold& told, Instant now);
+  void measure_propagation(WallTime caused_at, Instant now);
+  bool drain_trial();
+
   // node_parting.cpp
   bool say_parting();  // false: nobody can be told
   void on_parting_known(const Parting& parting, Instant now);
@@ -227,6 +239,7 @@ class Node {
   bool clock_off_ = false;  // the coordinator's and this one differ, and that was said
   Supervisor supervisor_;
   discovery::Directory directory_;
+  configuration::Trial trial_;
   Instant last_heard_{};  // of any other member, by gossip
   discovery::Announcements announcements_;
   bool tried_announced_ = false;              // since it was last registered

@@ -8,7 +8,7 @@ namespace muster::agent {
 
 void Node::on_services(const ServiceNews& news, Instant now) {
   directory_.on_news(news, wall_.wall_at(now));
-  supervisor_.on_services(directory_.list().services, options_.naming, now);
+  supervisor_.on_services(directory_.list(), now);
 }
 
 void Node::heed_in_services(const health::MemberChanged& change, Instant now) {

@@ -16,7 +16,11 @@ void Node::settle(Instant now) {
   bool busy = true;
   while (busy) {
     busy = drain_swim(now);
+    if (supervisor_.stock().services.index != directory_.list().index) {
+      supervisor_.on_services(directory_.list(), now);
+    }
     busy = drain_supervisor(now) || busy;
+    busy = drain_trial() || busy;
     busy = drain_session(now) || busy;
     busy = drain_master(now) || busy;
     busy = hold_own_address(now) || busy;
@@ -140,6 +144,7 @@ bool Node::drain_session(Instant now) {
                      reports_.clear();  // the registration says everything
                      send_register();
                      begun_.reset();
+                     trial_.on_coordinator(true, now);
                      if (std::exchange(tried_announced_, false)) join_masters(now);
                      if (going_) say_parting();
                      if (master_) master_->ask_coordinator(up.coordinator, now);
@@ -158,6 +163,7 @@ bool Node::drain_session(Instant now) {
                        emit(std::move(heard));
                      }
                      renewing_.on_disconnected(now);
+                     trial_.on_coordinator(false, now);
                      directory_.on_coordinator_lost(wall_.wall_at(now));
                    },
                    [&](LeasesAnswered& answered) { on_leases(answered, now); },
@@ -179,8 +185,12 @@ void Node::send_register() {
   // One that does not know yet whether to found or to join has no log to be added with.
   registered_id_ = master_ && !master_->forming() ? master_->id() : MasterId{0};
   const discovery::ServiceList& list = directory_.list();
+  std::vector<HeldSupply> held;
+  for (const auto& [name, supply] : supervisor_.stock().supplies)
+    held.push_back({name, supply.stamp});
   session_.send(rpc::Register{options_.info, supervisor_.statuses(), registered_id_,
-                              list.known() ? discovery::digest_of(list.services) : 0});
+                              list.known() ? discovery::digest_of(list.services) : 0,
+                              std::move(held), trial_.report()});
   alerts_.on_registered();
   send_alerts();
 }
@@ -230,6 +240,7 @@ bool Node::drain_supervisor(Instant now) {
                      reports_[changed.status.instance] = changed.status;
                      emit(notice_of(changed));
                    },
+                   [&](FilesTold& told) { tell_files(told, now); },
                    [&](ProbeCounted& probe) {
                      emit(Measured{"muster_probe_results_total",
                                    1,

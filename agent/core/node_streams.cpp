@@ -293,6 +293,10 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     emit(RunRules{rules->text});
   } else if (const auto* news = std::get_if<ServiceNews>(&frame)) {
     on_services(*news, now);
+  } else if (const auto* supplies = std::get_if<SupplyNews>(&frame)) {
+    on_supplies(*supplies, now);
+  } else if (const auto* config = std::get_if<AgentsConfig>(&frame)) {
+    trial_.on_wanted(*config);
   } else if (const auto* write = std::get_if<rpc::WriteReply>(&frame)) {
     if (renewing_.waits_for(write->id)) return on_renewed(*write, now);
     if (hand_overs_.waits_for(write->id)) return emit(hand_overs_.answer(*write));

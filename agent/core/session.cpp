@@ -127,6 +127,7 @@ void Session::on_opened(StreamId stream, Instant now) {
   if (!owns(stream) || (state_ != State::Connecting && state_ != State::Shaking)) return;
   state_ = State::Asking;
   deadline_ = now + reply_timeout_;
+  named_cluster_ = !hello_.cluster_id.empty();
   effects_.emplace_back(SendFrame{stream_, hello_});
 }
 
@@ -165,7 +166,9 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
   reply_timeout_ = options_.reply_timeout;
   unanswered_ = 0;
   const std::string& ours = hello_.cluster_id;
-  const bool differs = !ours.empty() && reply.cluster_id != ours;
+  // The first answer of a new cluster's coordinator may arrive after the id that it has made.
+  const bool older = reply.cluster_id.empty() && !named_cluster_;
+  const bool differs = !ours.empty() && reply.cluster_id != ours && !older;
   if (reply.refused) return on_refusal(reply.why, differs && !reply.cluster_id.empty(), now);
   // It would have everything stopped that runs here.
   if (reply.here && differs) {

@@ -153,6 +153,7 @@ class Session {
   Masters trials_;         // of try_once()
   bool on_trial_ = false;  // the last stream was for one of them
   rpc::Hello hello_;
+  bool named_cluster_ = false;  // the one that was sent last
   StreamIds& ids_;
   Rng& rng_;
   State state_ = State::Idle;

@@ -13,8 +13,10 @@ constexpr Duration kLate = std::chrono::milliseconds(500);
 
 Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
                        const WallAnchor& wall, Rng& rng,
-                       const std::vector<RecoveredInstance>& recovered, Instant now)
+                       const std::vector<RecoveredInstance>& recovered, Instant now,
+                       std::string files_dir)
     : context_{std::move(cluster), std::move(node), std::move(address), wall, rng, effects_} {
+  context_.files_dir = std::move(files_dir);
   for (const RecoveredInstance& found : recovered) {
     const InstanceId id = found.stored.assignment.instance;
     if (found.running) {
@@ -68,13 +70,27 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
   sweep();
 }
 
-void Supervisor::on_services(const Services& services, const discovery::Naming& naming,
-                             Instant now) {
-  context_.services = services;
+void Supervisor::begin(configuration::Stock stock, const discovery::Naming& naming, Instant now) {
+  context_.stock = std::move(stock);
   context_.naming = naming;
+  tell_stock({}, now);
+}
+
+void Supervisor::on_services(const discovery::ServiceList& services, Instant now) {
+  context_.stock.services = services;
+  tell_stock(context_.wall.wall_at(now), now);
+}
+
+void Supervisor::on_supplies(const SupplyNews& news, Instant now) {
+  for (const auto& [name, supply] : news.changed) context_.stock.supplies.put(name, supply);
+  for (const std::string& name : news.gone) context_.stock.supplies.erase(name);
+  tell_stock(news.at, now);
+}
+
+void Supervisor::tell_stock(WallTime at, Instant now) {
   for (auto& [id, instance] : instances_) {
-    if (instance.spec().uses.empty()) continue;
-    instance.on_services(now);
+    if (instance.spec().uses.empty() && !is_configured(instance.spec())) continue;
+    instance.on_stock(at, now);
     changed(instance, now);
   }
 }
@@ -104,6 +120,7 @@ Instant Supervisor::stop_all(Instant now) {
 }
 
 void Supervisor::changed(Instance& instance, Instant now) {
+  instance.heed_files(now);
   instance.heed_lease(now);
   const InstanceId id = instance.status().instance;
   const Instant due = instance.deadline();
@@ -132,6 +149,7 @@ void Supervisor::on(const ProcessChanged& event, Instant now) { tell(event, now)
 void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
 void Supervisor::on(const CheckEnded& event, Instant now) { tell(event, now, late(now)); }
 void Supervisor::on(const HookEnded& event, Instant now) { tell(event, now); }
+void Supervisor::on(const FilesWritten& event, Instant now) { tell(event, now); }
 void Supervisor::on(const AddressChanged& event, Instant now) { tell(event, now); }
 
 void Supervisor::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {

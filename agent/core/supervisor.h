@@ -28,14 +28,19 @@ struct RecoveredInstance {
 class Supervisor {
  public:
   Supervisor(std::string cluster, NodeName node, std::string address, const WallAnchor& wall,
-             Rng& rng, const std::vector<RecoveredInstance>& recovered, Instant now);
+             Rng& rng, const std::vector<RecoveredInstance>& recovered, Instant now,
+             std::string files_dir = {});
   Supervisor(const Supervisor&) = delete;  // instances refer to its context
   Supervisor& operator=(const Supervisor&) = delete;
 
   // Ignored when an older epoch says it: a coordinator that was replaced and does not know it yet.
   void on_assignments(const rpc::Assignments& assignments, Instant now);
+  // What its agent has found; before all else.
+  void begin(configuration::Stock stock, const discovery::Naming& naming, Instant now);
   // What copies are told of those that they use, and wait for.
-  void on_services(const Services& services, const discovery::Naming& naming, Instant now);
+  void on_services(const discovery::ServiceList& services, Instant now);
+  void on_supplies(const SupplyNews& news, Instant now);
+  [[nodiscard]] const configuration::Stock& stock() const { return context_.stock; }
   // Ends everything: this node leaves. Returns when the last one is killed, if it must be.
   Instant stop_all(Instant now);
 
@@ -49,6 +54,7 @@ class Supervisor {
   void set_busy_percent(std::uint32_t percent) { context_.busy.set_percent(percent); }
   void on(const Strained& event, Instant now) { context_.busy.on_strain(event.strain, now); }
   void on(const HookEnded& event, Instant now);
+  void on(const FilesWritten& event, Instant now);
   void on(const AddressChanged& event, Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void doubt_leases(Instant now);  // as Tenure::doubt()
@@ -70,6 +76,7 @@ class Supervisor {
   // Of instance event.instance, if it is there.
   template <class Event, class... More>
   void tell(const Event& event, Instant now, More... more);
+  void tell_stock(WallTime at, Instant now);
   void sweep();  // drops what is over and no longer asked for
   // A deadline passed long ago: this agent was stalled.
   [[nodiscard]] bool late(Instant now) const;

@@ -14,12 +14,17 @@ namespace {
 constexpr Duration kFlush = std::chrono::minutes(1);
 constexpr Duration kLeast = std::chrono::seconds(1);  // between measurements, whatever the hurry
 
+tl::unexpected<Error> none_kept() { return fail(Code::Unavailable, "no history is kept"); }
+
 }  // namespace
 
-AsioHistory::AsioHistory(asio::io_context& context, collector::SqliteHistory history,
+AsioHistory::AsioHistory(asio::io_context& context, std::string path,
+                         std::optional<collector::SqliteHistory> history,
                          const collector::HistoryOptions& options, Collect collect,
                          Evaluate evaluate, Say say)
-    : options_(options),
+    : path_(std::move(path)),
+      options_(options),
+      interval_(options.interval),
       collect_(std::move(collect)),
       evaluate_(std::move(evaluate)),
       say_(std::move(say)),
@@ -27,7 +32,24 @@ AsioHistory::AsioHistory(asio::io_context& context, collector::SqliteHistory his
       history_(std::move(history)) {}
 
 void AsioHistory::start() {
+  if (!is_kept()) return;
   timer_.expires_after(Duration::zero());
+  wait();
+}
+
+void AsioHistory::set(const collector::HistoryOptions& options) {
+  if (std::exchange(options_, options) == options) return;
+  interval_ = options.interval;
+  timer_.cancel();
+  asio::post(thread_, [this, options] {
+    flush();
+    const std::lock_guard lock(mutex_);
+    history_.reset();
+    if (options.interval > Duration{0}) history_.emplace(path_, options);
+    flush_at_ = {};
+  });
+  if (!is_kept()) return;
+  timer_.expires_at(begun_ + kLeast);
   wait();
 }
 
@@ -37,6 +59,7 @@ void AsioHistory::hurry() {
 }
 
 void AsioHistory::measure_within(Duration time) {
+  if (!is_kept()) return;
   wanted_ = true;
   const auto soon = std::max(asio::steady_timer::clock_type::now() + time, begun_ + kLeast);
   if (timer_.expiry() <= soon) return;
@@ -52,7 +75,7 @@ void AsioHistory::stop() {
 
 void AsioHistory::wait() {
   timer_.async_wait([this](const asio::error_code& error) {
-    if (error) return;
+    if (error || !is_kept()) return;
     const auto now = asio::steady_timer::clock_type::now();
     auto next = timer_.expiry() + options_.interval;
     // What is not done yet keeps its turn: two measurements at once would say nothing new.
@@ -79,7 +102,7 @@ void AsioHistory::measure() {
   evaluate_(at, all, families);
   {
     const std::lock_guard lock(mutex_);
-    history_.add(at, measured);
+    if (history_) history_->add(at, measured);
   }
   if (hurried || now >= flush_at_) flush_at_ = flush() ? now + kFlush : now;
   measuring_ = false;
@@ -91,8 +114,9 @@ bool AsioHistory::flush() {
   bool finished = false;
   {
     const std::lock_guard lock(mutex_);
-    notices = history_.flush();
-    finished = !history_.unfinished();
+    if (!history_) return true;
+    notices = history_->flush();
+    finished = !history_->unfinished();
   }
   for (const collector::HistoryNotice& notice : notices) say_(notice);
   return finished;
@@ -101,14 +125,15 @@ bool AsioHistory::flush() {
 Result<HistoryRead> AsioHistory::read(const HistoryQuery& query) {
   HistoryRead read;
   read.now = wall_now();
-  read.interval = options_.interval;
-  read.step =
-      query.step > Duration::zero() ? query.step : fitting_step(query.since, options_.interval);
+  read.interval = interval_;
+  if (read.interval == Duration{0}) return none_kept();
+  read.step = query.step > Duration::zero() ? query.step : fitting_step(query.since, read.interval);
   const WallTime from =
       read.now - std::chrono::duration_cast<std::chrono::milliseconds>(query.since);
   const std::lock_guard lock(mutex_);
+  if (!history_) return none_kept();
   for (const std::string& name : query.series) {
-    const auto grid = history_.read(name, from, read.now, read.step);
+    const auto grid = history_->read(name, from, read.now, read.step);
     if (!grid) return tl::unexpected<Error>(grid.error());
     read.from = WallTime(std::chrono::milliseconds(grid->from_ms()));
     const collector::SeriesKind* kind = collector::kind_of(name);
@@ -117,7 +142,7 @@ Result<HistoryRead> AsioHistory::read(const HistoryQuery& query) {
                                    [](float value) { return std::isnan(value); });
     // Of kinds alone it is known which there are, of devices by what was recorded.
     if (empty && name.find(':') != std::string::npos) {
-      const auto names = history_.series();
+      const auto names = history_->series();
       if (!names) return tl::unexpected<Error>(names.error());
       if (!names->contains(name)) return fail(Code::NotFound, no_such_series(name));
     }
@@ -131,8 +156,9 @@ std::vector<std::pair<WallTime, double>> AsioHistory::recorded(const std::string
                                                                WallTime now, Duration step) {
   const auto each = std::chrono::ceil<WallTime::duration>(step);
   const std::lock_guard lock(mutex_);
+  if (!history_) return {};
   const auto grid =
-      history_.read(series, now - std::chrono::ceil<WallTime::duration>(measure.over), now, each);
+      history_->read(series, now - std::chrono::ceil<WallTime::duration>(measure.over), now, each);
   if (!grid) return {};
   const collector::Column column = grid->column();
   const bool least = measure.take == alerting::Take::Min;
@@ -150,7 +176,7 @@ std::vector<std::pair<WallTime, double>> AsioHistory::recorded(const std::string
 
 Result<std::set<std::string>> AsioHistory::series() {
   const std::lock_guard lock(mutex_);
-  return history_.series();
+  return history_ ? history_->series() : none_kept();
 }
 
 }  // namespace muster::agent

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -34,12 +35,15 @@ class AsioHistory {
   using Evaluate = std::function<void(WallTime at, const collector::Measured&, const Families&)>;
   using Say = std::function<void(const collector::HistoryNotice&)>;
 
-  // Pre: options.interval > 0.
-  AsioHistory(asio::io_context& context, collector::SqliteHistory history,
+  // `history`: of the file at `path`; nothing where options.interval is 0, and none is kept.
+  AsioHistory(asio::io_context& context, std::string path,
+              std::optional<collector::SqliteHistory> history,
               const collector::HistoryOptions& options, Collect collect, Evaluate evaluate,
               Say say);
 
   void start();
+  void set(const collector::HistoryOptions& options);  // from now on; after start()
+  [[nodiscard]] bool is_kept() const { return interval_.load() > Duration{0}; }
   // Measures and writes now, or a second after the last measurement: there is something that is to
   // survive a crash. By the control thread.
   void hurry();
@@ -48,8 +52,9 @@ class AsioHistory {
   // Writes what is not written yet. No other call may come after it but reads.
   void stop();
 
-  // Pre: the query is one that history_query() made. NotFound for a device that nothing was
-  // recorded of; DataLoss when the file is damaged, which is then put aside with the next write.
+  // Pre: the query is one that history_query() made. Unavailable while none is kept; NotFound for a
+  // device that nothing was recorded of; DataLoss when the file is damaged, which is then put aside
+  // with the next write.
   [[nodiscard]] Result<HistoryRead> read(const HistoryQuery& query);
   [[nodiscard]] Result<std::set<std::string>> series();
   // alerting::EvaluatorOptions::recorded. Of a file that cannot be read nothing: flush() tells.
@@ -62,7 +67,9 @@ class AsioHistory {
   void measure();
   bool flush();
 
-  collector::HistoryOptions options_;
+  std::string path_;
+  collector::HistoryOptions options_;  // of the control thread
+  std::atomic<Duration> interval_;
   Collect collect_;
   Evaluate evaluate_;
   Say say_;
@@ -74,8 +81,8 @@ class AsioHistory {
   collector::SeriesReader reader_;     // of the history's thread
   Instant flush_at_{};                 // likewise
   std::mutex mutex_;
-  collector::SqliteHistory history_;  // under the mutex
-  asio::thread_pool thread_{1};       // ends before what it uses
+  std::optional<collector::SqliteHistory> history_;  // under the mutex
+  asio::thread_pool thread_{1};                      // ends before what it uses
 };
 
 }  // namespace muster::agent

@@ -241,10 +241,10 @@ HttpPorts AsioHttp::http_ports() {
     return logs->read(instance, query);
   };
   ports.logs_kept = [logs] { return logs->kept(); };
-  if (AsioHistory* history = behind_.metrics.history()) {
-    ports.history = [history](const HistoryQuery& query) { return history->read(query); };
-    ports.history_series = [history] { return history->series(); };
-  }
+  AsioHistory* history = &behind_.metrics.history();
+  ports.history = [history](const HistoryQuery& query) { return history->read(query); };
+  ports.history_series = [history] { return history->series(); };
+  ports.settings = [this] { return *behind_.settings.read(); };
   offer_changes(ports);
   ports.audit = [this](const AuditRecord& record) { audit(record); };
   ports.count = [this](const std::string& metric, double by) {

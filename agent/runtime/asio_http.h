@@ -47,6 +47,7 @@ class AsioHttp {
     AsioMetrics& metrics;
     AsioNetwork& network;
     AsioNotifications& notifications;
+    const Published<std::vector<Setting>>& settings;
     Happened happened;
   };
   explicit AsioHttp(Behind behind);

@@ -54,15 +54,14 @@ AsioMetrics::AsioMetrics(const Config& config, asio::io_context& io,
                  say(line.good ? Level::Info : Level::Warning, line.text);
                }),
       rules_(config, *own_fs_,
-             [this](const auto&... asked) { return history_->recorded(asked...); }) {
-  if (!history) return;
-  history_ = std::make_unique<AsioHistory>(
-      io, std::move(*history), config.history, [this](WallTime at) { return recorded(at); },
-      [this](const auto&... measured) { evaluate(measured...); },
-      [](const collector::HistoryNotice& notice) {
-        say(notice.trouble ? Level::Warning : Level::Info, notice.text);
-      });
-}
+             [this](const auto&... asked) { return history_.recorded(asked...); }),
+      history_(
+          io, config.data_dir + "/history.db", std::move(history), config.history,
+          [this](WallTime at) { return recorded(at); },
+          [this](const auto&... measured) { evaluate(measured...); },
+          [](const collector::HistoryNotice& notice) {
+            say(notice.trouble ? Level::Warning : Level::Info, notice.text);
+          }) {}
 
 std::shared_ptr<const AsioMetrics::Collecting> AsioMetrics::collecting(
     const MetricsConfig& metrics, collector::CollectorOptions options) const {
@@ -94,18 +93,20 @@ collector::CollectorOptions AsioMetrics::completed(collector::CollectorOptions o
   return options;
 }
 
-void AsioMetrics::start() {
-  if (history_) history_->start();
+void AsioMetrics::start() { history_.start(); }
+
+void AsioMetrics::set(const collector::HistoryOptions& options) {
+  if (options.interval > Duration{0}) rules_.set_interval(options.interval);
+  history_.set(options);
 }
 
 void AsioMetrics::stop() {
-  if (!history_) return;
-  history_->stop();
+  history_.stop();
   rules_.save(true);
 }
 
 void AsioMetrics::act(RunRules& effect) {
-  if (history_ && rules_.set(effect.text)) history_->measure_within(Duration::zero());
+  if (rules_.set(effect.text)) history_.measure_within(Duration::zero());
 }
 
 void AsioMetrics::published(const View& view) {
@@ -116,7 +117,7 @@ void AsioMetrics::published(const View& view) {
     leaderless.emplace(*view.master->leaderless_since, view.master->quorum_lost);
   }
   if (leaderless == std::exchange(leaderless_, leaderless)) return;
-  if (history_) history_->hurry();
+  history_.hurry();
 }
 
 Families AsioMetrics::measured() {
@@ -164,7 +165,8 @@ void AsioMetrics::evaluate(WallTime at, const collector::Measured& series,
   if (!evaluated) return;
   instruments_.observe("muster_rule_evaluation_seconds", seconds(control_now() - begun));
   asio::post(io_, [this, found = std::move(*evaluated)]() mutable {
-    if (found.due) history_->measure_within(*found.due);
+    if (!history_.is_kept()) return;
+    if (found.due) history_.measure_within(*found.due);
     happened_(RulesEvaluated{std::move(found.firing)});
   });
   rules_.save(false);

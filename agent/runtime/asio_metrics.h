@@ -49,7 +49,8 @@ class AsioMetrics {
   [[nodiscard]] Result<std::string> answer(const collector::ScrapeRequest& request) {
     return scrapes_.answer(request);
   }
-  [[nodiscard]] AsioHistory* history() { return history_.get(); }  // null: none is kept
+  void set(const collector::HistoryOptions& options);  // from now on
+  [[nodiscard]] AsioHistory& history() { return history_; }
   [[nodiscard]] const collector::PosixHostFs& host() const { return *host_fs_; }
 
  private:
@@ -90,7 +91,7 @@ class AsioMetrics {
   std::optional<std::pair<WallTime, bool>> leaderless_;  // of the last view, and whether for long
   collector::SdbusFailedUnits failed_units_;             // of the history's thread
   PosixRules rules_;
-  std::unique_ptr<AsioHistory> history_;  // null: none is kept
+  AsioHistory history_;
 };
 
 }  // namespace muster::agent

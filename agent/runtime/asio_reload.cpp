@@ -51,12 +51,9 @@ void Runtime::reload() {
 }
 
 void Runtime::take(const Result<Config>& read) {
-  Status taken;
-  if (read) {
-    taken = apply(renew(in_force_, *read));
-  } else {
-    taken = tl::unexpected<Error>(read.error());
-  }
+  const Result<Renewed> taken =
+      read.and_then([&](const Config& own) { return apply(own, agents_); });
+  if (taken) say_renewed(*taken);
   if (!taken) {
     refuse(source_.file + " is not taken, what it said before holds:");
     std::istringstream problems(taken.error().text);
@@ -74,15 +71,37 @@ void Runtime::take(const Result<Config>& read) {
   if (!waits) finish_reload();
 }
 
-Status Runtime::apply(const Renewed& renewed) {
+// By way of the disk's thread: that this version is being tried is written down first.
+void Runtime::act(configuration::UseAgentsConfig& effect) {
+  const auto use = [this, agents = std::move(effect.config)] {
+    const Result<Renewed> taken = apply(own_, agents);
+    if (taken && !taken->applied.empty()) {
+      const std::string what =
+          agents.version == 0 ? "no version" : "version " + std::to_string(agents.version);
+      say(Level::Info, what + " of agents is used: in force now: " + listed(taken->applied));
+    }
+    noticed_ = true;
+    happened(AgentsConfigUsed{agents, taken.map([](const Renewed& /*renewed*/) {})});
+  };
+  asio::post(storage_.disk(), [this, use] { asio::post(io_, use); });
+}
+
+Result<Renewed> Runtime::apply(const Config& own, const AgentsConfig& agents) {
+  Result<Layered> all = layered(own, agents);
+  if (!all) return tl::unexpected<Error>(all.error());
+  const Renewed renewed = renew(in_force_, all->config);
   const auto& [config, applied, restarts] = renewed;
   auto collectors = collector_options(config.metrics);
   if (!collectors) return tl::unexpected<Error>(collectors.error());
   in_force_ = config;
-  set_journal_level(config.log.level);
+  own_ = own;
+  agents_ = agents;
+  settings_.publish(std::make_shared<const std::vector<Setting>>(std::move(all->settings)));
+  set_journal(config.log.level, config.log.format);
   if (!applied.empty()) {
     storage_.set(config.snapshots, config.logs);
     workloads_.set_output_limits(config.logs);
+    metrics_.set(config.history);
     happened(settings_of(config));
   }
   const bool measures = std::any_of(applied.begin(), applied.end(), [](const std::string& path) {
@@ -93,14 +112,18 @@ Status Runtime::apply(const Renewed& renewed) {
     asio::post(storage_.disk(),
                [before = metrics_.exchange(config.metrics, std::move(*collectors))] {});
   }
+  return renewed;
+}
+
+void Runtime::say_renewed(const Renewed& renewed) {
+  const auto& [config, applied, restarts] = renewed;
   std::vector<std::string>& done = reload_->word.done;
   if (!applied.empty()) done.push_back(source_.file + ": in force now: " + listed(applied));
   if (applied.empty() && restarts.empty()) done.push_back(source_.file + ": nothing has changed");
   for (const std::string& line : done) say(Level::Info, line);
-  if (restarts.empty()) return {};
+  if (restarts.empty()) return;
   done.push_back(source_.file + ": needs a restart of the agent: " + listed(restarts));
   say(Level::Warning, done.back());
-  return {};
 }
 
 void Runtime::refuse(std::string line) {

@@ -16,6 +16,7 @@
 #include "agent/runtime/service_status.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "base/wire/protobuf_codec.h"
+#include "configuration/posix_kept_trial.h"
 
 namespace muster::agent {
 namespace {
@@ -31,11 +32,14 @@ constexpr const char* kLeftStatus = "left";
 
 }  // namespace
 
-Runtime::Runtime(const Config& config, Prepared prepared,
+Runtime::Runtime(Config own, const Layered& first, Prepared prepared,
                  std::shared_ptr<health::OpensslSealer> sealer, ConfigSource source)
-    : config_(config),
+    : config_(first.config),
       source_(std::move(source)),
-      in_force_(config),
+      own_(std::move(own)),
+      agents_(prepared.recovered.trial.good),
+      in_force_(config_),
+      settings_(std::make_shared<const std::vector<Setting>>(first.settings)),
       signals_(io_, SIGTERM, SIGINT, SIGHUP),
       deadline_(
           io_, [this] { return node_.deadline(); }, [this](Duration late) { tick(late); }),
@@ -54,12 +58,14 @@ Runtime::Runtime(const Config& config, Prepared prepared,
       services_(config_, io_, instruments_, views_,
                 {prepared.around.agent_id, prepared.around.launcher},
                 [this](const Event& event) { happened(event); }),
+      configuration_(io_, storage_.disk(), prepared,
+                     [this](const Event& event) { happened(event); }),
       workloads_(io_, std::move(prepared.around), [this](const Event& event) { happened(event); }),
       notifications_(io_, instruments_, [this](const Event& event) { happened(event); }),
       node_(prepared.options, std::move(prepared.recovered), protobuf_codec(), wall_now(),
             control_now()),
       http_({config_, io_, storage_.disk(), instruments_, views_, identity_, metrics_, network_,
-             notifications_, [this](const Event& event) { happened(event); }}) {
+             notifications_, settings_, [this](const Event& event) { happened(event); }}) {
   views_.publish(node_.view(control_now()));
 }
 
@@ -90,6 +96,7 @@ int Runtime::run() {
   metrics_.stop();
   services_.stop(leaving_);
   storage_.join();  // what was to be saved is, before what saves it goes
+  configuration_.stop(left_);
   return exit_code_;
 }
 
@@ -198,6 +205,11 @@ void Runtime::act(SaveClusterId& effect) {
   storage_.act(effect);
 }
 
+void Runtime::act(ForgetStored& effect) {
+  configuration_.forget(effect.instance);
+  storage_.act(effect);
+}
+
 void Runtime::act(WriteDone& effect) {
   publish_applied();  // whoever was answered finds what was done
   http_.act(effect);
@@ -224,13 +236,35 @@ void Runtime::act(Measured& effect) {
 void Runtime::act(Halt& effect) {
   exit_code_ = effect.exit_code;
   say(effect.exit_code == 0 ? Level::Info : Level::Error, effect.why);
-  if (effect.exit_code == 0 && leaving_) notify_.status(kLeftStatus);
+  left_ = effect.exit_code == 0 && leaving_;
+  if (left_) notify_.status(kLeftStatus);
   io_.stop();
 }
 
 namespace {
 
-int start_and_run(const Config& config, ConfigSource source) {
+// With the last good version of the set `agents`; what cannot be used of `kept` is taken away.
+Result<Layered> first_settings(const Config& own, configuration::KeepTrial& kept) {
+  const auto loaded = configuration::load_trial(own.data_dir);
+  if (!loaded) say(Level::Warning, loaded.error().text);
+  kept = loaded.value_or(configuration::KeepTrial{});
+  Result<Layered> first = layered(own, kept.good);
+  if (first) return first;
+  say(Level::Error, "version " + std::to_string(kept.good.version) +
+                        " of agents is not used: " + first.error().text);
+  kept = {};
+  return layered(own, {});
+}
+
+int start_and_run(const Config& own, ConfigSource source) {
+  configuration::KeepTrial kept;
+  const Result<Layered> first = first_settings(own, kept);
+  if (!first) {
+    say(Level::Error, first.error().text);
+    return exit_code(first.error());
+  }
+  const Config& config = first->config;
+  set_journal(config.log.level, config.log.format);
   if (const Status there = await_addresses(config); !there) {
     say(Level::Error, there.error().text);
     return exit_code(there.error());
@@ -247,8 +281,10 @@ int start_and_run(const Config& config, ConfigSource source) {
   }
   prepared->options.master.whole_match = make_whole_match();
   prepared->options.master.read_document = read_alert_document;
+  prepared->options.master.coordinator.read_layers = read_layers;
+  prepared->recovered.trial = std::move(kept);
   const std::shared_ptr<void> lock = prepared->lock;
-  Runtime runtime(config, std::move(*prepared), *sealer, std::move(source));
+  Runtime runtime(own, *first, std::move(*prepared), *sealer, std::move(source));
   if (const Status opened = runtime.open(); !opened) {
     say(Level::Error, opened.error().text);
     return exit_code(opened.error());

@@ -61,7 +61,7 @@ Status AsioServices::open() {
     consul_ = std::move(*door);
     reporter()("consul", {});
   }
-  if (views_.read()->services.known()) stored_ = views_.read()->services.services;
+  stored_ = views_.read()->services.index;
   followers_.push_back(std::make_unique<PosixFollower>(
       "muster-services", views_, [this](const View& view) { return store(view); }));
   if (dns_ || consul_ || services.range || services.router.on()) follow_traffic();
@@ -134,15 +134,15 @@ void AsioServices::follow_avahi() {
 
 PosixFollower::Next AsioServices::store(const View& view) {
   const Services& services = view.services.services;
-  if (!view.services.known() || (stored_ && stored_->shares_all_with(services))) {
+  if (!view.services.known() || stored_ == view.services.index) {
     return {{}, std::chrono::hours(1)};
   }
-  const Status saved = discovery::save_services(config_.data_dir, services);
+  const Status saved = discovery::save_services(config_.data_dir, view.services);
   if (!std::exchange(unstored_, !saved) && !saved) {
     say(Level::Warning, "the services are not remembered: " + saved.error().text);
   }
   if (!saved) return {kStoreAgain, kStoreAgain};
-  stored_ = services;
+  stored_ = view.services.index;
   Duration pause = kStorePause;
   for (const auto& [name, service] : services) {
     pause += kStorePauseEach * static_cast<Duration::rep>(1 + service.endpoints.size());

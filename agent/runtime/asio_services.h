@@ -51,7 +51,7 @@ class AsioServices {
   TrafficHost host_;
   Happened happened_;
   std::pair<std::uint64_t, std::uint64_t> seen_;  // the list's index; changes of members
-  std::optional<Services> stored_;                // of the follower that stores
+  std::uint64_t stored_ = 0;                      // ServiceList::index; of the follower that stores
   bool unstored_ = false;                         // likewise: that has failed, and was said
   std::unique_ptr<discovery::PosixDnsServer> dns_;
   std::unique_ptr<AsioConsulDoor> consul_;

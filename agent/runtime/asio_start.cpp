@@ -22,6 +22,8 @@
 #include "base/hosts.h"
 #include "base/sdbus_systemd.h"
 #include "collector/host.h"
+#include "configuration/openssl_vault.h"
+#include "configuration/posix_files.h"
 #include "discovery/posix_stored_services.h"
 #include "failover/consensus/sqlite_log_store.h"
 #include "health/membership/posix_keyring.h"
@@ -181,6 +183,30 @@ Result<Prepared> lock_data(const Config& config) {
   return prepared;
 }
 
+// Takes away those of copies that nobody knows any more.
+void find_files(Prepared& prepared) {
+  const std::string& directory = prepared.options.files_dir = prepared.around.files_dir;
+  configuration::PosixFiles files(directory);
+  if (!files.open()) return;  // said by the first copy that needs it
+  std::set<InstanceId> unknown = files.instances();
+  for (const RecoveredInstance& one : prepared.recovered.instances)
+    unknown.erase(one.stored.assignment.instance);
+  for (const InstanceId instance : unknown) {
+    if (const Status gone = files.remove(instance); !gone) say(Level::Warning, gone.error().text);
+  }
+  prepared.recovered.supplies = files.kept();
+}
+
+Status load_vault(const Config& config, Prepared& prepared) {
+  auto vault = open_vault(config);
+  if (!vault) return tl::unexpected(vault.error());
+  if (!vault->trouble.empty())
+    say(Level::Error, "this master has no key for secrets: " + vault->trouble);
+  prepared.options.info.secret_keys = vault->keys;
+  prepared.options.master.coordinator.vault = std::move(*vault);
+  return {};
+}
+
 // Those that still run. Pre: lock_data().
 Status find_workloads(const Config& config, Prepared& prepared) {
   auto instances = workloads::SqliteInstances::open(config.data_dir + "/instances.db",
@@ -252,6 +278,7 @@ Result<Prepared> prepare(const Config& config) {
   if (Status found = find_workloads(config, prepared); !found) {
     return tl::unexpected<Error>(found.error());
   }
+  find_files(prepared);
   auto masters = load_masters(config.data_dir + "/masters");
   if (!masters) say(Level::Warning, masters.error().text);
   if (masters) prepared.recovered.masters = std::move(*masters);
@@ -272,6 +299,7 @@ Result<Prepared> prepare(const Config& config) {
     prepared.options.info.master = false;
     return made;
   }
+  if (Status keys = load_vault(config, prepared); !keys) return tl::unexpected(keys.error());
   auto log = failover::SqliteLog::open(path, config.cluster);
   if (!log) return tl::unexpected(log.error());
   prepared.log = std::move(*log);
@@ -299,6 +327,29 @@ Result<std::shared_ptr<health::OpensslSealer>> open_sealer(const Config& config)
   auto sealer = health::OpensslSealer::make(ring->keys());
   if (!sealer) return tl::unexpected(sealer.error());
   return std::shared_ptr<health::OpensslSealer>(std::move(*sealer));
+}
+
+Result<configuration::Vault> open_vault(const Config& config) {
+  std::string path = config.secrets.keyring;
+  if (path.empty()) return configuration::Vault{};
+  if (!path.starts_with('/')) {
+    const char* const credentials = ::secure_getenv("CREDENTIALS_DIRECTORY");
+    if (credentials == nullptr) {
+      return configuration::Vault{.trouble = "secrets.keyring names the credential " + path +
+                                             ", and systemd has given none"};
+    }
+    path = credentials + ("/" + path);
+  }
+  const auto ring = health::load_keyring(path);
+  if (!ring) {
+    const std::string why = "secrets.keyring: " + ring.error().text;
+    if (ring.error().code == Code::NotFound) return configuration::Vault{.trouble = why};
+    return fail(ring.error().code, why);
+  }
+  std::vector<configuration::VaultKey> keys;
+  for (const health::RingKey& key : ring->keys())
+    keys.emplace_back(health::key_id_text(health::key_id(key)), key);
+  return configuration::make_vault(keys);
 }
 
 Status reload_sealer(const Config& config, health::OpensslSealer& sealer) {

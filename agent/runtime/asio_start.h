@@ -58,6 +58,9 @@ struct Prepared {
 
 // Under the keys of the file that `config` names; null without one. Fails as load_keyring() does.
 [[nodiscard]] Result<std::shared_ptr<health::OpensslSealer>> open_sealer(const Config& config);
+// Of secrets.keyring. One that is not there is Vault::trouble: a master without it still votes.
+[[nodiscard]] Result<configuration::Vault> open_vault(const Config& config);
+
 // Takes that file's keys anew. On failure, which says so, the sealer is as it was.
 // Pre: `config` names one.
 [[nodiscard]] Status reload_sealer(const Config& config, health::OpensslSealer& sealer);

@@ -169,7 +169,8 @@ class AsioUnits::Impl {
 
   void start_with_variables(const StartCommand& command) {
     asio::post(disk(), [this, command, connection = connection_] {
-      const Status written = write_variables(variables_file(around_, command.unit), command.order);
+      const Status written =
+          write_variables(variables_file(around_, command.unit, command.order), command.order);
       asio::post(io_, [this, command, connection, written] {
         if (connection != connection_) return;  // the next one orders it again
         if (written) {

@@ -15,8 +15,10 @@
 #include <asio/steady_timer.hpp>
 
 #include "agent/config/live_settings.h"
+#include "agent/config/yaml_layers.h"
 #include "agent/core/node.h"
 #include "agent/net/asio_deadline.h"
+#include "agent/runtime/asio_configuration.h"
 #include "agent/runtime/asio_http.h"
 #include "agent/runtime/asio_identity.h"
 #include "agent/runtime/asio_metrics.h"
@@ -36,8 +38,9 @@ namespace muster::agent {
 
 class Runtime {
  public:
-  Runtime(const Config& config, Prepared prepared, std::shared_ptr<health::OpensslSealer> sealer,
-          ConfigSource source);
+  // `first`: what `own` and the last good version of the set `agents` come to.
+  Runtime(Config own, const Layered& first, Prepared prepared,
+          std::shared_ptr<health::OpensslSealer> sealer, ConfigSource source);
   Runtime(const Runtime&) = delete;
   Runtime& operator=(const Runtime&) = delete;
 
@@ -63,7 +66,10 @@ class Runtime {
   void offer_reload();
   void reload();
   void take(const Result<Config>& read);
-  Status apply(const Renewed& renewed);  // fails before anything is changed
+  // Fails before anything is changed.
+  Result<Renewed> apply(const Config& own, const AgentsConfig& agents);
+  void say_renewed(const Renewed& renewed);
+  void act(configuration::UseAgentsConfig& effect);
   void refuse(std::string line);
   void heard(const Result<std::string>& of_file);
   void finish_reload();
@@ -71,6 +77,7 @@ class Runtime {
 
   // What concerns the loop itself, or several groups.
   void act(SaveClusterId& effect);
+  void act(ForgetStored& effect);
   void act(WriteDone& effect);
   void act(AnswerRead& effect);
   void act(Notice& effect);
@@ -91,6 +98,8 @@ class Runtime {
       metrics_.act(effect);
     } else if constexpr (requires { notifications_.act(effect); }) {
       notifications_.act(effect);
+    } else if constexpr (requires { configuration_.act(effect); }) {
+      configuration_.act(effect);
     } else {
       http_.act(effect);
     }
@@ -98,7 +107,10 @@ class Runtime {
 
   const Config config_;  // with which it began: any thread may read it
   const ConfigSource source_;
-  Config in_force_;  // config_ with what was reloaded since
+  Config own_;           // as its file last had it
+  AgentsConfig agents_;  // in use
+  Config in_force_;      // config_ with what these two have changed since
+  Published<std::vector<Setting>> settings_;
   std::optional<Reload> reload_;
   ReloadWords words_;  // of the last reloads
   asio::io_context io_{1};
@@ -116,6 +128,7 @@ class Runtime {
   AsioMetrics metrics_;
   AsioStrain strain_;
   AsioServices services_;
+  AsioConfiguration configuration_;
   AsioWorkloads workloads_;
   AsioNotifications notifications_;
   Node node_;
@@ -125,6 +138,7 @@ class Runtime {
   raft::Index applied_published_ = 0;
   bool noticed_ = false;  // since the last view
   bool leaving_ = false;
+  bool left_ = false;  // and nothing runs here any more
   bool restarting_ = false;
   int exit_code_ = 0;
 };

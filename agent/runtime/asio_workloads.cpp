@@ -65,6 +65,13 @@ void AsioWorkloads::act(StartProcess& effect) {
 
 void AsioWorkloads::start(StartProcess& effect) {
   const std::string* missing = add_volumes(effect.spec, effect.env);
+  // Drivers keep to themselves what the spec names.
+  for (const auto& [variable, secret] : effect.spec.secret_env)
+    effect.spec.env.emplace(variable, "");
+  const auto files = effect.env.find(configuration::kFilesVariable);
+  if (files != effect.env.end() && effect.spec.driver == "podman") {
+    effect.spec.volumes.push_back(files->second + ":" + files->second + ":ro");
+  }
   CopyDriver* driver = driver_of(effect.spec);
   if (driver != nullptr && missing == nullptr) return driver->start(effect);
   Error error{Code::InvalidArgument,

@@ -11,6 +11,10 @@
 namespace muster::agent {
 namespace {
 
+Duration history_keep(const Config& config) {
+  return config.history.interval > Duration{0} ? config.history.keep : Duration{0};
+}
+
 NodeInfo node_info(const Config& config, const Circumstances& here) {
   NodeInfo info;
   info.name = config.node.name;
@@ -30,7 +34,7 @@ NodeInfo node_info(const Config& config, const Circumstances& here) {
   info.boot = here.boot;
   info.drivers = here.drivers;
   info.volumes = config.node.volumes;
-  if (config.history.interval > Duration{0}) info.history_keep = config.history.keep;
+  info.history_keep = history_keep(config);
   info.router_metrics = config.services.router.metrics;
   if (is_everywhere(info.router_metrics.host)) info.router_metrics.host = config.advertised_host();
   return info;
@@ -70,6 +74,7 @@ NodeOptions node_options(const Config& config, const Circumstances& here) {
   options.secured = config.secured();
   options.master.secured = config.secured();
   options.master.gather = true;
+  options.master.coordinator.sends_secrets = config.secured() || is_loopback(config.listen.address);
   options.join = config.seeds();
   options.swim = config.membership.swim;
   // Routers do not cut up what is too long for IPv6: 1,280 bytes pass everywhere, with its head and
@@ -105,8 +110,10 @@ discovery::Naming naming_of(const Config& config) {
 }
 
 SettingsChanged settings_of(const Config& config) {
-  return {config.node.return_within,      config.node.busy_percent, config.allow_workloads,
-          config.membership.forget_after, pipeline(config),         config.failover.brakes};
+  return {config.node.return_within, config.node.busy_percent,
+          config.allow_workloads,    config.membership.forget_after,
+          pipeline(config),          config.failover.brakes,
+          history_keep(config)};
 }
 
 std::string membership_text(const MembershipConfig& membership) {

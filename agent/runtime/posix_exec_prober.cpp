@@ -44,7 +44,7 @@ workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surro
   start.user = order.spec.dynamic_user ? "nobody" : order.spec.user;
   start.working_dir = order.spec.working_dir;
   start.env.insert(around.env.begin(), around.env.end());
-  start.seclusion = around.seclusion;
+  start.seclusion = seclusion_for(around, order.env);
   start.as_root = around.as_root;
   return {std::move(start), group_of(id, around), order.spec.limits, "",
           order.timeout,    marks_of(around)};

@@ -44,7 +44,8 @@ PosixRules::PosixRules(const Config& config, const collector::HostFs& files, Rec
     : path_(config.data_dir + "/rules.state"),
       files_(files),
       options_(evaluator_options(config.cluster, config.node.name, config.node.zone,
-                                 config.node.labels)) {
+                                 config.node.labels)),
+      interval_(config.history.interval) {
   options_.interval = config.history.interval;
   options_.recorded = std::move(recorded);
 }
@@ -82,6 +83,11 @@ bool PosixRules::take(const std::string& text) {
 }
 
 void PosixRules::prepare() {
+  const Duration interval = interval_;
+  if (std::exchange(options_.interval, interval) != interval && evaluator_) {
+    evaluator_.emplace(options_, alerting::Remembered(evaluator_->remembered()));
+    evaluator_->configure(alerting::all_rules(nodes_));
+  }
   if (!std::exchange(loaded_, true)) load();
   std::unique_lock lock(mutex_);
   if (wanted_.empty() || wanted_ == text_) return;

@@ -5,6 +5,7 @@
 // history, with each measurement.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <mutex>
@@ -32,6 +33,7 @@ class PosixRules {
   PosixRules(const Config& config, const collector::HostFs& files, Recorded recorded);
 
   bool set(const std::string& text);  // RunRules; false: they are the ones that it has
+  void set_interval(Duration interval) { interval_ = interval; }  // the control thread's, too
 
   // Takes what set() was given, or at first what the file has. Before the other calls of a
   // measurement.
@@ -57,6 +59,7 @@ class PosixRules {
   std::string path_;
   const collector::HostFs& files_;
   alerting::EvaluatorOptions options_;
+  std::atomic<Duration> interval_;
   std::mutex mutex_;
   std::string wanted_;  // under the mutex; empty: nobody has said
   bool loaded_ = false;

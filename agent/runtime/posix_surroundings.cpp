@@ -13,6 +13,7 @@
 #include "base/hosts.h"
 #include "base/ids.h"
 #include "base/posix_file.h"
+#include "configuration/copy_files.h"
 
 namespace muster::agent {
 namespace {
@@ -97,6 +98,14 @@ std::map<std::string, std::string> present_volumes(const Config& config) {
   return volumes;
 }
 
+workloads::Seclusion seclusion_for(const Surroundings& around,
+                                   const std::map<std::string, std::string>& env) {
+  workloads::Seclusion made = around.seclusion;
+  const auto files = env.find(configuration::kFilesVariable);
+  if (files != env.end()) made.shown.push_back(files->second);
+  return made;
+}
+
 Surroundings surroundings(const Config& config) {
   Surroundings made;
   made.cluster = config.cluster;
@@ -109,6 +118,9 @@ Surroundings surroundings(const Config& config) {
   if (config.secured()) made.env["MUSTER_CA"] = public_authorities(config);
   made.launcher = launcher_for(made.agent_id);
   made.seclusion = seclusion(config);
+  made.files_dir = real(config.run_dir) + "/" + made.agent_id;
+  made.seclusion.hidden.push_back(made.files_dir);
+  made.seclusion.kept.push_back(made.files_dir + "/");
   made.as_root = config.allow_root_workloads;
   made.volumes = present_volumes(config);
   made.outputs = {config.data_dir + "/logs", config.logs.max_bytes,

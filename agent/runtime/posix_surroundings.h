@@ -38,10 +38,15 @@ struct Surroundings {
   std::string podman;                          // its socket; empty: no container runs here
   std::map<std::string, std::string> volumes;  // present_volumes()
   std::string data_dir;
-  std::string watchdog;              // a device; empty: none is used
-  std::string lease_unit;            // the directory of muster-lease.socket; empty: there is none
+  std::string files_dir;   // this agent's in run_dir, which several on one machine may share
+  std::string watchdog;    // a device; empty: none is used
+  std::string lease_unit;  // the directory of muster-lease.socket; empty: there is none
   std::shared_ptr<Fencing> fencing;  // of open_fencing(); null: nothing is guarded
 };
+
+// Surroundings::seclusion for a program with these variables: it sees the files of its own copy.
+[[nodiscard]] workloads::Seclusion seclusion_for(const Surroundings& around,
+                                                 const std::map<std::string, std::string>& env);
 
 // Those of node.volumes whose directory is there.
 [[nodiscard]] std::map<std::string, std::string> present_volumes(const Config& config);

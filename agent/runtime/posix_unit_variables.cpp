@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/posix_file.h"
+#include "configuration/posix_files.h"
 
 namespace muster::agent {
 namespace {
@@ -35,6 +36,12 @@ Status variables_error(const char* verb, const std::string& path, int error) {
 
 std::string variables_file(const Surroundings& around, const std::string& unit) {
   return variables_directory(around) + "/" + unit;
+}
+
+std::string variables_file(const Surroundings& around, const std::string& unit,
+                           const StartProcess& order) {
+  if (order.spec.secret_env.empty()) return variables_file(around, unit);
+  return configuration::PosixFiles::own_file(around.files_dir, order.instance);
 }
 
 Status write_variables(const std::string& file, const StartProcess& order) {

@@ -14,6 +14,9 @@
 namespace muster::agent {
 
 [[nodiscard]] std::string variables_file(const Surroundings& around, const std::string& unit);
+// The same; but with a secret of the masters' in it, it lies and ends with the files of its copy.
+[[nodiscard]] std::string variables_file(const Surroundings& around, const std::string& unit,
+                                         const StartProcess& order);
 
 // Those of order.env that its workload has set.
 Status write_variables(const std::string& file, const StartProcess& order);

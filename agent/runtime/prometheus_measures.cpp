@@ -106,6 +106,26 @@ void measure_services(collector::Instruments& to, const View& view) {
   to.set("muster_service_list_age_seconds", {}, std::max(0.0, seconds(age)));
 }
 
+void measure_sets(collector::Instruments& to, const View& view) {
+  std::map<std::string_view, std::uint64_t> versions{{kAgentsSet, view.config_version}};
+  for (const auto& [id, instance] : view.instances) {
+    for (const Pin& pin : instance.pins) {
+      if (pin.source == FileSource::Secret) continue;
+      std::uint64_t& oldest = versions.try_emplace(set_of(pin.name), pin.version).first->second;
+      oldest = std::min(oldest, pin.version);
+    }
+  }
+  if (view.master) {
+    const auto& sets = view.master->state->sets;
+    if (const auto alerts = sets.find(kAlertsSet); alerts != sets.end())
+      versions[kAlertsSet] = alerts->second.versions.back().version;
+  }
+  Series series;
+  for (const auto& [set, version] : versions)
+    series.push_back({{{"set", std::string(set)}}, double(version)});
+  to.replace("muster_config_version", series);
+}
+
 // What `muster masters` shows; the lag and the contact of others only the coordinator knows.
 void measure_masters(collector::Instruments& to, const View& view) {
   const MasterView& master = *view.master;
@@ -233,6 +253,7 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   const bool disk_failing = view.state_failing || (view.master && view.master->disk_failing);
   to_.set("muster_disk_failing", {}, disk_failing ? 1 : 0);
   measure_services(to_, view);
+  measure_sets(to_, view);
   if (!view.master) return forget_mastery();
   mastered_ = true;
   to_.set("muster_raft_term", {}, static_cast<double>(view.master->term));

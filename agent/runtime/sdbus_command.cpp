@@ -127,7 +127,7 @@ void add_environment(Properties& out, const std::string& unit, const StartProces
   out.other("Environment", "as", [&] { out.texts(variables); });
   if (!order.spec.env.empty()) {
     out.note(sd_bus_message_append(out.message(), "(sv)", "EnvironmentFiles", "a(sb)", 1,
-                                   variables_file(around, unit).c_str(), 0));
+                                   variables_file(around, unit, order).c_str(), 0));
   }
   // As the agent's own lines have it (agent/runtime/journal_fields.h).
   out.other("LogExtraFields", "aay", [&] {
@@ -153,7 +153,8 @@ void add_limits(Properties& out, const WorkloadSpec& spec) {
 }
 
 // Empty directories over what is hidden, and in them what is shown nevertheless.
-void add_seclusion(Properties& out, const Surroundings& around) {
+void add_seclusion(Properties& out, const StartProcess& order, const Surroundings& around) {
+  const workloads::Seclusion seclusion = seclusion_for(around, order.env);
   const auto there = [](const std::string& path) {
     std::error_code error;
     return std::filesystem::exists(path, error);
@@ -161,7 +162,7 @@ void add_seclusion(Properties& out, const Surroundings& around) {
   if (!around.as_root) out.flag("NoNewPrivileges", true);
   out.other("TemporaryFileSystem", "a(ss)", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "(ss)"));
-    for (const std::string& path : around.seclusion.hidden) {
+    for (const std::string& path : seclusion.hidden) {
       if (path == "/" || !there(path)) continue;
       out.note(sd_bus_message_append(out.message(), "(ss)", path.c_str(), "ro,mode=0755"));
     }
@@ -169,7 +170,7 @@ void add_seclusion(Properties& out, const Surroundings& around) {
   });
   out.other("BindPaths", "a(ssbt)", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "(ssbt)"));
-    for (const std::string& path : around.seclusion.shown) {
+    for (const std::string& path : seclusion.shown) {
       if (!there(path)) continue;
       out.note(sd_bus_message_append(out.message(), "(ssbt)", path.c_str(), path.c_str(), 1,
                                      std::uint64_t{0}));
@@ -192,7 +193,7 @@ int append_command(sd_bus_message* message, const std::string& unit, const Start
   add_environment(out, unit, order, around);
   add_limits(out, order.spec);
   out.number("TimeoutStopUSec", longest_grace_micros(order.spec));
-  add_seclusion(out, around);
+  add_seclusion(out, order, around);
   out.note(sd_bus_message_close_container(message));
   out.note(sd_bus_message_append(message, "a(sa(sv))", 0));
   return out.failed();

@@ -12,7 +12,7 @@ namespace muster::agent {
 
 // `level`: trace, debug, info, warn, error; `format`: text or json. Once, before anything is said.
 void open_journal(const std::string& level, const std::string& format, const std::string& node);
-void set_journal_level(const std::string& level);  // another one from now on
+void set_journal(const std::string& level, const std::string& format);  // another one from now on
 void say(Level level, const std::string& text, const Subject& about = {});
 
 }  // namespace muster::agent

@@ -54,7 +54,8 @@ MESSAGE(AuthorityRecord,
         field(2, "certificate", &T::certificate, Text{kTextBytesMax}),
         field(3, "key", &T::key, Text{kTextBytesMax}),
         field(4, "created_ms", &T::created),
-        field(5, "active", &T::active));
+        field(5, "active", &T::active),
+        field(6, "sealed_by", &T::sealed_by, Text{kLabelBytesMax}));
 
 MESSAGE(FormerCertificate,
         "former_certificate",

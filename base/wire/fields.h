@@ -35,7 +35,7 @@ inline constexpr std::uint32_t kTextsMax = 100'000;      // of texts or pairs
 inline constexpr std::uint32_t kInstancesMax = 100'000;  // of what has one for each instance
 inline constexpr std::uint32_t kServersMax = 64;
 // The highest number of a field; a higher one does not compile.
-inline constexpr std::size_t kNumbersMax = 63;
+inline constexpr std::size_t kNumbersMax = 127;
 
 // --- rules: what is accepted of a value, or unusual about its bytes ---
 

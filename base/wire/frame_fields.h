@@ -58,7 +58,9 @@ MESSAGE(rpc::Register,
         field(1, "info", &T::info, Required{}),
         list(2, "instances", &T::instances, kInstancesMax),
         field(3, "master_id", &T::master_id, Fixed{}),
-        field(4, "services", &T::services, Fixed{}));
+        field(4, "services", &T::services, Fixed{}),
+        list(5, "supplies", &T::supplies, 10 * kTextsMax),
+        field(6, "config", &T::config, Optional{}));
 
 MESSAGE(rpc::LeaseAsk, "lease_ask", field(1, "instance", &T::instance), field(2, "held", &T::held));
 
@@ -98,7 +100,10 @@ MESSAGE(rpc::Assignment,
         field(5, "spec", &T::spec, Required{}),
         field(6, "active", &T::active),
         field(7, "unmanaged", &T::unmanaged),
-        list(8, "members", &T::members, kTextsMax, Text{kHostBytesMax}));
+        list(8, "members", &T::members, kTextsMax, Text{kHostBytesMax}),
+        list(9, "pins", &T::pins, kTextsMax),
+        field(10, "turn", &T::turn),
+        field(11, "files_seen", &T::files_seen, Fixed{}));
 
 struct StoredAssignment {};  // its key is the version of its format
 MESSAGE(StoredAssignment,
@@ -288,7 +293,10 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<Parting>(20),
                                                  as<rpc::AlertRules>(21),
                                                  as<rpc::NodeAlerts>(22),
-                                                 as<ServiceNews>(23));
+                                                 as<ServiceNews>(23),
+                                                 as<SupplyNews>(24),
+                                                 as<AgentsConfig>(25),
+                                                 as<AgentsReport>(26));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

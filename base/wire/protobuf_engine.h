@@ -388,7 +388,9 @@ void take_entries(
     if constexpr (requires { out.put(key, value); }) {
       added = out.put(std::move(key), std::move(value));
     } else {
-      added = out.emplace(std::move(key), std::move(value));
+      const std::size_t before = out.size();
+      out.emplace(std::move(key), std::move(value));
+      added = out.size() != before;
     }
     if (!added) reader.refuse(place, "has a key twice");
   }

@@ -4,6 +4,7 @@
 
 #include "base/cluster_state.h"
 #include "base/wire/access_fields.h"
+#include "base/wire/config_fields.h"
 #include "base/wire/fields.h"
 #include "base/wire/workload_fields.h"
 
@@ -62,7 +63,8 @@ MESSAGE(NodeInfo,
         list(16, "fencers", &T::fencers, kTextsMax, Text{kLabelBytesMax}),
         pairs(17, "volumes", &T::volumes),
         field(18, "history_keep_ns", &T::history_keep),
-        field(19, "router_metrics", &T::router_metrics, Optional{}));
+        field(19, "router_metrics", &T::router_metrics, Optional{}),
+        list(20, "secret_keys", &T::secret_keys, kServersMax, kLabel));
 
 MESSAGE(Setback,
         "setback",
@@ -97,7 +99,8 @@ MESSAGE(WorkloadRecord,
         list(5, "former", &T::former, 16 * kFormerSpecsMax),
         field(6, "unmanaged", &T::unmanaged),
         list(7, "setbacks", &T::setbacks, 16 * kSetbacksMax),
-        field(8, "address_number", &T::address_number));
+        field(8, "address_number", &T::address_number),
+        list(9, "pins", &T::pins, kTextsMax));
 
 MESSAGE(InstanceStatus,
         "instance_status",
@@ -110,7 +113,8 @@ MESSAGE(InstanceStatus,
         field(7, "failed", &T::failed),
         field(8, "probe", &T::probe, Text{kTextBytesMax}),
         field(9, "next_start_ms", &T::next_start),
-        field(10, "standing", &T::standing, Later{}));
+        field(10, "standing", &T::standing, Later{}),
+        field(11, "files", &T::files, Optional{}));
 
 MESSAGE(Placement,
         "placement",
@@ -132,7 +136,9 @@ MESSAGE(Placement,
         field(16, "lease_ns", &T::lease),
         field(17, "exclusive", &T::exclusive),
         field(18, "active", &T::active),
-        field(19, "failed_promotions", &T::failed_promotions));
+        field(19, "failed_promotions", &T::failed_promotions),
+        list(20, "pins", &T::pins, kTextsMax),
+        field(21, "turn", &T::turn));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,
@@ -304,6 +310,11 @@ MESSAGE(ClusterState,
         field(32, "brake_released_ms", &T::brake_released),
         list(33, "decisions", &T::decisions, 4 * kDecisionsMax),
         field(34, "alerting", &T::alerting, Optional{}),
+        entries(35, "sets", &T::sets, kRecordsMost),
+        entries(36, "contents", &T::contents, kKeysMost),
+        entries(37, "secrets", &T::secrets, kRecordsMost),
+        field(38, "config_bytes", &T::config_bytes),
+        field(39, "rollout", &T::rollout, Optional{}),
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::requests));

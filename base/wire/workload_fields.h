@@ -16,6 +16,8 @@ ENUMERATORS(OnReturn, KeepReplacement, KeepOriginal, BestScore, LongestRunning);
 ENUMERATORS(Strategy, Spread, Binpack);
 ENUMERATORS(Balance, RoundRobin, LeastConnections, IpHash);
 ENUMERATORS(HttpVersion, Http1, Http2);
+ENUMERATORS(FileSource, Config, Template, Secret);
+ENUMERATORS(Reaction, Restart, None, Signal);
 
 MESSAGE(Address, "address", field(1, "host", &T::host, Host{}), field(2, "port", &T::port));
 
@@ -94,6 +96,17 @@ MESSAGE(ServiceSpec,
         field(8, "slow_start_ns", &T::slow_start),
         field(9, "drain_ns", &T::drain));
 
+MESSAGE(FileSpec,
+        "file_spec",
+        field(1, "key", kKey, Text{kLabelBytesMax}),
+        field(2, "source", &T::source, Later{}),
+        field(3, "from", &T::from, Text{kLabelBytesMax}),
+        field(4, "mode", &T::mode),
+        field(5, "allow_empty", &T::allow_empty));
+MESSAGE(OnFileChange,
+        "on_file_change",
+        field(1, "reaction", &T::reaction, Later{}),
+        field(2, "signal", &T::signal, Text{kLabelBytesMax}));
 MESSAGE(WorkloadSpec,
         "workload_spec",
         field(1, "name", &T::name, Name{}),
@@ -137,6 +150,9 @@ MESSAGE(WorkloadSpec,
         field(39, "service", &T::service),
         field(40, "auto_port", &T::auto_port),
         list(41, "external", &T::external, kTextsMax),
-        list(42, "uses", &T::uses, kTextsMax, Name{}));
+        list(42, "uses", &T::uses, kTextsMax, Name{}),
+        entries(43, "files", &T::files, kTextsMax),
+        pairs(44, "secret_env", &T::secret_env, kLabelBytesMax),
+        field(45, "on_file_change", &T::on_file_change, Optional{}));
 
 }  // namespace muster::protobuf

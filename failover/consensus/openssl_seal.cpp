@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <memory>
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 
 #include "base/ids.h"
+#include "base/openssl_gcm.h"
 #include "failover/consensus/snapshot_file.h"
 
 namespace muster::failover {
@@ -18,7 +18,6 @@ constexpr std::uint64_t kFormat = 1;
 constexpr std::size_t kSaltBytes = 16;
 constexpr std::size_t kCheckBytes = 16;
 constexpr std::size_t kKeyBytes = 32;
-constexpr std::size_t kTagBytes = 16;
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 constexpr std::size_t kNumbersBytes = 8 + 4 * 8;  // magic, format, cost
 constexpr std::size_t kHeadBytes = kNumbersBytes + kSaltBytes + kCheckBytes + 8;
@@ -30,11 +29,6 @@ struct Cost {  // scrypt takes 128 * 2^log2_n * r bytes
 };
 // What a file may ask of us.
 constexpr Cost kCostMax{20, 8, 4};
-
-struct FreeContext {
-  void operator()(EVP_CIPHER_CTX* context) const { EVP_CIPHER_CTX_free(context); }
-};
-using Context = std::unique_ptr<EVP_CIPHER_CTX, FreeContext>;
 
 struct Derived {
   std::array<unsigned char, kKeyBytes + kCheckBytes> bytes{};
@@ -76,49 +70,13 @@ Result<Derived> derive(std::string_view passphrase, std::string_view salt, const
   return derived;
 }
 
-std::array<unsigned char, 12> nonce(std::uint64_t number, bool last) {
-  std::array<unsigned char, 12> out{};
+GcmNonce nonce(std::uint64_t number, bool last) {
+  GcmNonce out{};
   for (std::size_t i = 0; i < 8; ++i) {
     out[i] = static_cast<unsigned char>((number >> (8 * i)) & 0xff);
   }
   out[8] = last ? 1 : 0;
   return out;
-}
-
-// Appends the sealed piece and its tag.
-bool seal_piece(EVP_CIPHER_CTX* context, const Derived& derived, std::uint64_t number, bool last,
-                std::string_view head, std::string_view piece, std::string& out) {
-  const auto iv = nonce(number, last);
-  const std::size_t at = out.size();
-  out.resize(at + piece.size() + kTagBytes);
-  unsigned char* const to = raw(out) + at;
-  int length = 0;
-  return EVP_EncryptInit_ex(context, EVP_aes_256_gcm(), nullptr, derived.key(), iv.data()) == 1 &&
-         EVP_EncryptUpdate(context, nullptr, &length, raw(head), static_cast<int>(head.size())) ==
-             1 &&
-         EVP_EncryptUpdate(context, to, &length, raw(piece), static_cast<int>(piece.size())) == 1 &&
-         EVP_EncryptFinal_ex(context, to + length, &length) == 1 &&
-         EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_GCM_GET_TAG, static_cast<int>(kTagBytes),
-                             to + piece.size()) == 1;
-}
-
-// Appends the opened piece. Pre: `piece` has its tag.
-bool open_piece(EVP_CIPHER_CTX* context, const Derived& derived, std::uint64_t number, bool last,
-                std::string_view head, std::string_view piece, std::string& out) {
-  const auto iv = nonce(number, last);
-  const std::size_t size = piece.size() - kTagBytes;
-  std::string tag(piece.substr(size));
-  const std::size_t at = out.size();
-  out.resize(at + size);
-  unsigned char* const to = raw(out) + at;
-  int length = 0;
-  return EVP_DecryptInit_ex(context, EVP_aes_256_gcm(), nullptr, derived.key(), iv.data()) == 1 &&
-         EVP_DecryptUpdate(context, nullptr, &length, raw(head), static_cast<int>(head.size())) ==
-             1 &&
-         EVP_DecryptUpdate(context, to, &length, raw(piece), static_cast<int>(size)) == 1 &&
-         EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_GCM_SET_TAG, static_cast<int>(kTagBytes),
-                             tag.data()) == 1 &&
-         EVP_DecryptFinal_ex(context, to + length, &length) == 1;
 }
 
 tl::unexpected<Error> wrong(std::string what) { return fail(Code::DataLoss, std::move(what)); }
@@ -128,7 +86,7 @@ Result<Cost> read_head(std::string_view sealed) {
   if (kind_of(sealed) != SnapshotKind::Sealed) {
     return fail(Code::InvalidArgument, "it is not encrypted");
   }
-  if (sealed.size() < kHeadBytes + kTagBytes) {
+  if (sealed.size() < kHeadBytes + kGcmTagBytes) {
     return wrong("it ends early, after " + std::to_string(sealed.size()) + " bytes");
   }
   if (const std::uint64_t format = number_at(sealed, 8); format != kFormat) {
@@ -160,15 +118,14 @@ Result<std::string> seal(std::string_view plain, std::string_view passphrase) {
   out.append(reinterpret_cast<const char*>(derived->check()), kCheckBytes);
   put(out, fnv1a64(out));
   const std::string head = out;
-  out.reserve(head.size() + plain.size() + (plain.size() / kPieceBytes + 1) * kTagBytes);
-  const Context context(EVP_CIPHER_CTX_new());
+  out.reserve(head.size() + plain.size() + (plain.size() / kPieceBytes + 1) * kGcmTagBytes);
   std::uint64_t number = 0;
   bool last = false;
   while (!last) {
     const std::string_view piece = plain.substr(0, kPieceBytes);
     plain.remove_prefix(piece.size());
     last = plain.empty();
-    if (!seal_piece(context.get(), *derived, number++, last, head, piece, out)) {
+    if (!gcm_seal(derived->key(), nonce(number++, last), head, piece, out)) {
       return fail(Code::Internal, "AES-256-GCM failed");
     }
   }
@@ -188,15 +145,13 @@ Result<std::string> unseal(std::string_view sealed, std::string_view passphrase)
   sealed.remove_prefix(kHeadBytes);
   std::string out;
   out.reserve(sealed.size());
-  const Context context(EVP_CIPHER_CTX_new());
   std::uint64_t number = 0;
   bool last = false;
   while (!last) {
-    const std::string_view piece = sealed.substr(0, kPieceBytes + kTagBytes);
+    const std::string_view piece = sealed.substr(0, kPieceBytes + kGcmTagBytes);
     sealed.remove_prefix(piece.size());
     last = sealed.empty();
-    if (piece.size() < kTagBytes ||
-        !open_piece(context.get(), *derived, number, last, head, piece, out)) {
+    if (!gcm_open(derived->key(), nonce(number, last), head, piece, out)) {
       return wrong("the passphrase is right, but piece " + std::to_string(number) +
                    " of it was damaged or the end is missing");
     }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -75,6 +76,17 @@ class Applying {
   Said operator()(const PutSilence& c);
   Said operator()(const DeleteSilence& c);
 
+  // commands_config.cpp
+  Said operator()(const PutConfig& c);
+  Said operator()(const DeleteConfig& c);
+  Said operator()(const GrantTurn& c);
+  // commands_secrets.cpp
+  Said operator()(const PutSecret& c);
+  Said operator()(const DeleteSecret& c);
+  Said operator()(const Reseal& c);
+  // commands_rollout.cpp
+  Said operator()(const StepConfig& c);
+  Said operator()(const SteerConfig& c);
   // commands_keys.cpp
   Said operator()(const PutKey& c);
   Said operator()(const DeleteKey& c);
@@ -106,9 +118,11 @@ class Applying {
 
  private:
   Said down(const NodeName& name, NodeState to, const char* kind, const std::string& text);
-  // Makes the copies whose revisions are in `same` copies of `revision`, all `but` these.
-  void adopt(const std::string& workload, const std::set<std::uint64_t>& same,
-             std::uint64_t revision, const std::set<InstanceId>& but);
+  void revise(WorkloadRecord& record, const WorkloadSpec& spec);  // its next revision
+  // Makes the copies whose revisions are in `same` copies of its present one, all `but` these and
+  // those that cannot go on with its files.
+  void adopt(const WorkloadRecord& record, const std::set<std::uint64_t>& same,
+             const std::set<InstanceId>& but);
   // Those of its copies that are tried again when it is applied anew.
   [[nodiscard]] std::set<InstanceId> given_up_everywhere(const WorkloadRecord& record) const;
   void take_over(Placement& placement);  // from the one that it replaces
@@ -125,6 +139,21 @@ class Applying {
   // Its service does not go with those of the other workloads: Conflict.
   [[nodiscard]] Status check_service(const WorkloadSpec& spec) const;
   [[nodiscard]] std::uint32_t address_number_for(const WorkloadSpec& spec) const;
+  // commands_config.cpp
+  [[nodiscard]] Status check_templates(const WorkloadSpec& spec) const;
+  [[nodiscard]] Result<SetVersion> version_of(const PutConfig& c) const;  // that it asks for
+  [[nodiscard]] Status check_users(const PutConfig& c, const SetVersion& next) const;
+  [[nodiscard]] Status check_room(std::uint64_t more_bytes, bool one_more_of_too_many) const;
+  void keep(const PutConfig& c, SetVersion next);
+  void release(const SetVersion& version);  // its contents
+  // The versions of a set, or of a secret, that somebody has, each with one who does.
+  [[nodiscard]] std::map<std::uint64_t, std::string> in_use(const std::string& name,
+                                                            bool secret) const;
+  // Gives every workload the newest versions. Returns what is to be said of that.
+  std::string repin();
+  void files_events(const std::vector<InstanceStatus>& statuses);  // before they are taken
+  // commands_rollout.cpp
+  std::string roll_out(std::uint64_t version, const NodeName& canary);  // returns likewise
   // commands_alerts.cpp
   // Each adds to `changed` what has begun or ended by it. False: there is no room for it.
   bool raise(const AlertRecord& alert, AlertSource source, std::vector<AlertRecord>& changed);
@@ -168,6 +197,19 @@ inline constexpr std::uint32_t kFailoverSince =
 // "instance 4 of web on n1", "instance/4".
 [[nodiscard]] std::string about(const Placement& placement);
 [[nodiscard]] std::string subject(const Placement& placement);
+
+// Takes away the oldest of `versions` beyond kVersionsKept, but for those `used`.
+template <class Version, class Dropped>
+void prune(std::vector<Version>& versions, const std::map<std::uint64_t, std::string>& used,
+           const Dropped& dropped) {
+  if (versions.size() <= kVersionsKept) return;
+  const std::uint64_t oldest = versions[versions.size() - kVersionsKept].version;
+  std::erase_if(versions, [&](const Version& one) {
+    const bool goes = one.version < oldest && !used.contains(one.version);
+    if (goes) dropped(one);
+    return goes;
+  });
+}
 
 // --- checks of what a command brings; each Error says what is wrong and what is allowed ---
 

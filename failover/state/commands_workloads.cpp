@@ -3,6 +3,7 @@
 
 #include "base/ladder.h"
 #include "failover/state/applying.h"
+#include "failover/state/pins.h"
 
 namespace muster::failover {
 namespace {
@@ -57,29 +58,36 @@ std::string subject(const Placement& placement) {
 Applying::Said Applying::operator()(const PutWorkload& c) {
   if (Status ok = check_beside_others(c.spec); !ok) return tl::unexpected(ok.error());
   if (Status ok = check_service(c.spec); !ok) return tl::unexpected(ok.error());
+  if (Status ok = check_templates(c.spec); !ok) return tl::unexpected(ok.error());
   const std::uint32_t address_number = address_number_for(c.spec);
   WorkloadRecord& record = state_.workloads[c.spec.name];
   const bool fresh = record.spec.name.empty();
-  const std::set<InstanceId> failed = given_up_everywhere(record);
-  if (!fresh && record.spec == c.spec && failed.empty()) {
+  if (!fresh && record.spec == c.spec && given_up_everywhere(record).empty()) {
     return "workload " + c.spec.name + " is unchanged";
   }
-  std::set<std::uint64_t> same;  // revisions whose copies run what is wanted now
-  if (!fresh && runs_the_same(record.spec, c.spec)) same.insert(record.revision);
-  for (const FormerSpec& former : record.former) {
-    if (runs_the_same(former.spec, c.spec)) same.insert(former.revision);
-  }
-  if (!fresh && version_ >= kFormerSince) record.former.push_back({record.revision, record.spec});
-  record.revision = fresh ? 1 : record.revision + 1;
-  adopt(c.spec.name, same, record.revision, failed);
-  record.spec = c.spec;
   record.address_number = address_number;
-  record.applied_at = at_;
-  if (version_ >= kFormerSince) prune_former(c.spec.name);
+  revise(record, c.spec);
   std::string text = "workload " + c.spec.name + (fresh ? " created" : " changed") + ", revision " +
                      std::to_string(record.revision);
   event("workload-applied", "workload/" + c.spec.name, text + on_behalf());
   return text + unless_unmanaged(record);
+}
+
+void Applying::revise(WorkloadRecord& record, const WorkloadSpec& spec) {
+  const bool fresh = record.spec.name.empty();
+  const std::set<InstanceId> failed = given_up_everywhere(record);
+  std::set<std::uint64_t> same;  // revisions whose copies run what is wanted now
+  if (!fresh && runs_the_same(record.spec, spec)) same.insert(record.revision);
+  for (const FormerSpec& former : record.former) {
+    if (runs_the_same(former.spec, spec)) same.insert(former.revision);
+  }
+  if (!fresh && version_ >= kFormerSince) record.former.push_back({record.revision, record.spec});
+  record.revision = fresh ? 1 : record.revision + 1;
+  record.spec = spec;
+  record.pins = pins_of(state_, spec);
+  record.applied_at = at_;
+  adopt(record, same, failed);
+  if (version_ >= kFormerSince) prune_former(spec.name);
 }
 
 std::set<InstanceId> Applying::given_up_everywhere(const WorkloadRecord& record) const {
@@ -91,13 +99,17 @@ std::set<InstanceId> Applying::given_up_everywhere(const WorkloadRecord& record)
   return failed;
 }
 
-void Applying::adopt(const std::string& workload, const std::set<std::uint64_t>& same,
-                     std::uint64_t revision, const std::set<InstanceId>& but) {
+void Applying::adopt(const WorkloadRecord& record, const std::set<std::uint64_t>& same,
+                     const std::set<InstanceId>& but) {
   if (same.empty()) return;
   const auto goes_on = [&](const Placement& one) {
-    return one.workload == workload && same.contains(one.revision) && !but.contains(one.instance);
+    return one.workload == record.spec.name && same.contains(one.revision) &&
+           !but.contains(one.instance) && fit_of(one, record.spec, record.pins) != Fit::Replaced;
   };
-  state_.placements.edit_if(goes_on, [&](Placement& placement) { placement.revision = revision; });
+  state_.placements.edit_if(goes_on, [&](Placement& copy) {
+    copy.revision = record.revision;
+    if (fit_of(copy, record.spec, record.pins) == Fit::AtOnce) copy.pins = record.pins;
+  });
 }
 
 void Applying::prune_former(const std::string& workload) {
@@ -161,6 +173,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   placement.status.at = at_;
   placement.lease = lease_of(workload->second.spec);
   placement.exclusive = workload->second.spec.exclusive;
+  placement.pins = workload->second.pins;
   take_over(placement);
   const std::string text = about(placement) + " placed: " + c.reason;
   event("placed", subject(placement), text, c.grounds);
@@ -216,6 +229,7 @@ Applying::Said Applying::operator()(const KeepInstance& c) {
 }
 
 Applying::Said Applying::operator()(const ReportInstances& c) {
+  files_events(c.statuses);
   for (const InstanceStatus& status : c.statuses) {
     Placement* known = state_.placements.edit(status.instance);
     if (known == nullptr) continue;  // forgotten meanwhile

@@ -27,6 +27,15 @@ command: ["/usr/bin/python3", "-u", "-m", "http.server", "8080"]
 # MUSTER_NODE, MUSTER_INSTANCE_ID, MUSTER_TOKEN, ...).
 env:
   GREETING: hello
+  # From `muster secret put`. Default: none. Example:
+  #DSN: {secret: web-dsn}
+# In the directory $(MUSTER_FILES), from `muster config put` (CONFIGURATION.md). Default: none. Example:
+#files:
+  #nginx.conf: {config: web/nginx.conf}
+  #upstream.conf: {template: web/upstream.conf, mode: "0644", allowEmpty: false}
+  #tls.key: {secret: web-tls}
+# When one of them changes: restart, none, or {signal: SIGHUP}.
+#onFileChange: restart
 # Who runs it, a name or a number, and where. Default: the agent's own user, and /. Example:
 #user: muster
 #workingDir: /

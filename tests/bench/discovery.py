@@ -210,16 +210,22 @@ def reloads(figures, trials, _):
             figures.add("rolling update: failed", "requests", len(clients.failures), max=0)
 
 
+@contextlib.contextmanager
+def thousand_sessions(cluster, *options):
+    """muster-load, when all of its agents are registered."""
+    words = [word for one in cluster.masters() for word in
+             ("--master", f"{one.name}={one.address}:{harness.RPC}", "--seed", f"{one.address}:{harness.GOSSIP}")]
+    with subprocess.Popen([cluster.binary.with_name("muster-load"), "agents", "--cluster", cluster.name, *words,
+                           "--count", "1000", "--gossip", f"{cluster.network}200", *options],
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as agents:
+        agents.stdout.readline()
+        yield agents
+
+
 def spread(figures, trials, _):
     """The thousand are sessions of muster-load; n4 is a whole agent."""
     with harness.Cluster(3, 1, label="spread") as cluster:
-        cluster.start().wait_whole()
-        words = [word for one in cluster.masters() for word in
-                 ("--master", f"{one.name}={one.address}:{harness.RPC}", "--seed", f"{one.address}:{harness.GOSSIP}")]
-        with subprocess.Popen([cluster.binary.with_name("muster-load"), "agents", "--cluster", cluster.name, *words,
-                               "--count", "1000", "--gossip", f"{cluster.network}200", "--marker", "marker"],
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as agents:
-            agents.stdout.readline()
+        with thousand_sessions(cluster.start().wait_whole(), "--marker", "marker") as agents:
             costs, coordinator = [], cluster.nodes[cluster.coordinator()]
             for first, last in ((0, 100), (100, 1000)):
                 fill(cluster, first, last)

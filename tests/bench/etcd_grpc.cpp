@@ -1,10 +1,11 @@
 // muster-load-grpc: writes to etcd or reads from it over gRPC, so many calls in flight on one
-// channel.
+// channel; or watches a key from many.
 //
 // etcd's own protocol against muster's own, in ./run bench masters. Built only where libgrpc++-dev
 // is there. The two requests have one and two fields, which are encoded here: no code is generated.
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <deque>
 #include <exception>
 #include <fstream>
@@ -34,6 +35,7 @@ struct Options {
   std::size_t keys = 100;
   std::size_t value_bytes = 100;
   double seconds = 5;
+  std::string watch;  // a key
 };
 
 // A field of bytes: etcdserverpb.PutRequest has key = 1, value = 2; RangeRequest key = 1.
@@ -120,6 +122,46 @@ class Load {
   Report report_{std::size_t{1} << 20};
 };
 
+// So many watchers of one key, each with a connection of its own, until it is killed. A line
+// {"last"} each time that all have a message, first that they watch: seconds of CLOCK_MONOTONIC.
+int watch(const Options& options) {
+  struct Watcher {
+    grpc::ClientContext context;
+    std::unique_ptr<grpc::GenericClientAsyncReaderWriter> stream;
+    grpc::ByteBuffer message;
+    int steps = 0;
+  };
+  grpc::ChannelArguments apart;
+  apart.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  // WatchRequest has create_request = 1, and that key = 1.
+  const grpc::Slice slice(field(1, field(1, options.watch)));
+  const grpc::ByteBuffer request(&slice, 1);
+  grpc::CompletionQueue queue;
+  std::deque<Watcher> watchers(options.in_flight);
+  for (Watcher& one : watchers) {
+    grpc::GenericStub stub(
+        grpc::CreateCustomChannel(options.target, grpc::InsecureChannelCredentials(), apart));
+    one.stream = stub.PrepareCall(&one.context, "/etcdserverpb.Watch/Watch", &queue);
+    one.stream->StartCall(&one);
+  }
+  void* tag = nullptr;
+  bool ok = false;
+  for (std::size_t heard = 0; queue.Next(&tag, &ok) && ok;) {
+    auto* one = static_cast<Watcher*>(tag);
+    if (++one->steps == 1) {
+      one->stream->Write(request, one);
+      continue;
+    }
+    if (one->steps > 2 && ++heard % watchers.size() == 0) {
+      std::printf("{\"last\": %f}\n", seconds(Clock::now().time_since_epoch()));
+      std::fflush(stdout);
+    }
+    one->stream->Read(&one->message, one);
+  }
+  std::fputs("muster-load-grpc: a watch has ended\n", stderr);
+  std::quick_exit(1);  // the others are under way
+}
+
 int main_of(int argc, char** argv) {
   CLI::App app("loads etcd over gRPC and says what it measured, as JSON", "muster-load-grpc");
   Options options;
@@ -128,7 +170,9 @@ int main_of(int argc, char** argv) {
   app.add_flag("--read", options.read, "linearizable reads instead of writes");
   app.add_option("--in-flight", options.in_flight)->check(CLI::PositiveNumber);
   app.add_option("--seconds", options.seconds)->check(CLI::PositiveNumber);
+  app.add_option("--watch", options.watch, "a key, from --in-flight connections");
   CLI11_PARSE(app, argc, argv);
+  if (!options.watch.empty()) return watch(options);
   std::printf("%s\n", Load(options).run().dump().c_str());
   return 0;
 }

@@ -63,6 +63,7 @@ int main_of(int argc, char** argv) {
   registering.add_option("--seed", agents.seeds, "ADDRESS:PORT of members who are told of them");
   registering.add_option("--count", agents.count)->check(CLI::PositiveNumber);
   registering.add_option("--marker", agents.marker, "a service: say when 99 % know of its change");
+  registering.add_option("--watch", agents.key, "a key: say when all have its next value");
 
   NativeOptions native;
   CLI::App& calling = *app.add_subcommand("native", "write or read as agents do");

@@ -54,7 +54,7 @@ class Agent {
 class Agents {
  public:
   explicit Agents(const AgentOptions& options)
-      : marker(options.marker), input_(io, ::dup(STDIN_FILENO)) {
+      : marker(options.marker), key(options.key), input_(io, ::dup(STDIN_FILENO)) {
     std::vector<NodeName> names;
     for (std::size_t i = 0; i < options.count; ++i) {
       names.push_back("bench-" + std::to_string(i));
@@ -86,11 +86,12 @@ class Agents {
     std::printf("%s\n", line.dump().c_str());
     std::fflush(stdout);
   }
-  // One more knows of the marker's last change.
+  // One more knows of the last change of the marker, or of the key.
   void told() {
     told_.push_back(seconds(Clock::now().time_since_epoch()));
     if (told_.size() < agents_.size()) return;
-    const nlohmann::json line = {{"told", told_[(told_.size() * 99 + 99) / 100 - 1]}};
+    const nlohmann::json line = {{"told", told_[(told_.size() * 99 + 99) / 100 - 1]},
+                                 {"last", told_.back()}};
     std::printf("%s\n", line.dump().c_str());
     std::fflush(stdout);
     told_.clear();
@@ -101,6 +102,7 @@ class Agents {
   }
 
   const std::string marker;
+  const std::string key;
   asio::io_context io;
   agent::StreamIds ids;
   Rng rng{static_cast<std::uint64_t>(::getpid())};
@@ -158,7 +160,7 @@ void Agent::carry_out(agent::SessionEffect effect) {
     hello.info.boot = "bench";
     hello.info.version = MUSTER_VERSION;
     hello.info.gossip = {gossip_, 7946};
-    if (!all_.marker.empty()) hello.info.state_version = kStateVersion;
+    if (!all_.marker.empty() || !all_.key.empty()) hello.info.state_version = kStateVersion;
     session_.send(std::move(hello));
   } else if (std::holds_alternative<agent::SessionDown>(effect)) {
     be_registered(false);
@@ -194,6 +196,8 @@ void Agent::on_frame(StreamId stream, const rpc::Frame& frame) {
   if (assigned && session_.owns(stream)) be_registered(true);
   const auto* news = std::get_if<ServiceNews>(&frame);
   if (news != nullptr && news->changed.contains(all_.marker)) all_.told();
+  const auto* supplies = std::get_if<SupplyNews>(&frame);
+  if (supplies != nullptr && supplies->changed.contains(key_supply_name(all_.key))) all_.told();
   session_.on_frame(stream, frame, now());
   settle();
 }

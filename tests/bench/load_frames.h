@@ -57,6 +57,7 @@ struct AgentOptions {
   std::vector<std::string> seeds;    // ADDRESS:PORT of agents that are told about them
   // A service. They are told of services, and a line {"told"} says when 99 % knew of its change.
   std::string marker;
+  std::string key;  // likewise one that a template of their copies names; "last": when all had it
 };
 
 // So many agents find the coordinator and stay registered with it, as real ones do, until standard

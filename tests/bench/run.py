@@ -4,7 +4,7 @@
 By name only: failover measures work and addresses that move, against keepalived and Pacemaker, as root, in 50
 minutes; membership against serf, in 45; masters against etcd, in 25; metrics against node_exporter, in 5; health
 probes, restarts, units and an upgrade, in 10; alerts against Alertmanager, in 15; discovery against
-unbound, dnsmasq, nginx and HAProxy, as root, in 10.
+unbound, dnsmasq, nginx and HAProxy, as root, in 10; config against etcd, in 5.
 """
 import argparse
 import importlib
@@ -16,6 +16,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "e2e")]
 
 import alerts  # noqa: E402
 import cluster as harness  # noqa: E402
+import config  # noqa: E402
 import discovery  # noqa: E402
 import failover  # noqa: E402
 import health  # noqa: E402
@@ -26,7 +27,7 @@ from figures import Figures  # noqa: E402
 
 NAMES = ("failover", "coordinator", "idle", "adoption")
 MODES = {"failover": failover.MODES, "health": health.MODES, "membership": membership.MODES, "masters": masters.MODES,
-         "metrics": metrics.MODES, "alerts": alerts.MODES, "discovery": discovery.MODES}
+         "metrics": metrics.MODES, "alerts": alerts.MODES, "discovery": discovery.MODES, "config": config.MODES}
 
 
 def say(text):
@@ -90,7 +91,7 @@ def measure(options):
     if options.name == "metrics":
         return metrics.measure(say, options.trials, options.only)
     figures = Figures()
-    if options.name in ("failover", "health", "alerts", "discovery"):
+    if options.name in ("failover", "health", "alerts", "discovery", "config"):
         modes = modes_of(options)
         parts = [modes[mode] for mode in options.only or modes]
     else:

@@ -45,6 +45,13 @@ class Node:
     def alive(self):
         return self.agent is not None and self.agent.poll() is None
 
+    def files_dir(self, run_dir="/run/muster"):
+        """Where its agent has the files of copies."""
+        digest, info = 14695981039346656037, self.data.stat()
+        for byte in f"{info.st_dev}:{info.st_ino}".encode():
+            digest = (digest ^ byte) * 1099511628211 % 2**64
+        return pathlib.Path(run_dir, f"{digest:016x}")
+
     def of_logs(self, ask):
         """ask(path) of each file with output of its copies, but of none that is rotated away."""
         answers = []
@@ -214,6 +221,8 @@ class Cluster:
                 send(process.group, signal.SIGKILL, group=True)
             pause(0.01)
         for node in self.nodes.values():
+            if node.data.is_dir():
+                shutil.rmtree(node.files_dir(), ignore_errors=True)
             if node.log.exists():
                 text = node.log.read_text(errors="replace")
                 if found := FINDINGS.search(text):

@@ -76,6 +76,29 @@ class Api(Described, ClusterCase):
         self.check("DELETE", "/v1/kv", query="?prefix=api/", status=404)
         self.check("DELETE", "/v1/workloads/{name}", name="web")
 
+    def test_sets_and_secrets_are_as_described(self):
+        def put(name, content, **options):
+            self.check("PUT", "/v1/config/{name}", json.dumps({"files": [{"name": "a.yaml", "content": content}]}),
+                       name=name, **options)
+        put("api", "1")
+        put("api", "2")
+        self.check("POST", "/v1/config/{name}/revert", "{}", name="api")
+        self.check("PUT", "/v1/secrets/{name}", "value", name="api")
+        self.run_web(replicas=1, files={"a": {"config": "api/a.yaml"}, "b": {"secret": "api"}})
+        for node in (self.cluster.coordinator(), self.workers()[0], self.nodes_of()[0]):
+            for path in ("/v1/config", "/v1/secrets", "/v1/settings"):
+                self.check("GET", path, node=node)
+            for path in ("/v1/config/{name}", "/v1/config/{name}/versions", "/v1/secrets/{name}"):
+                self.check("GET", path, node=node, name="api")
+                self.check("GET", path, node=node, name="none", status=404)
+            for path in ("/v1/files/{name}", "/v1/workloads/{name}"):
+                self.check("GET", path, node=node, name="web")
+        self.check("DELETE", "/v1/config/{name}", name="api", status=409)
+        self.cluster.remove("web")
+        for path in ("/v1/config/{name}", "/v1/secrets/{name}"):
+            self.check("DELETE", path, name="api")
+        self.check("POST", "/v1/config/agents/pause", status=409)
+
     def test_every_method_of_every_path_is_answered_and_no_other(self):
         for template, path in self.document["paths"].items():
             concrete = template.replace("{key...}", "no/such").replace("{instance}", "1")

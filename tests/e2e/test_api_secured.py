@@ -141,6 +141,7 @@ class SecuredApi(Described, SecuredCase):
         self.workloads()
         self.maintenance()
         self.keys_and_leases()
+        self.sets_and_secrets()
         self.alerts()
         self.streams()
         self.tokens()
@@ -192,6 +193,22 @@ class SecuredApi(Described, SecuredCase):
         self.check("GET", "/v1/services/{name}", name="far")
         self.check("DELETE", "/v1/workloads/{name}", name="far")
         self.wait(lambda: self.body("GET", "/v1/workloads")["workloads"] == [], "both to be gone")
+
+    def sets_and_secrets(self):
+        for content in ("a", "b"):
+            self.check("PUT", "/v1/config/{name}", {"files": [{"name": "x", "content": content}]}, name="web")
+        self.check("POST", "/v1/config/{name}/revert", name="web")
+        self.check("PUT", "/v1/secrets/{name}", "value", name="db")
+        self.check("PUT", "/v1/config/{name}", {"files": [{"name": "a.yaml", "content": ""}]}, name="agents")
+        for verb in ("pause", "resume", "promote"):
+            self.check("POST", f"/v1/config/agents/{verb}")
+        for path in ("/v1/config/{name}", "/v1/config/{name}/versions", "/v1/files/{name}"):
+            self.check("GET", path, name="web")
+        self.check("GET", "/v1/secrets/{name}", name="db")
+        for path in ("/v1/config", "/v1/secrets"):
+            self.check("GET", path)
+        self.check("DELETE", "/v1/config/{name}", name="web")
+        self.check("DELETE", "/v1/secrets/{name}", name="db")
 
     def maintenance(self):
         group = "name: db\ncommand: [/bin/sleep, '60']\nlease: 8s\ngroup: {standbys: 1}\n"

@@ -35,6 +35,7 @@ struct Process {
   bool promoted = false;
   bool leased = false;    // its end takes time, as that of real ones does
   bool stubborn = false;  // only SIGKILL ends it
+  std::string files{};    // that it has seen
 };
 
 // A floating address that the driver was told to hold.
@@ -100,6 +101,10 @@ struct Host {
   DiskQuality disk;
   bool disk_full = false;
 
+  std::map<InstanceId, std::map<std::string, std::string>> files;  // in its memory
+  Supplies supplies;                                               // likewise
+  configuration::KeepTrial trial;                                  // on its disk
+  std::uint64_t configs_used = 0;
   std::map<std::int64_t, Process> processes;
   std::map<InstanceId, agent::Guard> guards;  // of its second fencer
   std::map<InstanceId, Floating> addresses;

@@ -184,6 +184,7 @@ int run(const Arguments& arguments) {
   if (arguments.mode == "consensus") options.mode = Mode::Consensus;
   if (arguments.mode == "alerts") options.mode = Mode::Alerts;
   if (arguments.mode == "services") options.mode = Mode::Services;
+  if (arguments.mode == "config") options.mode = Mode::Config;
   if (arguments.mode == "leases") options.mode = Mode::Leases;
   options.without_margin = arguments.without_margin;
   options.nodes = arguments.nodes;
@@ -236,8 +237,9 @@ int main(int argc, char** argv) {
                  "agents: whole ones; leases: with exclusive workloads, groups and addresses;\n"
                  "alerts: with rules that fire and receivers that fail;\n"
                  "services: with lists of services, and copies that drain;\n"
+                 "config: with versions that go out in steps, and copies with files;\n"
                  "consensus: of masters nothing but that, and much more of it")
-      ->check(CLI::IsMember({"agents", "leases", "alerts", "services", "consensus"}))
+      ->check(CLI::IsMember({"agents", "leases", "alerts", "services", "config", "consensus"}))
       ->capture_default_str();
   app.add_option("--crowds", arguments.crowds, "of those memberships, one after another")
       ->check(CLI::Range(1, 1000));

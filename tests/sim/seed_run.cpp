@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "alarms.h"
+#include "configurer.h"
 
 namespace muster::sim {
 namespace {
@@ -11,6 +12,7 @@ namespace {
 constexpr Duration kSlice = std::chrono::milliseconds(100);
 // After the members the masters agree, and what died waits for its back-off before it runs again.
 constexpr Duration kRestarts = std::chrono::seconds(27);
+constexpr Duration kSteps = std::chrono::seconds(100);  // of a version that nobody promotes
 constexpr std::size_t kTail = 60;
 
 // Somebody applies and stops workloads, through any agent that runs.
@@ -128,13 +130,16 @@ class SeedRun {
     std::optional<Alarms> alarms;
     if (options_.mode == Mode::Alerts) alarms.emplace(*world_, rng_.next());
     start_agents();
-    client.begin();
+    std::optional<Configurer> configurer;
+    if (options_.mode == Mode::Config) configurer.emplace(*world_, rng_.next());
+    if (!configurer) client.begin();
     if (go_on(begun + rng_.below(std::chrono::seconds(10)))) {
       faults.begin();
       if (go_on(calm)) {
         client.end();
         faults.end();
         if (alarms) alarms->calm();
+        if (configurer) configurer->calm();
         if (alarms) hear_out(*alarms);
         if (!alarms) converge(calm, begun + options_.time);
       }
@@ -172,7 +177,8 @@ class SeedRun {
 
   void converge(Instant calm, Instant end) {
     const Duration bound = membership_bounds({}, report_.nodes).down;
-    const Duration rest = bound + kRestarts;
+    const Duration rest =
+        bound + kRestarts + (options_.mode == Mode::Config ? kSteps : Duration{0});
     std::string apart = world_->membership_disagreement();
     std::string differ = world_->disagreement();
     while (!differ.empty() && world_->now() - calm < (apart.empty() ? rest : bound)) {

@@ -16,10 +16,11 @@
 namespace muster::sim {
 
 enum class Mode {
-  Agents,     // whole agents
-  Leases,     // the same with exclusive workloads, groups, addresses and drains
-  Alerts,     // the same as Agents with alerts that come and go: alarms.h
-  Services,   // the same as Agents with workloads that have ports, share services and drain
+  Agents,    // whole agents
+  Leases,    // the same with exclusive workloads, groups, addresses and drains
+  Alerts,    // the same as Agents with alerts that come and go: alarms.h
+  Services,  // the same as Agents with workloads that have ports, share services and drain
+  Config,    // whole agents with versions that go out in steps, and copies with files: configurer.h
   Consensus,  // masters, of which nothing runs but their consensus: quorum_run.h
 };
 

@@ -37,6 +37,7 @@ agent::NodeOptions options_of(HostId id, const WorldOptions& world) {
   node.masters_digest = 1;
   node.swim = world.swim;
   node.master.gather = true;
+  node.master.sha256 = [](std::string_view bytes) { return std::to_string(fnv1a64(bytes)); };
   node.master.rules.cluster = "sim";
   node.master.coordinator.brakes.flaps = 0;  // nobody here acknowledges
   if (world.small_snapshots) {

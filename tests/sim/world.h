@@ -4,8 +4,8 @@
 // disks, clocks and processes of its own, and breaks each of them on demand. Nothing here reads a
 // clock; the same seed gives the same trace. Parts: world.cpp (time, driving, questions),
 // world_hosts.cpp (lives, freezing, clocks), world_network.cpp, world_disk.cpp,
-// world_processes.cpp, world_leases.cpp (fencers, addresses, never twice), world_checks.cpp (what
-// the checkers are told).
+// world_processes.cpp, world_files.cpp, world_leases.cpp (fencers, addresses, never twice),
+// world_checks.cpp (what the checkers are told).
 #pragma once
 
 #include <cstdint>
@@ -22,6 +22,7 @@
 #include "base/rng.h"
 #include "base/time.h"
 #include "checkers.h"
+#include "config_checker.h"
 #include "host.h"
 #include "membership_checker.h"
 #include "network.h"
@@ -114,6 +115,8 @@ class World {
     arrive(id_of(name), host(name).life, std::move(event));
   }
   std::function<Answer()> receivers;  // none: they take everything
+
+  bool promoting = false;  // somebody promotes versions of `agents`: their steps need not last
 
   // --- questions ---
   [[nodiscard]] const std::vector<NodeName>& names() const { return names_; }
@@ -256,6 +259,11 @@ class World {
   void act(HostId id, Host& host, agent::DropAddress& effect);
   void act(HostId id, Host& host, alerting::Deliver& effect);
   void act(HostId id, Host& host, agent::RunRules& effect);
+  void act(HostId id, Host& host, agent::WriteFiles& effect);
+  void act(HostId id, Host& host, agent::NudgeProcess& effect);
+  void act(HostId id, Host& host, agent::KeepSupplies& effect);
+  void act(HostId id, Host& host, configuration::KeepTrial& effect);
+  void act(HostId id, Host& host, configuration::UseAgentsConfig& effect);
   void act(HostId id, Host& host, agent::WriteDone& effect);
   void act(HostId id, Host& host, agent::ReadDone& effect);
   void act(HostId id, Host& host, agent::AnswerRead& effect);
@@ -297,6 +305,7 @@ class World {
   ConsensusChecker consensus_;
   MembershipChecker membership_;
   ServiceChecker services_{names_, violations_};
+  ConfigChecker configs_{names_, violations_};
   Trace trace_;
 };
 

@@ -105,6 +105,8 @@ std::string World::masters_disagreement() const {
     const bool lists = hosts_[id].options.info.state_version >= kServicesSince;
     const std::string wrong = lists ? list_disagreement(*hosts_[id].node, state) : "";
     if (!wrong.empty()) return names_[id] + " " + wrong;
+    if (const std::string other = config_disagreement(hosts_[id], state); !other.empty())
+      return names_[id] + " " + other;
   }
   for (const auto& [name, workload] : state.workloads) {
     if (state.unplaceable.contains(name)) continue;

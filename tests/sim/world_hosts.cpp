@@ -68,6 +68,8 @@ agent::Recovered World::recover(const Host& host) const {
   recovered.cluster_id = host.cluster_id;
   recovered.masters = host.masters;
   recovered.services = host.services;
+  recovered.supplies = host.supplies;
+  recovered.trial = host.trial;
   recovered.leaderless = agent::leaderless_before(host.leaderless, wall(host));
   for (const auto& [instance, stored] : host.instances.durable) {
     workloads::StoredInstance found = stored;
@@ -124,6 +126,9 @@ void World::end_agent(HostId id) {
   const auto leaderless = measured.find(agent::kLeaderlessSeries);
   host.leaderless.reset();
   if (last->services.known()) host.services = {last->services.services, wall(host)};
+  for (const auto& [node, state] : last->services.down) {
+    if (host.services) host.services->down.push_back(node);
+  }
   if (leaderless != measured.end()) host.leaderless = {wall(host), leaderless->second};
   host.node.reset();
   ++host.life;
@@ -138,6 +143,7 @@ void World::end_agent(HostId id) {
   reset_streams(id);
   membership_.forget(id);
   services_.started(id);
+  configs_.ended(id, now());
   std::fill(host.beliefs.begin(), host.beliefs.end(), std::nullopt);
   assess(id);
 }
@@ -181,6 +187,7 @@ void World::act(HostId id, Host& host, agent::Halt& effect) {
   if (!(host.leaving && effect.exit_code == 0)) {
     halts_.push_back(names_[id] + ": " + effect.why);
   }
+  if (host.trial.report.verdict == Verdict::Trying) host.trial.report = {};
   end_agent(id);
 }
 

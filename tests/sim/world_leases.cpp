@@ -39,6 +39,8 @@ void World::check_only(HostId id, const Process& process, std::uint64_t token) {
 void World::lose_everything(Host& host) {
   host.processes.clear();
   host.guards.clear();
+  host.files.clear();
+  host.supplies.clear();
   host.addresses.clear();
 }
 

@@ -39,6 +39,10 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order) {
     process.leased = lease_of(order.spec) != Duration{0};
     process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
     if (process.exclusive) check_only(id, process, token);
+    if (is_configured(order.spec)) {
+      process.files = files_text(host.files[order.instance]);
+      configs_.started(id, order.instance, process.files, now());
+    }
     host.processes[pid] = process;
     post(
         id, life, options_.exec - options_.exec / 2,
@@ -86,6 +90,13 @@ void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
     const bool kill = effect.signal == agent::Signal::Kill;
     if (!kill && found->second.stubborn) return;
     return end_process(id, effect.pid, rng_.below(kEndTakes), kill ? "signal 9" : "exit 0");
+  }
+  if (const auto found = host.processes.find(effect.pid); found != host.processes.end()) {
+    const auto& instances = host.node->supervisor().instances();
+    const auto copy = instances.find(effect.instance);
+    const bool goes_on = copy != instances.end() && copy->second.status().phase == Phase::Running;
+    if (goes_on && is_configured(effect.spec))
+      configs_.restarts(effect.instance, found->second.files);
   }
   const bool ran = host.processes.erase(effect.pid) > 0;
   post(id, host.life, options_.exec,

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Does the simulator notice when a rule of services is broken? service_mutants.py BUILD SEEDS
+"""Does the simulator notice when a rule is broken? mutants.py BUILD SEEDS MODE
 
 Each mutant is one source with one change, linked ahead of what muster-sim is made of.
 """
@@ -10,7 +10,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-MUTANTS = (
+SERVICES = (
     ("no drain", "agent/core/instance_hooks.cpp", "&& now < drained_at_", "&& false"),
     ("a drain that forgets the pause of news", "discovery/herald.cpp", "now + kServiceNewsEvery",
      "now + 4 * kServiceNewsEvery"),
@@ -20,24 +20,35 @@ MUTANTS = (
     ("every list is taken for the first", "discovery/herald.cpp", "digest == first_digest_", "digest != 0"),
     ("endpoints never go", "discovery/news.cpp", "service->endpoints.erase(id);", "(void)service;"),
 )
+CONFIG = (
+    ("the 30 s are skipped", "configuration/trial.cpp", "now + kTrial", "now"),
+    ("a crash is forgotten", "configuration/trial.cpp", 'give_up("crashed", "crashed with it")', "tell(Verdict::Good)"),
+    ("all get what the canary does", "agent/core/coordinator_configuration.cpp",
+     " && configuration::is_due(rollout, agent.node)", ""),
+    ("what a process has seen is forgotten", "agent/core/instance.cpp", "  if (files_) ++files_->saves;",
+     "  if (files_) ++files_->saves;\n  stored.assignment.files_seen = 0;"),
+    ("nobody gets a turn", "failover/placement_turns.cpp", "busy == nullptr && next != nullptr", "false"),
+)
+MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120")}
 
 
 def main():
-    build, seeds = pathlib.Path(sys.argv[1]), sys.argv[2]
+    build, seeds, mode = pathlib.Path(sys.argv[1]), sys.argv[2], sys.argv[3]
+    mutants, seconds = MODES[mode]
     commands = subprocess.check_output(["ninja", "-C", build, "-t", "commands", "muster-sim"], text=True)
     compiler, *words = shlex.split(commands.splitlines()[-1].strip(": &"))
     missed = 0
     with tempfile.TemporaryDirectory() as directory:
         source, program = pathlib.Path(directory, "mutant.cpp"), pathlib.Path(directory, "muster-sim")
         words[words.index("-o") + 1] = str(program)
-        for name, file, old, new in MUTANTS:
+        for name, file, old, new in mutants:
             text = (ROOT / file).read_text()
             if text.count(old) != 1:
                 sys.exit(f"{file} no longer has {old!r} once")
             source.write_text(text.replace(old, new))
             subprocess.run([compiler, "-std=c++20", f"-I{ROOT}", source, "-Wl,--allow-multiple-definition", *words],
                            cwd=build, check=True)
-            said = subprocess.run([program, "--mode", "services", "--seconds", "45", "--seeds", f"1..{seeds}",
+            said = subprocess.run([program, "--mode", mode, "--seconds", seconds, "--seeds", f"1..{seeds}",
                                    "--until-violation"], capture_output=True, text=True, check=False).stdout
             found = [line for line in said.splitlines() if line.startswith("VIOLATION")]
             print(f"{name}: {found[0] if found else f'NOT NOTICED in {seeds} seeds'}", flush=True)

@@ -1,0 +1,80 @@
+// The part of agent/api/sets.h that changes something.
+#include <utility>
+
+#include "agent/api/api.h"
+#include "agent/api/changing.h"
+#include "agent/api/command_kinds.h"
+#include "agent/api/sets.h"
+#include "agent/api/writes.h"
+#include "base/problem.h"
+
+namespace muster::agent {
+namespace {
+
+ApiResponse no_name(const char* of, const std::string& name) {
+  return problem(
+      Error{Code::InvalidArgument,
+            in_quotes(name) + " is no name of a " + of +
+                ": write 1 to 63 of a-z, 0-9, - and ., with a letter or digit at both ends"});
+}
+
+ApiResponse change_set(Request& request, Result<CommandBody> command) {
+  if (!valid_name(request.name)) return no_name("set", request.name);
+  if (is_own_set(request.name) && request.caller.role != Role::Admin) {
+    return problem(Error{Code::PermissionDenied, "admins alone change the set " + request.name});
+  }
+  if (!command) return problem(command.error());
+  request.subject = "set " + request.name;
+  auto* put = std::get_if<PutConfig>(&*command);
+  const auto expected = expected_index(request.header("If-Match"), request.header("If-None-Match"));
+  if (!expected) return problem(expected.error());
+  if (put != nullptr) put->expected = *expected;
+  const auto outcome = request.propose(std::move(*command));
+  if (outcome) return changed_response(*outcome);
+  const bool moved_on =
+      *expected && outcome.error().text.starts_with("set " + request.name + " is at version");
+  return moved_on ? problem(412, "precondition failed", outcome.error().text)
+                  : problem(outcome.error());
+}
+
+}  // namespace
+
+ApiResponse put_set(Request& request) {
+  return change_set(request, parse_set(request.name, request.body));
+}
+ApiResponse revert_set(Request& request) {
+  return change_set(request, parse_revert(request.name, request.body));
+}
+ApiResponse delete_set(Request& request) {
+  return change_set(request, CommandBody(DeleteConfig{request.name}));
+}
+
+ApiResponse pause_agents(Request& request) {
+  return propose_only(request, SteerConfig{Steering::Pause});
+}
+ApiResponse resume_agents(Request& request) {
+  return propose_only(request, SteerConfig{Steering::Resume});
+}
+ApiResponse promote_agents(Request& request) {
+  return propose_only(request, SteerConfig{Steering::Promote});
+}
+
+ApiResponse put_secret(Request& request) {
+  if (!valid_name(request.name)) return no_name("secret", request.name);
+  request.subject = "secret " + request.name;
+  // Before it is passed on.
+  if (!request.agent.authenticate && !is_loopback(request.agent.view()->self.rpc.host)) {
+    return problem(no_secrets_here());
+  }
+  return propose_only(
+      request,
+      PutSecret{request.name, {"", std::make_shared<const std::string>(std::move(request.body))}});
+}
+
+ApiResponse delete_secret(Request& request) {
+  if (!valid_name(request.name)) return no_name("secret", request.name);
+  request.subject = "secret " + request.name;
+  return propose_only(request, DeleteSecret{request.name});
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,318 @@
+// muster config: sets of files that the masters keep in versions.
+#include "agent/cli/cli_config.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <optional>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_output.h"
+#include "agent/cli/cli_series.h"
+#include "agent/cli/dtl_lines.h"
+#include "agent/cli/text_table.h"
+#include "base/base64.h"
+#include "base/json_text.h"
+#include "base/problem.h"
+
+namespace muster::agent {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+struct SetArguments {
+  std::string name;
+  std::vector<std::string> paths;
+  std::string file;
+  std::string comment;
+  std::string canary;
+  std::optional<std::uint64_t> version;
+  std::optional<std::uint64_t> other;
+  std::optional<std::uint64_t> expected;
+};
+
+std::string set_path(const SetArguments& from) {
+  return "/v1/config/" + percent_encoded(from.name);
+}
+
+std::string or_dash(std::string text) { return text.empty() ? "-" : std::move(text); }
+
+// By name in the set.
+Status list_directory(const fs::path& directory,
+                      std::vector<std::pair<std::string, std::string>>& out) {
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(directory, error), end;
+       !error && at != end && out.size() <= kFilesMax; at.increment(error)) {
+    if (at->path().filename().string().starts_with('.')) {
+      at.disable_recursion_pending();
+    } else if (!at->is_directory(error) || at->is_symlink(error)) {
+      out.emplace_back(at->path().lexically_relative(directory), at->path());
+    }
+  }
+  if (error)
+    return fail(Code::InvalidArgument,
+                "cannot read all of " + directory.string() + ": " + error.message());
+  return {};
+}
+
+Exit put_files(const Target& target, const SetArguments& from) {
+  const auto files = read_paths(from.paths);
+  if (!files) return complain(files.error(), Exit::BadConfiguration);
+  json body{{"comment", from.comment}, {"canary", from.canary}};
+  for (const PutFile& file : *files)
+    body["files"].push_back({{"name", file.name}, {"content_base64", base64(file.bytes)}});
+  AgentClient::Headers headers;
+  if (from.expected == 0U) headers = {{"If-None-Match", "*"}};
+  if (from.expected > 0U) headers = {{"If-Match", '"' + std::to_string(*from.expected) + '"'}};
+  const auto put = AgentClient(target).put(set_path(from), write_json(body), headers);
+  const bool in_file = !put && put.error().code == Code::InvalidArgument;
+  return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
+}
+
+Result<json> fetch_version(const Target& target, const SetArguments& from,
+                           std::optional<std::uint64_t> version) {
+  return AgentClient(target)
+      .get(set_path(from) + (version ? "?version=" + std::to_string(*version) : ""))
+      .map([](const std::string& answer) { return read_json(answer); });
+}
+
+Exit get_files(const Target& target, const SetArguments& from) {
+  const Result<json> set = fetch_version(target, from, from.version);
+  if (!set) return complain(set.error(), exit_of(set.error().code));
+  if (target.json()) return say_json(write_json(*set) + "\n");
+  const auto files = contents_in(*set);
+  if (!from.file.empty() && !files.contains(from.file)) {
+    return complain({Code::NotFound, "set " + from.name + " has no file " + in_quotes(from.file)},
+                    exit_of(Code::NotFound));
+  }
+  for (const auto& [name, bytes] : files) {
+    const bool several = from.file.empty() && files.size() > 1;
+    if (several) std::printf("==> %s <==\n", shown(name).c_str());
+    if (from.file.empty() || from.file == name) print_lines(bytes);
+    if (several && !bytes.ends_with('\n')) std::puts("");
+  }
+  return Exit::Done;
+}
+
+Exit compare_versions(const Target& target, const SetArguments& from) {
+  const Result<json> later = fetch_version(target, from, from.other);
+  const Result<json> earlier = later.and_then([&](const json& set) {
+    const auto newest = static_cast<std::uint64_t>(number(set, "version"));
+    return from.version || newest > 1
+               ? fetch_version(target, from, from.version.value_or(newest - 1))
+               : Result<json>(json::object());
+  });
+  if (!earlier) return complain(earlier.error(), exit_of(earlier.error().code));
+  std::map<std::string, std::pair<std::string, std::string>> files;
+  for (auto& [name, bytes] : contents_in(*earlier)) files[name].first = std::move(bytes);
+  for (auto& [name, bytes] : contents_in(*later)) files[name].second = std::move(bytes);
+  // The document for alerts is shown as one line.
+  const auto lines = [&](const std::string& bytes) {
+    return from.name == kAlertsSet && !bytes.empty() ? write_ascii_json(read_json(bytes), 2) + "\n"
+                                                     : bytes;
+  };
+  std::string all;
+  for (const auto& [name, both] : files) {
+    all += unified_difference(std::to_string(number(*earlier, "version")) + "/" + name,
+                              lines(both.first), digits(*later, "version") + "/" + name,
+                              lines(both.second));
+  }
+  if (target.json()) return say_json(write_json({{"difference", all}}) + "\n");
+  print_lines(all);
+  return Exit::Done;
+}
+
+std::string rollout_text(const json& rollout) {
+  const std::string stage = text(rollout, "stage");
+  const std::string good = number(rollout, "good_version") == 0
+                               ? "no version"
+                               : "version " + digits(rollout, "good_version");
+  const std::string out = "agents: version " + digits(rollout, "version");
+  if (stage == "done" || stage.empty()) return "";
+  if (stage == "reverted")
+    return out + " was taken back, all use " + good + ": " + text(rollout, "why") + "\n";
+  const std::string nodes = words_in(rollout, "nodes");
+  const std::string where = stage == "all"  ? "all nodes"
+                            : nodes.empty() ? "no node yet"
+                                            : nodes + "; the others use " + good;
+  return out + (yes(rollout, "paused") ? " is PAUSED, and tried on " : " is tried on ") + where +
+         "\n";
+}
+
+Exit list_sets(const Target& target, const SetArguments& /*from*/) {
+  return show(target, "/v1/config", [](const json& body) {
+    TextTable table({"NAME", "VERSION", "FILES", "PUT AT", "USED BY", "COMMENT"});
+    std::string rollouts;
+    for (const json& set : objects(body, "sets")) {
+      table.add({text(set, "name"), digits(set, "version"),
+                 std::to_string(field(set, "files").size()), moment(set, "at"),
+                 or_dash(words_in(set, "used_by")), or_dash(text(set, "comment"))});
+      rollouts += rollout_text(field(set, "rollout"));
+    }
+    return stale_line(body) + table.text() + rollouts;
+  });
+}
+
+Exit list_versions(const Target& target, const SetArguments& from) {
+  return show(target, set_path(from) + "/versions", [](const json& body) {
+    TextTable table({"VERSION", "PUT AT", "BY", "CHANGED", "USED BY", "COMMENT"});
+    std::map<std::string, std::string> before;
+    for (const json& version : objects(body, "versions")) {
+      std::map<std::string, std::string> files;
+      std::string changed;
+      for (const json& file : objects(version, "files")) {
+        const std::string name = text(file, "name");
+        files[name] = text(file, "sha256");
+        if (files[name].empty() || before[name] != files[name])
+          changed += (changed.empty() ? "" : ", ") + name;
+      }
+      before = std::move(files);
+      table.add({digits(version, "version"), moment(version, "at"), or_dash(text(version, "by")),
+                 or_dash(changed), or_dash(words_in(version, "used_by")),
+                 or_dash(text(version, "comment"))});
+    }
+    return stale_line(body) + table.text();
+  });
+}
+
+Exit revert_files(const Target& target, const SetArguments& from) {
+  const json body{
+      {"version", from.version.value_or(0)}, {"comment", from.comment}, {"canary", from.canary}};
+  return say_field(target, AgentClient(target).post(set_path(from) + "/revert", write_json(body)),
+                   "result");
+}
+
+Exit delete_files(const Target& target, const SetArguments& from) {
+  return say_field(target, AgentClient(target).remove(set_path(from)), "result");
+}
+
+Exit show_settings(const Target& target, const SetArguments& from) {
+  const auto answer = agent_of(target, from.name).and_then([](const Meant& meant) {
+    return ask_agent(meant, "/v1/settings");
+  });
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
+  if (target.json()) return say_json(*answer);
+  const json body = read_json(*answer);
+  const json& last = field(body, "last");
+  std::string out =
+      text(body, "node") + " uses " +
+      (number(body, "version") == 0 ? "no version" : "version " + digits(body, "version")) +
+      " of agents";
+  if (text(last, "verdict") == "trying") out += ", on trial";
+  if (text(last, "verdict") == "failed")
+    out += "; not version " + digits(last, "version") + ": it " + text(last, "why");
+  TextTable table({"KEY", "FROM", "VALUE"});
+  for (const json& one : objects(body, "settings"))
+    table.add({text(one, "key"), text(one, "from"), or_dash(text(one, "value"))});
+  std::fputs((out + "\n" + table.text()).c_str(), stdout);
+  return Exit::Done;
+}
+
+}  // namespace
+
+Result<std::string> read_bytes(const std::string& path) {
+  std::error_code error;
+  const bool large =
+      path != "-" && fs::is_regular_file(path, error) && fs::file_size(path, error) > kFileBytesMax;
+  Result<std::string> bytes = large ? std::string() : read_input(path);
+  if (!large && (!bytes || bytes->size() <= kFileBytesMax)) return bytes;
+  return fail(Code::InvalidArgument,
+              input_name(path) + " is too large: a file has at most 512 KiB");
+}
+
+Result<std::vector<PutFile>> read_paths(const std::vector<std::string>& paths) {
+  std::vector<std::pair<std::string, std::string>> named;
+  for (const std::string& path : paths) {
+    std::error_code error;
+    const std::size_t equals = fs::exists(path, error) ? path.npos : path.find('=');
+    if (path == "-")
+      return fail(Code::InvalidArgument, "standard input needs a name: write NAME=-");
+    if (equals != path.npos) {
+      named.emplace_back(path.substr(0, equals), path.substr(equals + 1));
+    } else if (!fs::is_directory(path, error)) {
+      named.emplace_back(fs::path(path).filename(), path);
+    } else if (Status listed = list_directory(path, named); !listed) {
+      return tl::unexpected(listed.error());
+    }
+  }
+  if (named.size() > kFilesMax)
+    return fail(Code::InvalidArgument, "a set has at most " + std::to_string(kFilesMax) + " files");
+  std::vector<PutFile> files;
+  for (const auto& [name, path] : named) {
+    Result<std::string> bytes = read_bytes(path);
+    if (!bytes) return tl::unexpected(bytes.error());
+    files.push_back({name, std::move(*bytes)});
+  }
+  return check_files(files).map([&] { return std::move(files); });
+}
+
+std::map<std::string, std::string> contents_in(const json& object) {
+  std::map<std::string, std::string> files;
+  for (const json& file : objects(object, "files")) {
+    files[text(file, "name")] = from_base64(text(file, "content_base64")).value_or("");
+  }
+  return files;
+}
+
+void add_config(CLI::App& app, Chosen& chosen) {
+  CLI::App& config =
+      *add_group(app, "config", "sets of files in versions, for workloads and agents");
+  const auto from = std::make_shared<SetArguments>();
+  const auto of_set = [&](const char* name, const char* what,
+                          Exit (*run)(const Target&, const SetArguments&)) {
+    CLI::App* made = add_word(config, chosen, name, what, from, run);
+    made->add_option("name", from->name, "the set")->type_name("SET")->required();
+    return made;
+  };
+  const auto with_remarks = [&](CLI::App* made) {
+    made->add_option("--comment", from->comment, "why, for its history")->type_name("TEXT");
+    made->add_option("--canary", from->canary, "of the set agents: who gets it first")
+        ->type_name(kNodeName);
+    return made;
+  };
+  CLI::App* made =
+      with_remarks(of_set("put", "make a new version: these files are the whole set", put_files));
+  made->add_option("path", from->paths, "a file, a directory, or NAME=FILE")
+      ->type_name("FILE")
+      ->required();
+  made->add_option("--if-version", from->expected,
+                   "only while this is the newest; 0: there is none")
+      ->type_name("N");
+  made = of_set("get", "print its files, or one of them", get_files);
+  made->add_option("file", from->file, "its name in the set");
+  made->add_option("--at", from->version, "of this version, not the newest")->type_name("VERSION");
+  add_watch(
+      *add_word(config, chosen, "list", "the sets, and how far that of agents is", from, list_sets),
+      chosen);
+  add_watch(*of_set("history", "the versions that are kept", list_versions), chosen);
+  made = of_set("diff", "what differs between two versions", compare_versions);
+  made->add_option("from", from->version, "else the one before the newest")->type_name("VERSION");
+  made->add_option("to", from->other, "else the newest")->type_name("VERSION");
+  with_remarks(of_set("revert", "make a new version that is as an earlier one", revert_files))
+      ->add_option("version", from->version, "else the one before the newest")
+      ->type_name("VERSION");
+  of_set("delete", "take a set away that nobody uses", delete_files);
+  add_render(config, chosen);
+  add_word(config, chosen, "agent", "the settings of a node, and where each comes from", from,
+           show_settings)
+      ->add_option("node", from->name, "")
+      ->type_name(kNodeName)
+      ->required();
+  for (const auto& [name, what] :
+       {std::pair("pause", "let a version of agents take no further step"),
+        std::pair("resume", "let it go on"),
+        std::pair("promote", "let it take its next step now")}) {
+    add_word(config, chosen, name, what,
+             [path = std::string("/v1/config/agents/") + name](const Target& target) {
+               return say_field(target, AgentClient(target).post(path, ""), "result");
+             });
+  }
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,176 @@
+// muster config render: what the files of a workload would be on a node. It only reads.
+#include <cstdio>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_config.h"
+#include "agent/cli/cli_output.h"
+#include "agent/cli/cli_series.h"
+#include "agent/cli/dtl_lines.h"
+#include "base/json_text.h"
+#include "configuration/mustache_render.h"
+#include "workloads/yaml_workload.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+struct RenderArguments {
+  std::string workload;
+  std::string node;
+  std::vector<std::string> paths;
+};
+
+// Asks for what a template names. What is not there is null; any other failure is kept.
+class Asking {
+ public:
+  Asking(const Target& target, Meant meant) : client_(target), meant_(std::move(meant)) {}
+
+  Blob bytes(const std::string& path) { return found(client_.get(path)); }
+  json of_node(const std::string& path) {
+    const Blob answer = found(ask_agent(meant_, path));
+    return answer ? read_json(*answer) : json();
+  }
+
+  configuration::Sources sources() {
+    return {
+        [this](const std::string& key) { return bytes("/v1/kv/" + percent_encoded(key) + "?raw"); },
+        [this](const std::string& name) {
+          return bytes("/v1/secrets/" + name) ? configuration::concealed(name) : nullptr;
+        },
+        [this](const std::string& name) { return copies(name); }, names()};
+  }
+
+  Status failure;
+
+ private:
+  Blob found(Result<std::string> answer) {
+    if (answer) return std::make_shared<const std::string>(std::move(*answer));
+    if (answer.error().code != Code::NotFound) failure = tl::unexpected(answer.error());
+    return nullptr;
+  }
+
+  std::vector<configuration::ServiceCopy> copies(const std::string& service) {
+    std::vector<configuration::ServiceCopy> all;
+    for (const json& one : objects(of_node("/v1/services/" + service), "endpoints")) {
+      if (text(one, "state") != "ready") continue;
+      all.push_back({{text(one, "address"), static_cast<std::uint16_t>(number(one, "port"))},
+                     text(one, "node"),
+                     text(one, "workload"),
+                     static_cast<std::uint32_t>(number(one, "weight")),
+                     static_cast<InstanceId>(number(one, "instance"))});
+    }
+    return all;
+  }
+
+  std::map<std::string, std::string> names() {
+    NodeInfo info;
+    info.name = meant_.node;
+    const Blob nodes = bytes("/v1/nodes");
+    for (const json& one : objects(nodes ? read_json(*nodes) : json(), "nodes")) {
+      if (text(one, "name") != info.name) continue;
+      info.zone = text(one, "zone");
+      info.rpc = parse_address(text(one, "rpc")).value_or(Address{});
+      const json& labels = field(one, "labels");
+      for (const auto& label : labels.items())
+        info.labels[label.key()] = text(labels, label.key().c_str());
+    }
+    return configuration::node_names(info);
+  }
+
+  AgentClient client_;
+  Meant meant_;
+};
+
+Result<std::string> file_text(const FileSpec& file, const std::vector<PutFile>& local,
+                              Asking& asking, configuration::Sources sources) {
+  const std::string set(set_of(file.from));
+  const std::string name = file.from.substr(std::min(file.from.size(), set.size() + 1));
+  const bool secret = file.source == FileSource::Secret;
+  Blob bytes = secret ? sources.secret(file.from)
+                      : asking.bytes("/v1/config/" + set + "?file=" + percent_encoded(name));
+  for (const PutFile& one : local) {
+    if (!secret && one.name == name) bytes = std::make_shared<const std::string>(one.bytes);
+  }
+  if (!bytes)
+    return fail(Code::NotFound, (secret ? "there is no secret " : "there is no file ") + file.from);
+  sources.allow_empty = file.allow_empty;
+  return file.source == FileSource::Template ? configuration::render_template(*bytes, sources)
+                                             : *bytes;
+}
+
+void print_file(const json& file, const std::string& node) {
+  std::printf("==> %s <==\n", text(file, "name").c_str());
+  if (!field(file, "content").is_string()) {
+    std::printf("stays as it is: %s\n", text(file, "kept").c_str());
+    return;
+  }
+  const auto content = file["content"].get<std::string>();
+  print_lines(content + (content.ends_with('\n') ? "" : "\n"));
+  const json& difference = field(file, "difference");
+  if (!difference.is_string()) std::printf("--- %s has no such file\n", node.c_str());
+  if (difference.is_string())
+    print_lines(difference == "" ? "--- as it is on " + node + "\n"
+                                 : difference.get<std::string>());
+}
+
+Exit render_files(const Target& target, const RenderArguments& from) {
+  const auto local = from.paths.empty() ? std::vector<PutFile>() : read_paths(from.paths);
+  if (!local) return complain(local.error(), Exit::BadConfiguration);
+  const auto specs = AgentClient(target)
+                         .get("/v1/workloads/" + percent_encoded(from.workload))
+                         .and_then([&](const std::string& answer) {
+                           return workloads::parse_workloads(
+                               write_json(field(read_json(answer), "spec")), from.workload);
+                         });
+  const auto meant =
+      specs.and_then([&](const auto& /*specs*/) { return agent_of(target, from.node); });
+  if (!meant) return complain(meant.error(), exit_of(meant.error().code));
+  Asking asking(target, *meant);
+  const std::vector<json> copies =
+      objects(asking.of_node("/v1/files/" + specs->front().name), "instances");
+  const auto there = contents_in(copies.empty() ? json() : copies.back());
+  const configuration::Sources sources = asking.sources();
+  json files = json::array();
+  bool whole = true;
+  for (const auto& [name, file] : specs->front().files) {
+    const Result<std::string> made = file_text(file, *local, asking, sources);
+    if (!asking.failure)
+      return complain(asking.failure.error(), exit_of(asking.failure.error().code));
+    whole = whole && made;
+    const auto old = there.find(name);
+    files.push_back(
+        {{"name", name},
+         {"content", made ? json(*made) : json()},
+         {"kept", made ? "" : made.error().text},
+         {"difference", made && old != there.end()
+                            ? json(unified_difference(from.node + "/" + name, old->second,
+                                                      "rendered/" + name, *made))
+                            : json()}});
+  }
+  if (target.json()) say_json(write_json({{"files", files}}) + "\n");
+  if (!target.json() && files.empty())
+    std::printf("workload %s has no files\n", from.workload.c_str());
+  for (const json& file : target.json() ? json::array() : files) print_file(file, from.node);
+  return whole ? Exit::Done : Exit::Failed;
+}
+
+}  // namespace
+
+void add_render(CLI::App& config, Chosen& chosen) {
+  const auto from = std::make_shared<RenderArguments>();
+  CLI::App* made = add_word(config, chosen, "render",
+                            "what the files of a workload would be on a node; writes nothing", from,
+                            render_files);
+  made->add_option("workload", from->workload, "")->type_name(kWorkloadName)->required();
+  made->add_option("--node", from->node, "for this one")->type_name(kNodeName)->required();
+  made->add_option("--with", from->paths, "in place of those of these names in the sets")
+      ->type_name("FILE");
+}
+
+}  // namespace muster::agent

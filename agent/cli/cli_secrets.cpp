@@ -1,0 +1,80 @@
+// muster secret: values that the masters keep for workloads, and show to nobody.
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_config.h"
+#include "agent/cli/text_table.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+struct SecretArguments {
+  std::string name;
+  std::string file = "-";
+};
+
+std::string secret_path(const SecretArguments& from) {
+  return "/v1/secrets/" + percent_encoded(from.name);
+}
+
+Exit put_value(const Target& target, const SecretArguments& from) {
+  auto value = read_bytes(from.file);
+  if (!value) return complain(value.error(), Exit::BadConfiguration);
+  if (!value->empty() && value->find('\n') == value->size() - 1) {
+    complain(
+        {Code::Conflict, "warning: its line end is a part of the secret; `printf %s` writes none"},
+        Exit::Done);
+  }
+  return say_field(target, AgentClient(target).put(secret_path(from), std::move(*value), {}),
+                   "result");
+}
+
+Exit show_versions(const Target& target, const std::string& path, const char* list) {
+  return show(target, path, [&](const json& body) {
+    TextTable table({"NAME", "VERSION", "PUT AT", "BY", "SEALED BY", "USED BY"});
+    for (const json& one : objects(body, list)) {
+      const std::string users = words_in(one, "used_by");
+      table.add({word(one, "name"), digits(one, "version"), moment(one, "at"), word(one, "by"),
+                 word(one, "sealed_by"), users.empty() ? "-" : users});
+    }
+    if (body.contains("versions")) table.drop_unused({"NAME"});
+    return stale_line(body) + table.text();
+  });
+}
+
+}  // namespace
+
+void add_secrets(CLI::App& app, Chosen& chosen) {
+  CLI::App& secret = *add_group(app, "secret", "values for workloads that nobody can read back");
+  const auto from = std::make_shared<SecretArguments>();
+  const auto named = [&](const char* name, const char* what,
+                         Exit (*run)(const Target&, const SecretArguments&)) {
+    CLI::App* made = add_word(secret, chosen, name, what, from, run);
+    made->add_option("name", from->name, "the secret")->type_name("SECRET")->required();
+    return made;
+  };
+  named("put", "make a new version of what standard input has", put_value)
+      ->add_option("-f,--file", from->file, "take it from here")
+      ->type_name("FILE");
+  add_watch(*add_word(secret, chosen, "list", "those there are, and who uses each",
+                      [](const Target& target) {
+                        return show_versions(target, "/v1/secrets", "secrets");
+                      }),
+            chosen);
+  add_watch(*named("history", "the versions that are kept",
+                   [](const Target& target, const SecretArguments& typed) {
+                     return show_versions(target, secret_path(typed), "versions");
+                   }),
+            chosen);
+  named("delete", "take one away that nobody uses",
+        [](const Target& target, const SecretArguments& typed) {
+          return say_field(target, AgentClient(target).remove(secret_path(typed)), "result");
+        });
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,217 @@
+#include "agent/config/yaml_layers.h"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+
+#include "agent/config/re2_filters.h"
+#include "agent/config/shared_keys.h"
+#include "base/quantity.h"
+#include "workloads/workload_check.h"
+#include "workloads/yaml_workload.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr std::size_t kCollectorsMax = 128;
+constexpr std::size_t kLayersMax = 256;
+
+constexpr std::string_view kEqual =
+    "must be equal on all nodes at once, and so cannot go out in steps: write it into muster.yaml";
+constexpr std::string_view kOwn = "belongs to each node: write it into its muster.yaml";
+constexpr std::array kNotShared{
+    ForeignKey{"cluster", kEqual},
+    ForeignKey{"masters", kEqual},
+    ForeignKey{"membership", kEqual},
+    ForeignKey{"consensus", kEqual},
+    ForeignKey{"gossip", kEqual},
+    ForeignKey{"failover", kEqual},
+    ForeignKey{"services", kEqual},
+    ForeignKey{"alerts", "`muster alerts apply` gives all masters that"},
+    ForeignKey{"node", "belongs to each node; `nodes` says for which ones a document is"},
+    ForeignKey{"data_dir", kOwn},
+    ForeignKey{"run_dir", kOwn},
+    ForeignKey{"listen", kOwn},
+    ForeignKey{"join", kOwn},
+    ForeignKey{"role", kOwn},
+    ForeignKey{"identity", kOwn},
+    ForeignKey{"insecure", kOwn},
+    ForeignKey{"resources", kOwn},
+    ForeignKey{"secrets", kOwn},
+    ForeignKey{"dns", kOwn},
+    ForeignKey{"discovery", kOwn},
+    ForeignKey{"router", kOwn},
+    ForeignKey{"consul", kOwn},
+    ForeignKey{"podman", kOwn},
+    ForeignKey{"leave_on_terminate", kOwn},
+    ForeignKey{"allow_workloads", kOwn},
+    ForeignKey{"allow_root_workloads", kOwn}};
+constexpr std::array kPortsAndPaths{
+    ForeignKey{"listen", kOwn}, ForeignKey{"web_config", kOwn},     ForeignKey{"procfs", kOwn},
+    ForeignKey{"sysfs", kOwn},  ForeignKey{"rootfs", kOwn},         ForeignKey{"textfile", kOwn},
+    ForeignKey{"dir", kOwn},    ForeignKey{"passphrase_file", kOwn}};
+
+struct ReadKeys {
+  YamlNode from;
+  std::string path{};
+  std::function<void(const std::string& path)> found{};
+
+  [[nodiscard]] ReadKeys section(const std::string& key) const {
+    return {from.key(key), path + key + ".", found};
+  }
+  [[nodiscard]] YamlNode at(const std::string& key) const {
+    YamlNode node = from.key(key);
+    if (found && node.present()) found(path + key);
+    return node;
+  }
+  void text(const std::string& key, std::string& out) const { at(key).read(out); }
+  void flag(const std::string& key, bool& out) const { at(key).read(out); }
+  void size(const std::string& key, std::uint64_t& out) const { at(key).read_size(out); }
+  void duration(const std::string& key, Duration& out) const { at(key).read_duration(out); }
+  void count(const std::string& key, std::uint32_t& out, std::uint32_t most) const {
+    at(key).read_number<std::uint32_t>(out, 1, most);
+  }
+  void names(const std::string& key, std::vector<std::string>& out) const {
+    const YamlNode list = at(key);
+    if (list.present()) out.clear();
+    for (const YamlNode& item : list.items(kCollectorsMax, "a list of names of collectors")) {
+      item.read(out.emplace_back());
+    }
+  }
+  void pattern(const std::string& key, std::string& out) const {
+    const YamlNode node = at(key);
+    std::string written;
+    if (!node.read(written)) return;
+    const Status well = check_pattern(written);
+    if (!well) return node.wrong(well.error().text);
+    out = written;
+  }
+};
+
+struct ShowKeys {
+  std::vector<Setting>* out;
+  std::string path{};
+
+  [[nodiscard]] ShowKeys section(const std::string& key) const { return {out, path + key + "."}; }
+  void text(const std::string& key, const std::string& value) const {
+    out->push_back({path + key, value, "default"});
+  }
+  void pattern(const std::string& key, const std::string& value) const { text(key, value); }
+  void flag(const std::string& key, bool value) const { text(key, value ? "true" : "false"); }
+  void size(const std::string& key, std::uint64_t value) const { text(key, size_text(value)); }
+  void duration(const std::string& key, Duration value) const { text(key, duration_text(value)); }
+  void count(const std::string& key, std::uint32_t value, std::uint32_t /*most*/) const {
+    text(key, std::to_string(value));
+  }
+  void names(const std::string& key, const std::vector<std::string>& value) const {
+    std::string all;
+    for (const std::string& one : value) all += (all.empty() ? "" : ", ") + one;
+    text(key, "[" + all + "]");
+  }
+};
+
+std::vector<Problem> shared_problems(const Config& config) {
+  std::vector<Problem> found = problems(config);
+  std::erase_if(found, [](const Problem& one) {
+    const std::string section = one.path.substr(0, one.path.find('.'));
+    return std::find(kSharedSections.begin(), kSharedSections.end(), section) ==
+           kSharedSections.end();
+  });
+  return found;
+}
+
+// Calls visit(document, its nodes, what it is called) for each that has nothing wrong in it.
+Status each_document(const std::map<std::string, std::string>& files,
+                     const std::function<void(const YamlNode&, std::vector<Constraint>,
+                                              const std::string&)>& visit) {
+  std::vector<Error> errors;
+  std::size_t count = 0;
+  for (const auto& [name, text] : files) {
+    auto yaml = YamlFile::parse(text, name);
+    if (!yaml) return tl::unexpected(yaml.error());
+    const std::vector<YamlNode> documents = yaml->documents();
+    if ((count += documents.size()) > kLayersMax) {
+      return fail(Code::InvalidArgument,
+                  "the set agents has at most " + std::to_string(kLayersMax) + " documents");
+    }
+    for (std::size_t i = 0; i < documents.size(); ++i) {
+      const YamlNode& document = documents[i];
+      const std::size_t before = yaml->problem_count();
+      document.foreign(kNotShared);
+      Config alone;
+      shared_keys(alone, ReadKeys{document});
+      for (const char* section : {"metrics", "snapshots"})
+        document.key(section).foreign(kPortsAndPaths);
+      std::vector<Constraint> nodes;
+      workloads::read_constraints(document.key("nodes"), nodes);
+      if (yaml->problem_count() == before) yaml->add(document, shared_problems(alone));
+      if (yaml->problem_count() != before) continue;
+      visit(document, std::move(nodes),
+            documents.size() == 1 ? name : name + ", document " + std::to_string(i + 1));
+    }
+    for (Error& error : yaml->finish()) errors.push_back(std::move(error));
+  }
+  return errors.empty() ? Status() : tl::unexpected(joined(errors));
+}
+
+}  // namespace
+
+void read_shared(const YamlNode& root, Config& out) {
+  shared_keys(out, ReadKeys{root});
+  out.written.clear();
+  for (const char* section : kSharedSections) {
+    const YamlNode node = root.key(section);
+    if (node.is_mapping())
+      out.written.append(out.written.empty() ? "\"" : ", \"")
+          .append(section)
+          .append("\": ")
+          .append(node.json());
+  }
+  out.written = "{" + out.written + "}";
+}
+
+Result<std::vector<configuration::Layer>> read_layers(
+    const std::map<std::string, std::string>& files) {
+  std::vector<configuration::Layer> layers;
+  const Status read = each_document(
+      files, [&](const YamlNode& document, std::vector<Constraint> nodes, const std::string&) {
+        layers.push_back({std::move(nodes), document.json()});
+      });
+  if (!read) return tl::unexpected(read.error());
+  return layers;
+}
+
+Result<Layered> layered(const Config& own, const AgentsConfig& agents) {
+  Layered out{own, {}};
+  std::map<std::string, std::string> origins;
+  const auto take = [&](const YamlNode& document, const std::string& origin) {
+    shared_keys(out.config,
+                ReadKeys{document, "", [&](const std::string& path) { origins[path] = origin; }});
+  };
+  NodeInfo node;
+  node.name = own.node.name;
+  node.zone = own.node.zone;
+  node.labels = own.node.labels;
+  const Status read = each_document(
+      agents.files,
+      [&](const YamlNode& document, const std::vector<Constraint>& nodes, const std::string& name) {
+        if (configuration::is_for(nodes, node))
+          take(document, "agents " + std::to_string(agents.version) + ": " + name);
+      });
+  if (!read) return tl::unexpected(read.error());
+  const auto file = YamlFile::parse(own.written, "own file");
+  if (!file) return tl::unexpected(file.error());
+  take(file->document(), "own file");
+  for (const Problem& problem : shared_problems(out.config)) {
+    return fail(Code::InvalidArgument,
+                "with this node's own file and the other documents, " + to_error(problem).text);
+  }
+  shared_keys(out.config, ShowKeys{&out.settings});
+  for (Setting& one : out.settings) {
+    if (const auto origin = origins.find(one.key); origin != origins.end())
+      one.from = origin->second;
+  }
+  return out;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,51 @@
+#include "alerting/document.h"
+
+#include <set>
+
+#include "base/problem.h"
+
+namespace muster::alerting {
+namespace {
+
+// Calls visit(name, text) for each secret that the masters keep.
+void each_secret(Document& document,
+                 const std::function<void(const std::string&, std::string&)>& visit) {
+  const auto of = [&](Integration& way) {
+    for (Secret* one : {&way.url, &way.key, &way.password, &way.credentials}) {
+      if (!one->name.empty()) visit(one->name, one->text);
+    }
+    for (auto& [header, value] : way.headers) {
+      const auto named = way.secret_headers.find(header);
+      if (named != way.secret_headers.end()) visit(named->second, value);
+    }
+  };
+  for (Receiver& receiver : document.receivers) {
+    for (Integration& way : receiver.integrations) of(way);
+  }
+  for (Integration& way : document.alertmanagers) of(way);
+  if (document.heartbeat) of(*document.heartbeat);
+}
+
+}  // namespace
+
+std::vector<std::string> secrets_in(Document& document) {
+  std::set<std::string> names;
+  each_secret(document,
+              [&](const std::string& name, std::string& /*text*/) { names.insert(name); });
+  return {names.begin(), names.end()};
+}
+
+Document with_secrets(Document document,
+                      const std::function<Result<Blob>(const std::string&)>& open) {
+  each_secret(document, [&](const std::string& name, std::string& text) {
+    const Result<Blob> value = open(name);
+    if (value) text = (*value)->substr(0, (*value)->find_last_not_of("\r\n") + 1);
+    if (value && one_line_text(text)) return;
+    text.clear();
+    document.warnings.push_back("a receiver of alerts goes without secret " + name + ": " +
+                                (value ? "it is not one line of text" : value.error().text));
+  });
+  return document;
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,109 @@
+#include "configuration/copy_files.h"
+
+namespace muster::configuration {
+namespace {
+
+const Supply* supply_called(const Stock& stock, const std::string& name) {
+  const auto found = stock.supplies.find(name);
+  return found == stock.supplies.end() ? nullptr : &found->second;
+}
+
+Blob bytes_of(const Supply* supply) { return supply != nullptr ? supply->bytes : nullptr; }
+
+Result<Blob> rendered(const Supply& text, const Sources& sources, const Render& render) {
+  return render(*text.bytes, sources).map([](std::string made) {
+    return std::make_shared<const std::string>(std::move(made));
+  });
+}
+
+void expand(std::string& text, const std::string& directory) {
+  for (const char* variable : {kFilesVariable, kCredentialsVariable}) {
+    const std::string name = std::string("$(") + variable + ")";
+    for (std::size_t at = text.find(name); at != text.npos; at = text.find(name, at)) {
+      if (at > 0 && text[at - 1] == '$') {
+        text.erase(at, 1);
+      } else {
+        text.replace(at, name.size(), directory);
+        at += directory.size();
+      }
+    }
+  }
+}
+
+}  // namespace
+
+const Supply* supply_of(const Stock& stock, const Pins& pins, FileSource source,
+                        std::string_view name) {
+  const Pin* pin = find_pin(pins, source, name);
+  return pin == nullptr || pin->version == 0 ? nullptr : supply_called(stock, supply_name(*pin));
+}
+
+std::uint64_t stamp_of(const Stock& stock, const Pins& pins) {
+  std::uint64_t stamp = kFnvOffset;
+  const auto add = [&](std::uint64_t one) { stamp = fnv1a64(std::to_string(one) + " ", stamp); };
+  for (const Pin& pin : pins) {
+    const Supply* supply = supply_called(stock, supply_name(pin));
+    add(supply != nullptr ? supply->stamp : 0);
+    if (supply == nullptr || pin.source != FileSource::Template) continue;
+    for (const std::string& key : supply->names.keys) {
+      const Supply* value = supply_called(stock, key_supply_name(key));
+      add(value != nullptr ? value->stamp : 0);
+    }
+    for (const std::string& service : supply->names.services) add(stock.services.index_of(service));
+  }
+  return stamp;
+}
+
+std::vector<Composed> compose(const std::map<std::string, FileSpec>& files, const Pins& pins,
+                              const Stock& stock, const std::map<std::string, std::string>& node,
+                              const Render& render) {
+  Sources sources{
+      [&](const std::string& key) { return bytes_of(supply_called(stock, key_supply_name(key))); },
+      [&](const std::string& name) {
+        return bytes_of(supply_of(stock, pins, FileSource::Secret, name));
+      },
+      [&](const std::string& service) { return ready_copies(stock.services, service); }, node};
+  std::vector<Composed> all;
+  for (const auto& [name, file] : files) {
+    Composed& one = all.emplace_back(Composed{name, nullptr});
+    const Supply* supply = supply_of(stock, pins, file.source, file.from);
+    one.secret = file.source == FileSource::Secret;
+    if (supply == nullptr) {
+      const Pin* pin = find_pin(pins, file.source, file.from);
+      const std::string what = (one.secret ? "secret " : "file ") + file.from;
+      one.bytes = fail(Code::NotFound, pin != nullptr && pin->version != 0
+                                           ? what + " has not come from the coordinator"
+                                           : "there is no " + what);
+    } else if (file.source != FileSource::Template) {
+      one.bytes = supply->bytes;
+      one.shown = one.secret ? concealed(file.from) : supply->bytes;
+    } else {
+      sources.allow_empty = file.allow_empty;
+      one.bytes = rendered(*supply, sources, render);
+      one.secret = !supply->names.secrets.empty();
+      Sources masked = sources;
+      masked.secret = concealed;
+      one.shown = (one.secret ? rendered(*supply, masked, render) : one.bytes).value_or(nullptr);
+    }
+    one.mode = file.mode != 0 ? file.mode : one.secret ? 0400 : 0644;
+  }
+  return all;
+}
+
+WorkloadSpec with_directory(WorkloadSpec spec, const std::string& directory) {
+  std::vector<std::vector<std::string>*> commands{&spec.command, &spec.post_start, &spec.pre_stop};
+  for (std::optional<ProbeSpec>* probe : {&spec.startup, &spec.liveness, &spec.readiness}) {
+    if (*probe) commands.push_back(&(*probe)->command);
+  }
+  if (spec.group) {
+    commands.insert(commands.end(),
+                    {&spec.group->promote, &spec.group->demote, &spec.group->check});
+  }
+  for (std::vector<std::string>* command : commands) {
+    for (std::string& argument : *command) expand(argument, directory);
+  }
+  for (auto& [name, value] : spec.env) expand(value, directory);
+  return spec;
+}
+
+}  // namespace muster::configuration

@@ -1,0 +1,54 @@
+// What is to be in the directory of one copy?
+//
+// Pure. configuration/posix_files.h puts it there.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/supplies.h"
+#include "configuration/rendering.h"
+
+namespace muster::configuration {
+
+// What files are made of on one node. Copying it costs some pointers.
+struct Stock {
+  Supplies supplies;
+  discovery::ServiceList services;
+};
+// Null: it has not come.
+[[nodiscard]] const Supply* supply_of(const Stock& stock, const Pins& pins, FileSource source,
+                                      std::string_view name);
+// Another one whenever something has changed that the files or variables with these pins rest on.
+[[nodiscard]] std::uint64_t stamp_of(const Stock& stock, const Pins& pins);
+
+struct Composed {
+  std::string name;
+  Result<Blob> bytes;   // why the file that is there stays; no error has a value in it
+  Blob shown{};         // the same without its secrets
+  bool secret = false;  // one is in it
+  std::uint32_t mode = 0;
+};
+[[nodiscard]] std::vector<Composed> compose(const std::map<std::string, FileSpec>& files,
+                                            const Pins& pins, const Stock& stock,
+                                            const std::map<std::string, std::string>& node,
+                                            const Render& render);
+
+// What came of writing them.
+struct Written {
+  bool complete = false;     // every file is there, new or kept
+  std::uint64_t digest = 0;  // of all that are there; never 0
+  std::vector<std::string> changed{};
+  Status whole{};  // why the first that is not as it should be is not. Internal: try again
+  std::map<std::string, Blob> shown{};  // of those that are
+};
+
+// With $(MUSTER_FILES) and $(CREDENTIALS_DIRECTORY) replaced in its commands and variables, as
+// Kubernetes does it: $$( is a plain $( before these, and other names stay as they are.
+[[nodiscard]] WorkloadSpec with_directory(WorkloadSpec spec, const std::string& directory);
+inline constexpr const char* kFilesVariable = "MUSTER_FILES";
+inline constexpr const char* kCredentialsVariable = "CREDENTIALS_DIRECTORY";
+
+}  // namespace muster::configuration

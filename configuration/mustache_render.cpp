@@ -1,0 +1,137 @@
+#include "configuration/mustache_render.h"
+
+#include <algorithm>
+#include <optional>
+
+#include <kainjow/mustache.hpp>
+
+#include "base/hosts.h"
+#include "configuration/template_scan.h"
+
+namespace muster::configuration {
+namespace {
+
+namespace library = kainjow::mustache;
+using library::data;
+
+Error too_large() { return {Code::Exhausted, "it would have more than 4 MiB"}; }
+
+// The library's own context wants a map for each copy, which takes longer than all the rest.
+class Names : public library::basic_context<std::string> {
+ public:
+  Names(const Sources& sources, const Scan& scan) : sources_(sources), scan_(scan) {}
+
+  // False: the library would go through more than anybody can want.
+  bool fetch_services() {
+    std::size_t work = 0;
+    for (const std::string& name : scan_.names.services) {
+      Listed& listed = services_[name];
+      listed.copies = sources_.service(name);
+      std::sort(listed.copies.begin(), listed.copies.end());
+      listed.list = data(library::list(listed.copies.size(), data(true)));
+      const auto each = scan_.repeated.find(name);
+      if (each != scan_.repeated.end()) work += each->second * listed.copies.size();
+    }
+    return work <= 4 * kRenderedBytesMax;
+  }
+
+  void push(const data* one) override {
+    ++depth_;
+    if (within_ != nullptr || asked_ == nullptr || asked_->copies.empty()) return;
+    const library::list& items = asked_->list.list_value();
+    if (std::less<>()(one, items.data()) || std::less<>()(&items.back(), one)) return;
+    within_ = asked_;
+    copy_ = static_cast<std::size_t>(one - items.data());
+    within_depth_ = depth_;
+  }
+  void pop() override {
+    if (depth_-- == within_depth_) within_ = nullptr;
+  }
+
+  const data* get(const std::string& name) const override {
+    if (error) return nullptr;
+    const auto [word, about] = tag_of(name);
+    if (about.empty()) return of_copy(word);
+    const std::string which(about);
+    if (word == "service") return service(which);
+    if (word == "node") {
+      const auto found = sources_.node.find(which);
+      if (found != sources_.node.end()) return text(found->second);
+    } else if (const Blob value = word == "key" ? sources_.key(which) : sources_.secret(which)) {
+      return text(*value);
+    }
+    const std::string whole = std::string(word) + " " + which;
+    if (scan_.optional.contains(whole)) return nullptr;
+    error = {Code::NotFound, word == "node" ? "this node has no " + which : "there is no " + whole};
+    return nullptr;
+  }
+  const data* get_partial(const std::string& /*name*/) const override { return nullptr; }
+
+  mutable std::optional<Error> error;
+
+ private:
+  struct Listed {
+    std::vector<ServiceCopy> copies;
+    data list;
+  };
+
+  // Good until the next one: the library has no use for it beyond that.
+  const data* text(const std::string& value) const {
+    spent_ += value.size();
+    if (spent_ > kRenderedBytesMax) error = too_large();
+    return &text_.emplace(value);
+  }
+
+  const data* service(const std::string& name) const {
+    const Listed& listed = services_.at(name);
+    if (listed.copies.empty() && !sources_.allow_empty) {
+      error = {Code::Unavailable, "service " + name + " has no copy that is ready"};
+    }
+    if (within_ == nullptr) asked_ = &listed;
+    return &listed.list;
+  }
+
+  const data* of_copy(std::string_view word) const {
+    CHECK(within_ != nullptr);  // the scan has seen to that
+    const ServiceCopy& copy = within_->copies[copy_];
+    const std::string& host = copy.address.host;
+    if (word == "address") return text(is_ipv6(host) ? "[" + host + "]" : host);
+    if (word == "port") return text(std::to_string(copy.address.port));
+    if (word == "ip") return text(host);
+    if (word == "node") return text(copy.node);
+    if (word == "workload") return text(copy.workload);
+    if (word == "weight") return text(std::to_string(copy.weight));
+    if (word == "instance") return text(std::to_string(copy.instance));
+    return copy_ == (word == "first" ? 0 : within_->copies.size() - 1) ? &yes_ : nullptr;
+  }
+
+  const Sources& sources_;
+  const Scan& scan_;
+  std::map<std::string, Listed> services_;
+  mutable const Listed* asked_ = nullptr;  // last, outside of any
+  const Listed* within_ = nullptr;
+  std::size_t copy_ = 0;
+  std::size_t depth_ = 0;
+  std::size_t within_depth_ = 0;
+  mutable std::optional<data> text_;
+  mutable std::size_t spent_ = 0;
+  const data yes_{true};
+};
+
+}  // namespace
+
+Result<std::string> render_template(std::string_view text, const Sources& sources) {
+  const Scan scan = scan_template(text);
+  if (!scan.names.flaw.empty()) return fail(Code::InvalidArgument, "line " + scan.names.flaw);
+  Names names(sources, scan);
+  if (!names.fetch_services()) return tl::unexpected(too_large());
+  library::mustache parsed{std::string(text)};
+  if (!parsed.is_valid()) return fail(Code::Internal, parsed.error_message());
+  parsed.set_custom_escape([](const std::string& same) { return same; });
+  std::string rendered = parsed.render(names);
+  if (rendered.size() > kRenderedBytesMax) names.error = too_large();
+  if (names.error) return tl::unexpected(*names.error);
+  return rendered;
+}
+
+}  // namespace muster::configuration

@@ -1,0 +1,188 @@
+#include "configuration/posix_files.h"
+
+#include <cerrno>
+#include <charconv>
+#include <filesystem>
+#include <random>
+#include <system_error>
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "base/posix_file.h"
+#include "base/wire/protobuf_codec.h"
+#include "workloads/posix_user.h"
+
+namespace muster::configuration {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kSupplyPrefix = "supply-";
+
+tl::unexpected<Error> cannot(const char* verb, const std::string& what, int error = errno) {
+  return fail(Code::Internal, std::string("cannot ") + verb + " " + what + ": " +
+                                  std::generic_category().message(error) + " (run_dir)");
+}
+
+// With this mode whatever the umask is; those above it for everybody.
+Status make_path(const std::string& path, mode_t mode) {
+  if (::access(path.c_str(), F_OK) == 0) return {};
+  if (Status above = make_path(directory_of(path), 0755); !above) return above;
+  if (::mkdir(path.c_str(), mode) != 0 && errno != EEXIST) return cannot("make", path);
+  return ::chmod(path.c_str(), mode) == 0 ? Status() : cannot("make", path);
+}
+
+// A new file; `path` is what errors call it.
+Status write_new(const std::string& fresh, const std::string& path, std::string_view bytes,
+                 mode_t mode = 0600, const workloads::User* owner = nullptr) {
+  ::unlink(fresh.c_str());
+  const Descriptor file(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (file.good() && write_all(file.get(), bytes) && ::fchmod(file.get(), mode) == 0 &&
+      (owner == nullptr || ::fchown(file.get(), owner->uid, owner->gid) == 0)) {
+    return {};
+  }
+  const int error = errno;
+  ::unlink(fresh.c_str());
+  return cannot("write", path, error);
+}
+
+Status put_in_place(const std::string& fresh, const std::string& path) {
+  return ::rename(fresh.c_str(), path.c_str()) == 0 ? Status() : cannot("write", path);
+}
+
+bool holds(const std::string& path, const std::string& bytes) {
+  std::string there;
+  return read_file(path, bytes.size() + 1, there) && there == bytes;
+}
+
+std::vector<std::string> names_in(const std::string& directory) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    names.push_back(at->path().filename());
+  }
+  return names;
+}
+
+}  // namespace
+
+Status PosixFiles::open() {
+  if (Status made = make_path(directory_ + "/own", 0700); !made) return made;
+  std::string there;
+  if (read_file(own("salt"), 64, there) && !there.empty()) {
+    salt_ = there;
+    return {};
+  }
+  std::random_device entropy;
+  while (salt_.size() < 32) salt_ += static_cast<char>(entropy());
+  return {};
+}
+
+bool PosixFiles::is_in_memory() const {
+  struct statfs info {};
+  return ::statfs(directory_.c_str(), &info) == 0 &&
+         (info.f_type == TMPFS_MAGIC || info.f_type == RAMFS_MAGIC);
+}
+
+Written PosixFiles::write(InstanceId instance, const std::string& user,
+                          const std::vector<Composed>& files) {
+  const std::string home = directory_ + "/" + std::to_string(instance);
+  Status done = open().and_then([&] { return make_path(home, 0755); });
+  if (done && !holds(own("salt"), salt_)) done = write_new(own("salt"), own("salt"), salt_);
+  const Result<workloads::User> owner = workloads::find_user(user);
+  if (!owner) done = fail(Code::Internal, owner.error().text);
+  const auto fresh = [&](std::size_t i) { return own("new-" + std::to_string(i)); };
+  std::vector<const Composed*> others;
+  for (const Composed& file : files) {
+    const std::string path = home + "/" + file.name;
+    if (!done || !file.bytes || holds(path, **file.bytes)) continue;
+    done = make_path(directory_of(path), 0755).and_then([&] {
+      return write_new(fresh(others.size()), path, **file.bytes, file.mode,
+                       owner->change ? &*owner : nullptr);
+    });
+    others.push_back(&file);
+  }
+  Written out{.complete = true};
+  for (std::size_t i = 0; i < others.size(); ++i) {
+    if (done) done = put_in_place(fresh(i), home + "/" + others[i]->name);
+    if (done) out.changed.push_back(others[i]->name);
+    if (!done) ::unlink(fresh(i).c_str());
+  }
+  out.whole = done;
+  std::string all = salt_;
+  for (const Composed& file : files) {
+    if (!file.bytes && out.whole) {
+      out.whole = fail(file.bytes.error().code, file.name + ": " + file.bytes.error().text);
+    }
+    if (file.bytes && done && file.shown) out.shown[file.name] = file.shown;
+    std::string there;
+    if (!read_file(home + "/" + file.name, kRenderedBytesMax + 1, there)) out.complete = false;
+    all += std::to_string(fnv1a64(there)) + " ";
+  }
+  out.complete = out.complete && (done || !files.empty());
+  out.digest = fnv1a64(all + salt_) | 1;
+  return out;
+}
+
+std::string PosixFiles::own_file(const std::string& directory, InstanceId instance) {
+  return directory + "/own/of-" + std::to_string(instance);
+}
+
+Status PosixFiles::remove(InstanceId instance) {
+  for (const std::string& path :
+       {own_file(directory_, instance), directory_ + "/" + std::to_string(instance)}) {
+    std::error_code error;
+    fs::remove_all(path, error);
+    if (error) return cannot("remove", path, error.value());
+  }
+  return {};
+}
+
+std::set<InstanceId> PosixFiles::instances() const {
+  std::set<InstanceId> ids;
+  for (const std::string& name : names_in(directory_)) {
+    InstanceId id = 0;
+    std::from_chars(name.data(), name.data() + name.size(), id);
+    if (id != 0) ids.insert(id);
+  }
+  return ids;
+}
+
+Status PosixFiles::keep(const SupplyNews& news) {
+  const auto path_of = [&](const std::string& name) {
+    return own(std::string(kSupplyPrefix) + std::to_string(fnv1a64(name)));
+  };
+  for (const std::string& name : news.gone) ::unlink(path_of(name).c_str());
+  Status kept = open();
+  for (const auto& [name, supply] : news.changed) {
+    SupplyNews one;
+    one.changed.put(name, supply);
+    const std::string path = path_of(name);
+    const Status done = write_new(own("new"), path, encode(rpc::Frame(one))).and_then([&] {
+      return put_in_place(own("new"), path);
+    });
+    if (done) continue;
+    ::unlink(path.c_str());  // the next agent must not go back to it
+    kept = done;
+  }
+  return kept;
+}
+
+Supplies PosixFiles::kept() const {
+  Supplies all;
+  for (const std::string& file : names_in(own(""))) {
+    std::string bytes;
+    if (!file.starts_with(kSupplyPrefix) || !read_file(own(file), kSetBytesMax, bytes)) continue;
+    const Result<rpc::Frame> frame = decode_frame(bytes);
+    const auto* news = frame ? std::get_if<SupplyNews>(&*frame) : nullptr;
+    if (news == nullptr) continue;
+    for (const auto& [name, supply] : news->changed) all.put(name, supply);
+  }
+  return all;
+}
+
+}  // namespace muster::configuration

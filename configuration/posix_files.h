@@ -1,0 +1,50 @@
+// Where do the files of copies lie, and how do they change under a process?
+//
+// Driver (files, the machine's users). Blocks; one thread at a time. Below its directory, which
+// should be in memory and is synced to no disk:
+//
+//     INSTANCE/     the files of a copy, owned by its user; the directories are the agent's
+//     own/          the agent's alone: supplies, files being written, the salt of digests
+//
+// A file is written whole and then renamed into its place: programs that watch it see one change.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/supplies.h"
+#include "configuration/copy_files.h"
+
+namespace muster::configuration {
+
+class PosixFiles {
+ public:
+  explicit PosixFiles(std::string directory) : directory_(std::move(directory)) {}
+
+  // Makes what is missing of it. Internal, naming run_dir; each write tries again.
+  [[nodiscard]] Status open();
+  [[nodiscard]] bool is_in_memory() const;
+
+  // When one cannot be written, as in a full directory, none changes. `user`: WorkloadSpec::user.
+  [[nodiscard]] Written write(InstanceId instance, const std::string& user,
+                              const std::vector<Composed>& files);
+  [[nodiscard]] Status remove(InstanceId instance);
+  [[nodiscard]] std::set<InstanceId> instances() const;  // that have a directory
+  // A file of the agent's own that goes with the copy.
+  [[nodiscard]] static std::string own_file(const std::string& directory, InstanceId instance);
+
+  // For the next agent, which may have to go on without masters.
+  [[nodiscard]] Status keep(const SupplyNews& news);
+  [[nodiscard]] Supplies kept() const;  // what cannot be read is sent again
+
+ private:
+  [[nodiscard]] std::string own(const std::string& name) const {
+    return directory_ + "/own/" + name;
+  }
+
+  std::string directory_;
+  std::string salt_;  // so that a digest on a disk tells nothing of a secret
+};
+
+}  // namespace muster::configuration

@@ -1,0 +1,274 @@
+// What the commands about sets of files do, and what that does to the workloads that use them.
+#include <algorithm>
+#include <utility>
+
+#include "failover/state/applying.h"
+#include "failover/state/pins.h"
+
+namespace muster::failover {
+namespace {
+
+tl::unexpected<Error> no_set(const std::string& name) {
+  return fail(Code::NotFound,
+              "no set is named \"" + name + "\": `muster config list` lists those there are");
+}
+
+const SetVersion* newest_of(const ClusterState& state, const std::string& name) {
+  const auto set = state.sets.find(name);
+  return set == state.sets.end() ? nullptr : &set->second.versions.back();
+}
+
+// Of a file of the version that `c` makes.
+const TemplateNames& names_of(const ClusterState& state, const PutConfig& c,
+                              const std::string& sha256) {
+  const auto put = std::find_if(c.files.begin(), c.files.end(),
+                                [&](const PutFile& file) { return file.sha256 == sha256; });
+  return put != c.files.end() ? put->names : state.contents.at(sha256).names;
+}
+
+bool says_nothing(const ClusterState& state, const SetVersion* version) {
+  return version == nullptr ||
+         std::all_of(version->files.begin(), version->files.end(), [&](const auto& file) {
+           return state.contents.at(file.second).bytes->find_first_not_of(" \t\r\n") ==
+                  std::string::npos;
+         });
+}
+
+}  // namespace
+
+Status Applying::check_templates(const WorkloadSpec& spec) const {
+  for (const Pin& pin : pins_of(state_, spec)) {
+    if (pin.source != FileSource::Template || pin.version == 0) continue;
+    const TemplateNames& names = std::as_const(state_).contents.at(pin.sha256).names;
+    if (Status ok = check_template(spec, pin.name, names); !ok) return ok;
+  }
+  return {};
+}
+
+Result<SetVersion> Applying::version_of(const PutConfig& c) const {
+  const SetVersion* newest = newest_of(state_, c.name);
+  const std::uint64_t there = newest != nullptr ? newest->version : 0;
+  if (c.expected && *c.expected != there) {
+    return fail(Code::Conflict, "set " + c.name + " is at version " + std::to_string(there) +
+                                    ", not " + std::to_string(*c.expected) +
+                                    ": nothing was changed");
+  }
+  if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
+    return tl::unexpected(ok.error());
+  }
+  SetVersion next{there + 1, at_, by_.name, c.comment, {}, c.shown, c.secrets};
+  if (!c.like) {
+    if (Status ok = check_files(c.files); !ok) return tl::unexpected(ok.error());
+    for (const PutFile& file : c.files) next.files[file.name] = file.sha256;
+    return next;
+  }
+  if (newest == nullptr) return no_set(c.name);
+  const std::uint64_t wanted = *c.like != 0 ? *c.like : there - 1;
+  const SetVersion* old = version_in(std::as_const(state_).sets.at(c.name), wanted);
+  if (old == nullptr) {
+    return fail(Code::NotFound, "set " + c.name + " has no version " +
+                                    (wanted == 0 ? "before its first" : std::to_string(wanted)) +
+                                    ": `muster config history " + c.name + "` lists those kept");
+  }
+  if (next.comment.empty()) next.comment = "as version " + std::to_string(wanted);
+  next.files = old->files;
+  next.shown = old->shown;
+  next.secrets = old->secrets;
+  return next;
+}
+
+Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
+  const ClusterState& state = state_;
+  for (const std::string& secret : next.secrets) {
+    if (state.secrets.contains(secret)) continue;
+    return fail(Code::Conflict,
+                "it names secret " + secret + ", and there is none: `muster secret put` it first");
+  }
+  const auto canary = state.nodes.find(c.canary);
+  if (!c.canary.empty() &&
+      (canary == state.nodes.end() || canary->second.state != NodeState::Alive)) {
+    return fail(Code::NotFound, "canary " + c.canary + " is no node that is alive");
+  }
+  for (const auto& [name, record] : state.workloads) {
+    for (const Pin& pin : record.pins) {
+      if (pin.source == FileSource::Secret || set_of(pin.name) != c.name) continue;
+      const auto file = next.files.find(pin.name.substr(c.name.size() + 1));
+      if (file == next.files.end() && pin.version != 0) {
+        return fail(Code::Conflict, "workload " + name + " uses " + pin.name +
+                                        ", which is not among these files: a version is the "
+                                        "whole set; nothing was changed");
+      }
+      if (file == next.files.end() || pin.source != FileSource::Template) continue;
+      const TemplateNames& names = names_of(state, c, file->second);
+      if (Status ok = check_template(record.spec, pin.name, names); !ok) return ok;
+    }
+  }
+  return {};
+}
+
+Status Applying::check_room(std::uint64_t more_bytes, bool one_more_of_too_many) const {
+  if (one_more_of_too_many) {
+    return fail(Code::Exhausted, "there are " + std::to_string(kSetsMax) +
+                                     " already, more are not allowed: delete one first");
+  }
+  if (state_.config_bytes + more_bytes <= kConfigBytesMax) return {};
+  return fail(Code::Exhausted,
+              "the versions of all sets and secrets may have 64 MiB together: delete some first");
+}
+
+void Applying::keep(const PutConfig& c, SetVersion next) {
+  for (const PutFile& file : c.files) {
+    if (c.like || state_.contents.contains(file.sha256)) continue;
+    state_.contents.put(file.sha256, {std::make_shared<const std::string>(file.bytes), file.names});
+    state_.config_bytes += file.bytes.size();
+  }
+  for (const auto& [name, sha256] : next.files) ++state_.contents[sha256].uses;
+  state_.sets[c.name].versions.push_back(std::move(next));
+}
+
+void Applying::release(const SetVersion& version) {
+  for (const auto& [name, sha256] : version.files) {
+    Content& content = state_.contents[sha256];
+    if (--content.uses > 0) continue;
+    state_.config_bytes -= content.bytes->size();
+    state_.contents.erase(sha256);
+  }
+}
+
+std::map<std::uint64_t, std::string> Applying::in_use(const std::string& name, bool secret) const {
+  const ClusterState& state = state_;
+  std::map<std::uint64_t, std::string> used;
+  const auto note = [&](const Pins& pins, const auto& who) {
+    for (const Pin& pin : pins) {
+      const bool its = (pin.source == FileSource::Secret) == secret && set_of(pin.name) == name;
+      if (its && pin.version != 0 && !used.contains(pin.version)) used.emplace(pin.version, who());
+    }
+  };
+  for (const auto& one : state.workloads)
+    note(one.second.pins, [&] { return "workload " + one.first; });
+  for (const auto& one : state.placements) {
+    // What is lost and unwanted is only ever told to end.
+    if (one.second.lost && one.second.wanted == Wanted::Stop) continue;
+    note(one.second.pins, [&] { return about(one.second); });
+  }
+  if (!secret && name == kAgentsSet) used.emplace(state.rollout.before, "the agents");
+  return used;
+}
+
+std::string Applying::repin() {
+  std::vector<std::string> names;
+  for (const auto& [name, record] : std::as_const(state_).workloads) {
+    if (!record.pins.empty() && record.pins != pins_of(state_, record.spec)) names.push_back(name);
+  }
+  constexpr std::size_t kNamed = 10;
+  std::string text;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    WorkloadRecord& record = state_.workloads[names[i]];
+    revise(record, WorkloadSpec(record.spec));
+    const std::string revision = "revision " + std::to_string(record.revision);
+    event("workload-applied", "workload/" + names[i],
+          "workload " + names[i] + " has new versions of its files, " + revision + on_behalf());
+    if (i < kNamed) text += "; workload " + names[i] + " is at " + revision;
+  }
+  if (names.size() > kNamed)
+    text += "; " + std::to_string(names.size() - kNamed) + " more have new ones";
+  return text;
+}
+
+Applying::Said Applying::operator()(const PutConfig& c) {
+  Result<SetVersion> next = version_of(c);
+  if (!next) return tl::unexpected(next.error());
+  if (Status ok = check_users(c, *next); !ok) return tl::unexpected(ok.error());
+  const SetVersion* newest = newest_of(state_, c.name);
+  if (newest != nullptr && newest->files == next->files) {
+    if (c.name == kAlertsSet) return "the document for alerts is unchanged";
+    const bool again = c.name == kAgentsSet && state_.rollout.stage == Stage::Reverted;
+    return "set " + c.name + " is unchanged, at version " + std::to_string(newest->version) +
+           (again ? roll_out(newest->version, c.canary) : "");
+  }
+  std::uint64_t bytes = 0;
+  for (const PutFile& file : c.files)
+    bytes += state_.contents.contains(file.sha256) ? 0 : file.bytes.size();
+  if (Status ok = check_room(bytes, newest == nullptr && state_.sets.size() >= kSetsMax); !ok) {
+    return tl::unexpected(ok.error());
+  }
+  const std::uint64_t version = next->version;
+  const std::string first = next->files.begin()->second;
+  std::string text = "set " + c.name + " is at version " + std::to_string(version);
+  event("config-put", "config/" + c.name,
+        text + on_behalf() + (next->comment.empty() ? "" : ": " + next->comment));
+  keep(c, std::move(*next));
+  text += c.name == kAgentsSet ? roll_out(version, c.canary) : repin();
+  prune(state_.sets[c.name].versions, in_use(c.name, false),
+        [&](const SetVersion& old) { release(old); });
+  if (c.name != kAlertsSet) return text;
+  return (*this)(PutAlertDocument{*std::as_const(state_).contents.at(first).bytes});
+}
+
+Applying::Said Applying::operator()(const DeleteConfig& c) {
+  const ClusterState& state = state_;
+  const auto set = state.sets.find(c.name);
+  if (set == state.sets.end()) return no_set(c.name);
+  std::string user;
+  if (c.name == kAlertsSet) {
+    user = "the masters: `muster alerts withdraw` takes it away";
+  } else if (c.name == kAgentsSet) {
+    const bool idle = !state.rollout.under_way() &&
+                      says_nothing(state, version_in(set->second, state.rollout.good()));
+    if (!idle) user = "the agents: put an empty file first, which goes out in steps";
+  } else if (const auto used = in_use(c.name, false); !used.empty()) {
+    user = used.begin()->second;
+  }
+  if (!user.empty()) return fail(Code::Conflict, "set " + c.name + " is used by " + user);
+  for (const SetVersion& version : set->second.versions) release(version);
+  state_.sets.erase(c.name);
+  if (c.name == kAgentsSet) state_.rollout = {};
+  const std::string text = "set " + c.name + " is deleted";
+  event("config-deleted", "config/" + c.name, text + on_behalf());
+  return text;
+}
+
+Applying::Said Applying::operator()(const GrantTurn& c) {
+  Placement* copy = state_.placements.edit(c.instance);
+  if (copy == nullptr) return gone(c.instance);
+  const auto record = state_.workloads.find(copy->workload);
+  if (record == state_.workloads.end()) return no_workload(copy->workload);
+  const bool versions =
+      copy->revision == record->second.revision && copy->pins != record->second.pins;
+  if (versions) copy->pins = record->second.pins;
+  if (c.awaited) ++copy->turn;
+  const std::string text =
+      about(*copy) + (versions ? " gets the files of revision " + std::to_string(copy->revision)
+                               : " restarts for files that have changed");
+  event("files-turn", subject(*copy), text);
+  return text;
+}
+
+// One event for all copies of a workload that say the same at once: there may be thousands.
+void Applying::files_events(const std::vector<InstanceStatus>& statuses) {
+  std::map<std::tuple<std::string, bool, std::string>, std::vector<const Placement*>> alike;
+  for (const InstanceStatus& status : statuses) {
+    if (status.files == FilesStatus{}) continue;
+    const auto found = state_.placements.find(status.instance);
+    if (found == state_.placements.end()) continue;
+    const Placement& copy = found->second;
+    const FilesStatus& now = status.files;
+    if (!now.changed.empty() && now.changed_at != copy.status.files.changed_at) {
+      alike[{copy.workload, false, now.changed}].push_back(&copy);
+    }
+    if (!now.kept.empty() && now.kept != copy.status.files.kept) {
+      alike[{copy.workload, true, now.kept}].push_back(&copy);
+    }
+  }
+  for (const auto& [what, copies] : alike) {
+    const auto& [workload, kept, text] = what;
+    const bool one = copies.size() == 1;
+    std::string who =
+        one ? about(*copies.front()) : std::to_string(copies.size()) + " copies of " + workload;
+    event(kept ? "files-kept" : "files-changed",
+          one ? subject(*copies.front()) : "workload/" + workload,
+          who.append(kept ? ": files stay as they are: " : ": files have changed: ").append(text));
+  }
+}
+
+}  // namespace muster::failover

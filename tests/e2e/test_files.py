@@ -1,0 +1,210 @@
+"""Do copies get their files, take new ones one after another, and keep them when something is missing?"""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import time
+import unittest
+
+import cluster as harness
+import services
+from configured import OwnCase, SharedCase, reader, variables
+
+HUP = {"signal": "SIGHUP"}
+BACKENDS = "{{#service web}}{{address}}:{{port}} {{/service web}}"
+NGINX = """daemon off; pid /dev/null; error_log stderr; events {}
+http { access_log off; include upstream.conf;
+       server { listen {{node address}}:8099; location / { proxy_pass http://web; proxy_next_upstream off; } } }
+"""
+UPSTREAM = "upstream web {\n{{#service web}}\n  server {{address}}:{{port}} max_fails=0;\n{{/service web}}\n}\n"
+
+
+class Files(SharedCase):
+    def key(self, value):
+        self.muster("kv", "put", "conf/limit", value)
+
+    def test_nothing_starts_before_its_files_are_there(self):
+        files = {"conf": {"template": "app/conf"}, "conf.d/plain": {"config": "app/conf", "mode": "0640"},
+                 "tls.key": {"secret": "tls"}}
+        root = os.geteuid() == 0
+        self.cluster.apply(reader(self.notes, replicas=1, files=files, user="nobody" if root else None, env={
+            "NOTES": str(self.notes), "DSN": {"secret": "dsn"}, "AT": "$(MUSTER_FILES) $$(MUSTER_FILES) $(OTHER)"}))
+        for missing, bring in (("secret dsn: there is none", lambda: self.secret("dsn", "a&b<c")),
+                               ("there is no file app/conf",
+                                lambda: self.put("app", conf="{{key conf/limit}} {{secret dsn}} {{node name}}")),
+                               ("there is no key conf/limit", lambda: self.key("7")),
+                               ("there is no secret tls", lambda: self.secret("tls", "key"))):
+            self.wait(lambda: missing in self.muster("workloads", "app"), missing)
+            self.assertEqual(self.cluster.processes("app"), [])
+            bring()
+        (node, instance, pid, _, text), = self.wait(self.noted, "it to start")
+        self.assertEqual(text, f"7 a&b<c {node}")
+        self.assertEqual(len(self.kinds(self.since, "placed")), 1)
+        env = variables(pid)
+        directory = pathlib.Path(env["MUSTER_FILES"])
+        self.assertEqual(directory, self.cluster.nodes[node].files_dir() / instance)
+        self.assertEqual((env["DSN"], env["CREDENTIALS_DIRECTORY"], env["AT"]),
+                         ("a&b<c", str(directory), f"{directory} $(MUSTER_FILES) $(OTHER)"))
+        self.assertEqual([(directory / name).stat().st_mode & 0o777 for name in files], [0o400, 0o640, 0o400])
+        if root:
+            self.assertEqual((directory / "tls.key").owner(), "nobody")
+            self.assertEqual(os.listdir(f"/proc/{pid}/root{directory.parent}"), [instance])
+        self.cluster.remove("app")
+        self.wait(lambda: not directory.exists() and not list(directory.parent.glob("own/supply-*")), "all to go")
+
+    def test_a_version_replaces_the_copies_that_it_concerns_and_a_bad_one_stops_at_one(self):
+        self.put("app", conf="one", other="a")
+        self.start(reader(self.notes, readiness={
+            "exec": {"command": ["/bin/grep", "-qv", "die", "$(MUSTER_FILES)/conf"]}, "periodSeconds": 0.1}))
+        first = set(self.cluster.processes("app"))
+        self.assertIn("workload app is at revision 2", self.put("app", conf="one", other="b"))
+        self.put("app", conf="die", other="b")
+        self.wait(lambda: len(self.noted(text="die")) >= 3, "the bad one to fail again and again")
+        self.assertEqual(len({line[1] for line in self.noted(text="die")}), 1)
+        self.assertLessEqual(first, set(self.cluster.processes("app")))
+        self.muster("config", "revert", "app")
+        self.wait(lambda: self.cluster.settled("app") and set(self.cluster.processes("app")) == first, "as before")
+        self.put("app", conf="two")
+        self.wait(lambda: self.cluster.settled("app") and self.contents() == ["two"] * 3, "all to have it")
+        self.assertEqual(len(self.noted(text="two")), 3)
+        node = self.cluster.processes("app")[0].node
+        self.assertEqual(services.metric(self.cluster, node, 'muster_config_version{set="app"}'), 5)
+
+    def test_with_a_signal_the_process_stays_and_a_bad_version_stops_at_one_copy(self):
+        self.put("app", conf="one")
+        self.start(reader(self.notes, onFileChange=HUP))
+        first = set(self.cluster.processes("app"))
+        self.put("app", conf="two")
+        self.wait(lambda: len(self.noted("hup", "two")) == 3, "each to be told")
+        self.assertEqual(set(self.cluster.processes("app")), first)
+        turns = [event["at_ms"] for event in self.cluster.events(self.since) if event["kind"] == "files-turn"]
+        self.assertGreaterEqual(min(b - a for a, b in zip(turns, turns[1:])), 950)
+        self.put("app", conf="die")
+        self.wait(lambda: len(self.noted(text="die")) >= 4, "the bad one to fail again and again")
+        self.assertEqual(len({line[1] for line in self.noted(text="die")}), 1)
+        self.assertIn("one after another", self.cluster.workload("app")["waiting"])
+        self.muster("config", "revert", "app")
+        self.wait(lambda: self.cluster.settled("app") and self.contents() == ["two"] * 3, "all to be well")
+        self.assertEqual(len(self.noted("hup", "two")), 3)
+
+    def test_a_key_reaches_all_files_at_once_and_restarts_wait_for_their_turn(self):
+        self.key("1")
+        self.put("app", conf="{{key conf/limit}}")
+        self.start(reader(self.notes))
+        instances = {line[1] for line in self.noted()}
+        self.key("2")
+        self.wait(lambda: self.contents() == ["2"] * 3, "every file to have it")
+        self.assertLess(len(self.noted("start", "2")), 3)
+        self.wait(lambda: len(self.noted("start", "2")) == 3 and not self.cluster.workload("app")["waiting"], "all")
+        self.assertEqual({line[1] for line in self.noted()}, instances)
+        steps = [event["kind"] for event in self.cluster.events(self.since)
+                 if event["kind"] in ("files-turn", "instance-ready")]
+        self.assertEqual(steps[3:], ["files-turn", "instance-ready"] * 3)
+        self.assertEqual([one["restarts"] for one in self.cluster.instances("app")], [0] * 3)
+        self.assertIn("files have changed: conf", self.kinds(self.since, "files-changed")[0])
+
+    def test_steady_change_is_gathered_and_a_missing_key_keeps_the_file(self):
+        self.key("0")
+        self.put("app", conf="{{key conf/limit}}")
+        self.start(reader(self.notes, replicas=1, onFileChange="none"))
+        (node, directory), = self.directories().items()
+        seen, began, count = set(), time.monotonic(), 0
+        while time.monotonic() - began < 3:
+            count += 1
+            harness.request(self.cluster.nodes["n1"].address, "PUT", "/v1/kv/conf/limit", str(count))
+            seen.add((directory / "conf").read_text())
+        self.wait(lambda: self.contents() == [str(count)], "the last one")
+        self.assertTrue(2 <= len(seen) <= 5 < count, seen)
+        self.assertGreater(services.metric(self.cluster, node, "muster_config_propagation_seconds_count"), 0)
+        self.muster("kv", "delete", "conf/limit")
+        self.cluster.wait_event("files-kept", self.since, text="conf: there is no key conf/limit")
+        self.assertIn("files stay as they are", self.muster("workloads", "app"))
+        self.assertEqual((self.contents(), len(self.noted())), ([str(count)], 1))
+        self.assertGreater(services.metric(self.cluster, node, 'muster_config_failures_total{reason="missing"}'), 0)
+
+    def test_a_service_without_copies_keeps_the_file_unless_that_is_allowed(self):
+        self.run_web(replicas=1)
+        self.put("app", conf=BACKENDS)
+        self.start(reader(self.notes, replicas=1, onFileChange=HUP, files={
+            "conf": {"template": "app/conf"}, "bare": {"template": "app/conf", "allowEmpty": True}}))
+        listed = self.contents()
+        self.assertEqual(listed, [f"{self.cluster.nodes[self.nodes_of()[0]].address}:8080 "])
+        self.cluster.remove("web")
+        self.cluster.wait_event("files-kept", self.since, text="conf: service web has no copy")
+        self.assertEqual((self.contents(), self.contents(file="bare")), (listed, [""]))
+
+    def test_an_agent_that_restarts_signals_only_for_what_has_changed_meanwhile(self):
+        self.key("1")
+        self.put("app", conf="{{key conf/limit}}")
+        self.start(reader(self.notes, replicas=1, onFileChange=HUP, constraints=["node == n4"]))
+        for value in ("1", "2"):
+            self.cluster.kill_agent("n4")
+            self.key(value)
+            self.cluster.start("n4")
+            self.wait(lambda: self.cluster.get("/v1/files/app", "n4")["instances"], "it to look at the files")
+        self.wait(lambda: self.noted("hup"), "a signal")
+        self.assertEqual([line[3:] for line in self.noted()], [("start", "1"), ("hup", "2")])
+
+    def test_render_shows_result_and_difference_and_writes_nothing(self):
+        self.secret("db", "hunter2")
+        self.run_web(replicas=1)
+        self.put("app", conf="a {{secret db}} {{node zone}}\n" + BACKENDS + "\n")
+        self.start(reader(self.notes, replicas=1, constraints=["node == n5"]))
+        same = self.muster("config", "render", "app", "--node", "n5")
+        self.assertRegex(same, r"^==> conf <==\na <secret db> b\n127\S+:8080 \n--- as it is on n5\n$")
+        self.assertIn("n4 has no such file", self.muster("config", "render", "app", "--node", "n4"))
+        other = self.muster("config", "render", "app", "--node", "n5", "--with", self.write("conf", "b {{node role}}\n"))
+        self.assertIn("\n-a <secret db> b\n", other)
+        self.assertIn("\n+b worker\n", other)
+        kept = self.run_muster("config", "render", "app", "--node", "n5", "--with", self.write("conf", "{{key no}}"))
+        self.assertEqual((kept.returncode, kept.stdout), (1, "==> conf <==\nstays as it is: there is no key no\n"))
+        self.assertTrue(self.contents()[0].startswith("a hunter2 b\n"))
+
+    @unittest.skipUnless(shutil.which("nginx"), "needs nginx")
+    def test_nginx_follows_its_backends_while_they_die(self):
+        self.cluster.apply(services.backend(self.cluster, replicas=3, constraints=["node != n1", "node != n2"]))
+        services.wait_listed(self.cluster, "web", 3)
+        self.put("proxy", **{"nginx.conf": NGINX, "upstream.conf": UPSTREAM})
+        self.cluster.apply(json.dumps({
+            "name": "proxy", "constraints": ["node == n1"], "onFileChange": HUP,
+            "command": [shutil.which("nginx"), "-c", "$(MUSTER_FILES)/nginx.conf"],
+            "files": {name: {"template": f"proxy/{name}"} for name in ("nginx.conf", "upstream.conf")}}))
+
+        def answering():
+            answers = [harness.request(self.cluster.nodes["n1"].address, "GET", "/", port=8099) for _ in range(12)]
+            return {json.loads(one.body)["node"] if one.status == 200 else one.status for one in answers}
+        self.wait(lambda: answering() == {"n3", "n4", "n5"}, "all three to answer")
+        pid = self.cluster.instances("proxy")[0]["pid"]
+        for dead, left in (("n5", {"n3", "n4"}), ("n4", {"n3"})):
+            self.cluster.kill_node(dead)
+            self.wait(lambda: answering() == left, f"{dead} to be asked no more")
+        self.assertEqual(self.cluster.instances("proxy")[0]["pid"], pid)
+
+
+class OwnRunDir(OwnCase):
+    @unittest.skipUnless(os.geteuid() == 0, "only root mounts")
+    def test_in_a_full_run_dir_old_files_stay_and_that_is_said_once(self):
+        def small(node):
+            (node.directory / "run").mkdir()
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256k", "none", node.directory / "run"], check=True)
+            return f"run_dir: {node.directory}/run\n"
+        cluster = self.begin(1, 0, small)
+        run = cluster.nodes["n1"].directory / "run"
+        self.addCleanup(subprocess.run, ["umount", "--lazy", run], check=True)
+        self.muster("kv", "put", "a", "1")
+        self.put("app", conf="{{key a}}")
+        self.start(reader(self.notes, replicas=1, onFileChange=HUP))
+        with open(run / "filler", "wb", buffering=0) as filler:
+            filler.write(bytes(1 << 20))
+        for value in ("2", "3"):
+            self.muster("kv", "put", "a", value)
+            cluster.wait_event("files-kept", 0, text="No space left on device")
+        self.assertEqual((self.contents(), len(self.noted())), (["1"], 1))
+        (run / "filler").unlink()
+        self.wait(lambda: self.noted("hup", "3"), "the newest, when there is room")
+        self.assertEqual(cluster.nodes["n1"].log.read_text().count("files stay as they are"), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()

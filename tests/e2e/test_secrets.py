@@ -1,0 +1,192 @@
+"""Is a secret where it is needed, and nowhere else?"""
+import base64
+import json
+import os
+import shutil
+import subprocess
+import unittest
+
+import cluster as harness
+import test_secured
+from configured import OwnCase, reader, variables
+from receiver import Receiver
+
+VALUE = "correct-horse-battery-staple"
+
+
+def holders(directory, *values):
+    """The files below it with one of these in them."""
+    forms = [form for value in values for form in (value.encode(), base64.b64encode(value.encode())[:-4])]
+    return sorted(str(path.relative_to(directory)) for path in directory.rglob("*")
+                  if path.is_file() and any(form in path.read_bytes() for form in forms))
+
+
+class Keys(OwnCase):
+    def keyring(self, node):
+        return node.directory / "secrets.keyring"
+
+    def begin_sealed(self, masters, workers):
+        def sealed(node):
+            if node.name == "n1":
+                self.muster_alone("keyring", "generate", "-f", self.keyring(node))
+            elif node.master:
+                shutil.copy(self.keyring(self.cluster.nodes["n1"]), self.keyring(node))
+            return f"secrets: {{keyring: {self.keyring(node)}}}\n" if node.master else ""
+        return self.begin(masters, workers, sealed)
+
+    def muster_alone(self, *words):
+        return subprocess.run([self.cluster.binary, *words], check=True, capture_output=True, text=True).stdout
+
+    def restart(self, name):
+        self.cluster.stop(name)
+        self.cluster.start(name).wait_whole()
+
+    def test_only_the_node_with_the_copy_has_it_and_no_disk_or_answer(self):
+        cluster = self.begin_sealed(3, 2)
+        self.assertRegex(self.muster("status"), r"secrets +sealed with key \w{8}\n")
+        put = subprocess.run([cluster.binary, "--address", f"{cluster.nodes['n4'].address}:{harness.HTTP}", "secret",
+                              "put", "db"], input=VALUE, text=True, capture_output=True, check=True)
+        self.assertEqual(put.stdout, "secret db is at version 1\n")
+        self.assertIn("unchanged", self.secret("db", VALUE))
+        self.put("app", conf="{{key other}}{{secret db}}")
+        self.muster("kv", "put", "other", "")
+        self.start(reader("/dev/null", replicas=1, constraints=["node == n5"], onFileChange={"signal": "hup"},
+                          env=[{"name": "NOTES", "value": "/dev/null"}, {"name": "DSN", "value": {"secret": "db"}}]))
+        self.assertEqual(self.contents(), [VALUE])
+        self.muster("snapshot", "save", cluster.directory / "snapshot")
+        said = [self.muster(*words.split(), "-o", "json") for words in (
+            "secret list", "secret history db", "events", "workloads app", "config get app", "why workload app",
+            "config render app --node n5")]
+        said += [harness.request(node.address, "GET", path).body.decode() for node in cluster.nodes.values()
+                 for path in ("/metrics", "/v1/files/app", "/v1/secrets/db")]
+        (cluster.directory / "said").write_text("\n".join(said))
+        self.assertEqual(holders(cluster.directory, VALUE), [])
+        self.assertEqual([node.name for node in cluster.nodes.values() if holders(node.files_dir(), VALUE)], ["n5"])
+        self.assertIn("used by workload app", self.muster("secret", "delete", "db", status=1))
+        self.secret("db", "another")  # a variable needs a new process, whatever onFileChange says
+        self.wait(lambda: [variables(one.pid)["DSN"] for one in cluster.processes("app")] == ["another"], "a new one")
+        self.wait(lambda: not holders(cluster.nodes["n5"].files_dir(), VALUE), "the old one to be gone")
+        watching = self.enterContext(subprocess.Popen(put.args[:4] + ["history", "db", "-w"], stdout=subprocess.PIPE))
+        self.addCleanup(watching.terminate)
+        self.assertIn(b"SEALED BY", watching.stdout.readline())
+
+    def test_a_master_without_the_key_says_so_and_hands_the_lead_over(self):
+        cluster = self.begin_sealed(3, 0)
+        self.secret("db", VALUE)
+        lacking = next(node for node in cluster.masters() if node.name != cluster.coordinator())
+        self.keyring(lacking).unlink()
+        self.restart(lacking.name)
+        self.wait(lambda: f"{lacking} lacks key" in self.muster("masters"), "`muster masters` to say it")
+        self.assertIn("this master has no key for secrets", lacking.log.read_text())
+        self.run_muster("masters", "transfer", lacking.name)
+        self.wait(lambda: "handing leadership over" in lacking.log.read_text()
+                  and cluster.coordinator() != lacking.name, "it to hand over")
+        self.start(reader(self.notes, replicas=1, conf={"secret": "db"}))
+        self.assertEqual(self.contents(), [VALUE])
+
+    def test_what_was_kept_in_the_clear_or_under_another_key_is_sealed_anew(self):
+        cluster = self.begin(1, 0)
+        node = cluster.nodes["n1"]
+        self.assertIn("not sealed", self.muster("status"))
+        self.secret("db", VALUE)
+        node.config.write_text(node.config.read_text() + "secrets: {keyring: secrets.keyring}\n")
+        environment = cluster.environment()
+        cluster.environment = lambda: {**environment, "CREDENTIALS_DIRECTORY": str(node.directory)}
+        keys = set()
+        for before in (0, 1):
+            old = self.keyring(node).read_text() if before else ""
+            self.keyring(node).unlink(missing_ok=True)
+            self.muster_alone("keyring", "generate", "-f", self.keyring(node))
+            self.keyring(node).write_text(self.keyring(node).read_text() + old)
+            self.restart("n1")
+            first = cluster.status()["secrets"]["keys"][0]
+            self.wait(lambda: cluster.get("/v1/secrets")["secrets"][0]["sealed_by"] == first, "it to be sealed")
+            keys.add(first)
+        self.assertEqual(len(keys), 2)
+        self.start(reader(self.notes, replicas=1, conf={"secret": "db"}))
+        self.assertEqual(self.contents(), [VALUE])
+
+    def test_a_plain_cluster_beyond_loopback_takes_none(self):
+        self.prepare()
+        cluster = self.cluster = self.enterContext(harness.Cluster(masters=1, workers=0, label="config"))
+        node = cluster.nodes["n1"]
+        inside = ["unshare", "--net", "sh", "-ec", 'ip link set lo up; ip addr add 10.6.0.1/32 dev lo; exec "$@"', "-"]
+        if os.geteuid() != 0:
+            self.skipTest("only root makes a network of its own")
+        node.config.write_text(cluster.config_text(node).replace(node.address, "10.6.0.1") + "insecure: true\n")
+        cluster.command = lambda one: [*inside, cluster.binary, "agent", "-c", one.config]
+        cluster.start()
+        harness.wait_for(lambda: "registered" in node.log.read_text(), "it to start")
+        done = subprocess.run(["nsenter", "--net", "-t", str(node.agent.pid), cluster.binary, "--address",
+                               f"10.6.0.1:{harness.HTTP}", "secret", "put", "db"], input=VALUE, text=True,
+                              capture_output=True, check=False)
+        self.assertIn("plain and reaches beyond loopback", done.stderr)
+
+    def test_the_document_for_alerts_is_a_set_and_its_receivers_take_secrets(self):
+        cluster = self.begin(1, 0)
+        receiver = self.enterContext(Receiver())
+        hook = {"url": receiver.url, "headers": {"X-Inline": "inline-token", "X-Kept": {"secret": "token"}},
+                "http_config": {"authorization": {"credentials": {"secret": "token"}}}}
+        document = self.write("alerts.yaml", json.dumps(
+            {"route": {"receiver": "ops"}, "receivers": [{"name": "ops", "webhook_configs": [hook]}]}))
+        self.assertIn("names secret token", self.muster("alerts", "apply", "-f", document, status=1))
+        self.secret("token", "first\n")
+        self.muster("alerts", "apply", "-f", document)
+        for value in ("first", "second"):
+            self.secret("token", value + "\n")
+            self.muster("alerts", "test", "ops")
+            headers = receiver.requests[-1].headers
+            self.assertEqual((headers["Authorization"], headers["X-Kept"]), (f"Bearer {value}", value))
+        shown = self.muster("config", "get", "alerts") + self.muster("config", "diff", "alerts")
+        self.assertIn('"secret"', shown)
+        self.assertNotIn("inline-token", shown)
+        self.assertIn("the document for alerts", self.muster("secret", "delete", "token", status=1))
+        self.put("alerts", **{"alerts.yaml": "builtin_rules: false\n"})
+        self.assertEqual(cluster.get("/v1/alerts/document")["document"], {"builtin_rules": False})
+        self.muster("config", "revert", "alerts")
+        self.assertIn("receivers", cluster.get("/v1/alerts/document")["document"])
+        self.muster("alerts", "withdraw")
+        self.assertEqual(cluster.get("/v1/config")["sets"], [])
+
+
+class Secured(test_secured.SecuredCase):
+    joining = (("n2", "agent"),)
+
+    @classmethod
+    def configure(cls, name):
+        if name == "n1":
+            cls.muster("keyring", "generate", "-f", cls.directory / "secrets.keyring")
+            with open(cls.directory / "n1.yaml", "a", encoding="utf-8") as config:
+                config.write(f"secrets: {{keyring: {cls.directory}/secrets.keyring}}\n")
+
+    def test_each_role_does_what_it_may(self):
+        file = self.directory / "file.yaml"
+        file.write_text("log: {level: info}\n")
+        viewer, operator = self.token("viewer"), self.token("operator")
+
+        def may(token, *words):
+            return self.wait(lambda: self.ask("status", token=token, node="n2").returncode == 0, "the token") and \
+                self.ask(*words, token=token, node="n2").returncode == 0
+        self.assertEqual([may(token, "config", "put", name, file) for token in (viewer, operator)
+                          for name in ("web", "agents", "alerts")], [False] * 3 + [True, False, False])
+        self.assertEqual([may(token, "secret", "put", "db", "-f", file) for token in (viewer, operator)], [False, True])
+        self.assertTrue(may(viewer, "config", "get", "web") and may(viewer, "secret", "list"))
+        self.assertNotIn("level", (self.directory / "n2" / "audit.log").read_text())
+
+    def test_the_key_of_the_authority_is_sealed_and_a_snapshot_needs_the_keyring(self):
+        self.ask("ca", "rotate", status=0)
+        self.wait(lambda: sum(event["kind"] == "authority-retired" for event in self.events()), "the rotation", 40)
+        self.ask("snapshot", "save", self.directory / "snapshot", status=0)
+        for path in (self.directory / "snapshot", *(self.directory / "n1").glob("consensus.db*")):
+            self.assertNotIn(b"PRIVATE KEY", path.read_bytes(), path)
+        text = (self.directory / "n1.yaml").read_text().replace(str(self.directory / "n1"), str(self.directory / "new"))
+        config = self.directory / "new.yaml"
+        for keyring, status in (("lost.keyring", 1), ("secrets.keyring", 0)):
+            config.write_text(text.replace("secrets.keyring", keyring))
+            done = self.muster("snapshot", "restore", self.directory / "snapshot", "-c", config, status=None)
+            self.assertEqual(done.returncode != 0, bool(status), done.stderr)
+            self.assertEqual("is sealed with key" in done.stderr, bool(status))
+
+
+if __name__ == "__main__":
+    unittest.main()

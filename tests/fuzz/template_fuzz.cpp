@@ -1,0 +1,33 @@
+// Can a template harm an agent? libFuzzer's entry point: what the scan lets pass the library reads
+// too, and asks for no name that the scan has not seen, which no agent would be sent.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "configuration/mustache_render.h"
+#include "configuration/template_scan.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace muster;
+  using namespace muster::configuration;
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  const TemplateNames names = scan_template(text).names;
+  const auto among = [](const std::vector<std::string>& seen) {
+    return [&seen](const std::string& name) {
+      CHECK(std::binary_search(seen.begin(), seen.end(), name));
+      return name.size() % 3 == 0 ? nullptr : std::make_shared<const std::string>("{{key x}}&");
+    };
+  };
+  const auto copies = [&](const std::string& name) {
+    return std::vector<ServiceCopy>(among(names.services)(name) ? 3 : 0, {{"fd00::1", 80}, "n1"});
+  };
+  const Result<std::string> made = render_template(
+      text, {among(names.keys), among(names.secrets), copies, {{"zone", "a"}}, size % 2 == 0});
+  CHECK(names.flaw.empty() == (made || made.error().code != Code::InvalidArgument));
+  CHECK(made ? made->size() <= kRenderedBytesMax : made.error().code != Code::Internal);
+  return 0;
+}

@@ -1,0 +1,21 @@
+// How does a workload's YAML say what its copies are given: `env`, `files`, `onFileChange`?
+//
+// A driver (base/yaml_reader.h); a part of workloads/yaml_workload.cpp.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "base/workload.h"
+#include "base/yaml_reader.h"
+
+namespace muster::workloads {
+
+// A mapping of names to values, or a list: of {name, value} as Kubernetes has it, or of NAME=VALUE
+// as Compose has it. A value is text, or {secret: NAME}.
+void read_env(const YamlNode& from, std::map<std::string, std::string>& out,
+              std::map<std::string, std::string>& secrets);
+void read_files(const YamlNode& from, std::map<std::string, FileSpec>& out);
+void read_reaction(const YamlNode& from, OnFileChange& out);
+
+}  // namespace muster::workloads

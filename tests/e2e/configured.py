@@ -96,7 +96,8 @@ class SharedCase(Configuring, shared.ClusterCase):
         for word, path, listed in (("config", "/v1/config", "sets"), ("secret", "/v1/secrets", "secrets")):
             for one in self.cluster.get(path)[listed]:
                 self.muster(word, "delete", one["name"])
-        self.muster("kv", "delete", "--prefix", "conf/")
+        if self.cluster.get("/v1/kv?prefix=conf/")["keys"]:
+            self.muster("kv", "delete", "--prefix", "conf/")
 
 
 class OwnCase(Configuring, unittest.TestCase):

@@ -13,7 +13,7 @@ from configured import OwnCase, SharedCase, reader, variables
 
 HUP = {"signal": "SIGHUP"}
 BACKENDS = "{{#service web}}{{address}}:{{port}} {{/service web}}"
-NGINX = """daemon off; pid /dev/null; error_log stderr; events {}
+NGINX = """daemon off; pid nginx.pid; error_log stderr; events {}
 http { access_log off; include upstream.conf;
        server { listen {{node address}}:8099; location / { proxy_pass http://web; proxy_next_upstream off; } } }
 """
@@ -130,8 +130,9 @@ class Files(SharedCase):
             "conf": {"template": "app/conf"}, "bare": {"template": "app/conf", "allowEmpty": True}}))
         listed = self.contents()
         self.assertEqual(listed, [f"{self.cluster.nodes[self.nodes_of()[0]].address}:8080 "])
+        since = self.cluster.last_event()
         self.cluster.remove("web")
-        self.cluster.wait_event("files-kept", self.since, text="conf: service web has no copy")
+        self.cluster.wait_event("files-kept", since, text="conf: service web has no copy")
         self.assertEqual((self.contents(), self.contents(file="bare")), (listed, [""]))
 
     def test_an_agent_that_restarts_signals_only_for_what_has_changed_meanwhile(self):
@@ -168,7 +169,7 @@ class Files(SharedCase):
         self.put("proxy", **{"nginx.conf": NGINX, "upstream.conf": UPSTREAM})
         self.cluster.apply(json.dumps({
             "name": "proxy", "constraints": ["node == n1"], "onFileChange": HUP,
-            "command": [shutil.which("nginx"), "-c", "$(MUSTER_FILES)/nginx.conf"],
+            "command": [shutil.which("nginx"), "-p", str(self.here), "-c", "$(MUSTER_FILES)/nginx.conf"],
             "files": {name: {"template": f"proxy/{name}"} for name in ("nginx.conf", "upstream.conf")}}))
 
         def answering():

@@ -53,7 +53,7 @@ class Keys(OwnCase):
         self.start(reader("/dev/null", replicas=1, constraints=["node == n5"], onFileChange={"signal": "hup"},
                           env=[{"name": "NOTES", "value": "/dev/null"}, {"name": "DSN", "value": {"secret": "db"}}]))
         self.assertEqual(self.contents(), [VALUE])
-        self.muster("snapshot", "save", cluster.directory / "snapshot")
+        self.muster("snapshot", "save", cluster.directory / "snapshot", node=cluster.coordinator())
         said = [self.muster(*words.split(), "-o", "json") for words in (
             "secret list", "secret history db", "events", "workloads app", "config get app", "why workload app",
             "config render app --node n5")]

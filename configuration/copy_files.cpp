@@ -10,10 +10,18 @@ const Supply* supply_called(const Stock& stock, const std::string& name) {
 
 Blob bytes_of(const Supply* supply) { return supply != nullptr ? supply->bytes : nullptr; }
 
-Result<Blob> rendered(const Supply& text, const Sources& sources, const Render& render) {
-  return render(*text.bytes, sources).map([](std::string made) {
-    return std::make_shared<const std::string>(std::move(made));
-  });
+// One thread makes the files of all copies, and they lie in memory.
+constexpr std::size_t kTemplatesBytesMax = 4 * kRenderedBytesMax;
+
+// `spent`: bytes that this copy's templates have, and have made.
+Result<Blob> rendered(const Supply& text, const Sources& sources, const Render& render,
+                      std::size_t& spent) {
+  spent += text.bytes->size();
+  Result<std::string> made = spent <= kTemplatesBytesMax ? render(*text.bytes, sources) : "";
+  spent += made ? made->size() : made.error().code == Code::Exhausted ? kRenderedBytesMax : 0;
+  if (!made) return tl::unexpected(made.error());
+  if (spent <= kTemplatesBytesMax) return std::make_shared<const std::string>(std::move(*made));
+  return fail(Code::Exhausted, "the templates of a copy, and what they make, have 16 MiB at most");
 }
 
 void expand(std::string& text, const std::string& directory) {
@@ -64,6 +72,8 @@ std::vector<Composed> compose(const std::map<std::string, FileSpec>& files, cons
       },
       [&](const std::string& service) { return ready_copies(stock.services, service); }, node};
   std::vector<Composed> all;
+  std::size_t spent = 0;
+  std::size_t spent_to_show = 0;
   for (const auto& [name, file] : files) {
     Composed& one = all.emplace_back(Composed{name, nullptr});
     const Supply* supply = supply_of(stock, pins, file.source, file.from);
@@ -71,19 +81,23 @@ std::vector<Composed> compose(const std::map<std::string, FileSpec>& files, cons
     if (supply == nullptr) {
       const Pin* pin = find_pin(pins, file.source, file.from);
       const std::string what = (one.secret ? "secret " : "file ") + file.from;
-      one.bytes = fail(Code::NotFound, pin != nullptr && pin->version != 0
-                                           ? what + " has not come from the coordinator"
-                                           : "there is no " + what);
+      one.bytes = fail(
+          Code::NotFound,
+          pin != nullptr && pin->version != 0
+              ? what +
+                    " has not come from the coordinator: `muster masters` says if that lacks a key"
+              : "there is no " + what);
     } else if (file.source != FileSource::Template) {
       one.bytes = supply->bytes;
       one.shown = one.secret ? concealed(file.from) : supply->bytes;
     } else {
       sources.allow_empty = file.allow_empty;
-      one.bytes = rendered(*supply, sources, render);
+      one.bytes = rendered(*supply, sources, render, spent);
       one.secret = !supply->names.secrets.empty();
       Sources masked = sources;
       masked.secret = concealed;
-      one.shown = (one.secret ? rendered(*supply, masked, render) : one.bytes).value_or(nullptr);
+      one.shown = (one.secret ? rendered(*supply, masked, render, spent_to_show) : one.bytes)
+                      .value_or(nullptr);
     }
     one.mode = file.mode != 0 ? file.mode : one.secret ? 0400 : 0644;
   }

@@ -50,19 +50,23 @@ class Names : public library::basic_context<std::string> {
 
   const data* get(const std::string& name) const override {
     if (error) return nullptr;
-    const auto [word, about] = tag_of(name);
-    if (about.empty()) return of_copy(word);
-    const std::string which(about);
-    if (word == "service") return service(which);
-    if (word == "node") {
-      const auto found = sources_.node.find(which);
-      if (found != sources_.node.end()) return text(found->second);
-    } else if (const Blob value = word == "key" ? sources_.key(which) : sources_.secret(which)) {
-      return text(*value);
-    }
-    const std::string whole = std::string(word) + " " + which;
-    if (scan_.optional.contains(whole)) return nullptr;
-    error = {Code::NotFound, word == "node" ? "this node has no " + which : "there is no " + whole};
+    const Piece& piece = scan_.pieces[std::stoul(name)];
+    if (piece.word.empty()) return text(piece.about);
+    if (piece.about.empty()) return of_copy(piece.word);
+    const std::string which(piece.about);
+    if (piece.word == "service") return service(which);
+    const auto label = sources_.node.find(which);
+    const Blob kept = piece.word == "key"      ? sources_.key(which)
+                      : piece.word == "secret" ? sources_.secret(which)
+                                               : nullptr;
+    const bool of_node = piece.word == "node";
+    const std::string* value =
+        of_node && label != sources_.node.end() ? &label->second : kept.get();
+    if (piece.section) return value != nullptr ? &yes_ : nullptr;
+    if (value != nullptr) return text(*value);
+    error = {
+        Code::NotFound,
+        (of_node ? "this node has no " : "there is no " + std::string(piece.word) + " ") + which};
     return nullptr;
   }
   const data* get_partial(const std::string& /*name*/) const override { return nullptr; }
@@ -76,16 +80,16 @@ class Names : public library::basic_context<std::string> {
   };
 
   // Good until the next one: the library has no use for it beyond that.
-  const data* text(const std::string& value) const {
+  const data* text(std::string_view value) const {
     spent_ += value.size();
     if (spent_ > kRenderedBytesMax) error = too_large();
-    return &text_.emplace(value);
+    return &text_.emplace(std::string(value));
   }
 
   const data* service(const std::string& name) const {
     const Listed& listed = services_.at(name);
     if (listed.copies.empty() && !sources_.allow_empty) {
-      error = {Code::Unavailable, "service " + name + " has no copy that is ready"};
+      error = {Code::Unavailable, "service " + name + " has no copy that is ready (allowEmpty)"};
     }
     if (within_ == nullptr) asked_ = &listed;
     return &listed.list;
@@ -125,11 +129,12 @@ Result<std::string> render_template(std::string_view text, const Sources& source
   if (!scan.names.flaw.empty()) return fail(Code::InvalidArgument, "line " + scan.names.flaw);
   Names names(sources, scan);
   if (!names.fetch_services()) return tl::unexpected(too_large());
-  library::mustache parsed{std::string(text)};
+  // The library drops what has sections and nothing but blanks.
+  library::mustache parsed{scan.outline + "."};
   if (!parsed.is_valid()) return fail(Code::Internal, parsed.error_message());
   parsed.set_custom_escape([](const std::string& same) { return same; });
   std::string rendered = parsed.render(names);
-  if (rendered.size() > kRenderedBytesMax) names.error = too_large();
+  rendered.pop_back();
   if (names.error) return tl::unexpected(*names.error);
   return rendered;
 }

@@ -1,5 +1,6 @@
 #include "configuration/posix_files.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <filesystem>
@@ -54,7 +55,9 @@ Status put_in_place(const std::string& fresh, const std::string& path) {
   return ::rename(fresh.c_str(), path.c_str()) == 0 ? Status() : cannot("write", path);
 }
 
-bool holds(const std::string& path, const std::string& bytes) {
+bool holds(const std::string& path, const std::string& bytes, mode_t mode = 0600) {
+  struct stat info {};
+  if (::lstat(path.c_str(), &info) != 0 || info.st_mode != (S_IFREG | mode)) return false;
   std::string there;
   return read_file(path, bytes.size() + 1, there) && there == bytes;
 }
@@ -72,6 +75,7 @@ std::vector<std::string> names_in(const std::string& directory) {
 
 Status PosixFiles::open() {
   if (Status made = make_path(directory_ + "/own", 0700); !made) return made;
+  if (::chmod(directory_.c_str(), closed_ ? 0700 : 0755) != 0) return cannot("make", directory_);
   std::string there;
   if (read_file(own("salt"), 64, there) && !there.empty()) {
     salt_ = there;
@@ -89,17 +93,23 @@ bool PosixFiles::is_in_memory() const {
 }
 
 Written PosixFiles::write(InstanceId instance, const std::string& user,
-                          const std::vector<Composed>& files) {
+                          const std::vector<Composed>& files, const std::string& versions) {
   const std::string home = directory_ + "/" + std::to_string(instance);
   Status done = open().and_then([&] { return make_path(home, 0755); });
   if (done && !holds(own("salt"), salt_)) done = write_new(own("salt"), own("salt"), salt_);
   const Result<workloads::User> owner = workloads::find_user(user);
   if (!owner) done = fail(Code::Internal, owner.error().text);
   const auto fresh = [&](std::size_t i) { return own("new-" + std::to_string(i)); };
+  const std::string noted = own("versions-" + std::to_string(instance));
+  const bool all_made = std::all_of(files.begin(), files.end(),
+                                    [](const Composed& one) { return one.bytes.has_value(); });
+  const bool same_versions = holds(noted, versions);
+  const bool held = !all_made && !same_versions && ::access(noted.c_str(), F_OK) == 0;
+  if (done && all_made && !same_versions) done = write_new(noted, noted, versions);
   std::vector<const Composed*> others;
   for (const Composed& file : files) {
     const std::string path = home + "/" + file.name;
-    if (!done || !file.bytes || holds(path, **file.bytes)) continue;
+    if (!done || held || !file.bytes || holds(path, **file.bytes, file.mode)) continue;
     done = make_path(directory_of(path), 0755).and_then([&] {
       return write_new(fresh(others.size()), path, **file.bytes, file.mode,
                        owner->change ? &*owner : nullptr);
@@ -118,7 +128,7 @@ Written PosixFiles::write(InstanceId instance, const std::string& user,
     if (!file.bytes && out.whole) {
       out.whole = fail(file.bytes.error().code, file.name + ": " + file.bytes.error().text);
     }
-    if (file.bytes && done && file.shown) out.shown[file.name] = file.shown;
+    if (file.bytes && done && !held && file.shown) out.shown[file.name] = file.shown;
     std::string there;
     if (!read_file(home + "/" + file.name, kRenderedBytesMax + 1, there)) out.complete = false;
     all += std::to_string(fnv1a64(there)) + " ";
@@ -132,9 +142,27 @@ std::string PosixFiles::own_file(const std::string& directory, InstanceId instan
   return directory + "/own/of-" + std::to_string(instance);
 }
 
+// As the target of a link, which takes no block.
+void PosixFiles::note_seen(const std::string& directory, InstanceId instance,
+                           std::uint64_t digest) {
+  const std::string path = directory + "/own/seen-" + std::to_string(instance);
+  std::error_code none;
+  fs::remove(path, none);
+  fs::create_symlink(std::to_string(digest), path, none);
+}
+
+std::uint64_t PosixFiles::seen(InstanceId instance) const {
+  std::error_code none;
+  const std::string text = fs::read_symlink(own("seen-" + std::to_string(instance)), none);
+  std::uint64_t digest = 0;
+  std::from_chars(text.data(), text.data() + text.size(), digest);
+  return digest;
+}
+
 Status PosixFiles::remove(InstanceId instance) {
   for (const std::string& path :
-       {own_file(directory_, instance), directory_ + "/" + std::to_string(instance)}) {
+       {own_file(directory_, instance), own("versions-" + std::to_string(instance)),
+        own("seen-" + std::to_string(instance)), directory_ + "/" + std::to_string(instance)}) {
     std::error_code error;
     fs::remove_all(path, error);
     if (error) return cannot("remove", path, error.value());

@@ -20,19 +20,26 @@ namespace muster::configuration {
 
 class PosixFiles {
  public:
-  explicit PosixFiles(std::string directory) : directory_(std::move(directory)) {}
+  // `closed`: only the agent's user gets into it.
+  PosixFiles(std::string directory, bool closed)
+      : directory_(std::move(directory)), closed_(closed) {}
 
   // Makes what is missing of it. Internal, naming run_dir; each write tries again.
   [[nodiscard]] Status open();
   [[nodiscard]] bool is_in_memory() const;
 
-  // When one cannot be written, as in a full directory, none changes. `user`: WorkloadSpec::user.
+  // When one cannot be written, as in a full directory, none changes; nor when one cannot be made
+  // of `versions`, a text for the pins, that were never whole here. `user`: WorkloadSpec::user.
   [[nodiscard]] Written write(InstanceId instance, const std::string& user,
-                              const std::vector<Composed>& files);
+                              const std::vector<Composed>& files, const std::string& versions);
   [[nodiscard]] Status remove(InstanceId instance);
   [[nodiscard]] std::set<InstanceId> instances() const;  // that have a directory
   // A file of the agent's own that goes with the copy.
   [[nodiscard]] static std::string own_file(const std::string& directory, InstanceId instance);
+  // Assignment::files_seen, which the next agent finds here when the disk has failed; any thread.
+  // When this fails too, it finds nothing: 0.
+  static void note_seen(const std::string& directory, InstanceId instance, std::uint64_t digest);
+  [[nodiscard]] std::uint64_t seen(InstanceId instance) const;
 
   // For the next agent, which may have to go on without masters.
   [[nodiscard]] Status keep(const SupplyNews& news);
@@ -44,6 +51,7 @@ class PosixFiles {
   }
 
   std::string directory_;
+  bool closed_;
   std::string salt_;  // so that a digest on a disk tells nothing of a secret
 };
 

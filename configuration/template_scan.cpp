@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <vector>
 
 #include "base/problem.h"
@@ -17,6 +18,18 @@ constexpr std::array<std::string_view, 7> kOfCopy{"address",  "ip",     "port", 
 std::string_view without_blanks(std::string_view text) {
   text.remove_prefix(std::min(text.size(), text.find_first_not_of(kBlanks)));
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+}
+
+Piece tag_of(std::string_view name, bool section) {
+  const std::size_t blank = std::min(name.size(), name.find_first_of(kBlanks));
+  return {name.substr(0, blank), without_blanks(name.substr(blank)), section};
+}
+
+bool is_of_go(const Piece& tag) {
+  constexpr std::array<std::string_view, 5> kActions{"range", "with", "if", "else", "end"};
+  return tag.about.starts_with('"') || tag.about.find(" | ") != tag.about.npos ||
+         tag.word.find_first_of(".$-") == 0 ||
+         std::find(kActions.begin(), kActions.end(), tag.word) != kActions.end();
 }
 
 class Scanner {
@@ -35,6 +48,7 @@ class Scanner {
       out_.meant = out_.meant || has_own_tag();
       return std::move(out_);
     }
+    pass_text(text_.size());
     out_.names = {{keys_.begin(), keys_.end()},
                   {secrets_.begin(), secrets_.end()},
                   {services_.begin(), services_.end()}};
@@ -46,6 +60,7 @@ class Scanner {
     std::string_view name;
     std::size_t at;
     bool of_copies;
+    std::size_t piece;
   };
 
   // Also behind a flaw. consul-template's have quotes, Helm's a dot or a dollar.
@@ -58,6 +73,31 @@ class Scanner {
     return false;
   }
 
+  void outline(const char* sign, std::size_t piece) {
+    out_.outline.append("{{").append(sign).append(std::to_string(piece)).append("}}");
+  }
+  void add_piece(const char* sign, Piece piece) {
+    outline(sign, out_.pieces.size());
+    out_.pieces.push_back(piece);
+  }
+  void pass_text(std::size_t to) {
+    if (to > at_) add_piece("", {"", text_.substr(at_, to - at_)});
+  }
+
+  // Goes on behind the tag that ends at `to`, or behind its line where it `may_stand_alone`.
+  void pass_tag(std::size_t to, bool may_stand_alone) {
+    std::size_t line = tag_at_;
+    while (line > at_ && (text_[line - 1] == ' ' || text_[line - 1] == '\t')) --line;
+    const std::string_view before = text_.substr(0, line);
+    const std::string_view rest =
+        text_.substr(std::min(text_.size(), text_.find_first_not_of(" \t", to)));
+    const std::size_t line_end = rest.starts_with("\r\n") ? 2 : rest.starts_with('\n') ? 1 : 0;
+    const bool alone = may_stand_alone && (line_end > 0 || rest.empty()) &&
+                       (before.empty() || before.ends_with('\n') || before == "\xef\xbb\xbf");
+    pass_text(alone ? line : tag_at_);
+    at_ = alone ? text_.size() - rest.size() + line_end : to;
+  }
+
   void next_tag() {
     std::size_t from = tag_at_ + begin_.size();
     const bool triple = begin_ == "{{" && end_ == "}}" && text_.substr(from, 1) == "{";
@@ -66,18 +106,20 @@ class Scanner {
     const std::size_t to = text_.find(end, from);
     if (to == text_.npos)
       return void(flaw_ = "a tag is never closed: " + in_quotes(end) + " is missing");
-    at_ = to + end.size();
+    if (++tags_ > kTagsMax) return void(flaw_ = "it has more than 10,000 tags");
     const std::string_view inside = without_blanks(text_.substr(from, to - from));
     const std::string_view rest = without_blanks(inside.substr(inside.empty() ? 0 : 1));
-    if (inside.starts_with('=')) return set_delimiters(inside);
-    switch (triple || inside.empty() ? ' ' : inside.front()) {
+    const char sign = triple || inside.empty() ? ' ' : inside.front();
+    pass_tag(to + end.size(), std::string_view("=!#^/").find(sign) != std::string_view::npos);
+    switch (sign) {
+      case '=': return set_delimiters(inside);
       case '!': return;
       case '>': return void(flaw_ = "there are no partials");
       case '#': return open(rest, false);
       case '^': return open(rest, true);
       case '/': return close(rest);
-      case '&': return name(rest, false);
-      default: return name(inside, false);
+      case '&': return name(rest, "");
+      default: return name(inside, "");
     }
   }
 
@@ -103,14 +145,10 @@ class Scanner {
     if (open_.size() == kNestingMax) {
       return void(flaw_ = "sections are nested beyond " + std::to_string(kNestingMax) + " levels");
     }
-    const Tag tag = tag_of(whole);
-    const bool of_copies = tag.word == "service" && !inverted;
+    const bool of_copies = tag_of(whole, true).word == "service" && !inverted;
     if (of_copies && in_copies()) return void(flaw_ = "a service stands within a service");
-    name(whole, true);
-    open_.push_back({whole, tag_at_, of_copies});
-    if (tag.word == "key" || tag.word == "node") {
-      out_.optional.insert(std::string(tag.word) + " " + std::string(tag.about));
-    }
+    name(whole, inverted ? "^" : "#");
+    open_.push_back({whole, tag_at_, of_copies, out_.pieces.size() - 1});
   }
 
   void close(std::string_view whole) {
@@ -119,19 +157,22 @@ class Scanner {
               (open_.empty() ? "nothing" : in_quotes(open_.back().name)) + " is open";
       return;
     }
-    if (open_.back().of_copies)
-      out_.repeated[std::string(tag_of(whole).about)] += at_ - open_.back().at;
+    const Open& last = open_.back();
+    if (last.of_copies) out_.repeated[std::string(out_.pieces[last.piece].about)] += at_ - last.at;
+    outline("/", last.piece);
     open_.pop_back();
   }
 
-  void name(std::string_view whole, bool section) {
-    const auto [word, about] = tag_of(whole);
+  void name(std::string_view whole, const char* sign) {
+    add_piece(sign, tag_of(whole, *sign != '\0'));
+    const auto [word, about, section] = out_.pieces.back();
     const bool of_copy = section ? word == "first" || word == "last"
                                  : std::find(kOfCopy.begin(), kOfCopy.end(), word) != kOfCopy.end();
     if (about.empty() && of_copy) {
       if (!in_copies()) flaw_ = in_quotes(whole) + " stands only within {{#service NAME}}";
-    } else if (about.starts_with('"')) {
-      flaw_ = in_quotes(whole) + " is of Go's templates; these are Mustache's, without quotes";
+    } else if (is_of_go(out_.pieces.back())) {
+      flaw_ = in_quotes(whole) +
+              " is of Go's templates; these are Mustache's, without quotes, pipes and functions";
     } else if (word == "key" && !about.empty() && about.size() <= kKeyBytesMax &&
                one_line_text(about)) {
       add(keys_, about);
@@ -151,6 +192,7 @@ class Scanner {
   void add(std::set<std::string>& names, std::string_view one) {
     out_.meant = true;
     names.emplace(one);
+    if (open_.empty() && !out_.pieces.back().section) out_.needed.push_back(out_.pieces.back());
     if (names.size() <= kTemplateNamesMax) return;
     flaw_ =
         "it names more than " + std::to_string(kTemplateNamesMax) + " keys, secrets or services";
@@ -161,6 +203,7 @@ class Scanner {
   std::string_view end_ = "}}";
   std::size_t at_ = 0;
   std::size_t tag_at_ = 0;
+  std::size_t tags_ = 0;
   std::vector<Open> open_;
   std::set<std::string> keys_;
   std::set<std::string> secrets_;
@@ -170,11 +213,6 @@ class Scanner {
 };
 
 }  // namespace
-
-Tag tag_of(std::string_view name) {
-  const std::size_t blank = std::min(name.size(), name.find_first_of(kBlanks));
-  return {name.substr(0, blank), without_blanks(name.substr(blank))};
-}
 
 Scan scan_template(std::string_view text) { return Scanner(text).run(); }
 

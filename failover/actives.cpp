@@ -60,6 +60,8 @@ std::string why_give_way(const ClusterState& state, const WorkloadRecord& record
     return "it is of revision " + std::to_string(record.revision) + ", and " +
            instance_text(active) + " is not";
   }
+  if (next.status.files.stale || next.turn != next.status.files.turn) return "";
+  if (active.status.files.stale) return instance_text(active) + " is to restart for new files";
   const std::optional<GroupSpec>& group = record.spec.group;
   const bool back = group && group->failback && group->prefer == next.node;
   return back ? next.node + " is preferred, and well again" : "";
@@ -100,6 +102,11 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   }
   if (best == nullptr && !trouble.empty()) {
     return {{}, instance_text(*active) + " " + trouble + ", and no standby is ready"};
+  }
+  if (active != nullptr && trouble.empty() && active->status.files.stale) {
+    const WallTime changed = active->status.files.changed_at;
+    const WallTime until = changed + kOthersChangeWithin;
+    if (at > changed - kOthersChangeWithin && at < until) return {{}, "", until};
   }
   const std::string reason = active == nullptr  ? "none is active"
                              : !trouble.empty() ? instance_text(*active) + " " + trouble

@@ -23,12 +23,14 @@ struct Succession {
 // While none is active, a better candidate is waited for so long after it was placed: the first
 // active one is then not whichever wins a race. The preferred one for as long as it starts.
 inline constexpr std::chrono::seconds kFirstInLineFor{10};
+// After the files of the active one have changed, standbys have said so of theirs by then.
+inline constexpr std::chrono::milliseconds kOthersChangeWithin{500};
 
 // The active one stays while it is ready, and else as long as there is no candidate: a ready
 // standby. It gives way in order (Activate::forced is false) when its node is vacated, when it is
-// of an earlier revision than a candidate, and for group.failback. The best candidate has failed
-// the fewest promotions; then is of the wanted revision; is the preferred one; is the oldest.
-// `copies`: all of the workload. Pre: has_active(record.spec).
+// of an earlier revision than a candidate, before it restarts for files, and for group.failback.
+// The best candidate has failed the fewest promotions; then is of the wanted revision; is the
+// preferred one; is the oldest. `copies`: all of the workload. Pre: has_active(record.spec).
 [[nodiscard]] Succession succession(const ClusterState& state, const WorkloadRecord& record,
                                     const Placements& copies, WallTime at);
 

@@ -1,4 +1,5 @@
 // The part of Planning that lets one copy after another take new files, or restart for them.
+#include <algorithm>
 #include <tuple>
 
 #include "failover/placement_planning.h"
@@ -11,6 +12,11 @@ void Planning::grant_turns(const WorkloadRecord& record) {
   const auto order = [](const Placement* copy) {
     return std::tuple(copy->status.files.stale ? copy->turn : 0, copy->active, copy->instance);
   };
+  // Then the active one restarts only as a standby (failover/actives.h).
+  const bool can_give_way =
+      std::any_of(copies.current.begin(), copies.current.end(), [](const Placement* copy) {
+        return !copy->active && copy->failed_promotions == 0 && copy->status.phase == Phase::Ready;
+      });
   const Placement* busy = nullptr;
   const Placement* next = nullptr;
   for (const Placements* some : {&copies.current, &copies.old}) {
@@ -22,7 +28,12 @@ void Planning::grant_turns(const WorkloadRecord& record) {
       if (behind && (in_turn || going_nowhere(*copy)))
         decide(GrantTurn{copy->instance, in_turn}, {copy});
       if (in_turn) busy = copy;
-      const bool due = (behind && !going_nowhere(*copy)) || copy->status.files.stale;
+      const Standing standing = copy->status.standing;
+      const bool gives_way = copy->active
+                                 ? can_give_way
+                                 : standing == Standing::Active || standing == Standing::Demoting;
+      const bool restarts = copy->status.files.stale && !gives_way;
+      const bool due = (behind && !going_nowhere(*copy)) || restarts;
       if (due && !in_turn && (next == nullptr || order(copy) < order(next))) next = copy;
     }
   }
@@ -30,9 +41,11 @@ void Planning::grant_turns(const WorkloadRecord& record) {
   const Placement* awaited = busy != nullptr ? busy : next;
   if (awaited == nullptr) return;
   const std::string& kept = awaited->status.files.kept;
-  wait(record,
-       "copies take new files one after another, and " +
-           (kept.empty() ? how_it_is(*awaited) : instance_text(*awaited) + " cannot: " + kept));
+  const bool ready = awaited->status.phase == Phase::Ready;
+  wait(record, "copies take new files one after another, and " +
+                   (!kept.empty() ? instance_text(*awaited) + " cannot: " + kept
+                    : ready       ? instance_text(*awaited) + " is yet to be found ready with them"
+                                  : how_it_is(*awaited)));
 }
 
 }  // namespace muster::failover

@@ -33,11 +33,6 @@ std::string file_problem(const WorkloadSpec& spec, const std::string& name, cons
   }
   if (file.mode > 0777) return "its mode is beyond \"0777\"";
   if (file.allow_empty && file.source != FileSource::Template) return "allowEmpty is for templates";
-  const bool unknown_user = spec.dynamic_user || (spec.driver == "podman" && !spec.user.empty() &&
-                                                  !user_number(spec.user));
-  if (file.source == FileSource::Secret && file.mode == 0 && unknown_user) {
-    return "this node cannot know who is to own it: write user as a number, or mode: \"0444\"";
-  }
   return "";
 }
 

@@ -25,7 +25,9 @@ void read_mode(const YamlNode& from, std::uint32_t& out) {
   const std::string_view digits =
       std::string_view(written).substr(written.starts_with("0o") ? 2 : 0);
   const auto [end, error] = std::from_chars(digits.begin(), digits.end(), out, 8);
-  if (error == std::errc{} && end == digits.end() && out <= 0777 && (out & 0400) != 0) return;
+  // Kubernetes' 420 is 0644, to the base of ten.
+  const bool odd = (out & 0400) == 0 || ((out & 0022) != 0 && !written.starts_with('0'));
+  if (error == std::errc{} && end == digits.end() && out <= 0777 && !odd) return;
   from.wrong("expected an octal mode from \"0400\" to \"0777\", found " + in_quotes(written));
 }
 

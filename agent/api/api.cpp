@@ -104,8 +104,11 @@ json outsiders(const View& view) {
 json secrets_json(const View& view) {
   if (!view.master) return nullptr;
   const ClusterState& state = *view.master->state;
+  std::set<std::string> used = configuration::keys_in_use(state);
+  const bool clear = used.erase("") != 0;
   return {{"keys", view.self.secret_keys},
-          {"clear_text", configuration::keys_in_use(state).contains("")},
+          {"keys_in_use", used},
+          {"clear_text", clear},
           {"problem", configuration::lack_of(state, view.self.secret_keys)}};
 }
 

@@ -31,6 +31,11 @@ Users users_of(const ClusterState& state, bool secrets) {
   };
   for (const auto& [name, record] : state.workloads) note(name, record.pins);
   for (const auto& [id, copy] : state.placements) note(copy.workload, copy.pins);
+  const Rollout& rollout = state.rollout;
+  const std::string agents(kAgentsSet);
+  if (secrets || rollout.stage == Stage::None) return users;
+  users.of_version[{agents, rollout.good()}].insert("agents");
+  if (rollout.under_way()) users.of_version[{agents, rollout.version}].insert("agents on trial");
   return users;
 }
 

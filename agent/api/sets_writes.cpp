@@ -18,6 +18,11 @@ ApiResponse no_name(const char* of, const std::string& name) {
                 ": write 1 to 63 of a-z, 0-9, - and ., with a letter or digit at both ends"});
 }
 
+// Where it would not be heeded.
+ApiResponse no_condition() {
+  return problem(Error{Code::InvalidArgument, "only a new version of a set takes If-Match"});
+}
+
 ApiResponse change_set(Request& request, Result<CommandBody> command) {
   if (!valid_name(request.name)) return no_name("set", request.name);
   if (is_own_set(request.name) && request.caller.role != Role::Admin) {
@@ -28,6 +33,7 @@ ApiResponse change_set(Request& request, Result<CommandBody> command) {
   auto* put = std::get_if<PutConfig>(&*command);
   const auto expected = expected_index(request.header("If-Match"), request.header("If-None-Match"));
   if (!expected) return problem(expected.error());
+  if (put == nullptr && *expected) return no_condition();
   if (put != nullptr) put->expected = *expected;
   const auto outcome = request.propose(std::move(*command));
   if (outcome) return changed_response(*outcome);
@@ -61,6 +67,7 @@ ApiResponse promote_agents(Request& request) {
 
 ApiResponse put_secret(Request& request) {
   if (!valid_name(request.name)) return no_name("secret", request.name);
+  if (!request.header("If-Match").empty()) return no_condition();
   request.subject = "secret " + request.name;
   // Before it is passed on.
   if (!request.agent.authenticate && !is_loopback(request.agent.view()->self.rpc.host)) {
@@ -73,6 +80,7 @@ ApiResponse put_secret(Request& request) {
 
 ApiResponse delete_secret(Request& request) {
   if (!valid_name(request.name)) return no_name("secret", request.name);
+  if (!request.header("If-Match").empty()) return no_condition();
   request.subject = "secret " + request.name;
   return propose_only(request, DeleteSecret{request.name});
 }

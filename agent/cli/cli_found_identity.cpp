@@ -148,6 +148,13 @@ Result<FoundIdentity> prove(const Config& config, ClusterState& state) {
                       "nothing was changed; set identity.dir and gossip.keyring as on the masters "
                       "that are lost");
   }
+  const Result<configuration::Vault> vault = open_vault(config);
+  if (!vault) return tl::unexpected(vault.error());
+  // No refusal: the keyring may be a credential, which only the service gets, or lost for good.
+  if (const std::string lack = configuration::lack_of(state, vault->keys); !lack.empty()) {
+    std::fprintf(stderr, "muster: warning: this node %s: without that no secret can be read\n",
+                 lack.c_str());
+  }
   if (!config.secured()) return FoundIdentity{};
   std::error_code error;
   if (!std::filesystem::exists(config.identity.dir, error)) return make(config, state);

@@ -1,6 +1,6 @@
-// muster keyring: the keys that gossip is sealed under, in a file. Works on the file alone, whether
-// or not an agent runs; no key is ever printed or taken from the command line, where others could
-// see it.
+// muster keyring: the keys that gossip or secrets are sealed under, in a file. Works on the file
+// alone, whether or not an agent runs; no key is ever printed or taken from the command line, where
+// others could see it.
 #include <algorithm>
 #include <cstdio>
 #include <memory>
@@ -47,8 +47,9 @@ Result<std::string> keyring_path(const KeyringArguments& arguments) {
   const auto config = load_config(arguments.config, context);
   if (!config) return tl::unexpected<Error>(config.error());
   if (config->gossip.keyring.empty()) {
-    return fail(Code::InvalidArgument,
-                arguments.config + ": gossip.keyring is not set: say where the keys are kept");
+    return fail(
+        Code::InvalidArgument,
+        arguments.config + ": gossip.keyring is not set: say with -f where the keys are kept");
   }
   return config->gossip.keyring;
 }
@@ -66,14 +67,19 @@ Result<RingKey> read_key() {
 }
 
 void say(const std::string& what) {
-  std::printf("%s; running agents take it on `systemctl reload muster`\n", what.c_str());
+  std::printf(
+      "%s; running agents take it on `systemctl reload muster`, as secrets.keyring when they "
+      "restart\n",
+      what.c_str());
 }
 
 Status generate(const std::string& path) {
   const RingKey key = health::random_ring_key();
   if (Status made = health::create_keyring(path, KeyringFile::with_key(key)); !made) return made;
-  std::printf("keyring %s made, its key %s: copy it to every node, mode 600\n", path.c_str(),
-              key_id_text(key_id(key)).c_str());
+  std::printf(
+      "keyring %s made, its key %s: copy it to every node, as secrets.keyring to masters alone; "
+      "mode 600\n",
+      path.c_str(), key_id_text(key_id(key)).c_str());
   return {};
 }
 
@@ -157,7 +163,8 @@ Exit change(const std::string& path, const std::function<Status(const std::strin
 }  // namespace
 
 void add_keyring(CLI::App& app, Chosen& chosen) {
-  CLI::App* keyring = add_group(app, "keyring", "the keys that gossip is sealed under");
+  CLI::App* keyring =
+      add_group(app, "keyring", "the keys that gossip, or secrets, are sealed under");
   const auto from = std::make_shared<KeyringArguments>();
   const auto verb = [&](const char* name, const char* what,
                         std::function<Exit(const Target&, const std::string&)> run) {

@@ -29,8 +29,10 @@ std::string sealing_text(const json& secrets) {
   if (const std::string problem = text(secrets, "problem"); !problem.empty())
     return "THIS MASTER " + problem;
   if (keys.empty()) return "not sealed on the masters' disks: set secrets.keyring";
-  return "sealed with key " + keys.substr(0, keys.find(',')) +
-         (yes(secrets, "clear_text") ? ", but not all yet" : "");
+  const std::string first = keys.substr(0, keys.find(','));
+  const std::string used = words_in(secrets, "keys_in_use");
+  const bool all = !yes(secrets, "clear_text") && (used.empty() || used == first);
+  return "sealed with key " + first + (all ? "" : ", but not all yet: each master needs it first");
 }
 
 std::string or_dash(const std::string& value) { return value.empty() ? "-" : value; }

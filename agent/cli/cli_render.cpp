@@ -1,4 +1,5 @@
 // muster config render: what the files of a workload would be on a node. It only reads.
+#include <algorithm>
 #include <cstdio>
 
 #include <CLI/CLI.hpp>
@@ -12,6 +13,7 @@
 #include "agent/cli/cli_series.h"
 #include "agent/cli/dtl_lines.h"
 #include "base/json_text.h"
+#include "base/problem.h"
 #include "configuration/mustache_render.h"
 #include "workloads/yaml_workload.h"
 
@@ -87,6 +89,22 @@ class Asking {
   Meant meant_;
 };
 
+bool stands_for(const PutFile& local, const FileSpec& file) {
+  return file.source != FileSource::Secret &&
+         (file.from == local.name ||
+          file.from == std::string(set_of(file.from)) + "/" + local.name);
+}
+
+Status check_used(const std::vector<PutFile>& local, const WorkloadSpec& spec) {
+  for (const PutFile& one : local) {
+    const auto uses = [&](const auto& file) { return stands_for(one, file.second); };
+    if (std::any_of(spec.files.begin(), spec.files.end(), uses)) return {};
+  }
+  if (local.empty()) return {};
+  return fail(Code::NotFound, spec.name + " uses no file " + in_quotes(local.front().name) +
+                                  " of a set: say which one it stands for, as NAME=FILE");
+}
+
 Result<std::string> file_text(const FileSpec& file, const std::vector<PutFile>& local,
                               Asking& asking, configuration::Sources sources) {
   const std::string set(set_of(file.from));
@@ -95,7 +113,7 @@ Result<std::string> file_text(const FileSpec& file, const std::vector<PutFile>& 
   Blob bytes = secret ? sources.secret(file.from)
                       : asking.bytes("/v1/config/" + set + "?file=" + percent_encoded(name));
   for (const PutFile& one : local) {
-    if (!secret && one.name == name) bytes = std::make_shared<const std::string>(one.bytes);
+    if (stands_for(one, file)) bytes = std::make_shared<const std::string>(one.bytes);
   }
   if (!bytes)
     return fail(Code::NotFound, (secret ? "there is no secret " : "there is no file ") + file.from);
@@ -115,8 +133,7 @@ void print_file(const json& file, const std::string& node) {
   const json& difference = field(file, "difference");
   if (!difference.is_string()) std::printf("--- %s has no such file\n", node.c_str());
   if (difference.is_string())
-    print_lines(difference == "" ? "--- as it is on " + node + "\n"
-                                 : difference.get<std::string>());
+    print_lines(difference == "" ? "unchanged on " + node + "\n" : difference.get<std::string>());
 }
 
 Exit render_files(const Target& target, const RenderArguments& from) {
@@ -129,7 +146,8 @@ Exit render_files(const Target& target, const RenderArguments& from) {
                                write_json(field(read_json(answer), "spec")), from.workload);
                          });
   const auto meant =
-      specs.and_then([&](const auto& /*specs*/) { return agent_of(target, from.node); });
+      specs.and_then([&](const auto& all) { return check_used(*local, all.front()); })
+          .and_then([&] { return agent_of(target, from.node); });
   if (!meant) return complain(meant.error(), exit_of(meant.error().code));
   Asking asking(target, *meant);
   const std::vector<json> copies =
@@ -169,7 +187,8 @@ void add_render(CLI::App& config, Chosen& chosen) {
                             render_files);
   made->add_option("workload", from->workload, "")->type_name(kWorkloadName)->required();
   made->add_option("--node", from->node, "for this one")->type_name(kNodeName)->required();
-  made->add_option("--with", from->paths, "in place of those of these names in the sets")
+  made->add_option("--with", from->paths,
+                   "in place of the file of this name in its set; or NAME=FILE")
       ->type_name("FILE");
 }
 

@@ -23,13 +23,17 @@ std::string secret_path(const SecretArguments& from) {
 }
 
 Exit put_value(const Target& target, const SecretArguments& from) {
-  auto value = read_bytes(from.file);
+  auto value = valid_name(from.name) ? read_bytes(from.file)
+                                     : fail(Code::InvalidArgument,
+                                            "a secret's name has 1 to 63 of a-z, 0-9, - and .");
   if (!value) return complain(value.error(), Exit::BadConfiguration);
   if (!value->empty() && value->find('\n') == value->size() - 1) {
     complain(
         {Code::Conflict, "warning: its line end is a part of the secret; `printf %s` writes none"},
         Exit::Done);
   }
+  if (value->starts_with("\xef\xbb\xbf"))
+    complain({Code::Conflict, "warning: its byte order mark is a part of the secret"}, Exit::Done);
   return say_field(target, AgentClient(target).put(secret_path(from), std::move(*value), {}),
                    "result");
 }

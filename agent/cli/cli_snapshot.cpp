@@ -20,6 +20,7 @@
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "base/wire/protobuf_codec.h"
+#include "configuration/vault.h"
 #include "failover/consensus/found_anew.h"
 #include "failover/consensus/openssl_seal.h"
 #include "failover/consensus/posix_snapshots.h"
@@ -113,6 +114,12 @@ Status save(const Target& target, const SnapshotArguments& arguments) {
   return {};
 }
 
+std::set<std::string> sealing_keys(const ClusterState& state) {
+  std::set<std::string> keys = configuration::keys_in_use(state);
+  keys.erase("");
+  return keys;
+}
+
 void print_json(const SnapshotInfo& info, const ClusterState& state, bool sealed) {
   auto masters = nlohmann::json::array();
   for (const auto& [name, address] : info.masters) {
@@ -131,7 +138,8 @@ void print_json(const SnapshotInfo& info, const ClusterState& state, bool sealed
                                {"nodes", state.nodes.size()},
                                {"workloads", state.workloads.size()},
                                {"placements", state.placements.size()},
-                               {"keys", state.kv.size()}};
+                               {"keys", state.kv.size()},
+                               {"secret_keys", sealing_keys(state)}};
   std::puts(write_ascii_json(json, 2).c_str());
 }
 
@@ -160,6 +168,8 @@ Status inspect(const Target& target, const SnapshotArguments& arguments) {
       sealed ? "yes" : "no", static_cast<unsigned long long>(info.state_version),
       static_cast<unsigned long long>(info.state_bytes), state->nodes.size(),
       state->workloads.size(), state->placements.size(), state->kv.size());
+  for (const std::string& key : sealing_keys(*state))
+    std::printf("needs       key %s of secrets.keyring\n", key.c_str());
   return {};
 }
 

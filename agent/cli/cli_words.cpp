@@ -65,6 +65,8 @@ std::string unknown_option(const CLI::App& word, const std::string& typed) {
 
 std::string unknown_word(const CLI::App& word, const std::string& typed) {
   const std::vector<std::string> known = words_of(word);
+  if (spelled(word) == "muster secret put")  // and it is not said again
+    return "a value is no word of the command line: give it on standard input, or with --file";
   if (known.empty() || !word.get_subcommands().empty()) {
     return in_quotes(typed) + " is one word too many: " + needed(word);
   }

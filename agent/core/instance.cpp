@@ -54,6 +54,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   status_.files.turn = assignment_.turn;
   if (is_configured(spec())) {
     files_ = Files{.complete = true,
+                   .touched = true,
                    .digest = assignment_.files_seen,
                    .taken_at = started_at_,
                    .told = status_.files};

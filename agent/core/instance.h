@@ -274,6 +274,7 @@ class Instance {
     bool writing = false;
     bool written = false;   // by this agent
     bool complete = false;  // all are there
+    bool touched = false;   // a process has had them, and may have changed them
     int saves = 0;          // that are not answered
     bool storing = false;   // a start waits for those
     std::uint64_t digest = 0;

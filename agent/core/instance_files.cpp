@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "agent/core/instance.h"
+#include "base/problem.h"
+#include "failover/state/pins.h"
 
 namespace muster::agent {
 namespace {
@@ -23,6 +25,19 @@ std::string names_text(const std::vector<std::string>& names) {
   for (std::size_t i = 0; i < std::min(names.size(), kNamedMax); ++i)
     text += (i == 0 ? "" : ", ") + names[i];
   return names.size() > kNamedMax ? text + " and more" : text;
+}
+
+// systemd writes a value that is not into its journal, and podman's JSON cannot carry it. The first
+// also refuses Unicode's noncharacters: U+FDD0 to U+FDEF, and the last two of each plane.
+bool is_text(std::string_view value) {
+  for (std::size_t i = 0; i + 2 < value.size(); ++i) {
+    const auto at = [&](std::size_t later) { return static_cast<unsigned char>(value[i + later]); };
+    if (at(0) == 0xef && at(1) == 0xb7 && at(2) >= 0x90 && at(2) <= 0xaf) return false;
+    const bool last_of_plane = at(0) == 0xef || ((at(0) & 0xcf) == 0x8f && i > 0 &&
+                                                 static_cast<unsigned char>(value[i - 1]) >= 0xf0);
+    if (last_of_plane && at(1) == 0xbf && at(2) >= 0xbe) return false;
+  }
+  return valid_utf8(value);
 }
 
 }  // namespace
@@ -45,8 +60,10 @@ std::string Instance::why_no_files() const {
       return waits.append(": ").append(variable).append(
           " can have no zero byte, and 127 KiB at most");
     }
+    if ((spec().driver == "systemd" || spec().driver == "podman") && !is_text(*supply->bytes))
+      return waits.append(": ").append(variable).append(" must be text in UTF-8; a file need not");
   }
-  if (files_->complete && !files_->writing) return "";
+  if (files_->complete && !files_->writing && !files_->touched) return "";
   const std::string& kept = status_.files.kept;
   return "waits for its files" + (kept.empty() ? "" : ": " + kept);
 }
@@ -118,6 +135,7 @@ bool Instance::begin_with_files(Instant now) {
   }
   files_->taken_at = now;
   files_->renewed = false;
+  files_->touched = !files_->storing;
   return !files_->storing;
 }
 
@@ -130,13 +148,12 @@ void Instance::react(Instant now) {
   status_.files.stale = false;
   if (!files_->complete || files_->writing || files_->digest == assignment_.files_seen) return;
   const bool in_turn = assignment_.turn != status_.files.turn;
-  if (auto* waiting = std::get_if<Waiting>(&stage_);
-      waiting != nullptr && (in_turn || files_->renewed)) {
+  if (auto* waiting = std::get_if<Waiting>(&stage_)) {
     if (has_come(files_->taken_at + kTakesFiles, now))
       waiting->restart_at = std::min(waiting->restart_at, now);
   }
   if (!std::holds_alternative<Up>(stage_)) return;
-  const auto& [reaction, which] = spec().on_file_change;
+  const Reaction reaction = failover::reaction_of(spec());
   if (reaction == Reaction::Restart) {
     status_.files.stale = true;
     if (!in_turn || assignment_.unmanaged) return;
@@ -150,7 +167,8 @@ void Instance::react(Instant now) {
   if (reaction == Reaction::Signal) {
     if (progress_ != Progress::Up || starting() || !has_come(started_at_ + kTakesFiles, now))
       return;
-    context_.effects.emplace_back(NudgeProcess{status_.instance, status_.pid, start_time_, which});
+    context_.effects.emplace_back(
+        NudgeProcess{status_.instance, status_.pid, start_time_, spec().on_file_change.signal});
   }
   assignment_.files_seen = files_->digest;
   // Under steady change a turn would never end.
@@ -161,7 +179,7 @@ void Instance::react(Instant now) {
 void Instance::end_turn(Instant now) {
   if (assignment_.turn == status_.files.turn || status_.phase != Phase::Ready || !files_->written)
     return;
-  if (spec().on_file_change.reaction == Reaction::Restart) {
+  if (failover::reaction_of(spec()) == Reaction::Restart) {
     if (status_.files.stale && !files_->restarted) return;
   } else {
     const bool taken = !files_->writing && files_->gathering.due() == kNever &&
@@ -183,7 +201,10 @@ void Instance::heed_files(Instant now) {
   if (!files_) return;
   files_->look_at = kNever;
   if (over() || status_.phase == Phase::Stopping) return;
-  if (now >= files_deadline()) {
+  const bool puts_right =
+      files_->touched && !files_->writing && std::holds_alternative<Awaiting>(stage_);
+  if (puts_right) files_->touched = false;
+  if (puts_right || (!files_->writing && now >= files_deadline())) {
     files_->writing = true;
     files_->retry_at = kNever;
     if (files_->written) files_->gathering.on_passed(now);

@@ -7,6 +7,27 @@
 #include "configuration/template_scan.h"
 
 namespace muster::agent {
+namespace {
+
+// The copy that is replaced first would end for one that cannot start.
+Status check_needs(const ClusterState& state, const std::string& file,
+                   const configuration::Scan& scan) {
+  const auto missing = std::find_if(scan.needed.begin(), scan.needed.end(), [&](const auto& one) {
+    const std::string name(one.about);
+    return one.word == "key" ? !state.kv.contains(name) : !state.secrets.contains(name);
+  });
+  if (missing == scan.needed.end() || !scan.names.flaw.empty()) return {};
+  for (const auto& [id, copy] : state.placements) {
+    if (copy.status.phase != Phase::Ready || !find_pin(copy.pins, FileSource::Template, file))
+      continue;
+    return fail(Code::Conflict, "workload " + copy.workload + " runs with " + file +
+                                    ", and there is no " + std::string(missing->word) + " " +
+                                    std::string(missing->about) + ": put that first");
+  }
+  return {};
+}
+
+}  // namespace
 
 PutConfig Master::alerts_as_set(const std::string& text) const {
   const auto& sets = std::as_const(*state_).sets;
@@ -48,6 +69,7 @@ Status Master::prepare_set(PutConfig& put) const {
     if (is_template && !scan.names.flaw.empty()) {
       return fail(Code::InvalidArgument, file.name + ":" + scan.names.flaw);
     }
+    if (Status ok = check_needs(*state_, put.name + "/" + file.name, scan); !ok) return ok;
     file.sha256 = options_.sha256(file.bytes);
     file.names = std::move(scan.names);
     if (put.name == kAgentsSet) texts[file.name] = file.bytes;

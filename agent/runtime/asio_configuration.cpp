@@ -35,7 +35,8 @@ AsioConfiguration::AsioConfiguration(asio::io_context& io, asio::thread_pool& di
       data_dir_(prepared.around.data_dir),
       files_dir_(prepared.around.files_dir),
       node_(configuration::node_names(prepared.options.info)),
-      files_(files_dir_) {
+      closed_(prepared.around.files_closed),
+      files_(files_dir_, closed_) {
   instances_ = files_.instances();
 }
 
@@ -47,9 +48,19 @@ asio::thread_pool& AsioConfiguration::thread() {
 void AsioConfiguration::act(WriteFiles& effect) {
   instances_.insert(effect.instance);
   asio::post(thread(), [this, order = std::move(effect)] {
-    const auto files = configuration::compose(order.spec.files, order.pins, order.stock, node_,
-                                              configuration::render_template);
-    FilesWritten event{order.instance, files_.write(order.instance, owner_of(order.spec), files)};
+    auto files = configuration::compose(order.spec.files, order.pins, order.stock, node_,
+                                        configuration::render_template);
+    const bool unknown =
+        order.spec.dynamic_user || (order.spec.driver == "podman" && owner_of(order.spec).empty());
+    for (configuration::Composed& one : files) {
+      // Whoever it turns out to be; nobody else gets as far as the file.
+      if (unknown && closed_ && one.secret && order.spec.files.at(one.name).mode == 0)
+        one.mode = 0444;
+    }
+    std::string versions;
+    for (const Pin& pin : order.pins) versions += supply_name(pin) + "\n";
+    FilesWritten event{order.instance,
+                       files_.write(order.instance, owner_of(order.spec), files, versions)};
     asio::post(io_, [this, event = std::move(event)] { happened_(event); });
   });
 }

@@ -42,6 +42,7 @@ class AsioConfiguration {
   const std::string data_dir_;
   const std::string files_dir_;
   const std::map<std::string, std::string> node_;
+  const bool closed_;               // Surroundings::files_closed
   std::set<InstanceId> instances_;  // that have files
   bool trying_ = false;
   // Of the thread:

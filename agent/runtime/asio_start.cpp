@@ -110,8 +110,9 @@ Surroundings surround(const Config& config, const std::string& cluster_id) {
 }
 
 // What the node tells of its limits; the journal gets what else its workloads lack.
-std::vector<std::string> ask_launcher(workloads::Launcher& launcher, const Config& config) {
-  const Result<workloads::Shortcomings> lacks = launcher.shortcomings();
+std::vector<std::string> ask_launcher(Surroundings& around, const Config& config) {
+  const Result<workloads::Shortcomings> lacks = around.launcher->shortcomings();
+  around.files_closed = !lacks || !lacks->unsecluded;
   if (!lacks) {  // each start asks again, and tells what it cannot keep
     say(Level::Warning, lacks.error().text);
     return workloads::limits_text({});
@@ -186,11 +187,14 @@ Result<Prepared> lock_data(const Config& config) {
 // Takes away those of copies that nobody knows any more.
 void find_files(Prepared& prepared) {
   const std::string& directory = prepared.options.files_dir = prepared.around.files_dir;
-  configuration::PosixFiles files(directory);
+  configuration::PosixFiles files(directory, prepared.around.files_closed);
   if (!files.open()) return;  // said by the first copy that needs it
   std::set<InstanceId> unknown = files.instances();
-  for (const RecoveredInstance& one : prepared.recovered.instances)
-    unknown.erase(one.stored.assignment.instance);
+  for (RecoveredInstance& one : prepared.recovered.instances) {
+    rpc::Assignment& copy = one.stored.assignment;
+    unknown.erase(copy.instance);
+    if (const std::uint64_t seen = files.seen(copy.instance); seen != 0) copy.files_seen = seen;
+  }
   for (const InstanceId instance : unknown) {
     if (const Status gone = files.remove(instance); !gone) say(Level::Warning, gone.error().text);
   }
@@ -219,7 +223,7 @@ Status find_workloads(const Config& config, Prepared& prepared) {
   if (!cluster) return tl::unexpected(cluster.error());
   prepared.recovered.cluster_id = std::move(*cluster);
   prepared.around = surround(config, prepared.recovered.cluster_id);
-  prepared.options.info.limits = ask_launcher(*prepared.around.launcher, config);
+  prepared.options.info.limits = ask_launcher(prepared.around, config);
   const auto fencing = prepared.around.fencing = open_fencing(prepared.around);
   prepared.options.info.fencers = fencing->names(!fencing->unit.empty());
   prepared.recovered.instances = recover(std::move(*stored), prepared.around);

@@ -11,15 +11,17 @@
 #include "agent/runtime/posix_surroundings.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "base/wire/protobuf_codec.h"
+#include "configuration/posix_files.h"
 #include "failover/consensus/sqlite_log_store.h"
 #include "workloads/posix_logs.h"
 
 namespace muster::agent {
 
-AsioStorage::AsioStorage(const Config& config, asio::io_context& io,
+AsioStorage::AsioStorage(const Config& config, std::string files_dir, asio::io_context& io,
                          std::unique_ptr<workloads::SqliteInstances> instances,
                          std::unique_ptr<failover::SqliteLog> log, Happened happened)
     : config_(config),
+      files_dir_(std::move(files_dir)),
       io_(io),
       happened_(std::move(happened)),
       logs_(config.logs),
@@ -110,6 +112,8 @@ void AsioStorage::act(RetireMaster& effect) {
 
 void AsioStorage::act(SaveInstance& effect) {
   asio::post(disk_, [this, stored = std::move(effect.stored)] {
+    if (const rpc::Assignment& copy = stored.assignment; copy.files_seen != 0)
+      configuration::PosixFiles::note_seen(files_dir_, copy.instance, copy.files_seen);
     const Status saved = instances_->save(stored);
     asio::post(io_, [this, id = stored.assignment.instance, saved] {
       happened_(InstanceSaved{id, saved});

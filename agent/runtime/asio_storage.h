@@ -22,7 +22,7 @@ namespace muster::agent {
 class AsioStorage {
  public:
   // `log` is null unless this node is a master. Pre: `config` and `io` outlive this object.
-  AsioStorage(const Config& config, asio::io_context& io,
+  AsioStorage(const Config& config, std::string files_dir, asio::io_context& io,
               std::unique_ptr<workloads::SqliteInstances> instances,
               std::unique_ptr<failover::SqliteLog> log, Happened happened);
 
@@ -48,6 +48,7 @@ class AsioStorage {
 
  private:
   const Config& config_;
+  const std::string files_dir_;  // Surroundings::files_dir
   asio::io_context& io_;
   Happened happened_;
   LogsConfig logs_;

@@ -38,9 +38,10 @@ struct Surroundings {
   std::string podman;                          // its socket; empty: no container runs here
   std::map<std::string, std::string> volumes;  // present_volumes()
   std::string data_dir;
-  std::string files_dir;   // this agent's in run_dir, which several on one machine may share
-  std::string watchdog;    // a device; empty: none is used
-  std::string lease_unit;  // the directory of muster-lease.socket; empty: there is none
+  std::string files_dir;      // this agent's in run_dir, which several on one machine may share
+  bool files_closed = false;  // to all but root: each copy is shown its own by a mount
+  std::string watchdog;       // a device; empty: none is used
+  std::string lease_unit;     // the directory of muster-lease.socket; empty: there is none
   std::shared_ptr<Fencing> fencing;  // of open_fencing(); null: nothing is guarded
 };
 

@@ -140,7 +140,6 @@ class Applying {
   [[nodiscard]] Status check_service(const WorkloadSpec& spec) const;
   [[nodiscard]] std::uint32_t address_number_for(const WorkloadSpec& spec) const;
   // commands_config.cpp
-  [[nodiscard]] Status check_templates(const WorkloadSpec& spec) const;
   [[nodiscard]] Result<SetVersion> version_of(const PutConfig& c) const;  // that it asks for
   [[nodiscard]] Status check_users(const PutConfig& c, const SetVersion& next) const;
   [[nodiscard]] Status check_room(std::uint64_t more_bytes, bool one_more_of_too_many) const;

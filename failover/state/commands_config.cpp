@@ -36,15 +36,6 @@ bool says_nothing(const ClusterState& state, const SetVersion* version) {
 
 }  // namespace
 
-Status Applying::check_templates(const WorkloadSpec& spec) const {
-  for (const Pin& pin : pins_of(state_, spec)) {
-    if (pin.source != FileSource::Template || pin.version == 0) continue;
-    const TemplateNames& names = std::as_const(state_).contents.at(pin.sha256).names;
-    if (Status ok = check_template(spec, pin.name, names); !ok) return ok;
-  }
-  return {};
-}
-
 Result<SetVersion> Applying::version_of(const PutConfig& c) const {
   const SetVersion* newest = newest_of(state_, c.name);
   const std::uint64_t there = newest != nullptr ? newest->version : 0;
@@ -63,7 +54,11 @@ Result<SetVersion> Applying::version_of(const PutConfig& c) const {
     return next;
   }
   if (newest == nullptr) return no_set(c.name);
-  const std::uint64_t wanted = *c.like != 0 ? *c.like : there - 1;
+  // Of agents, the one before may never have been good.
+  const std::uint64_t good = c.name == kAgentsSet ? state_.rollout.before : 0;
+  const std::uint64_t wanted = *c.like != 0                 ? *c.like
+                               : good != 0 && good != there ? good
+                                                            : there - 1;
   const SetVersion* old = version_in(std::as_const(state_).sets.at(c.name), wanted);
   if (old == nullptr) {
     return fail(Code::NotFound, "set " + c.name + " has no version " +
@@ -89,19 +84,23 @@ Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
       (canary == state.nodes.end() || canary->second.state != NodeState::Alive)) {
     return fail(Code::NotFound, "canary " + c.canary + " is no node that is alive");
   }
+  const NamesOf names = [&](const std::string& name) -> const TemplateNames* {
+    if (set_of(name) != c.name) return newest_names(state, name);
+    const auto file = next.files.find(name.substr(c.name.size() + 1));
+    return file == next.files.end() ? nullptr : &names_of(state, c, file->second);
+  };
   for (const auto& [name, record] : state.workloads) {
+    bool uses = false;
     for (const Pin& pin : record.pins) {
       if (pin.source == FileSource::Secret || set_of(pin.name) != c.name) continue;
-      const auto file = next.files.find(pin.name.substr(c.name.size() + 1));
-      if (file == next.files.end() && pin.version != 0) {
+      uses = true;
+      if (pin.version != 0 && !next.files.contains(pin.name.substr(c.name.size() + 1))) {
         return fail(Code::Conflict, "workload " + name + " uses " + pin.name +
                                         ", which is not among these files: a version is the "
                                         "whole set; nothing was changed");
       }
-      if (file == next.files.end() || pin.source != FileSource::Template) continue;
-      const TemplateNames& names = names_of(state, c, file->second);
-      if (Status ok = check_template(record.spec, pin.name, names); !ok) return ok;
     }
+    if (Status ok = uses ? check_templates(record.spec, names) : Status(); !ok) return ok;
   }
   return {};
 }
@@ -215,7 +214,11 @@ Applying::Said Applying::operator()(const DeleteConfig& c) {
   } else if (c.name == kAgentsSet) {
     const bool idle = !state.rollout.under_way() &&
                       says_nothing(state, version_in(set->second, state.rollout.good()));
-    if (!idle) user = "the agents: put an empty file first, which goes out in steps";
+    if (!idle) {
+      user = state.rollout.under_way() && says_nothing(state, &set->second.versions.back())
+                 ? "the agents: its empty version is on its way; wait, or `muster config promote`"
+                 : "the agents: put an empty file first, which goes out in steps";
+    }
   } else if (const auto used = in_use(c.name, false); !used.empty()) {
     user = used.begin()->second;
   }

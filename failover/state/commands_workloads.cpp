@@ -58,7 +58,8 @@ std::string subject(const Placement& placement) {
 Applying::Said Applying::operator()(const PutWorkload& c) {
   if (Status ok = check_beside_others(c.spec); !ok) return tl::unexpected(ok.error());
   if (Status ok = check_service(c.spec); !ok) return tl::unexpected(ok.error());
-  if (Status ok = check_templates(c.spec); !ok) return tl::unexpected(ok.error());
+  const NamesOf names = [&](const std::string& file) { return newest_names(state_, file); };
+  if (Status ok = check_templates(c.spec, names); !ok) return tl::unexpected(ok.error());
   const std::uint32_t address_number = address_number_for(c.spec);
   WorkloadRecord& record = state_.workloads[c.spec.name];
   const bool fresh = record.spec.name.empty();
@@ -70,6 +71,8 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
   std::string text = "workload " + c.spec.name + (fresh ? " created" : " changed") + ", revision " +
                      std::to_string(record.revision);
   event("workload-applied", "workload/" + c.spec.name, text + on_behalf());
+  if (const std::string missing = what_is_missing(state_, record.pins); !missing.empty())
+    text += "; no copy of it starts until there is a " + missing;
   return text + unless_unmanaged(record);
 }
 

@@ -6,8 +6,12 @@
 namespace muster::failover {
 namespace {
 
+// A decoder takes only so many elements for their bytes (base/wire/protobuf_stream.cpp), and each
+// copy has its pins: with this none is too short.
+constexpr const char* kNoDigest = "no digest";
+
 Pin newest(const ClusterState& state, FileSource source, const std::string& name) {
-  Pin pin{source, name};
+  Pin pin{source, name, 0, kNoDigest};
   if (source == FileSource::Secret) {
     const auto secret = state.secrets.find(name);
     if (secret != state.secrets.end()) pin.version = secret->second.versions.back().version;
@@ -43,6 +47,8 @@ Pins pins_of(const ClusterState& state, const WorkloadSpec& spec) {
   return {pins.begin(), pins.end()};
 }
 
+namespace {
+
 Status check_template(const WorkloadSpec& spec, const std::string& set_and_file,
                       const TemplateNames& names) {
   if (!names.flaw.empty()) {
@@ -50,7 +56,7 @@ Status check_template(const WorkloadSpec& spec, const std::string& set_and_file,
                                            " has it as a template)");
   }
   const std::string own(service_of(spec));
-  if (spec.on_file_change.reaction != Reaction::Restart ||
+  if (reaction_of(spec) != Reaction::Restart ||
       !std::binary_search(names.services.begin(), names.services.end(), own)) {
     return {};
   }
@@ -58,6 +64,45 @@ Status check_template(const WorkloadSpec& spec, const std::string& set_and_file,
                                   spec.name +
                                   " itself, so that each restart would ask for more: write "
                                   "onFileChange: none, or a signal");
+}
+
+}  // namespace
+
+Status check_templates(const WorkloadSpec& spec, const NamesOf& names_of) {
+  std::set<std::string_view> secrets;
+  for (const auto& [variable, secret] : spec.secret_env) secrets.insert(secret);
+  for (const auto& [name, file] : spec.files) {
+    if (file.source == FileSource::Secret) secrets.insert(file.from);
+    const TemplateNames* names =
+        file.source == FileSource::Template ? names_of(file.from) : nullptr;
+    if (names == nullptr) continue;
+    if (Status ok = check_template(spec, file.from, *names); !ok) return ok;
+    secrets.insert(names->secrets.begin(), names->secrets.end());
+  }
+  if (secrets.size() <= kTemplateNamesMax) return {};
+  return fail(Code::InvalidArgument, "workload " + spec.name + " would name more than " +
+                                         std::to_string(kTemplateNamesMax) + " secrets");
+}
+
+const TemplateNames* newest_names(const ClusterState& state, const std::string& set_and_file) {
+  const Pin pin = newest(state, FileSource::Template, set_and_file);
+  return pin.version == 0 ? nullptr : &state.contents.at(pin.sha256).names;
+}
+
+std::string what_is_missing(const ClusterState& state, const Pins& pins) {
+  for (const Pin& pin : pins) {
+    if (pin.version != 0) continue;
+    if (pin.source == FileSource::Secret) return "secret " + pin.name;
+    const std::string set(set_of(pin.name));
+    return state.sets.contains(set) ? "file " + pin.name : "set " + set;
+  }
+  return "";
+}
+
+Reaction reaction_of(const WorkloadSpec& spec) {
+  const Reaction written = spec.on_file_change.reaction;
+  const bool once = spec.restart.when == RestartWhen::Never;
+  return once && written == Reaction::Restart ? Reaction::None : written;
 }
 
 Fit fit_of(const Placement& copy, const WorkloadSpec& spec, const Pins& pins) {
@@ -71,10 +116,11 @@ Fit fit_of(const Placement& copy, const WorkloadSpec& spec, const Pins& pins) {
         return was == nullptr || missing(*was) ||
                *was == *find_pin(pins, FileSource::Secret, variable.second);
       });
-  const bool restarts = spec.on_file_change.reaction == Reaction::Restart;
+  if (copy.status.phase == Phase::Done) return copy.status.failed ? Fit::Replaced : Fit::AtOnce;
+  const bool restarts = reaction_of(spec) == Reaction::Restart;
   if (std::any_of(had.begin(), had.end(), missing) && (restarts || same_env)) return Fit::AtOnce;
-  if (restarts || !same_env) return Fit::Replaced;
-  return copy.status.phase == Phase::Done ? Fit::AtOnce : Fit::InTurn;
+  if (spec.restart.when == RestartWhen::Never) return Fit::InTurn;
+  return restarts || !same_env ? Fit::Replaced : Fit::InTurn;
 }
 
 }  // namespace muster::failover

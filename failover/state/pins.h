@@ -3,6 +3,7 @@
 // Pure functions of the replicated state.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/cluster_state.h"
@@ -13,10 +14,19 @@ namespace muster::failover {
 // The newest of all that `spec` names, with the secrets that its templates name.
 [[nodiscard]] Pins pins_of(const ClusterState& state, const WorkloadSpec& spec);
 
-// `spec` cannot have this file as a template. InvalidArgument: it is none. Conflict: its copies
-// would restart each other for ever.
-[[nodiscard]] Status check_template(const WorkloadSpec& spec, const std::string& set_and_file,
-                                    const TemplateNames& names);
+// Of "SET/FILE"; null: there is no such file.
+using NamesOf = std::function<const TemplateNames*(const std::string&)>;
+[[nodiscard]] const TemplateNames* newest_names(const ClusterState& state,
+                                                const std::string& set_and_file);
+// `spec` cannot have these templates. InvalidArgument: one is none, or they name too many secrets.
+// Conflict: its copies would restart each other for ever.
+[[nodiscard]] Status check_templates(const WorkloadSpec& spec, const NamesOf& names_of);
+
+// The first of these that is not there, such as "set web"; empty: all are.
+[[nodiscard]] std::string what_is_missing(const ClusterState& state, const Pins& pins);
+
+// What is never to be restarted is not for its files either.
+[[nodiscard]] Reaction reaction_of(const WorkloadSpec& spec);
 
 enum class Fit {
   AtOnce,   // nothing changes for its process, or none has begun

@@ -81,7 +81,7 @@ class Agents(OwnCase):
                                 ("log: {level: loud}", r"all.yaml:1:\d+: log.level: "),
                                 ("metrics: {enable: [none]}", "metrics.enable"), ("nodes: [zone]", "not a constraint")):
             self.assertRegex(self.agents(text, status=78), complaint)
-        self.assertIn("n9 is no node", self.agents("log: {}", "--canary", "n9", status=1))
+        self.assertIn("n9 is no node", self.agents("log: {}", "--canary", "n9", status=3))
         self.agents("\ufefflog:\r\n  level: debug\r\n")
 
     def test_a_refusal_takes_it_back_and_people_are_told(self):

@@ -49,6 +49,7 @@ class Files(SharedCase):
         self.assertEqual([(directory / name).stat().st_mode & 0o777 for name in files], [0o400, 0o640, 0o400])
         if root:
             self.assertEqual((directory / "tls.key").owner(), "nobody")
+            self.assertEqual(directory.parent.stat().st_mode & 0o777, 0o700)
             self.assertEqual(os.listdir(f"/proc/{pid}/root{directory.parent}"), [instance])
         self.cluster.remove("app")
         self.wait(lambda: not directory.exists() and not list(directory.parent.glob("own/supply-*")), "all to go")
@@ -147,17 +148,72 @@ class Files(SharedCase):
         self.wait(lambda: self.noted("hup"), "a signal")
         self.assertEqual([line[3:] for line in self.noted()], [("start", "1"), ("hup", "2")])
 
+    def test_a_version_that_cannot_be_rendered_changes_no_file(self):
+        self.put("app", conf="one", other="one")
+        self.start(reader(self.notes, replicas=1, onFileChange=HUP,
+                          files={name: {"template": f"app/{name}"} for name in ("conf", "other")}))
+        self.assertIn("there is no key conf/typo", self.put("app", conf="two", other="{{key conf/typo}}", status=1))
+        self.put("app", conf="two", other="{{node rack}}")
+        self.cluster.wait_event("files-kept", self.since, text="this node has no rack")
+        self.assertEqual(self.contents(), ["one"])
+
+    def test_a_start_finds_its_files_whole_and_a_mended_key_ends_a_back_off(self):
+        self.key("1")
+        self.put("app", conf="{{key conf/limit}}")
+        self.start(reader(self.notes, replicas=1, onFileChange=HUP))
+        (self.directories().popitem()[1] / "conf").unlink()
+        harness.send(self.cluster.processes("app")[0].group, 9, group=True)
+        self.wait(lambda: len(self.noted("start", "1")) == 2, "it to start with its file")
+        self.start(reader(self.notes, replicas=1, onFileChange=HUP, restart={"initialDelay": "60s"}))
+        self.key("die")
+        self.wait(lambda: self.cluster.instances("app")[0]["phase"] == "backoff", "it to die")
+        self.key("2")
+        self.wait(lambda: self.noted("start", "2"), "it to start again")
+
+    def test_a_job_runs_once_whatever_changes(self):
+        self.secret("db", "one")
+        self.put("app", conf="one")
+        go = self.here / "go"
+        script = f"echo - - - start >>$NOTES; until [ -e {go} ]; do sleep 0.02; done"
+        self.start(reader(self.notes, replicas=1, command=["/bin/sh", "-c", script], restart={"policy": "never"},
+                          env={"NOTES": str(self.notes), "DSN": {"secret": "db"}}))
+        for value, phase in (("two", "ready"), ("three", "done")):
+            self.wait(lambda: self.cluster.instances("app")[0]["phase"] == phase, phase)
+            self.put("app", conf=value)
+            self.secret("db", value)
+            self.wait(lambda: not self.cluster.workload("app")["waiting"], "nothing to be left to do")
+            go.touch()
+        self.assertEqual((len(self.noted()), len(self.kinds(self.since, "placed"))), (1, 1))
+
+    def test_the_active_member_of_a_group_hands_over_before_it_restarts(self):
+        def hook(word):
+            return ["/bin/sh", "-c", f"echo $MUSTER_NODE - - {word} $(cat $MUSTER_FILES/conf) >>$NOTES"]
+        self.key("0")
+        self.put("app", conf="{{key conf/limit}}")
+        self.start(reader(self.notes, replicas=None,
+                          group={"standbys": 1, "promote": hook("promote"), "demote": hook("demote")}))
+        self.wait(lambda: self.noted("promote"), "one to be active")
+        for value in "12":
+            self.key(value)
+            self.wait(lambda: len(self.noted("start", value)) == 2 and self.noted("promote", value)
+                      and not self.cluster.workload("app")["waiting"], "both to have restarted")
+            steps = [line[3] for line in self.noted(text=value)]
+            self.assertEqual((steps[:2], sorted(steps[2:])), (["start", "demote"], ["promote", "start"]))
+        self.assertNotIn("GroupFailedOver", self.muster("alerts"))
+
     def test_render_shows_result_and_difference_and_writes_nothing(self):
         self.secret("db", "hunter2")
         self.run_web(replicas=1)
         self.put("app", conf="a {{secret db}} {{node zone}}\n" + BACKENDS + "\n")
         self.start(reader(self.notes, replicas=1, constraints=["node == n5"]))
         same = self.muster("config", "render", "app", "--node", "n5")
-        self.assertRegex(same, r"^==> conf <==\na <secret db> b\n127\S+:8080 \n--- as it is on n5\n$")
+        self.assertRegex(same, r"^==> conf <==\na <secret db> b\n127\S+:8080 \nunchanged on n5\n$")
         self.assertIn("n4 has no such file", self.muster("config", "render", "app", "--node", "n4"))
         other = self.muster("config", "render", "app", "--node", "n5", "--with", self.write("conf", "b {{node role}}\n"))
         self.assertIn("\n-a <secret db> b\n", other)
         self.assertIn("\n+b worker\n", other)
+        self.assertIn("uses no file", self.muster("config", "render", "app", "--node", "n5", "--with",
+                                                  self.write("cnof", ""), status=3))
         kept = self.run_muster("config", "render", "app", "--node", "n5", "--with", self.write("conf", "{{key no}}"))
         self.assertEqual((kept.returncode, kept.stdout), (1, "==> conf <==\nstays as it is: there is no key no\n"))
         self.assertTrue(self.contents()[0].startswith("a hunter2 b\n"))
@@ -205,6 +261,31 @@ class OwnRunDir(OwnCase):
         (run / "filler").unlink()
         self.wait(lambda: self.noted("hup", "3"), "the newest, when there is room")
         self.assertEqual(cluster.nodes["n1"].log.read_text().count("files stay as they are"), 1)
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root mounts")
+    def test_what_a_process_was_told_on_a_full_disk_the_next_agent_does_not_tell_again(self):
+        def small(node):
+            if node.name == "n2":
+                node.data.mkdir()
+                subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "none", node.data], check=True)
+            return ""
+        cluster = self.begin(1, 1, small)
+        data = cluster.nodes["n2"].data
+        self.addCleanup(subprocess.run, ["umount", "--lazy", data], check=True)
+        self.muster("kv", "put", "a", "1")
+        self.put("app", conf="{{key a}}")
+        self.start(reader(self.notes, replicas=1, onFileChange=HUP, constraints=["node == n2"]))
+        with open(data / "filler", "wb", buffering=0) as filler:
+            filler.write(bytes(4 << 20))
+        self.muster("kv", "put", "a", "2")
+        self.wait(lambda: "cannot be saved" in cluster.nodes["n2"].log.read_text(), "the disk to fail")
+        cluster.kill_agent("n2")
+        (data / "filler").unlink()
+        cluster.start("n2")
+        self.wait(lambda: cluster.get("/v1/files/app", "n2")["instances"], "it to look at the files")
+        self.muster("kv", "put", "a", "3")
+        self.wait(lambda: self.noted("hup", "3"), "the next change")
+        self.assertEqual([line[4] for line in self.noted("hup")], ["2", "3"])
 
 
 if __name__ == "__main__":

@@ -53,6 +53,29 @@ class Podman(unittest.TestCase):
         logs = self.cluster.nodes["n1"].data / "logs"
         self.assertIn("begin\nend\n", [one.read_text() for one in logs.glob("*.log")])
 
+    def test_a_container_has_its_files_and_secrets_and_hears_of_a_change(self):
+        def put(*words, text):
+            (self.cluster.directory / "conf").write_text(text)
+            self.cluster.muster(*words, self.cluster.directory / "conf").check_returncode()
+
+        def said(text):
+            self.cluster.wait_for(lambda: text in self.cluster.muster("logs", "files").stdout, text, 30, 0.1)
+        put("secret", "put", "db", "-f", text="s3")
+        put("config", "put", "app", text="{{key a}} {{secret db}}\n")
+        self.cluster.muster("kv", "put", "a", "one")
+        script = ("trap 'cat $(MUSTER_FILES)/conf' HUP; trap exit TERM; echo $DSN; cat $MUSTER_FILES/conf; "
+                  "echo >$MUSTER_FILES/conf; while :; do sleep 0.1; done")
+        self.apply("files", command=["/bin/sh", "-c", script], user="1234", env={"DSN": {"secret": "db"}},
+                   files={"conf": {"template": "app/conf"}}, onFileChange={"signal": "SIGHUP"})
+        self.addCleanup(self.cluster.remove, "files")
+        said("s3\none s3\n")
+        said("Read-only file system")
+        self.cluster.muster("kv", "put", "a", "two")
+        said("two s3\n")
+        (self.cluster.directory / "binary").write_bytes(b"\xff")
+        self.cluster.muster("secret", "put", "db", "-f", self.cluster.directory / "binary")
+        self.wait_phase("files", "starting", "DSN must be text in UTF-8")
+
     def test_no_output_is_lost_to_the_bound_of_podmans_own_logs(self):
         self.apply("talks", command=["/bin/busybox", "seq", "2000"])
         self.cluster.wait_for(lambda: "\n2000\n" in self.cluster.muster("logs", "talks").stdout,

@@ -48,6 +48,7 @@ class Keys(OwnCase):
                               "put", "db"], input=VALUE, text=True, capture_output=True, check=True)
         self.assertEqual(put.stdout, "secret db is at version 1\n")
         self.assertIn("unchanged", self.secret("db", VALUE))
+        self.assertNotIn(VALUE, self.muster("secret", "put", "db", VALUE, status=2))
         self.put("app", conf="{{key other}}{{secret db}}")
         self.muster("kv", "put", "other", "")
         self.start(reader("/dev/null", replicas=1, constraints=["node == n5"], onFileChange={"signal": "hup"},
@@ -181,11 +182,13 @@ class Secured(test_secured.SecuredCase):
             self.assertNotIn(b"PRIVATE KEY", path.read_bytes(), path)
         text = (self.directory / "n1.yaml").read_text().replace(str(self.directory / "n1"), str(self.directory / "new"))
         config = self.directory / "new.yaml"
+        self.assertRegex(self.muster("snapshot", "inspect", self.directory / "snapshot").stdout, r"needs +key \w{8} ")
         for keyring, status in (("lost.keyring", 1), ("secrets.keyring", 0)):
             config.write_text(text.replace("secrets.keyring", keyring))
             done = self.muster("snapshot", "restore", self.directory / "snapshot", "-c", config, status=None)
             self.assertEqual(done.returncode != 0, bool(status), done.stderr)
             self.assertEqual("is sealed with key" in done.stderr, bool(status))
+            self.assertEqual("warning: this node lacks key" in done.stderr, bool(status))
 
 
 if __name__ == "__main__":

@@ -142,9 +142,12 @@ class Lists(Case):
         self.assertEqual([one.data for one in self.dig("n2.node.muster", at="n4").answer], [self.address("n2")])
         self.assertEqual([one.data for one in self.dig("masters.muster", at="n4").answer], [self.address("n3")])
         self.cluster.kill_agent("n3")
+        stored = self.cluster.nodes["n4"].data / "services"
+        self.wait(lambda: all(name in stored.read_bytes()[-24:] for name in (b"n1", b"n2")), "both to be stored as down")
         self.cluster.kill_agent("n4")
         self.cluster.start("n4")
         first = self.wait(lambda: (dug := self.dig("web.service.muster", at="n4")).status and dug, "an answer")
+        self.assertFalse({self.address("n1"), self.address("n2")} & {one.data for one in first.answer})
         self.assertIn(self.address("n5"), [one.data for one in first.answer])
         self.assertIn("STALE", self.muster("services"))
         self.assertGreater(metric(self.cluster, "n4", "muster_service_list_age_seconds"), 0)

@@ -47,6 +47,7 @@ class Versions(SharedCase):
         body = {"files": [{"name": "a", "content": "b"}]}
         self.assertEqual(self.ask("PUT", "/v1/config/web", body, If_Match='"2"').status, 412)
         self.assertEqual(self.ask("PUT", "/v1/config/web", body, If_Match='"1"').status, 200)
+        self.assertEqual(self.ask("DELETE", "/v1/config/web", If_Match='"1"').status, 400)
         self.assertEqual(self.ask("GET", "/v1/config/web?version=9").status, 404)
 
     def test_ten_versions_stay_and_those_in_use(self):

@@ -1,5 +1,5 @@
-// Can a template harm an agent? libFuzzer's entry point: what the scan lets pass the library reads
-// too, and asks for no name that the scan has not seen, which no agent would be sent.
+// Can a template harm an agent? libFuzzer's entry point: what the scan lets pass can be rendered,
+// and asks for no name that the scan has not seen, which no agent would be sent.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -102,6 +102,7 @@ struct Host {
   bool disk_full = false;
 
   std::map<InstanceId, std::map<std::string, std::string>> files;  // in its memory
+  std::map<InstanceId, std::uint64_t> files_seen;                  // likewise
   Supplies supplies;                                               // likewise
   configuration::KeepTrial trial;                                  // on its disk
   std::uint64_t configs_used = 0;

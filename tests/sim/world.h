@@ -216,7 +216,7 @@ class World {
   void crash_disk(HostId id);
 
   // world_processes.cpp
-  void spawn(HostId id, std::uint64_t life, agent::StartProcess order);
+  void spawn(HostId id, std::uint64_t life, agent::StartProcess order, std::string files);
   void check_alone(HostId id, InstanceId instance, std::int64_t pid);
 
   void end_process(HostId id, std::int64_t pid, Duration after, const std::string& how);

@@ -22,6 +22,13 @@ void put(InstanceDisk& disk, const InstanceWrite& write) {
       write);
 }
 
+// In memory, whatever the disk says.
+void note_seen(Host& host, const InstanceWrite& write) {
+  const auto* save = std::get_if<agent::SaveInstance>(&write);
+  if (save == nullptr || save->stored.assignment.files_seen == 0) return;
+  host.files_seen[save->stored.assignment.instance] = save->stored.assignment.files_seen;
+}
+
 }  // namespace
 
 void World::set_disk(const NodeName& name, const DiskQuality& quality) {
@@ -109,6 +116,7 @@ void World::end_save(HostId id) {
   if (!host.disk_full) put(host.instances, write);
   const auto* save = std::get_if<agent::SaveInstance>(&write);
   if (save == nullptr) return;
+  note_seen(host, write);
   Status saved;
   if (host.disk_full) saved = fail(Code::Exhausted, "no space left on device");
   arrive(id, host.life, agent::InstanceSaved{save->stored.assignment.instance, saved});
@@ -122,6 +130,7 @@ void World::crash_disk(HostId id) {
   host.log_failing = false;
   InstanceDisk& instances = host.instances;
   if (instances.busy && !host.disk_full && rng_.chance(50)) {
+    note_seen(host, instances.queue.front());
     put(instances, instances.queue.front());
   }
   instances.queue.clear();

@@ -83,6 +83,8 @@ agent::Recovered World::recover(const Host& host) const {
       found.start_time = static_cast<std::uint64_t>(pid);
       running = true;
     }
+    if (const auto seen = host.files_seen.find(instance); seen != host.files_seen.end())
+      found.assignment.files_seen = seen->second;
     recovered.instances.push_back({std::move(found), running});
     const auto guard = host.guards.find(instance);
     if (guard != host.guards.end()) recovered.instances.back().guarded_until = guard->second.until;

@@ -40,6 +40,7 @@ void World::lose_everything(Host& host) {
   host.processes.clear();
   host.guards.clear();
   host.files.clear();
+  host.files_seen.clear();
   host.supplies.clear();
   host.addresses.clear();
 }

@@ -13,41 +13,44 @@ constexpr Duration kLookAgain = std::chrono::milliseconds(50);
 }  // namespace
 
 void World::act(HostId id, Host& host, agent::StartProcess& effect) {
-  spawn(id, host.life, std::move(effect));
+  // Whether a process has read what changes from now on, nobody can tell.
+  std::string files = is_configured(effect.spec) ? files_text(host.files[effect.instance]) : "";
+  spawn(id, host.life, std::move(effect), std::move(files));
 }
 
 // The process begins some time before its agent hears of it; an agent may die in between.
-void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order) {
+void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std::string files) {
   const Duration wait = options_.exec / 2;
-  at(now() + wait, [this, id, life, wait, order = std::move(order)]() mutable {
-    Host& host = hosts_[id];
-    if (host.life != life) return;
-    if (host.frozen) {  // so is the thread that starts processes
-      return at(now() + kLookAgain, [this, id, life, later = std::move(order)]() mutable {
-        spawn(id, life, std::move(later));
-      });
-    }
-    if (local(host, now()) > order.not_after) {
-      return post(
-          id, life, wait,
-          agent::ProcessNotStarted{order.instance, order.attempt, {Code::Timeout, "too late"}});
-    }
-    const std::int64_t pid = ++last_pid_;
-    check_alone(id, order.instance, pid);
-    const std::uint64_t token = std::stoull(order.env.at("MUSTER_TOKEN"));
-    Process process{pid, order.instance, token, order.spec.name, now(), order.spec.exclusive};
-    process.leased = lease_of(order.spec) != Duration{0};
-    process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
-    if (process.exclusive) check_only(id, process, token);
-    if (is_configured(order.spec)) {
-      process.files = files_text(host.files[order.instance]);
-      configs_.started(id, order.instance, process.files, now());
-    }
-    host.processes[pid] = process;
-    post(
-        id, life, options_.exec - options_.exec / 2,
-        agent::ProcessStarted{order.instance, order.attempt, pid, static_cast<std::uint64_t>(pid)});
-  });
+  at(now() + wait,
+     [this, id, life, wait, order = std::move(order), files = std::move(files)]() mutable {
+       Host& host = hosts_[id];
+       if (host.life != life) return;
+       if (host.frozen) {  // so is the thread that starts processes
+         return at(now() + kLookAgain, [this, id, life, files, later = std::move(order)]() mutable {
+           spawn(id, life, std::move(later), files);
+         });
+       }
+       if (local(host, now()) > order.not_after) {
+         return post(
+             id, life, wait,
+             agent::ProcessNotStarted{order.instance, order.attempt, {Code::Timeout, "too late"}});
+       }
+       const std::int64_t pid = ++last_pid_;
+       check_alone(id, order.instance, pid);
+       const std::uint64_t token = std::stoull(order.env.at("MUSTER_TOKEN"));
+       Process process{pid, order.instance, token, order.spec.name, now(), order.spec.exclusive};
+       process.leased = lease_of(order.spec) != Duration{0};
+       process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
+       if (process.exclusive) check_only(id, process, token);
+       if (is_configured(order.spec)) {
+         process.files = files;
+         configs_.started(id, order.instance, process.files, now());
+       }
+       host.processes[pid] = process;
+       post(id, life, options_.exec - options_.exec / 2,
+            agent::ProcessStarted{order.instance, order.attempt, pid,
+                                  static_cast<std::uint64_t>(pid)});
+     });
 }
 
 void World::check_alone(HostId id, InstanceId instance, std::int64_t pid) {

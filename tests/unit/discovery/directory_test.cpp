@@ -30,6 +30,13 @@ TEST_F(DirectoryOfFive, AFailedNodeLeavesAtOnceAndOnlyItsServicesChange) {
   EXPECT_EQ(ready(), 5U);
 }
 
+TEST_F(DirectoryOfFive, AFailedNodeIsStillOutWhenTheAgentRestartsWithoutMasters) {
+  directory = Directory(StoredServices{services, {}, {"n2"}}, {});
+  EXPECT_EQ(ready(), 4U);
+  hear("n2", MemberState::Alive);
+  EXPECT_EQ(ready(), 5U);
+}
+
 TEST_F(DirectoryOfFive, WhenMoreThanHalfFailAtOnceAllStayUntilTheCoordinatorSpeaks) {
   hear("n2", MemberState::Failed, 4);
   hear("n3", MemberState::Failed, 3);

@@ -10,6 +10,7 @@
 
 #include "base/command.h"
 #include "tests/driver/failover/state/golden_alerts.h"
+#include "tests/driver/failover/state/golden_configuration.h"
 #include "tests/driver/failover/state/golden_failover.h"
 #include "tests/driver/failover/state/golden_services.h"
 
@@ -35,6 +36,8 @@ class Examples {
     for (CommandBody& body : failover_examples()) add(std::move(body), {}, ann_, 0, 6);
     for (CommandBody& body : alert_examples(at_)) add(std::move(body), {}, ann_, 0, 7);
     for (CommandBody& body : service_examples()) add(std::move(body), {}, ann_, 0, 8);
+    for (CommandBody& body : configuration_examples(kConfiguredAt))
+      add(std::move(body), {}, ann_, 0, 9);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -269,6 +272,7 @@ class Examples {
   }
 
   static constexpr std::uint64_t kRenewedAt = 1174;
+  static constexpr std::uint64_t kConfiguredAt = 1316;
   const Actor ann_{"ann", "admin", "10.0.0.9"};
   WallTime at_{std::chrono::milliseconds(1'800'000'000'000)};
   std::vector<Command> all_;

@@ -39,6 +39,14 @@ TEST_F(Masters, OneThatIsTooOldIsNamedToWhoeverAsks) {
       << status.error().text;
 }
 
+TEST_F(Masters, OneThatKnowsNoSetsIsNamedAtAPut) {
+  runs("n2", kConfigSince - 1, "0.6.0");
+  for (const CommandBody& body : {CommandBody(PutConfig{"web"}), CommandBody(PutSecret{"db"})}) {
+    const Error error = check_readable(body, common_version(state, kMasters)).error();
+    EXPECT_NE(error.text.find("master n2 runs muster 0.6.0"), std::string::npos) << error.text;
+  }
+}
+
 // It may be one that was down since before the others were upgraded.
 TEST_F(Masters, OneThatIsNotOnRecordCountsAsTooOld) {
   state.nodes.erase("n3");

@@ -273,6 +273,13 @@ TEST_F(SessionTest, ACoordinatorThatBeginsAnotherClusterIsNotRegisteredWith) {
   }
 }
 
+TEST_F(SessionTest, AnAnswerThatIsOlderThanTheClustersIdIsOfNoOtherCluster) {
+  connect();
+  session.set_cluster_id("c1");
+  reply(here());
+  EXPECT_TRUE(session.registered());
+}
+
 TEST_F(SessionTest, MastersThatWereHeardOfAreAskedBesideTheConfiguredOnes) {
   session.on_masters_heard({{"n1", {"6.6.6.6", 6}}, {"n7", {"10.0.0.7", 7947}}});
   std::set<Address> asked;

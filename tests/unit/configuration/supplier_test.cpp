@@ -1,0 +1,84 @@
+#include "configuration/supplier.h"
+
+#include "tests/unit/failover/state/configured_fixture.h"
+
+namespace muster::configuration {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Stream 1 is of a node with a copy, stream 2 of one without.
+struct Supplying : failover::ConfiguredTest {
+  Supplying() {
+    EXPECT_TRUE(secret("db", "hunter2"));
+    EXPECT_TRUE(secret("other", "nobody's"));
+    EXPECT_TRUE(set("app", "text", {{"limit"}, {"db"}}));
+    key("0");
+    run(1, Reaction::None);
+    items = failover::assignments_for(state, node_of(1));
+    first = supplier.assign(1, items, state).before.changed;
+    EXPECT_TRUE(supplier.assign(2, {}, state).before.changed.empty());
+    wait(1s);
+  }
+  void key(const std::string& value) { EXPECT_TRUE(put(PutKey{"limit", blob(value), {}})); }
+  void wait(Duration time) {
+    const Instant end = now + time;
+    for (; now <= end; now = supplier.deadline()) {
+      for (const auto& [stream, news] : supplier.take_keys(state, wall, now)) {
+        EXPECT_EQ(stream, 1U);
+        sent.emplace_back(now, news.gone.empty() ? *news.changed.at("key/limit").bytes : "gone");
+      }
+    }
+    now = end;
+  }
+
+  Instant now{1h};
+  Vault vault;
+  Supplier supplier{&vault};
+  std::vector<rpc::Assignment> items;
+  Supplies first;
+  std::vector<std::pair<Instant, std::string>> sent;
+};
+
+TEST_F(Supplying, AnAgentGetsWhatItsCopiesNameAndItDoesNotHave) {
+  EXPECT_EQ(first.size(), 3U);
+  EXPECT_EQ(*first.at("secret/db/1").bytes, "hunter2");
+  EXPECT_TRUE(supplier.assign(1, items, state).before.changed.empty());
+  Supplier next(&vault);
+  std::vector<HeldSupply> held;
+  for (const auto& [name, supply] : first) held.push_back({name, supply.stamp});
+  next.on_registered(5, held);
+  key("1");
+  EXPECT_EQ(next.assign(5, items, state).before.changed.size(), 1U);
+  EXPECT_EQ(next.assign(5, {}, state).after.gone.size(), 3U);
+  EXPECT_FALSE(Supplier(nullptr).assign(1, items, state).before.changed.contains("secret/db/1"));
+}
+
+TEST_F(Supplying, TheFirstChangeGoesAtOnceAndFurtherOnesAfterACalm) {
+  const Instant began = now;
+  for (const char* value : {"1", "2", "3"}) {
+    key(value);
+    wait(50ms);
+  }
+  wait(1s);
+  key("3");
+  wait(1s);
+  EXPECT_TRUE(put(DeleteKey{"limit"}));
+  wait(0s);
+  EXPECT_EQ(sent, (decltype(sent){{began, "1"}, {began + 100ms + kCalm, "3"}, {now, "gone"}}));
+}
+
+TEST_F(Supplying, SteadyChangeGoesEveryTwoSeconds) {
+  const Instant began = now;
+  for (int i = 1; i <= 50; ++i) {
+    key(std::to_string(i));
+    wait(100ms);
+  }
+  ASSERT_EQ(sent.size(), 3U);
+  EXPECT_EQ(sent[1].first, began + 100ms + kGatheredMax);
+  supplier.on_closed(1);
+  EXPECT_EQ(supplier.deadline(), kNever);
+}
+
+}  // namespace
+}  // namespace muster::configuration

@@ -79,10 +79,10 @@ json version_json(const SecretVersion& version) {
           {"sealed_by", version.value.key.empty() ? json() : json(version.value.key)}};
 }
 
-ApiResponse none_named(const char* what, const char* word, const ViewRead& read) {
+ApiResponse none_named(const char* what, const char* listing, const ViewRead& read) {
   return indexed(
       problem(404, "not found", std::string("no ") + what + " is named " + in_quotes(read.name),
-              std::string("`muster ") + word + " list` lists those there are"),
+              std::string(listing) + " lists those there are"),
       read.state());
 }
 
@@ -104,7 +104,7 @@ ApiResponse set_list(const ViewRead& read) {
 ApiResponse one_set(const ViewRead& read) {
   const ClusterState& state = read.state();
   const auto set = state.sets.find(read.name);
-  if (set == state.sets.end()) return none_named("set", "config", read);
+  if (set == state.sets.end()) return none_named("set", "`muster config list`", read);
   const auto number =
       read.query.number("version", set->second.versions.back().version, ~std::uint64_t{0});
   if (!number) return problem(number.error());
@@ -133,7 +133,7 @@ ApiResponse one_set(const ViewRead& read) {
 ApiResponse set_versions(const ViewRead& read) {
   const ClusterState& state = read.state();
   const auto set = state.sets.find(read.name);
-  if (set == state.sets.end()) return none_named("set", "config", read);
+  if (set == state.sets.end()) return none_named("set", "`muster config list`", read);
   Users users = users_of(state, false);
   json list = json::array();
   for (const SetVersion& version : set->second.versions) {
@@ -156,7 +156,8 @@ ApiResponse secret_list(const ViewRead& read) {
 
 ApiResponse secret_versions(const ViewRead& read) {
   const auto secret = read.state().secrets.find(read.name);
-  if (secret == read.state().secrets.end()) return none_named("secret", "secret", read);
+  if (secret == read.state().secrets.end())
+    return none_named("secret", "`muster secret list`", read);
   Users users = users_of(read.state(), true);
   json list = json::array();
   for (const SecretVersion& version : secret->second.versions) {

@@ -179,6 +179,8 @@ class SeedRun {
     const Duration bound = membership_bounds({}, report_.nodes).down;
     const Duration rest =
         bound + kRestarts + (options_.mode == Mode::Config ? kSteps : Duration{0});
+    // A version that was put just before may not be on record yet.
+    if (options_.mode == Mode::Config && !go_on(calm + std::chrono::seconds(5))) return;
     std::string apart = world_->membership_disagreement();
     std::string differ = world_->disagreement();
     while (!differ.empty() && world_->now() - calm < (apart.empty() ? rest : bound)) {

@@ -209,6 +209,7 @@ TEST_F(RulesTest, EveryAlertAndLabelIsAmongThoseThatAreListed) {
   options.brakes.flaps = 1;
   state.brake = Brake{kNow, {"n9"}};
   state.nodes["n1"].setbacks = {{kNow, "it failed"}};
+  state.rollout.stage = Stage::Reverted;
   state.workloads["pg"].spec.group.emplace();
   state.workloads["pg"].setbacks = {{kNow, "failed over to n2: it ended"}};
   std::vector<Alert> all = now();

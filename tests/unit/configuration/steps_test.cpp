@@ -25,6 +25,7 @@ struct Steps : testing::Test {
     const Step taken = next().value();
     rollout.stage = taken.stage;
     rollout.nodes.insert(rollout.nodes.end(), taken.added.begin(), taken.added.end());
+    if (taken.stage > Stage::Tenth) rollout.nodes.clear();
     rollout.promoted = false;
     rollout.step_at = at;
     int due = 0;

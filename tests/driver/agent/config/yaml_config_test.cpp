@@ -54,6 +54,8 @@ constexpr const char* kOtherwise =
     "busy_percent: 50, volumes: {pages: /v}}\n"
     "data_dir: /tmp/m\n"
     "listen: {address: 0.0.0.0, gossip_port: 1, rpc_port: 2, http_port: 3}\n"
+    "run_dir: /tmp/r\n"
+    "secrets: {keyring: /etc/sealing}\n"
     "join: [\"127.0.0.9:4\"]\n"
     "role: master\n"
     "masters: [{name: n2, rpc: \"127.0.0.2:2\", gossip: \"127.0.0.2:1\"}]\n"

@@ -28,7 +28,7 @@ class AsioHistoryTest : public testing::Test {
   void start() {
     io_.emplace(1);
     history_ = std::make_unique<AsioHistory>(
-        *io_, collector::SqliteHistory(path_, options_), options_,
+        *io_, path_, collector::SqliteHistory(path_, options_), options_,
         [this](WallTime at) { return collect(at); },
         [](WallTime, const collector::Measured&, const auto&) {},
         [this](const collector::HistoryNotice& notice) {

@@ -30,9 +30,9 @@ TEST(JournalTest, AnotherLevelHoldsAtOnce) {
   testing::internal::CaptureStderr();
   open_journal("error", "text", "n1");
   say(Level::Info, "one");
-  set_journal_level("info");
+  set_journal("info", "text");
   say(Level::Info, "two");
-  set_journal_level("error");
+  set_journal("error", "text");
   say(Level::Warning, "three");
   const std::string lines = testing::internal::GetCapturedStderr();
   EXPECT_TRUE(lines.ends_with(" I n1: two\n")) << lines;

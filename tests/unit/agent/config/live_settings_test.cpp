@@ -25,10 +25,11 @@ TEST(LiveSettings, TakesWhatMayChangeAndLeavesTheRestAsItIs) {
   read.metrics.disable = {"arp"};
   read.listen.http_port = 1;
   const Renewed renewed = renew(Config{}, read);
-  EXPECT_EQ(renewed.applied, (Paths{"alerts.receivers", "metrics.disable", "log.level"}));
-  EXPECT_EQ(renewed.restarts, (Paths{"cluster", "listen.http_port", "log.format"}));
+  EXPECT_EQ(renewed.applied,
+            (Paths{"alerts.receivers", "metrics.disable", "log.level", "log.format"}));
+  EXPECT_EQ(renewed.restarts, (Paths{"cluster", "listen.http_port"}));
   EXPECT_EQ(renewed.config.log.level, "debug");
-  EXPECT_EQ(renewed.config.log.format, "text");
+  EXPECT_EQ(renewed.config.log.format, "json");
   EXPECT_EQ(renewed.config.alerts.receivers, read.alerts.receivers);
   EXPECT_EQ(renewed.config.metrics.disable, Paths{"arp"});
   EXPECT_EQ(renewed.config.cluster, "muster");

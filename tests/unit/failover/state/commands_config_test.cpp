@@ -34,6 +34,7 @@ TEST_F(Sets, AnOldCopyKeepsTheVersionsOfItsOwnRevision) {
   ASSERT_TRUE(set("app", "two"));
   step();
   EXPECT_EQ(versions(), "112");
+  agents_obey();
   roll_out("app", 2);
   EXPECT_EQ(versions(), "22");
 }
@@ -43,8 +44,9 @@ TEST_F(Sets, CopiesThatStayGetAVersionEachWhenTheOneBeforeIsThroughWithIt) {
   run(3, Reaction::None);
   ASSERT_TRUE(set("app", "two"));
   for (const char* expected : {"211", "221", "222"}) {
-    const InstanceId next = only<GrantTurn>(step()).at(0).instance;
-    EXPECT_TRUE(step().empty());
+    const InstanceId next = only<GrantTurn>(plan(state, wall).commands).at(0).instance;
+    ASSERT_TRUE(put(GrantTurn{next}));
+    EXPECT_TRUE(plan(state, wall).commands.empty());
     EXPECT_EQ(versions(), expected);
     InstanceStatus status = placement(next).status;
     status.files.turn = placement(next).turn;

@@ -172,7 +172,8 @@ class Agents(OwnCase):
         cluster.start("n3")
         before = set(cluster.processes("app"))
         yield
-        self.assertEqual((set(cluster.processes("app")), other.contents(), other.versions()), (before, ["ks"] * 2, [0, 0]))
+        self.assertEqual((set(cluster.processes("app")), other.contents(), other.versions()),
+                         (before, ["ks"] * 2, [0, 0]))
         self.assertIn("found no coordinator", other.muster("config", "agent", "n2"))
         harness.send(cluster.processes("app", "n3")[0].group, signal.SIGKILL, group=True)
         other.wait(lambda: len(other.noted("start", "ks")) == 3, "a copy to start again with what its agent has kept")

@@ -209,7 +209,8 @@ class Files(SharedCase):
         same = self.muster("config", "render", "app", "--node", "n5")
         self.assertRegex(same, r"^==> conf <==\na <secret db> b\n127\S+:8080 \nunchanged on n5\n$")
         self.assertIn("n4 has no such file", self.muster("config", "render", "app", "--node", "n4"))
-        other = self.muster("config", "render", "app", "--node", "n5", "--with", self.write("conf", "b {{node role}}\n"))
+        other = self.muster("config", "render", "app", "--node", "n5", "--with",
+                            self.write("conf", "b {{node role}}\n"))
         self.assertIn("\n-a <secret db> b\n", other)
         self.assertIn("\n+b worker\n", other)
         self.assertIn("uses no file", self.muster("config", "render", "app", "--node", "n5", "--with",

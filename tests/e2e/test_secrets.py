@@ -146,6 +146,15 @@ class Keys(OwnCase):
         self.assertEqual(cluster.get("/v1/alerts/document")["document"], {"builtin_rules": False})
         self.muster("config", "revert", "alerts")
         self.assertIn("receivers", cluster.get("/v1/alerts/document")["document"])
+        self.secret("url", receiver.url)
+        url = {"secret": "url"}
+        self.muster("alerts", "apply", "-f", self.write("more.yaml", json.dumps({
+            "global": {"slack_api_url": url, "pagerduty_url": url, "telegram_api_url": url,
+                       "smtp_auth_password": {"secret": "token"}},
+            "route": {"receiver": "ops"}, "receivers": [{"name": "ops", "webhook_configs": [{"url": url}]}],
+            "heartbeat": {"url": url}, "alertmanagers": [{"url": url}]})))
+        self.muster("alerts", "test", "ops")
+        self.assertIn("the document for alerts", self.muster("secret", "delete", "url", status=1))
         self.muster("alerts", "withdraw")
         self.assertEqual(cluster.get("/v1/config")["sets"], [])
 

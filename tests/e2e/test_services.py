@@ -143,7 +143,7 @@ class Lists(Case):
         self.assertEqual([one.data for one in self.dig("masters.muster", at="n4").answer], [self.address("n3")])
         self.cluster.kill_agent("n3")
         stored = self.cluster.nodes["n4"].data / "services"
-        self.wait(lambda: all(name in stored.read_bytes()[-24:] for name in (b"n1", b"n2")), "both to be stored as down")
+        self.wait(lambda: all(name in stored.read_bytes()[-24:] for name in (b"n1", b"n2")), "both to be stored")
         self.cluster.kill_agent("n4")
         self.cluster.start("n4")
         first = self.wait(lambda: (dug := self.dig("web.service.muster", at="n4")).status and dug, "an answer")

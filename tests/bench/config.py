@@ -1,4 +1,5 @@
 """How soon does a change reach the files of copies, and what does that cost?"""
+import collections
 import json
 import os
 import pathlib
@@ -27,12 +28,12 @@ def everywhere(*constraints):
 
 
 def sent_by(node):
-    """Bytes of its streams with agents, by their address."""
-    said = subprocess.check_output(["ss", "-tinHO", "state", "established", "src", f"{node.address}:{harness.RPC}"],
+    """Bytes that others have got on their streams to it, by their process."""
+    said = subprocess.check_output(["ss", "-tinpHO", "state", "established", "dst", f"{node.address}:{harness.RPC}"],
                                    text=True)
-    sent = {}
-    for address, count in re.findall(r"(?m) ([\d.]+):\d+\s+[a-z].* bytes_sent:(\d+)", said):
-        sent[address] = sent.get(address, 0) + int(count)
+    sent = collections.Counter()
+    for pid, count in re.findall(r"pid=(\d+),.* bytes_received:(\d+)", said):
+        sent[int(pid)] += int(count)
     return sent
 
 
@@ -69,12 +70,13 @@ def put_in_turn(figures, cluster, agents, put_to_etcd, watchers):
     before, began = sent_by(coordinator), time.monotonic()
     harness.request(coordinator.address, "PUT", "/v1/kv/large", value, timeout=30)
     own = last_of(agents) - began
-    sent = {address: count - before[address] for address, count in sent_by(coordinator).items()}
-    whole = {node.address for node in cluster.nodes.values()}
+    after = sent_by(coordinator)
+    used, other = ((after[pid] - before[pid]) / SIZE for pid in (agents.pid, cluster.nodes["n4"].agent.pid))
+    if cluster.nodes["n4"].agent.pid not in after or used < 1000:
+        raise harness.Broken("ss does not show all streams")
     figures.add("64 KiB, last of 1,000 agents", "s", own, p99=1)
-    figures.add("bytes sent, of size x nodes", "ratio",
-                sum(count for address, count in sent.items() if address not in whole) / SIZE / 1000, max=1.1)
-    figures.add("bytes to a node without a copy, of size", "ratio", sent[cluster.nodes["n4"].address] / SIZE, max=0.01)
+    figures.add("bytes sent, of size x nodes", "ratio", used / 1000, max=1.1)
+    figures.add("bytes to a node without a copy, of size", "ratio", other, max=0.01)
     harness.pause(0.3)
     began = time.monotonic()
     put_to_etcd(value)

@@ -1,6 +1,7 @@
 // The part of agent/api/sets.h that changes something.
 #include <utility>
 
+#include "agent/api/access.h"
 #include "agent/api/api.h"
 #include "agent/api/changing.h"
 #include "agent/api/command_kinds.h"

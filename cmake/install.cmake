@@ -24,7 +24,7 @@ file(GLOB pages CONFIGURE_DEPENDS docs/*.md)
 install(FILES README.md ${pages} docs/membership-scale.svg docs/openapi.yaml systemd/muster.yaml
         systemd/examples/web.yaml systemd/examples/postgresql.yaml systemd/examples/template.yaml
         systemd/examples/service.yaml systemd/examples/container.yaml systemd/examples/postgresql-group.yaml
-        systemd/examples/postgresql-member.sh DESTINATION ${CMAKE_INSTALL_DOCDIR})
+        systemd/examples/postgresql-member.sh systemd/examples/job.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(CODE "set(manual \"${CMAKE_INSTALL_DOCDIR}\")")
 install(CODE [[  # all lies in one directory now
   get_filename_component(manual "${manual}" ABSOLUTE BASE_DIR "${CMAKE_INSTALL_PREFIX}")

@@ -234,6 +234,33 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the {{ $labels.probe }} probes of {{ $labels.workload }} on {{ $labels.node }} fail"
           description: "`muster workloads {{ $labels.workload }}` has the last answer."
+      - alert: MusterRolloutFailed
+        expr: max by (cluster, workload) (muster_rollout_state and on (instance) muster_is_coordinator == 1) == 6
+        labels: {severity: critical}
+        annotations:
+          summary: "The roll-out of {{ $labels.workload }} cannot go on"
+          description: "`muster rollout status {{ $labels.workload }}` says why. Resume or revert it, or apply another spec."
+      - alert: MusterRolloutReverted
+        expr: max by (cluster, workload) (muster_rollout_state and on (instance) muster_is_coordinator == 1) == 5
+        labels: {severity: warning}
+        annotations:
+          summary: "The last change of {{ $labels.workload }} was reverted"
+          description: "`muster rollout history {{ $labels.workload }}` says why. This ends with its next roll-out."
+      - alert: MusterJobFailed
+        expr: max by (cluster, workload) (muster_job_failed and on (instance) muster_is_coordinator == 1) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The last run of {{ $labels.workload }} has failed"
+          description: "`muster job runs {{ $labels.workload }}` and `muster logs {{ $labels.workload }}` say why."
+      - alert: MusterJobLate
+        expr: |
+          time() - max by (cluster, workload) (
+            muster_job_next_run_timestamp_seconds and on (instance) muster_is_coordinator == 1) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A run of {{ $labels.workload }} is {{ $value | humanizeDuration }} overdue"
+          description: "`muster job runs {{ $labels.workload }}` says what it waits for."
 
   - name: muster.agent
     rules:

@@ -443,6 +443,78 @@ tests:
             exp_annotations:
               summary: "Copies of web that are missing: 1"
               description: "`muster workloads web` says what they wait for."
+  - name: "MusterRolloutFailed"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x20'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x20'}
+      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web"}', values: '0 1 2 3 4 5 6x4 1x9'}
+      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="other"}', values: '3x20'}
+      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", workload="other"}', values: '6x20'}
+    alert_rule_test:
+      - {alertname: MusterRolloutFailed, eval_time: 5m, exp_alerts: []}
+      - alertname: MusterRolloutFailed
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", severity: "critical", workload: "web"}
+            exp_annotations:
+              summary: "The roll-out of web cannot go on"
+              description: "`muster rollout status web` says why. Resume or revert it, or apply another spec."
+      - {alertname: MusterRolloutFailed, eval_time: 12m, exp_alerts: []}
+  - name: "MusterRolloutReverted"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x20'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x20'}
+      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web"}', values: '0 1 2 3 6 4 5x4 1x9'}
+      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="other"}', values: '0x20'}
+      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", workload="other"}', values: '5x20'}
+    alert_rule_test:
+      - {alertname: MusterRolloutReverted, eval_time: 5m, exp_alerts: []}
+      - alertname: MusterRolloutReverted
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", severity: "warning", workload: "web"}
+            exp_annotations:
+              summary: "The last change of web was reverted"
+              description: "`muster rollout history web` says why. This ends with its next roll-out."
+      - {alertname: MusterRolloutReverted, eval_time: 12m, exp_alerts: []}
+  - name: "MusterJobFailed"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x20'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x20'}
+      - {series: 'muster_job_failed{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="backup"}', values: '0x5 1x4 0x9'}
+      - {series: 'muster_job_failed{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="other"}', values: '0x20'}
+      - {series: 'muster_job_failed{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", workload="other"}', values: '1x20'}
+    alert_rule_test:
+      - {alertname: MusterJobFailed, eval_time: 5m, exp_alerts: []}
+      - alertname: MusterJobFailed
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", severity: "warning", workload: "backup"}
+            exp_annotations:
+              summary: "The last run of backup has failed"
+              description: "`muster job runs backup` and `muster logs backup` say why."
+      - {alertname: MusterJobFailed, eval_time: 12m, exp_alerts: []}
+  - name: "MusterJobLate"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x20'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x20'}
+      - {series: 'muster_job_next_run_timestamp_seconds{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="backup"}', values: '300x10 86700x9'}
+      - {series: 'muster_job_next_run_timestamp_seconds{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="other"}', values: '60+60x20'}
+      - {series: 'muster_job_next_run_timestamp_seconds{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", workload="other"}', values: '0x20'}
+    alert_rule_test:
+      - {alertname: MusterJobLate, eval_time: 6m, exp_alerts: []}
+      - alertname: MusterJobLate
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", severity: "warning", workload: "backup"}
+            exp_annotations:
+              summary: "A run of backup is 3m 0s overdue"
+              description: "`muster job runs backup` says what it waits for."
+      - {alertname: MusterJobLate, eval_time: 12m, exp_alerts: []}
   - name: "MusterWorkloadRestarts"
     interval: 1m
     input_series:

@@ -1,5 +1,5 @@
 """How is a workload? Copies by phase, probes, restarts, what they use and where."""
-from panels import BLUE, GREEN, RED, YELLOW, Board, steps
+from panels import BLUE, GREEN, GREY, RED, YELLOW, Board, mapped, steps
 
 W = 'cluster=~"$cluster", workload=~"$workload"'
 LEADS = "and on (instance) muster_is_coordinator == 1"
@@ -15,6 +15,8 @@ def board():
                      every=True)
     now(b)
     copies(b)
+    changes(b)
+    jobs(b)
     health(b)
     usage(b)
     return b
@@ -54,6 +56,31 @@ def copies(b):
         ("Processes", f"sum by (copy) (muster_workload_processes{{{W}}})", "short"),
         ("Threads", f"sum by (copy) (muster_workload_threads{{{W}}})", "short"),
         ("Restarts", f"sum by (copy) (muster_workload_restarts_total{{{W}}})", "short")])
+
+
+def replicated(metric):
+    return f"max by (workload) ({metric}{{{W}}} {LEADS})"
+
+
+def changes(b):
+    b.row("Roll-outs and scaling")
+    b.timeline("Roll-outs", (replicated("muster_rollout_state"), "{{workload}}"),
+               mappings=mapped(_0=("done", GREEN), _1=("rolling", BLUE), _2=("awaits promotion", "purple"),
+                               _3=("paused", GREY), _4=("reverting", "orange"), _5=("reverted", YELLOW),
+                               _6=("failed", RED)))
+    b.graph("Wanted by autoscalers", (replicated("muster_scale_wanted"), "{{workload}}"), size=(12, 7),
+            decimals=0, about="`muster scale NAME` shows samples, formula and what held it back.")
+
+
+def jobs(b):
+    b.row("Jobs")
+    b.timeline("The run that ended last", (replicated("muster_job_failed"), "{{workload}}"),
+               mappings=mapped(_0=("has not failed", GREEN), _1=("has failed", RED)))
+    b.table("Runs", "workload", [
+        ("Last success", f"({replicated('muster_job_last_success_timestamp_seconds')} > 0) * 1000",
+         "dateTimeFromNow"),
+        ("Next", f"{replicated('muster_job_next_run_timestamp_seconds')} * 1000", "dateTimeFromNow")],
+        size=(12, 7), about="A next run in the past is late.")
 
 
 def health(b):

@@ -1,0 +1,262 @@
+"""Does work that ends run once, at its time, also when the coordinator dies or the clocks are set?"""
+import calendar
+import json
+import os
+import pwd
+import time
+import unittest
+
+import cluster as harness
+import test_options
+from receiver import Receiver
+from services import metric
+from steered import ON_WORKERS, ClassCase, Steering
+from test_options import goes_on
+
+NOTE = 'echo "$MUSTER_WORKLOAD $MUSTER_NODE $MUSTER_RUN_NUMBER $MUSTER_RUN" >> "$NOTES"\n'
+UNTIL_TOLD = 'until [ -e "$NOTES.$MUSTER_WORKLOAD" ]; do sleep 0.05; done'
+YEARLY = {"schedule": "@yearly"}
+
+
+def job(notes, name, script="", rules=(), **keys):
+    """The spec of one that notes each attempt, and then does what the script says."""
+    return json.dumps({"name": name, "command": ["/bin/sh", "-c", NOTE + script], "env": {"NOTES": str(notes)},
+                       "job": dict(rules), **keys})
+
+
+def seconds(text):
+    return calendar.timegm(time.strptime(text[:19], "%Y-%m-%dT%H:%M:%S"))
+
+
+class Working(Steering):
+    begun = test_options.Options.begun
+
+    def make(self, name, *words, **keys):
+        self.addCleanup(self.cluster.remove, name)
+        self.cluster.apply(job(self.notes, name, *words, **keys))
+
+    def job(self, name):
+        return self.cluster.get(f"/v1/jobs/{name}", self.cluster.coordinator())
+
+    def reach(self, name, *states, timeout=15):
+        self.wait(lambda: tuple(one["state"] for one in self.job(name)["runs"]) == states,
+                  f"the runs of {name} to be {states}", timeout)
+        return self.read("/v1/jobs/{name}", name=name)["runs"]
+
+    def attempts(self, name):
+        """[node, number of the run, its time] of each."""
+        return [line.split()[1:] for line in self.notes.read_text().splitlines() if line.split()[0] == name]
+
+    def let_end(self, name):
+        self.write(f"notes.{name}", "")
+
+
+class Jobs(Working, ClassCase):
+    """A retry comes after 10 s: that is begun first."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        notes = cls.cluster.directory / "retried"
+        cls.cluster.apply(job(notes, "second-try", '[ `wc -l < "$NOTES"` = 2 ]', {"retries": 1}))
+
+    def test_a_job_runs_once_and_again_only_when_it_is_changed_or_started(self):
+        self.addCleanup(self.cluster.remove, "once")
+        spec = job(self.notes, "once", "echo done")
+        self.apply(spec, "--wait")
+        self.assertIn("unchanged", self.apply(spec))
+        (run,) = self.reach("once", "succeeded")
+        self.assertEqual([(one[1], seconds(one[2])) for one in self.attempts("once")],
+                         [("1", seconds(run["scheduled"]))])
+        self.assertIn("done", self.muster("logs", "once"))
+        self.assertRegex(self.muster("job", "list"), r"(?m)^once +once .* succeeded ")
+        self.wait_metric("muster_job_last_success_timestamp_seconds", "once",
+                         lambda value: int(value) == seconds(run["ended"]))
+        self.apply(job(self.notes, "once", "echo other"), "--wait")
+        self.muster("job", "start", "once")
+        self.reach("once", *["succeeded"] * 3)
+        self.check("POST", "/v1/jobs/{name}/start", name="once")
+        self.wait(lambda: [one["run"] for one in self.job("once")["runs"]] == [2, 3, 4], "three to be kept")
+        self.assertRegex(self.muster("job", "runs", "once"), r"(?m)^4 .* succeeded ")
+        self.assertEqual([one[1] for one in self.attempts("once")], ["1", "2", "3", "4"])
+        self.assertEqual((len(self.told("run-began", "once")), len(self.told("run-ended", "once"))), (4, 4))
+        self.assertIn("no schedule", self.muster("job", "suspend", "once", status=1))
+        self.muster("job", "runs", "none", status=3)
+
+    def test_a_run_that_fails_has_an_alert_until_one_succeeds(self):
+        self.addCleanup(self.cluster.remove, "fails")
+        spec = job(self.notes, "fails", '[ -e "$NOTES.fails" ] || exit 7', {"retries": 0})
+        self.assertRegex(self.apply(spec, "--wait", status=1), "run 1 of fails has failed: .*7")
+        self.wait_alert("JobFailed", "fails")
+        self.wait_metric("muster_job_failed", "fails", lambda value: value == 1)
+        self.let_end("fails")
+        self.muster("job", "start", "fails")
+        self.reach("fails", "failed", "succeeded")
+        self.wait_alert("JobFailed", "fails", "resolved")
+        self.wait_metric("muster_job_failed", "fails", lambda value: value == 0)
+
+    def test_a_run_is_ended_at_its_timeout(self):
+        self.make("endless", UNTIL_TOLD, {"timeout": "500ms"})
+        (run,) = self.reach("endless", "failed")
+        self.assertIn("timeout", run["why"])
+        self.assertGreaterEqual(run["seconds"], 0.5)
+        self.wait(lambda: not self.cluster.processes("endless"), "it to be ended")
+
+    def test_runs_overlap_as_the_job_says(self):
+        for rule, status, states in (("forbid", 1, ["running"]), ("allow", 0, ["running", "running"]),
+                                     ("replace", 0, ["replaced", "running"])):
+            with self.subTest(rule):
+                self.make(rule, UNTIL_TOLD, {**YEARLY, "overlap": rule})
+                self.muster("job", "start", rule)
+                self.wait(lambda rule=rule: self.attempts(rule), "the first")
+                self.muster("job", "start", rule, status=status)
+                self.reach(rule, *states)
+                self.wait(lambda rule=rule, states=states: (len(self.attempts(rule)), len(self.nodes_of(rule))) ==
+                          (len(states), states.count("running")), "so many to run")
+                self.let_end(rule)
+                self.reach(rule, *[one.replace("running", "succeeded") for one in states])
+
+    def test_on_every_node_so_many_run_at_a_time(self):
+        self.make("each", UNTIL_TOLD, {"parallel": 2}, on="every node")
+        self.wait(lambda: len(self.attempts("each")) == 2, "two to run")
+        self.assertEqual(len(self.cluster.instances("each")), 2)
+        self.let_end("each")
+        self.assertEqual(self.reach("each", "succeeded")[0]["succeeded"], 3)
+        self.assertEqual(sorted(one[0] for one in self.attempts("each")), ["n1", "n2", "n3"])
+        self.assertIn("3 of 3", self.muster("job", "runs", "each"))
+
+    def test_a_command_is_run_once_and_forgotten(self):
+        user = "nobody" if os.geteuid() == 0 else pwd.getpwuid(os.geteuid()).pw_name
+        said = self.muster("run", "--on", "every node", "--user", user, "--timeout", "1m", "--wait", "--",
+                           "/bin/sh", "-c", "echo `id -un` on $MUSTER_NODE")
+        for node in self.cluster.nodes:
+            self.assertIn(f"{user} on {node}", said)
+        failed = self.run_muster("run", "--wait", "--", "/bin/sh", "-c", "echo why; exit 7")
+        self.assertEqual((failed.returncode, "why" in failed.stdout), (1, True), failed)
+        self.assertIn("timeout", self.muster("run", "--timeout", "200ms", "--wait", "--", "/bin/sleep", 600, status=1))
+        self.assertEqual([one["name"] for one in self.read("/v1/jobs")["jobs"]], ["second-try"])
+        name = self.muster("run", "--", "/bin/true").split()[0]
+        self.addCleanup(self.cluster.remove, name)
+        self.reach(name, "succeeded")
+        self.muster("run", "--on", "some nodes", "--", "/bin/true", status=2)
+
+    def test_listings_go_on_with_what_changes(self):
+        self.make("watched", rules=YEARLY)
+        self.wait(lambda: self.job("watched")["next"], "its next time")
+        index = self.read("/v1/jobs", "?stale", node="n2")["index"]
+        listing, runs = self.begun("job", "list", "--watch"), self.begun("job", "runs", "watched", "--watch")
+        self.assertTrue(goes_on(listing, "@yearly") and goes_on(runs, "ATTEMPTS"))
+        self.check("POST", "/v1/jobs/{name}/suspend", name="watched")
+        self.assertTrue(goes_on(listing, "suspended"))
+        self.assertTrue(self.read("/v1/jobs/{name}", f"?index={index}&wait=10s", name="watched")["suspended"])
+        self.check("POST", "/v1/jobs/{name}/resume", name="watched")
+        listed = self.read("/v1/jobs", f"?index={index}&wait=10s")["jobs"]
+        self.assertEqual([one["suspended"] for one in listed if one["name"] == "watched"], [False])
+        self.muster("job", "start", "watched")
+        self.assertTrue(goes_on(runs, "succeeded"))
+
+    def test_rules_that_cannot_work_are_refused_by_their_key(self):
+        for rules, keys, *said in (({"schedule": "59 23 31 2 *"}, {}, "job.schedule", "never"),
+                                   ({**YEARLY, "timeZone": "Europe/Atlantis"}, {}, "job.timeZone", "Atlantis"),
+                                   ({}, {"replicas": 2}, "replicas: has no meaning"),
+                                   ({}, {"restart": {"policy": "never"}}, "restart: has no meaning"),
+                                   ({"parallel": 2}, {}, "job.parallel"),
+                                   ({"backoffLimit": 2}, {}, "write retries")):
+            with self.subTest(said):
+                self.refused(job(self.notes, "bad", rules=rules, **keys), *said)
+
+    def test_the_run_of_a_node_that_dies_is_repeated_for_the_same_time_and_uses_no_retry_up(self):
+        self.make("lost", UNTIL_TOLD, {"retries": 0}, constraints=ON_WORKERS)
+        (first,) = self.wait(lambda: self.attempts("lost"), "it to run")
+        self.addCleanup(self.cluster.start)
+        self.cluster.kill_node(first[0])
+        self.let_end("lost")
+        self.reach("lost", "succeeded")
+        self.assertEqual(self.attempts("lost"), [first, ["n2" if first[0] == "n3" else "n3", *first[1:]]])
+
+    def test_when_all_that_is_over_a_failed_attempt_was_tried_again(self):
+        (run,) = self.reach("second-try", "succeeded")
+        self.assertEqual(run["attempts"], 2)
+        self.assertGreaterEqual(run["seconds"], 10)
+        self.assertEqual(self.receiver.alerts("JobFailed", workload="second-try"), [])
+
+
+class Shifted(harness.Cluster):
+    """Its agents' clocks say what a test needs."""
+    ahead = 0
+
+    def library(self):
+        return self.binary.parent / "libother-clock.so"
+
+    def environment(self):
+        return {**super().environment(), "LD_PRELOAD": str(self.library()), "OTHER_CLOCK_SECONDS": str(self.ahead)}
+
+    def now(self):
+        return time.time() + self.ahead
+
+    def start_at(self, moment):
+        for node in self.nodes.values():
+            if node.alive():
+                self.kill_agent(node.name)
+        self.ahead = round(moment - time.time())
+        self.start().wait_whole(workloads=False)
+
+
+class Schedules(Working, unittest.TestCase):
+    def begin(self, masters, workers, at):
+        self.prepare()
+        self.since = 0
+        self.receiver = self.enterContext(Receiver())
+        self.cluster = self.enterContext(Shifted(masters, workers, [("hook", self.receiver.url)], label="shifted"))
+        if harness.SCALE > 1 or not self.cluster.library().is_file():
+            self.skipTest("it takes libother-clock.so, which a sanitizer's binaries do not load")
+        self.cluster.start_at(seconds(at))
+
+    def schedule(self, name, line, script="", constraints=(), **rules):
+        self.cluster.apply(job(self.notes, name, script, {"schedule": line, **rules}, constraints=constraints))
+        return seconds(self.wait(lambda: self.job(name)["next"], "its next time"))
+
+    def times(self, name):
+        return [seconds(one[2]) for one in self.attempts(name)]
+
+    def test_one_run_begins_though_the_coordinator_dies_in_the_second_when_it_is_due(self):
+        self.begin(3, 1, "2031-01-10T10:00:00")
+        due = self.schedule("nightly", "30 2 * * *", constraints=ON_WORKERS, timeZone="Europe/Berlin")
+        self.assertEqual(due, seconds("2031-01-11T01:30:00"))
+        self.wait_metric("muster_job_next_run_timestamp_seconds", "nightly", lambda value: value == due)
+        nights = [due, due + 24 * 3600]
+        for count, (night, offset) in enumerate(zip(nights, (-0.05, 0.002)), 1):  # before it acts, and as it does
+            self.cluster.start_at(night - 3)
+            coordinator = self.wait(self.cluster.coordinator, "a coordinator")
+            self.cluster.wait_for(lambda at=night + offset: self.cluster.now() >= at, "its time", 10, 0.001)
+            self.cluster.kill_agent(coordinator)
+            self.reach("nightly", *["succeeded"] * count)
+            self.assertEqual(self.times("nightly"), nights[:count])
+        self.assertEqual((len(self.told("run-began", "nightly")), self.told("run-missed", "nightly")), (2, []))
+
+    def test_of_times_that_have_passed_the_latest_is_made_up_unless_it_is_too_late(self):
+        self.begin(1, 0, "2031-03-30T00:10:00")  # at 01:00 Berlin's clocks go from 02:00 to 03:00
+        one = seconds("2031-03-30T01:00:00")
+        self.assertEqual(self.schedule("skipped", "30 2 * * *", timeZone="Europe/Berlin"), one)
+        self.schedule("often", "5-55/10 * * * *")
+        self.schedule("strict", "@hourly", startingDeadline="1m")
+        self.schedule("resting", "@hourly")
+        self.muster("job", "suspend", "resting")
+        self.cluster.start_at(one + 600)
+        self.reach("skipped", "succeeded")
+        self.assertEqual(self.reach("often", "missed", "succeeded")[0]["missed"], 5)
+        self.assertIn("missed 5 runs", self.told("run-missed", "often")[0])
+        self.assertIn("startingDeadline", self.reach("strict", "missed")[0]["why"])
+        self.wait_alert("JobLate", "strict")
+        self.assertEqual([self.times(name) for name in ("skipped", "often", "strict", "resting")],
+                         [[one], [one + 300], [], []])
+        self.assertEqual(metric(self.cluster, "n1", 'muster_job_next_run_timestamp_seconds{workload="resting"}'), 0)
+        self.muster("job", "resume", "resting")
+        self.reach("resting", "succeeded")
+        self.assertEqual(self.times("resting"), [one])
+        self.muster("job", "start", "strict")
+        self.wait_alert("JobLate", "strict", "resolved")
+
+
+if __name__ == "__main__":
+    unittest.main()

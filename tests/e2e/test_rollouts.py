@@ -1,0 +1,302 @@
+"""Does a change go out step by step and come back when it is bad, whoever dies meanwhile?"""
+import json
+import unittest
+
+import cluster as harness
+from configured import SharedCase, reader
+from prometheus import Prometheus
+from steered import BUSY, IDLE, ON_WORKERS, ClassCase, Course, Steering, exporter, version
+
+STATES = ("done", "rolling", "awaits-promotion", "paused", "reverting", "reverted", "failed")  # as the metric counts
+CRASHES = {"command": ["/bin/false"]}
+NEVER_READY = {"arguments": ["--ready-after-ms", 600_000]}
+MANUAL = {"promote": "manual"}
+
+
+class Rolling(Steering):
+    def rollout(self, name="web"):
+        return self.cluster.workload(name)["rollout"] or {"state": None, "healthy": 0}
+
+    def reach(self, state, name="web", timeout=20):
+        self.wait(lambda: self.rollout(name)["state"] == state, f"the roll-out of {name} to be {state}", timeout)
+        return self.rollout(name)
+
+    def run_as(self, versions, name="web"):
+        self.wait(lambda: self.versions(name) == versions, f"{name} to run as {versions}")
+
+    def history(self, name="web"):
+        return self.read("/v1/workloads/{name}/revisions", name=name)["revisions"]
+
+    def outcomes(self, name="web"):
+        return [one["outcome"] for one in self.history(name)]
+
+    def spec(self, number, **keys):
+        return version(self.cluster, number, **keys)
+
+    def pids(self, name="web"):
+        return {one.pid for one in self.cluster.processes(name)}
+
+
+class Rollouts(Rolling, ClassCase):
+    """Gates are read every 5 s, and wait 20 s for data: their roll-outs go on beside the other tests."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cluster = cls.cluster
+        prometheus = cls.enterClassContext(Prometheus(cluster, configuration="global: {}\n"))
+        seven = {"prometheus": {"url": prometheus.url, "query": "vector(7)"}}
+        page = 'requests_total{code="200"} 50\nrequests_total{code="500"} 5\nworkers 3\n'
+        gated = [
+            (exporter(cluster, "passes", page, 9100, "/stats"),
+             [{"metric": 'requests_total{code!="200"}', "min": 4, "max": 6, "path": "/stats", "port": 9100},
+              {"cpu": "900%"}, {"memory": "900%"}, {**seven, "min": 7, "max": 7}]),
+            (exporter(cluster, "errors", page), [{"metric": 'requests_total{code="500"}', "max": 1}]),
+            (exporter(cluster, "few", page), [{"metric": "workers", "min": 4}]),
+            (exporter(cluster, "silent", page), [{"metric": "absent", "max": 1}]),
+            ({"name": "hot", **BUSY}, [{"cpu": "1%"}]),
+            ({"name": "large", **IDLE}, [{"memory": "0.1%"}]),
+            ({"name": "asked", **IDLE}, [{**seven, "max": 5}])]
+        for keys, _ in gated:
+            cluster.apply(version(cluster, 1, replicas=1, **keys))
+        prometheus.wait_ready()
+        cluster.wait_whole()
+        for keys, gates in gated:
+            cluster.apply(version(cluster, 2, replicas=1, update={"gates": gates}, **keys))
+
+    def test_a_change_goes_out_behind_a_canary_within_its_limits_and_is_on_record(self):
+        self.place(self.spec(1, replicas=4))
+        self.assertIn("no copies to replace", self.muster("rollout", "status", "web"))
+        self.assertIn("one revision only", self.muster("rollout", "diff", "web", status=3))
+        with Course(self.cluster) as course:
+            self.apply(self.spec(2, replicas=4, update={"canary": 1, "promote": "auto", "maxSurge": "30%"}),
+                       "--comment", "the second & best", "--wait")
+        self.assertEqual(self.versions(), [2] * 4)
+        self.assertEqual((max(course.counts()), course.fewest_ready()), (6, 4))
+        self.assertEqual([one["kind"] for one in self.cluster.events(self.since)
+                          if one["kind"].startswith("rollout-") and one["subject"] == "workload/web"],
+                         ["rollout-began", "rollout-promoted", "rollout-done"])
+        self.assertIn("done; 4 new of 4, 4 healthy, 0 old", self.muster("rollout", "status", "web"))
+        self.assertRegex(self.muster("rollout", "history", "web"), r"(?m)^1 .* done *\n2 .* done +the second & best$")
+        self.assertRegex(self.muster("rollout", "diff", "web"), r"(?s)revision 1 to 2\n.*VERSION.*1.*2")
+        self.assertIn("no difference", self.muster("rollout", "diff", "web", 2, 2))
+        self.assertIn("no revision 9", self.muster("rollout", "diff", "web", 9, status=3))
+        self.assertIn("no roll-out", self.muster("rollout", "pause", "web", status=1))
+        listed = self.read("/v1/workloads/{name}/revisions", "?stale", name="web", node="n2")
+        self.assertEqual([one["spec"]["env"]["VERSION"] for one in listed["revisions"]], ["1", "2"])
+        self.check("POST", "/v1/workloads", self.spec(2, replicas=2), query="?comment=fewer")
+        news = self.read("/v1/workloads/{name}/revisions", f"?index={listed['index']}&wait=10s", name="web")
+        self.assertEqual(news["revisions"][-1]["comment"], "fewer")
+
+    def test_without_surge_old_copies_end_first(self):
+        self.place(self.spec(1, replicas=4))
+        with Course(self.cluster) as course:
+            self.apply(self.spec(2, replicas=4, update={"canary": 0, "maxSurge": 0, "maxUnavailable": "60%"}), "--wait")
+        self.assertEqual((max(course.counts()), course.fewest_ready(), self.versions()), (4, 2, [2] * 4))
+        self.assertEqual(self.told("rollout-promoted"), [])
+
+    def test_an_operator_promotes_pauses_resumes_and_goes_back(self):
+        self.place(self.spec(1))
+        self.apply(self.spec(2, update={**MANUAL, "canary": 2, "maxSurge": 2, "minReady": "1s"}))
+        self.assertIn("not healthy yet", self.muster("rollout", "promote", "web", status=1))
+        self.assertEqual(self.reach("awaits-promotion")["new"], 2)
+        self.wait_metric("muster_rollout_state", "web", lambda value: value == STATES.index("awaits-promotion"))
+        self.assertIn("canaries only", self.muster("rollout", "status", "web"))
+        self.assertNotEqual(self.run_muster("rollout", "status", "web", "--wait", "--timeout", "200ms").returncode, 0)
+        self.muster("rollout", "pause", "web", "--comment", "lunch")
+        self.assertIn("lunch", self.told("rollout-paused")[0])
+        self.assertIn("(paused)", self.muster("workloads"))
+        self.assertFalse(self.read("/v1/workloads/{name}", name="web")["rollout"]["needs_operator"])
+        self.muster("rollout", "resume", "web")
+        self.reach("awaits-promotion")
+        self.assertEqual(self.versions().count(2), 2)
+        self.muster("rollout", "promote", "web")
+        self.assertIn("done", self.muster("rollout", "status", "web", "--wait", "--timeout", "30s"))
+        self.assertEqual(self.versions(), [2] * 3)
+        self.muster("rollout", "revert", "web", "--comment", "too slow")
+        self.assertEqual(self.reach("reverted")["like"], 1)
+        self.run_as([1] * 3)
+        self.assertIn("too slow", self.history()[-1]["comment"])
+        self.assertIn("no revision 9", self.muster("rollout", "revert", "web", 9, status=3))
+        self.check("POST", "/v1/workloads/{name}/rollout", {"action": "pause", "revision": 2}, 400, name="web")
+        self.check("POST", "/v1/workloads/{name}/rollout", {"action": "revert", "revision": 2}, name="web")
+        self.wait(lambda: 2 in self.versions(), "revision 2 to come again")
+
+    def test_a_bad_change_is_reverted_at_its_canary_and_refused_when_it_comes_again(self):
+        self.place(self.spec(1))
+        before, bad = self.pids(), self.spec(2, update={"onFailure": "revert"}, **CRASHES)
+        with Course(self.cluster) as course:
+            self.assertRegex(self.apply(bad, "--wait", status=1), "reverted to revision 1: .*restarted 3 times")
+        self.assertEqual((max(course.counts(lambda copy: copy["revision"] == 2)), course.fewest_ready()), (1, 3))
+        self.assertEqual(self.pids(), before)
+        self.assertIn("revision 3 is as revision 1", self.told("rollout-reverted")[0])
+        self.wait_metric("muster_rollout_state", "web", lambda value: value == STATES.index("reverted"))
+        self.assertIn("reverted", self.muster("rollout", "status", "web", "--wait", status=1))
+        self.assertIn("--retry", self.apply(bad, status=1))
+        self.check("POST", "/v1/workloads", bad, 409)
+        self.assertEqual(self.outcomes(), ["done", "reverted", "done"])
+        self.apply(bad, "--retry")
+        self.wait(lambda: self.outcomes()[3:] == ["reverted", "done"], "it to be tried and reverted again")
+        self.check("POST", "/v1/workloads", bad, query="?retry")
+        self.assertEqual(self.history()[5]["spec"]["command"], CRASHES["command"])
+
+    def test_a_change_that_two_nodes_refuse_is_reverted_at_once(self):
+        self.place(self.spec(1))
+        self.assertIn("so was one on", self.apply(self.spec(2, command=["/no/such/program"]), "--wait", status=1))
+        self.assertEqual(self.versions(), [1] * 3)
+
+    def test_at_its_deadline_it_pauses_with_an_alert_if_it_says_so(self):
+        self.place(self.spec(1, name="slow"))
+        stuck = self.spec(2, name="slow", update={"deadline": "1s", "onFailure": "pause"}, **NEVER_READY)
+        self.assertRegex(self.apply(stuck, "--wait", status=1), "paused: no more copies became healthy within 1s")
+        self.assertIn("within 1s", json.dumps(self.wait_alert("RolloutFailed", "slow")))
+        self.wait_metric("muster_rollout_state", "slow", lambda value: value == STATES.index("failed"))
+        self.assertEqual(self.versions("slow"), [1, 1, 1, 2])
+        self.muster("rollout", "revert", "slow", 1)
+        self.run_as([1] * 3, "slow")
+        self.wait_alert("RolloutFailed", "slow", "resolved")
+
+    def test_a_revert_that_fails_is_paused_and_never_reverted(self):
+        program = self.write("program", "#!/bin/sh\nexec sleep 600\n")
+        program.chmod(0o755)
+        self.place(self.spec(1, name="gone", replicas=1, **{**IDLE, "command": [str(program)]}))
+        self.apply(self.spec(2, name="gone", replicas=1, **IDLE), "--wait")
+        program.unlink()
+        self.muster("rollout", "revert", "gone")
+        self.assertIn("a revert is never reverted", self.reach("failed", "gone")["why"])
+        self.wait_alert("RolloutFailed", "gone")
+        self.assertEqual((self.versions("gone"), len(self.history("gone"))), ([2], 3))
+
+    def test_an_old_copy_makes_room_for_its_port_unless_that_is_forbidden(self):
+        self.place(self.spec(1, port=8080))
+        before = self.pids()
+        forbidden = self.spec(2, port=8080, update={"makeRoom": False, "deadline": "500ms"})
+        self.assertIn("no node can take one", self.apply(forbidden, "--wait", status=1))
+        self.assertEqual(self.pids(), before)
+        with Course(self.cluster) as course:
+            self.apply(self.spec(3, port=8080, update={"makeRoom": True}), "--wait")
+        self.assertEqual((course.fewest_ready(), self.versions()), (2, [3] * 3))
+
+    def test_a_new_spec_takes_over_and_copies_of_the_half_done_revision_go_first(self):
+        self.place(self.spec(1))
+        self.apply(self.spec(2, update=MANUAL))
+        self.reach("awaits-promotion")
+        with Course(self.cluster) as course:
+            self.apply(self.spec(3), "--wait")
+        self.assertEqual((self.versions(), self.outcomes()), ([3] * 3, ["done", "superseded", "done"]))
+        self.assertEqual(course.fewest_ready(), 3)
+        kept = [[one["revision"] for one in copies if one["wanted"] == "run"] for copies in course.seen]
+        self.assertEqual([one for one in kept if 2 in one and one.count(1) < 2], [])
+
+    def test_an_exclusive_copy_ends_before_the_next_starts_and_every_node_gets_its_turn(self):
+        for name, keys, most, fewest in (("sole", {"replicas": 1, "exclusive": True}, 1, 0),
+                                         ("each", {"replicas": None, "on": "every node"}, 3, 2)):
+            with self.subTest(name):
+                self.place(self.spec(1, name=name, **keys))
+                with Course(self.cluster, name) as course:
+                    self.apply(self.spec(2, name=name, **keys), "--wait")
+                running = course.counts(lambda copy: copy["phase"] in ("running", "ready", "stopping"))
+                self.assertEqual((max(running), self.versions(name)), (most, [2] * most))
+                self.assertGreaterEqual(course.fewest_ready(), fewest)
+
+    def test_in_a_group_the_standby_is_exchanged_first_and_the_active_member_changes_once(self):
+        hooks = {hook: ["/bin/sh", "-c", f"echo {hook} $VERSION >> {self.notes}"] for hook in ("promote", "demote")}
+        keys = {"name": "db", "replicas": None, "group": {"standbys": 1, **hooks}, **IDLE}
+        self.place(self.spec(1, **keys))
+        self.wait(lambda: self.cluster.workload("db")["active_node"], "an active member")
+        self.apply(self.spec(2, **keys), "--wait")
+        self.assertEqual(self.versions("db"), [2, 2])
+        self.assertEqual(self.notes.read_text().splitlines(), ["promote 1", "demote 1", "promote 2"])
+
+    def test_a_restart_is_rolled_out_too(self):
+        self.place(self.spec(1))
+        before = self.pids()
+        with Course(self.cluster) as course:
+            self.muster("restart", "web")
+            self.reach("done")
+        self.assertEqual((self.pids() & before, course.fewest_ready(), self.outcomes()), (set(), 3, ["done"] * 2))
+
+    def test_rules_that_cannot_work_are_refused_by_their_key(self):
+        for update, said in (({"maxSurge": 0, "maxUnavailable": 0}, "update.maxSurge"),
+                             ({"deadline": "100ms"}, "update.deadline"),
+                             ({**MANUAL, "canary": 0}, "update.promote"),
+                             ({"gates": [{"metric": "errors_total"}]}, "update.gates[0]"),
+                             ({"max_parallel": 2}, "write maxSurge")):
+            with self.subTest(said):
+                self.refused(self.spec(1, update=update), said)
+
+    def test_when_all_that_is_over_gates_of_every_kind_have_judged(self):
+        for name, why in (("errors", r"requests_total.* is [45][.\d]*, above 1"), ("few", "workers is 3, below 4"),
+                          ("hot", "cpu is .*%, above 1 ?%"), ("large", r"memory is .*%, above 0\.1 ?%"),
+                          ("asked", "is 7, above 5")):
+            with self.subTest(name):
+                self.assertRegex(self.reach("reverted", name)["why"], why)
+                self.run_as([1], name)
+        self.reach("done", "passes")
+        self.run_as([2], "passes")
+        silent = self.reach("paused", "silent", 30)
+        self.assertRegex(silent["why"], "gate absent has no data")
+        self.assertEqual((silent["needs_operator"], self.versions("silent")), (True, [1, 2]))
+        self.wait_alert("RolloutFailed", "silent")
+
+
+class Deaths(Rolling, SharedCase):
+    def kill_coordinator(self):
+        self.cluster.kill_node(self.cluster.coordinator())
+
+    def test_it_goes_on_when_the_coordinator_dies_after_the_first_new_copy(self):
+        self.place(self.spec(1, constraints=ON_WORKERS))
+        with Course(self.cluster) as course:
+            self.apply(self.spec(2, constraints=ON_WORKERS, update={"minReady": "500ms"}))
+            self.wait(lambda: self.rollout()["healthy"], "the first new copy")
+            self.kill_coordinator()
+            self.assertIn(1, self.versions())
+            self.assertIn("done", self.muster("rollout", "status", "web", "--wait", node="n4"))
+        self.assertEqual((self.versions(), max(course.counts()), course.fewest_ready()), ([2] * 3, 4, 3))
+        self.assertEqual([len(self.told(f"rollout-{kind}")) for kind in ("began", "promoted", "done")], [1] * 3)
+
+    def test_a_revert_goes_on_when_the_coordinator_dies(self):
+        keys = {"constraints": ON_WORKERS, "replicas": 4}
+        self.place(self.spec(1, update={"minReady": "500ms"}, **keys))
+        self.apply(self.spec(2, update={**MANUAL, "canary": 3, "maxSurge": 0, "maxUnavailable": 3}, **keys))
+        self.reach("awaits-promotion")
+        (stays,) = [one["pid"] for one in self.cluster.instances("web") if one["revision"] == 1]
+        with Course(self.cluster) as course:
+            self.muster("rollout", "revert", "web")
+            self.wait(lambda: self.versions().count(1) > 1, "the first copy to come back")
+            self.kill_coordinator()
+            self.assertIn(2, self.versions())
+            self.reach("reverted")
+        self.run_as([1] * 4)
+        self.assertIn(stays, self.pids())
+        self.assertEqual((max(course.counts()), course.fewest_ready()), (5, 4))
+        self.assertEqual(self.outcomes(), ["done", "reverted", "done"])
+
+    def bad_version(self, **keys):
+        delay = f"{1200 * harness.SCALE:.0f}ms"  # three of them outlast a failover
+        self.put("app", conf="good")
+        self.start(reader(self.notes, update={"minReady": "500ms"}, restart={"initialDelay": delay, "maxDelay": delay},
+                          **keys))
+        with Course(self.cluster, "app") as course:
+            self.put("app", conf="die")
+            tried = self.wait(lambda: self.noted(text="die"), "a copy to try it")[0][0]
+            lost = next(one for one in self.nodes_of("app") if one not in (tried, self.cluster.coordinator()))
+            self.cluster.kill_node(lost)
+            self.assertIn("restarted 3 times", self.reach("reverted", "app")["why"])
+        self.wait(lambda: self.cluster.settled("app") and self.contents() == ["good"] * 3, "all to be well")
+        kinds = [one["kind"] for one in self.cluster.events(self.since)]
+        self.assertIn("placed", kinds[kinds.index("node-failed"):kinds.index("rollout-reverted")])
+        self.assertEqual(max(course.counts(lambda copy: copy["files"]["sets"]["app"] == 2)), 1)
+        self.assertEqual(len({line[1] for line in self.noted(text="die")}), 1)
+        self.assertEqual([one["sets"]["app"] for one in self.history("app")], [1, 2, 1])
+
+    def test_a_bad_version_of_a_set_stops_at_one_copy_though_a_node_is_lost_and_is_reverted(self):
+        self.bad_version()
+
+    def test_so_it_does_where_copies_are_told_by_a_signal(self):
+        self.bad_version(onFileChange={"signal": "SIGHUP"})
+        self.assertEqual(len(self.noted("hup", "die")), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -189,7 +189,7 @@ def request(figures, trials, _):
 
 
 def reloads(figures, trials, _):
-    with shop(port="auto") as cluster:
+    with shop(port="auto", update=harness.AT_ONCE) as cluster:
         for trial in range(min(trials, 3)):
             with Clients(cluster.switch, cluster.nodes["n1"].address, 80, 12, 500, headers=HOST) as clients:
                 for i in range(10 * trial, 10 * trial + 10):

@@ -30,6 +30,7 @@ __all__ = ["GOSSIP", "HTTP", "ROOT", "RPC", "SCALE", "Broken", "Cluster", "Failu
 
 FINDINGS = re.compile(
     r"ERROR: \w*Sanitizer|WARNING: ThreadSanitizer|runtime error: |invariant broken")
+AT_ONCE = {"minReady": "0s"}  # as `update`: a new copy is healthy when it is ready, not 10 s later
 
 
 class Node:

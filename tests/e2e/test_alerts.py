@@ -1,6 +1,7 @@
 """Does a real webhook receiver get the alerts, in Alertmanager's payload, firing and resolved?"""
 import time
 
+import cluster as harness
 from shared import ClusterCase
 
 
@@ -80,7 +81,7 @@ class Alerts(AlertCase):
         self.cluster.apply(self.cluster.spec(replicas=1, command=["/bin/false"], port=None,
                                              liveness=None, readiness=None))
         self.wait_alert("WorkloadFailing", "firing", since, workload="web")
-        self.run_web(replicas=1)
+        self.run_web(replicas=1, update=harness.AT_ONCE)
         self.wait_alert("WorkloadFailing", "resolved", since, workload="web")
 
     def test_a_job_that_failed_for_good_fires_until_it_is_gone(self):

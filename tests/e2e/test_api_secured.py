@@ -85,7 +85,7 @@ class SecuredApi(Described, SecuredCase):
             for token in (None, "muster1.nobody.knows"):
                 tries += 1  # each from another machine: one that fails often must wait
                 answer = self.answer_to(method, self.path_of(template), token=token,
-                                      source=f"127.9.{tries // 200}.{tries % 200 + 1}")
+                                        source=f"127.9.{tries // 200}.{tries % 200 + 1}")
                 self.assertEqual(answer.status, 401, f"{method} {template}")
                 self.described(template, method, answer)
         for template in ("/healthz", "/readyz", "/v1/openapi.yaml", "/v1/ca"):
@@ -139,7 +139,10 @@ class SecuredApi(Described, SecuredCase):
     def test_every_operation_succeeds_as_described(self):
         self.listings()
         self.workloads()
+        self.rollouts()
+        self.jobs()
         self.maintenance()
+        self.marks()
         self.keys_and_leases()
         self.sets_and_secrets()
         self.alerts()
@@ -147,6 +150,7 @@ class SecuredApi(Described, SecuredCase):
         self.tokens()
         self.user_certificates()
         self.joins_and_revocations()
+        self.a_node_that_is_removed()
         self.rotations()
         self.masters()
         self.a_dead_node()
@@ -193,6 +197,44 @@ class SecuredApi(Described, SecuredCase):
         self.check("GET", "/v1/services/{name}", name="far")
         self.check("DELETE", "/v1/workloads/{name}", name="far")
         self.wait(lambda: self.body("GET", "/v1/workloads")["workloads"] == [], "both to be gone")
+
+    def rollouts(self):
+        self.check("POST", "/v1/workloads", SPEC)
+        self.wait(lambda: self.body("GET", "/v1/workloads/{name}", name="web")["ready"], "web to run")
+        self.check("POST", "/v1/workloads", SPEC.replace("hello", "again"), query="?comment=another")
+        for action in ("pause", "resume", "revert"):
+            self.check("POST", "/v1/workloads/{name}/rollout", {"action": action}, name="web", node="n4")
+        self.check("POST", "/v1/workloads/{name}/scale", {"copies": 0}, name="web")
+        for part in ("revisions", "scale"):
+            self.check("GET", "/v1/workloads/{name}/" + part, name="web")
+        self.check("DELETE", "/v1/workloads/{name}", name="web")
+
+    def jobs(self):
+        self.check("POST", "/v1/workloads", "name: yearly\ncommand: [/bin/true]\njob: {schedule: '@yearly'}\n")
+        for verb in ("suspend", "resume", "start"):
+            self.check("POST", "/v1/jobs/{name}/" + verb, name="yearly", node="n4")
+        self.assertEqual(len(self.body("GET", "/v1/jobs/{name}", name="yearly")["runs"]), 1)
+        self.check("GET", "/v1/jobs")
+        self.check("DELETE", "/v1/workloads/{name}", name="yearly")
+
+    def marks(self):
+        for part, changes in (("labels", ("disk=ssd", "disk-")), ("taints", ("gpu:NoSchedule", "gpu-"))):
+            for change in changes:
+                self.check("POST", "/v1/nodes/{name}/" + part, {"changes": [change]}, name="n4")
+        self.check("POST", "/v1/nodes/{name}/replace", {"by": "n3"}, name="n4")
+        # A copy whose replacement is never ready keeps the rebalance going.
+        self.check("POST", "/v1/workloads", json.dumps({
+            "name": "crowd", "replicas": 2, "command": ["/bin/sleep", "60"],
+            "constraints": ["node != n1", "node != n2"],
+            "readiness": {"exec": {"command": ["/bin/sh", "-c", '[ "$MUSTER_NODE" = n3 ]']}, "periodSeconds": 0.1}}))
+        self.wait(lambda: self.body("GET", "/v1/workloads/{name}", name="crowd")["ready"] == 2, "two copies on n3")
+        self.check("POST", "/v1/nodes/{name}/uncordon", name="n4")
+        for method in ("POST", "GET", "DELETE"):
+            self.check(method, "/v1/rebalance")
+        self.check("DELETE", "/v1/workloads/{name}", name="crowd")
+        self.wait(lambda: self.body("GET", "/v1/workloads")["workloads"] == [], "crowd to be gone")
+        for count in (3, 0):
+            self.check("POST", "/v1/masters/keep", {"count": count})
 
     def sets_and_secrets(self):
         for content in ("a", "b"):
@@ -322,7 +364,7 @@ class SecuredApi(Described, SecuredCase):
         self.asked_as_described("/v1/join", "POST", json.dumps(body), "", {})
         for clock, status in ((body["clock"] + 86_400_000, 400), (body["clock"], 200)):
             answer = self.answer_to("POST", "/v1/join", json.dumps({**body, "clock": clock}),
-                                  token=None, source=self.address("n5"))
+                                    token=None, source=self.address("n5"))
             self.assertEqual(answer.status, status, answer.body)
             self.described("/v1/join", "POST", answer)
         gets = json.loads(answer.body)
@@ -330,7 +372,7 @@ class SecuredApi(Described, SecuredCase):
                          ("prod", "agent", self.authorities("n1")))
         self.assertEqual({one["name"] for one in gets["masters"]}, {"n1", "n2", "n3"})
         other = self.answer_to("POST", "/v1/join", json.dumps({**body, "name": "n6"}), token=None,
-                             source=self.address("n6"))
+                               source=self.address("n6"))
         self.assertEqual(other.status, 403, other.body)
         self.described("/v1/join", "POST", other)
         self.check("POST", "/v1/nodes/{name}/revoke", name="n5")
@@ -377,6 +419,13 @@ class SecuredApi(Described, SecuredCase):
         self.check("POST", "/v1/brake/release", {"comment": "it is dead"})
         self.check("DELETE", "/v1/nodes/{name}", name="n4")
         self.assertIsNone(state())
+
+    def a_node_that_is_removed(self):
+        self.join("n8", "agent")
+        self.start("n8")
+        self.wait(lambda: "n8" in self.nodes(), "n8 to be registered")
+        self.check("POST", "/v1/nodes/{name}/remove", {"deadline": "1m"}, name="n8")
+        self.wait(lambda: "n8" not in self.nodes(), "n8 to be forgotten")
 
     def registered(self, node):
         status = json.loads(self.answer_to("GET", "/v1/status", node=node).body)

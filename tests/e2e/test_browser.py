@@ -3,6 +3,7 @@ import importlib.util
 import os
 import unittest
 
+import cluster as harness
 import test_traffic
 from services import external, parts
 
@@ -41,7 +42,7 @@ class Browser(test_traffic.Case):
         return browser
 
     def test_fetches_and_a_websocket_outlive_an_update_a_reload_and_the_agent(self):
-        self.shop(port="auto")
+        self.shop(port="auto", update=harness.AT_ONCE)
         self.place("chat", 1, {"routes": [{"host": "shop.example", "path": "/ws"}], "drain": "0s"}, port="auto")
         self.wait(lambda: self.said("/ws/who")["workload"] == "chat", "the route of the WebSocket")
         browser = self.chromium()

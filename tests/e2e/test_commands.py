@@ -217,7 +217,7 @@ class Commands(ClusterCase):
         self.assertIn("web: 2 of 2 ready, revision 1", self.apply(self.cluster.spec(replicas=2),
                                                                   "--wait"))
         self.assertEqual(self.cluster.workload("web")["ready"], 2)
-        changed = self.apply(self.cluster.spec(replicas=2, env={"A": "b"}), "--wait")
+        changed = self.apply(self.cluster.spec(replicas=2, env={"A": "b"}, update=harness.AT_ONCE), "--wait")
         self.assertRegex(changed, r"[01] of 2 at revision 2")  # while it changed
         self.assertIn("web: 2 of 2 ready, revision 2", changed)
         job = "name: job\ncommand: [/bin/sh, -c, 'exit 3']\nrestart: {policy: never}\n"
@@ -227,7 +227,7 @@ class Commands(ClusterCase):
                                                              status=1))
 
     def test_restarting_replaces_every_copy(self):
-        self.run_web(replicas=2)
+        self.run_web(replicas=2, update=harness.AT_ONCE)
         before = {process.pid for process in self.cluster.processes("web")}
         self.assertIn("restarted", self.muster("restart", "web"))
         self.wait(lambda: self.cluster.settled("web") and
@@ -272,7 +272,7 @@ class Commands(ClusterCase):
         numbers = [int(line.split(".")[1]) for line in lines[:5000]]
         self.assertEqual(numbers, list(range(numbers[0], numbers[0] + 5000)))
         first = lines[0].split(".")[0]
-        self.apply(count + "env: {A: b}\n", "--wait")
+        self.apply(count + "env: {A: b}\nupdate: {minReady: 0s}\n", "--wait")
         self.wait(lambda: any(re.match(r"\d+\.1\.x", line) and not line.startswith(first + ".")
                               for line in lines), "the first line of the next copy", 20)
         self.assertIsNone(process.poll())
@@ -281,7 +281,7 @@ class Commands(ClusterCase):
         self.assertEqual(process.returncode, 0)
 
     def test_logs_are_followed_from_before_the_first_copy_on(self):
-        soon = "name: soon\ncommand: [/bin/sh, -c, 'echo begun; exec sleep 600']\n"
+        soon = "name: soon\ncommand: [/bin/sh, -c, 'echo begun; exec sleep 600']\nupdate: {minReady: 0s}\n"
         self.apply(soon + 'constraints: ["disk == none"]\n')
         self.assertIn("no copy of soon runs", self.muster("logs", "soon", status=3))
         process, lines = self.following("logs", "-f", "soon")

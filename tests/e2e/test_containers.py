@@ -32,7 +32,9 @@ class Containers(unittest.TestCase):
         self.cluster.apply(self.cluster.spec(**{**defaults, **fields}))
 
     def copy(self, name="web"):
-        return next(iter(self.cluster.instances(name)), {"phase": "none", "why": "", "pid": 0})
+        """Of the newest revision: an older one stays until that is healthy."""
+        return max(self.cluster.instances(name), key=lambda one: one["revision"],
+                   default={"phase": "none", "why": "", "pid": 0})
 
     def wait_phase(self, phase, why="", name="web", timeout=15):
         def there():
@@ -133,7 +135,7 @@ class Containers(unittest.TestCase):
         self.apply(command=["sh", "-c", "exit 3"], restart={"initialDelay": "30s"})
         self.wait_phase("backoff", "exit 3")
         self.cluster.wait_for(lambda: not self.podmans["n2"].containers, "it to be removed")
-        self.apply(restart={"initialDelay": "30s"})
+        self.apply(restart={"initialDelay": "30s"}, update=harness.AT_ONCE)
         os.kill(self.wait_phase("ready")["pid"], signal.SIGKILL)
         self.wait_phase("backoff", "signal 9")
 

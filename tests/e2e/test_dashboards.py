@@ -55,6 +55,7 @@ class Dashboards(ClusterCase):
     def fail_over(self, began):
         """A copy is restarted, then the coordinator and a worker die at once, and come back."""
         self.run_web(replicas=3)
+        self.steer()
         self.seen("five agents", "count(up == 1) == 5")
         restarted = self.cluster.processes("web")[0]
         os.killpg(restarted.group, signal.SIGKILL)
@@ -70,6 +71,16 @@ class Dashboards(ClusterCase):
         self.seen("all agents again", "count(up == 1) == 5")
         self.seen("what runs on each of them", "count(count by (node) (muster_workload_processes)) >= 3")
         return began
+
+    def steer(self):
+        """A roll-out that is done, an autoscaler, and a job with a schedule that has run."""
+        for number in (1, 2):
+            self.cluster.apply(json.dumps({
+                "name": "scaled", "command": ["/bin/sleep", f"60{number}"], "resources": {"cpu": "50m"},
+                "update": harness.AT_ONCE, "scale": {"max": 2, "metrics": [{"cpu": "80%"}]}}))
+            self.cluster.wait_for(lambda: self.cluster.settled("scaled"), "its copy to be ready", 20, 0.02)
+        self.cluster.apply(json.dumps({"name": "yearly", "command": ["/bin/true"], "job": {"schedule": "@yearly"}}))
+        self.cluster.muster("job", "start", "yearly").check_returncode()
 
     def seen(self, what, expression):
         """Waits until it is so in two scrapes."""

@@ -12,6 +12,7 @@ import services
 from configured import OwnCase, SharedCase, reader, variables
 
 HUP = {"signal": "SIGHUP"}
+BY_HAND = {**harness.AT_ONCE, "onFailure": "pause"}  # or the workload's own revert races with `config revert`
 BACKENDS = "{{#service web}}{{address}}:{{port}} {{/service web}}"
 NGINX = """daemon off; pid nginx.pid; error_log stderr; events {}
 http { access_log off; include upstream.conf;
@@ -56,7 +57,7 @@ class Files(SharedCase):
 
     def test_a_version_replaces_the_copies_that_it_concerns_and_a_bad_one_stops_at_one(self):
         self.put("app", conf="one", other="a")
-        self.start(reader(self.notes, readiness={
+        self.start(reader(self.notes, update=BY_HAND, readiness={
             "exec": {"command": ["/bin/grep", "-qv", "die", "$(MUSTER_FILES)/conf"]}, "periodSeconds": 0.1}))
         first = set(self.cluster.processes("app"))
         self.assertIn("workload app is at revision 2", self.put("app", conf="one", other="b"))
@@ -74,7 +75,7 @@ class Files(SharedCase):
 
     def test_with_a_signal_the_process_stays_and_a_bad_version_stops_at_one_copy(self):
         self.put("app", conf="one")
-        self.start(reader(self.notes, onFileChange=HUP))
+        self.start(reader(self.notes, onFileChange=HUP, update=BY_HAND))
         first = set(self.cluster.processes("app"))
         self.put("app", conf="two")
         self.wait(lambda: len(self.noted("hup", "two")) == 3, "each to be told")
@@ -82,9 +83,10 @@ class Files(SharedCase):
         turns = [event["at_ms"] for event in self.cluster.events(self.since) if event["kind"] == "files-turn"]
         self.assertGreaterEqual(min(b - a for a, b in zip(turns, turns[1:])), 950)
         self.put("app", conf="die")
+        self.wait(lambda: "one after another" in (self.cluster.workload("app")["waiting"] or ""), "the others to wait")
         self.wait(lambda: len(self.noted(text="die")) >= 4, "the bad one to fail again and again")
+        self.wait(lambda: "is paused" in self.cluster.workload("app")["waiting"], "the roll-out to fail")
         self.assertEqual(len({line[1] for line in self.noted(text="die")}), 1)
-        self.assertIn("one after another", self.cluster.workload("app")["waiting"])
         self.muster("config", "revert", "app")
         self.wait(lambda: self.cluster.settled("app") and self.contents() == ["two"] * 3, "all to be well")
         self.assertEqual(len(self.noted("hup", "two")), 3)
@@ -176,7 +178,7 @@ class Files(SharedCase):
         go = self.here / "go"
         script = f"echo - - - start >>$NOTES; until [ -e {go} ]; do sleep 0.02; done"
         self.start(reader(self.notes, replicas=1, command=["/bin/sh", "-c", script], restart={"policy": "never"},
-                          env={"NOTES": str(self.notes), "DSN": {"secret": "db"}}))
+                          env={"NOTES": str(self.notes), "DSN": {"secret": "db"}}, update=None))
         for value, phase in (("two", "ready"), ("three", "done")):
             self.wait(lambda: self.cluster.instances("app")[0]["phase"] == phase, phase)
             self.put("app", conf=value)

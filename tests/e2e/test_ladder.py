@@ -3,6 +3,7 @@ import json
 import time
 import unittest
 
+import cluster as harness
 from shared import ClusterCase
 
 QUICK = {"initialDelay": "50ms", "maxDelay": "50ms"}
@@ -42,7 +43,7 @@ class Ladder(LadderCase):
         mended = self.cluster.directory / "mended"
         mended.unlink(missing_ok=True)
         script = f"test -e {mended} && exec sleep 1000; exit 3"
-        self.apply(script, restart={**QUICK, "attempts": 2, "interval": "1h", "moves": 2})
+        self.apply(script, restart={**QUICK, "attempts": 2, "interval": "1h", "moves": 2}, update=harness.AT_ONCE)
         last = self.wait_copy("the copy to be given up",
                               lambda one: one["failed"] and len(one["given_up_on"]) == 2)
         self.assertEqual(len({last["node"], *last["given_up_on"]}), 3)

@@ -265,7 +265,7 @@ class WhatIf(OperatorCase):
                                           resources={"memory": "900GiB"}))
         foreseen = self.plan("--apply", file, node="n5")
         self.assertEqual([action for action, name, _ in self.steps(foreseen, "place", "stop") if name == "web"],
-                         ["place", "place", "stop", "stop"])
+                         ["place", "stop", "place", "stop"])  # the canary first
         self.assertEqual([(one["ready_seconds"], one["timed_by"]) for one in foreseen["steps"]
                           if one["workload"] == "slow"], [(32, "probes")])
         said = self.muster("plan", "--apply", file)

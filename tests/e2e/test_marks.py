@@ -168,11 +168,12 @@ class ComingAndGoing(Marking, unittest.TestCase):
         self.muster("node", "remove", "n3", "--deadline", "500ms", "--wait")
         self.assertEqual((sorted(self.cluster.node_records()), self.nodes_of("stuck")), (["n1", "n2"], []))
 
-    def voters(self):
+    def masters(self):
+        """Whether it votes, of each."""
         listed = self.cluster.get("/v1/masters", self.cluster.coordinator())["masters"]
-        return sorted(one["name"] for one in listed if one["role"] != "joining")
+        return {one["name"]: one["role"] != "joining" for one in listed}
 
-    def test_a_spare_votes_before_a_master_that_has_failed_is_removed(self):
+    def test_a_spare_has_the_log_before_a_master_that_has_failed_is_removed(self):
         self.begin(3, 1)
         self.muster("masters", "keep", 3, "--after", "2s")
         spare = self.cluster.nodes["n4"]
@@ -181,16 +182,19 @@ class ComingAndGoing(Marking, unittest.TestCase):
         self.cluster.start("n4").wait_whole()
         self.wait(lambda: self.read("/v1/masters")["keep"] == {"count": 3, "after": "2s", "spares": ["n4"]}, "a spare")
         self.assertIn("spares: n4", self.muster("masters"))
-        self.assertEqual(self.voters(), ["n1", "n2", "n3"])
-        dead, counts = self.cluster.coordinator(), set()
+        self.assertEqual(self.masters(), {"n1": True, "n2": True, "n3": True})
+        dead, seen = self.cluster.coordinator(), []
+        others = dict.fromkeys({"n1", "n2", "n3"} - {dead}, True)
+        course = [{**others, dead: True}, {**others, dead: True, "n4": False}, {**others, "n4": False},
+                  {**others, "n4": True}]
         self.cluster.kill_node(dead)
 
         def replaced():
-            voters = self.voters()
-            counts.add(len(voters))
-            return voters == sorted(set(self.cluster.nodes) - {dead})
+            seen.append(self.masters())
+            return seen[-1] == course[-1]
         self.wait(replaced, f"n4 to take the place of {dead}", 20)
-        self.assertEqual(min(counts), 3)
+        self.assertEqual([one for one in seen if one not in course], [])
+        self.assertEqual(seen, sorted(seen, key=course.index))
         self.wait(lambda: self.kinds(0, "master-forgotten"), f"{dead} to be forgotten")
         at = {(one["kind"], one["subject"].split("/")[-1]): one["at_ms"] for one in self.cluster.events()}
         self.assertGreaterEqual(at["master-set", "n4"] - at["node-failed", dead], 2000)

@@ -87,7 +87,7 @@ class Placement(unittest.TestCase):
         self.assertEqual(cluster.processes("bound"), before["bound"])
         self.assertEqual(cluster.muster("why", "workload", "bound").stdout.count(" placed: "), 1)
         self.assertIn("onReturn is keep-original", cluster.muster("why", "workload", "keep-original").stdout)
-        self.start("keep-original", onReturn="keep-original", command=["/bin/sleep", "2000"])
+        self.start("keep-original", onReturn="keep-original", command=["/bin/sleep", "2000"], update=harness.AT_ONCE)
         self.assertEqual([one.command for one in cluster.processes("keep-original")], ["/bin/sleep 2000"])
         self.assertIn("expected keep-replacement, keep-original", self.refused("web", onReturn="newest"))
 
@@ -121,10 +121,10 @@ class Placement(unittest.TestCase):
         before = cluster.processes("db")
         self.apply("batch")
         self.assertIn("antiAffinity keeps the two apart", self.unplaceable("batch")[1])
-        self.start("db", replicas=3, antiAffinity=["db", "batch"], env={"V": "2"})
+        self.start("db", replicas=3, antiAffinity=["db", "batch"], env={"V": "2"}, update=harness.AT_ONCE)
         self.assertEqual(self.where("db"), WORKERS)
         self.assertFalse(set(before) & set(cluster.processes("db")))
-        self.start("db", replicas=2, antiAffinity=["db", "batch"], env={"V": "2"})
+        self.start("db", replicas=2, antiAffinity=["db", "batch"], env={"V": "2"}, update=harness.AT_ONCE)
         self.settle("batch")
         self.assertEqual(sorted(self.where("db") + self.where("batch")), WORKERS)
 
@@ -132,7 +132,7 @@ class Placement(unittest.TestCase):
         cluster = self.cluster
         kinds = {"one": {"exclusive": True, "port": 8080}, "db": {"replicas": 3, "group": {"standbys": 2}}}
         for name, keys in kinds.items():
-            self.start(name, lease="6s", **keys)
+            self.start(name, lease="6s", update=harness.AT_ONCE, **keys)
             before, nodes = cluster.processes(name), self.where(name)
             self.assertEqual(cluster.muster("restart", name).returncode, 0)
             cluster.wait_for(lambda: not set(before) & set(cluster.processes(name)), "the old copies to end", 30, 0.02)

@@ -32,7 +32,7 @@ class Restarts(ClusterCase):
 
     def test_a_restart_replaces_every_copy_and_never_has_fewer_ready(self):
         cluster = self.cluster
-        self.run_web(replicas=2)
+        self.run_web(replicas=2, update=harness.AT_ONCE)
         before = self.pids()
         with harness.Sampler(cluster, "web") as sampler:
             self.assertIn("restarted copy by copy", self.post("/v1/workloads/web/restart")["result"])

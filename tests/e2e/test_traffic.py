@@ -400,7 +400,7 @@ class Failures(Case):
         self.assertEqual(len(notes.read_text().split()), 1)
 
     def test_updates_and_new_services_break_no_kept_connection(self):
-        self.shop(port="auto")
+        self.shop(port="auto", update=harness.AT_ONCE)
         before = self.reloads()
         with self.clients(count=8, rate=500) as clients, socket.create_connection((self.router, 80), 5) as websocket:
             websocket.sendall(b"GET /ws HTTP/1.1\r\nHost: shop.example\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"

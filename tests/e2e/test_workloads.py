@@ -54,7 +54,7 @@ class Workloads(ClusterCase):
         self.run_web(replicas=2)
         before = {process.pid for process in cluster.processes("web")}
         with harness.Sampler(cluster, "web") as sampler:
-            cluster.apply(cluster.spec(replicas=2, env={"COLOUR": "blue"}))
+            cluster.apply(cluster.spec(replicas=2, env={"COLOUR": "blue"}, update=harness.AT_ONCE))
 
             def rolled():
                 now = {process.pid for process in cluster.processes("web")}
@@ -118,7 +118,7 @@ class Workloads(ClusterCase):
         for command in (("workloads",), ("workloads", "web")):
             self.assertRegex(self.cluster.muster(*command).stdout,
                              r"web waits: instance \d+ on n\d is running, not ready: .*false")
-        self.run_web(replicas=1)
+        self.run_web(replicas=1, update=harness.AT_ONCE)
         self.cluster.wait_for(lambda: self.cluster.workload("web")["waiting"] is None,
                               "it to wait for nothing", 10)
 

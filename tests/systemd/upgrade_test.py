@@ -99,13 +99,15 @@ class Upgrade(package_test.Supplied):
         for name in ("w0", "w1"):
             self.muster("stop", name)
             self.wait_ended(name, copies)
+        # All at once, as each takes 10 s: the release knew no `update` to shorten minReady.
         for name in ("w2", "w3"):
             self.muster("restart", name)
-            self.wait_replaced(name, copies)
-            self.wait_for(f"a line of {name}", lambda name=name: "line 1\n" in self.answer(f"logs {name}"))
         for name in ("w4", "w5"):
             self.shell(PLACES[name], f"kill -KILL {copies[name][1]}")
+        for name in ("w2", "w3", "w4", "w5"):
             self.wait_replaced(name, copies)
+        for name in ("w2", "w3"):
+            self.wait_for(f"a line of {name}", lambda name=name: "line 1\n" in self.answer(f"logs {name}"))
         last = self.ready()
         self.assertEqual({name for name in copies if last.get(name) != copies[name]}, {f"w{i}" for i in range(6)})
         for node in reversed(NODES):

@@ -118,8 +118,11 @@ class AsioRpc::Impl {
       drop(stream, "queue_full", "it does not read what is sent to it");
       return end_later(id, stream, "the peer does not read");
     }
+    const bool large = bytes.size() > kKeptMax;
     stream->queued += bytes.size();
     stream->queue.push_back(std::move(bytes));
+    // Gathering saves nothing with it, and one for each of a thousand agents would lie in memory.
+    if (large && stream->open) return write_out(id, stream);
     if (stream->open && !std::exchange(stream->dirty, true)) dirty_.emplace_back(id, stream);
   }
 

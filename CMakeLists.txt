@@ -166,7 +166,7 @@ function(muster_folder folder)
 endfunction()
 
 muster_folder(base DRIVER_LINK protobuf::libprotobuf-lite yaml-cpp PkgConfig::CURL PkgConfig::SQLITE
-              PkgConfig::SYSTEMD OpenSSL::Crypto)
+              PkgConfig::SYSTEMD OpenSSL::Crypto ${ABSL_ARCHIVES})
 muster_folder(collector PURE_LINK base_core DRIVER_LINK base prometheus-cpp::core PkgConfig::ISAL
               Threads::Threads)
 muster_folder(health PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto)
@@ -176,7 +176,7 @@ muster_folder(failover PURE_LINK workloads_core ${MUSTER_RAFT} DRIVER_LINK base 
 muster_folder(discovery PURE_LINK failover_core DRIVER_LINK base workloads PkgConfig::LDNS PkgConfig::CONNTRACK
               OpenSSL::SSL Threads::Threads)
 muster_folder(configuration PURE_LINK discovery_core DRIVER_LINK base workloads)
-muster_folder(alerting PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto ${ABSL_ARCHIVES})
+muster_folder(alerting PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto)
 muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core
               configuration_core alerting_core
               DRIVER_LINK collector health identity workloads failover discovery configuration alerting ${CIVETWEB_LIBRARY}

@@ -44,13 +44,16 @@ bool was_told(const ClusterState& state, const Alert& alert) {
 
 class Evaluation {
  public:
-  Evaluation(const ClusterState& state, WallTime now, const RuleOptions& options)
-      : state_(state), now_(now), options_(options) {}
+  Evaluation(const ClusterState& state, WallTime now, const RuleOptions& options,
+             const Notables& notables)
+      : state_(state), now_(now), options_(options), notables_(notables) {}
 
   void brake_engaged();
   void configuration_reverted();
   void coordinator_changed();
   void group_failed_over();
+  void jobs();
+  void rollout_failed();
   void no_active_copy();
   void node_failed();
   void node_flapping();
@@ -80,6 +83,7 @@ class Evaluation {
   const ClusterState& state_;
   WallTime now_;
   const RuleOptions& options_;
+  const Notables& notables_;
   std::vector<Alert> alerts_;
 };
 
@@ -150,7 +154,7 @@ void Evaluation::coordinator_changed() {
 }
 
 void Evaluation::group_failed_over() {
-  for (const auto& [name, record] : state_.workloads) {
+  for (const auto& [name, record] : notables_.workloads()) {
     std::vector<std::string> failovers;  // newest first
     WallTime since{};
     for (auto one = record.setbacks.rbegin(); one != record.setbacks.rend(); ++one) {
@@ -191,8 +195,8 @@ std::map<std::string, WallTime> first_turns(const ClusterState& state) {
 
 void Evaluation::no_active_copy() {
   std::map<std::string, WallTime> without;  // since when; 0: the events say
-  for (const auto& [name, record] : state_.workloads) {
-    if (has_active(record.spec) && record.spec.replicas > 0 && !record.unmanaged) without[name];
+  for (const auto& [name, record] : notables_.workloads()) {
+    if (has_active(record.spec) && record.replicas() > 0 && !record.unmanaged) without[name];
   }
   if (without.empty()) return;
   for (const auto& [id, copy] : state_.placements) {
@@ -220,6 +224,41 @@ void Evaluation::no_active_copy() {
   }
 }
 
+void Evaluation::jobs() {
+  constexpr std::chrono::minutes kOverdue{1};
+  Troubles failed;
+  Troubles late;
+  for (const std::string& name : notables_.jobs(now_ - kOverdue)) {
+    const JobRecord& job = state_.jobs.at(name);
+    if (const JobRun* run = job.last_ended(); run != nullptr && run->state == RunState::Failed)
+      failed[name].push_back({run->ended, "run " + std::to_string(run->number) + ": " + run->why});
+    if (job.suspended || job.next == WallTime{}) continue;
+    if (!job.runs.empty() && job.runs.back().state == RunState::Missed) {
+      const JobRun& run = job.runs.back();
+      late[name].push_back(
+          {run.ended, "its run for " + utc_text(run.scheduled) + " was missed: " + run.why});
+    } else if (now_ >= job.next + kOverdue) {
+      late[name].push_back(
+          {job.next + kOverdue, "its run for " + utc_text(job.next) + " has not begun"});
+    }
+  }
+  add_each("JobFailed", "warning", failed, ", a job, has failed",
+           "; this ends with a run that succeeds");
+  add_each("JobLate", "warning", late, ", a job, is late", "; `muster job runs` tells more");
+}
+
+void Evaluation::rollout_failed() {
+  Troubles paused;
+  for (const auto& [name, record] : notables_.workloads()) {
+    const Roll& roll = record.roll;
+    if (roll.pause > Pause::Asked)
+      paused[name].push_back(
+          {roll.progress_at, "revision " + std::to_string(record.revision) + ": " + roll.why});
+  }
+  add_each("RolloutFailed", "critical", paused, ": its roll-out cannot go on",
+           "; `muster rollout resume` or `revert`, or apply another spec");
+}
+
 std::string Evaluation::budget_text() const {
   return std::to_string(options_.brakes.flaps) + " times within " +
          duration_text(options_.brakes.flaps_within);
@@ -238,7 +277,7 @@ void Evaluation::node_flapping() {
 }
 
 void Evaluation::workload_flapping() {
-  for (const auto& [name, record] : state_.workloads) {
+  for (const auto& [name, record] : notables_.workloads()) {
     if (!flaps(record.setbacks)) continue;
     Alert& alert = add(
         "WorkloadFlapping", "critical", record.setbacks.back().at, "workload " + name + " flaps",
@@ -377,15 +416,21 @@ void Evaluation::workload_unplaceable() {
 
 }  // namespace
 
-std::vector<Alert> evaluate(const ClusterState& state, WallTime now, const RuleOptions& options) {
-  Evaluation evaluation(state, now, options);
+std::vector<Alert> evaluate(const ClusterState& state, WallTime now, const RuleOptions& options,
+                            Notables* known) {
+  Notables own;
+  Notables& notables = known != nullptr ? *known : own;
+  notables.follow(state);
+  Evaluation evaluation(state, now, options, notables);
   evaluation.brake_engaged();
   evaluation.configuration_reverted();
   evaluation.coordinator_changed();
   evaluation.group_failed_over();
+  evaluation.jobs();
   evaluation.no_active_copy();
   evaluation.node_failed();
   evaluation.node_flapping();
+  evaluation.rollout_failed();
   evaluation.workload_failing();
   evaluation.workload_flapping();
   evaluation.workload_given_up();

@@ -11,19 +11,22 @@
 #include <vector>
 
 #include "alerting/alert.h"
+#include "alerting/notables.h"
 #include "base/brakes.h"
 #include "base/cluster_state.h"
 
 namespace muster::alerting {
 
 // Every alert, its severities, and every label that an alert may have.
-inline constexpr std::array<std::string_view, 12> kAlertNames{
+inline constexpr std::array<std::string_view, 15> kAlertNames{
     "BrakeEngaged",       "ConfigurationReverted",
     "CoordinatorChanged", "GroupFailedOver",
+    "JobFailed",          "JobLate",
     "NoActiveCopy",       "NodeFailed",
     "NodeFlapping",       "QuorumLost",
-    "WorkloadFailing",    "WorkloadFlapping",
-    "WorkloadGivenUp",    "WorkloadUnplaceable"};
+    "RolloutFailed",      "WorkloadFailing",
+    "WorkloadFlapping",   "WorkloadGivenUp",
+    "WorkloadUnplaceable"};
 inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warning"};
 inline constexpr std::array<std::string_view, 8> kAlertLabels{
     "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
@@ -45,17 +48,21 @@ struct RuleOptions {
 //   ConfigurationReverted  a version of the agents' was taken back, and none was put since
 //   CoordinatorChanged  for a while after an election that changed the coordinator
 //   GroupFailedOver     a failure made another copy the active one, and nobody has acknowledged it
+//   JobFailed           its last run that has ended
+//   JobLate             a scheduled time was missed and no run has begun since, or one is overdue
 //   NoActiveCopy        for a while no copy is active of a workload that has_active()
 //   NodeFailed          a node's state is Failed, and BrakeEngaged does not stand for it
 //   NodeFlapping        its flap budget is spent
+//   RolloutFailed       it is paused, and not by an operator
 //   WorkloadFailing     a copy crash-loops, was refused by its node, does not get ready, was moved
 //                       for that and is not settled yet, or is a job that failed for good
 //   WorkloadFlapping    its flap budget is spent
 //   WorkloadGivenUp     a copy failed as often as it may, and nobody tries it again
 //   WorkloadUnplaceable a copy finds no node
-// Time alone makes some of them begin and end: call it on every change and once a second.
+// Time alone makes some of them begin and end: call it on every change and once a second. Who
+// does so hands in the same `known` each time, which changes nothing but the cost.
 [[nodiscard]] std::vector<Alert> evaluate(const ClusterState& state, WallTime now,
-                                          const RuleOptions& options);
+                                          const RuleOptions& options, Notables* known = nullptr);
 
 // Why evaluate() marks the alert with these labels as muted: "maintenance" of the node that it is
 // about, or "brake" for a NodeFailed that was told before the brake engaged. Empty: it does not.

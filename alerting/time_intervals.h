@@ -5,18 +5,15 @@
 #pragma once
 
 #include <chrono>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/error.h"
 #include "base/time.h"
+#include "base/time_zone.h"
 
 namespace muster::alerting {
-
-// How far the clocks of a place are ahead of UTC at a moment. Any thread.
-using Zone = std::function<std::chrono::seconds(WallTime)>;
 
 struct Span {  // both ends belong to it
   int first = 0;

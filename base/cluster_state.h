@@ -20,6 +20,7 @@
 #include "base/ids.h"
 #include "base/key_value.h"
 #include "base/remembered_requests.h"
+#include "base/revisions.h"
 #include "base/shared_map.h"
 #include "base/time.h"
 #include "base/workload.h"
@@ -30,8 +31,8 @@ namespace muster {
 // keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
-// kAlertingSince; 7: before kServicesSince; 8: before kConfigSince.
-inline constexpr std::uint32_t kStateVersion = 9;
+// kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince.
+inline constexpr std::uint32_t kStateVersion = 10;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.
@@ -91,8 +92,18 @@ enum class Maintenance {
 };
 [[nodiscard]] std::string_view to_text(Maintenance mode);  // "none", "cordoned", "draining"
 
+// What an admin has said of a node. It outlasts the node's failures and restarts.
+struct NodeMarks {
+  std::map<std::string, std::string> labels{};      // that win; without a value: it has none such
+  std::map<std::string, std::string> own_labels{};  // with those: what its agent says
+  std::vector<Taint> taints{};
+  NodeName successor{};  // while it is drained: where its copies go if they can
+  bool removed = false;  // when it is drained, it is dismissed, revoked and forgotten
+  bool operator==(const NodeMarks&) const = default;
+};
+
 struct NodeRecord {
-  NodeInfo info;
+  NodeInfo info;  // with NodeMarks::labels
   NodeState state = NodeState::Alive;
   WallTime since{};  // of the state
   // Membership sees it alive, and its agent has had no stream to the coordinator for a while.
@@ -101,6 +112,10 @@ struct NodeRecord {
   Maintenance maintenance = Maintenance::None;
   WallTime drain_by{};              // with Draining: what is still there then is stopped
   std::vector<Setback> setbacks{};  // since they were acknowledged; oldest first
+  NodeMarks marks{};
+  [[nodiscard]] const std::map<std::string, std::string>& own_labels() const {
+    return marks.labels.empty() ? info.labels : marks.own_labels;
+  }
   [[nodiscard]] bool leaves() const { return parting && parting->for_good(); }
   // Its work is to go elsewhere, and as a master it is not to lead.
   [[nodiscard]] bool vacates() const { return leaves() || maintenance == Maintenance::Draining; }
@@ -110,6 +125,7 @@ struct NodeRecord {
 struct FormerSpec {
   std::uint64_t revision = 0;
   WorkloadSpec spec;
+  bool restarted = false;  // its copies are to go, whatever the spec is
   bool operator==(const FormerSpec&) const = default;
 };
 inline constexpr std::size_t kFormerSpecsMax = 8;
@@ -123,6 +139,10 @@ struct WorkloadRecord {
   std::vector<Setback> setbacks{};   // since they were acknowledged; oldest first
   std::uint32_t address_number = 0;  // ServiceTerms::address_number, where its spec asks for one
   Pins pins{};                       // of this revision
+  Roll roll{};
+  std::optional<Count> count{};
+  // How many copies it wants, unless it is a job or on every node.
+  [[nodiscard]] std::uint32_t replicas() const { return count ? count->copies : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;
 };
 
@@ -191,6 +211,17 @@ struct Placement {
   std::uint32_t failed_promotions = 0;  // since one succeeded here
   Pins pins{};
   std::uint32_t turn = 0;  // how many it was granted (GrantTurn)
+  // All below: since kRolloutsSince.
+  WallTime ready_at{};  // by the coordinator's clock; 0: it is not ready
+  Proof proof = Proof::None;
+  std::uint32_t restarts_before = 0;  // setbacks() when it came to its revision
+  std::uint64_t run = 0;              // JobRun::number of which it is an attempt; 0: of none
+  WallTime scheduled{};               // JobRun::scheduled of that
+  NodeName moves_to{};                // by a rebalance; empty: it stays
+  // Restarts here, and moves: each was after one restart or more.
+  [[nodiscard]] std::uint32_t setbacks() const {
+    return status.restarts + static_cast<std::uint32_t>(given_up_on.size());
+  }
   // It runs, or is active, only under a lease.
   [[nodiscard]] bool leased() const { return exclusive || active; }
   bool operator==(const Placement&) const = default;
@@ -222,6 +253,21 @@ struct Brake {
   WallTime since{};
   std::vector<NodeName> nodes;  // that had failed then
   bool operator==(const Brake&) const = default;
+};
+
+// How many masters the coordinator sees to.
+struct MastersKept {
+  std::uint32_t count = 0;  // 0: every node that is set up as one is one
+  Duration after{0};        // one that has failed for so long is replaced by a spare
+  bool operator==(const MastersKept&) const = default;
+};
+
+// Copies are being moved to emptier nodes.
+struct Rebalancing {
+  std::uint32_t moves = 0;  // so far
+  InstanceId moving = 0;    // the last of them; 0: none yet
+  WallTime moved_at{};
+  bool operator==(const Rebalancing&) const = default;
 };
 
 // Which alerts nobody wants to hear of for a while.
@@ -287,8 +333,12 @@ struct ClusterState {
   CowMap<std::string, ConfigSet> sets;
   CowMap<std::string, Content> contents;  // by SHA-256, in hex
   CowMap<std::string, SecretRecord> secrets;
-  std::uint64_t config_bytes = 0;  // of contents and secrets
-  Rollout rollout;                 // of kAgentsSet
+  std::uint64_t config_bytes = 0;            // of contents and secrets
+  Rollout rollout;                           // of kAgentsSet
+  CowMap<std::string, Revisions> revisions;  // by workload
+  CowMap<std::string, JobRecord> jobs;       // likewise
+  MastersKept masters_kept;
+  std::optional<Rebalancing> rebalancing;
   bool operator==(const ClusterState&) const = default;
 };
 // These many are remembered however old they are, and more while they are younger than agents go on

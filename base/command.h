@@ -18,6 +18,7 @@
 #include "base/compiled_once.h"
 #include "base/config_commands.h"
 #include "base/identity.h"
+#include "base/rollout_commands.h"
 
 namespace muster {
 
@@ -53,6 +54,8 @@ struct NodeLeft {
 struct PutWorkload {
   static constexpr CommandKind kKind{.field = 13, .name = "put-workload", .role = Role::Operator};
   WorkloadSpec spec;
+  std::string comment{};  // these two: since kRolloutsSince
+  bool retry = false;     // also if it has failed
   bool operator==(const PutWorkload&) const = default;
 };
 struct StopWorkload {
@@ -69,6 +72,7 @@ struct PlaceInstance {  // of an exclusive workload, it has every other copy sto
   std::string reason;
   std::vector<std::string> grounds{};  // Decision::grounds; since version 6
   std::uint16_t port = 0;              // with WorkloadSpec::auto_port
+  std::uint64_t run = 0;               // Placement::run
   bool operator==(const PlaceInstance&) const = default;
 };
 struct StopInstance {
@@ -388,7 +392,9 @@ using CommandBody = CompiledOnce<std::variant<
     RestartWorkload, NodeCutOff, NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload,
     SetBrake, ReleaseBrake, Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts,
     NoteTelling, AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal,
-    GrantTurn, StepConfig, SteerConfig>>;
+    GrantTurn, StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
+    Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance, StepRebalance,
+    KeepMasters>>;
 extern template class CompiledOnce<CommandBody::Variant>;
 
 template <class... Bodies>

@@ -29,5 +29,7 @@ namespace muster {
 // The shortest form that parses back to the same value (durations: to the microsecond).
 [[nodiscard]] std::string duration_text(Duration duration);
 [[nodiscard]] std::string size_text(std::uint64_t bytes);
+// To the second, RFC 3339: 2026-01-31T12:00:00Z.
+[[nodiscard]] std::string utc_text(WallTime at);
 
 }  // namespace muster

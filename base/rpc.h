@@ -14,6 +14,7 @@
 #include "base/compiled_once.h"
 #include "base/ids.h"
 #include "base/raft_types.h"
+#include "base/readings.h"
 #include "base/supplies.h"
 
 namespace muster::rpc {
@@ -255,12 +256,17 @@ struct NodeAlerts {
   std::vector<std::string> ended{};  // fingerprints
   bool operator==(const NodeAlerts&) const = default;
 };
+struct Dismissal {  // coordinator to agents of kRolloutsSince: it is removed, and is to leave
+  std::string why;
+  bool operator==(const Dismissal&) const = default;
+};
 // Parting: agent to coordinator, and back when the masters know.
-using Frame = CompiledOnce<
-    std::variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments,
-                 Write, WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts,
-                 FactsInstalled, Join, Renew, Rotate, CertifyUser, Parting, AlertRules, NodeAlerts,
-                 ServiceNews, SupplyNews, AgentsConfig, AgentsReport>>;
+using Frame =
+    CompiledOnce<std::variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport,
+                              Assignments, Write, WriteReply, Read, ReadReply, Consensus,
+                              ChangeMasters, Facts, FactsInstalled, Join, Renew, Rotate,
+                              CertifyUser, Parting, AlertRules, NodeAlerts, ServiceNews, SupplyNews,
+                              AgentsConfig, AgentsReport, SamplesWanted, Readings, Dismissal>>;
 
 }  // namespace muster::rpc
 

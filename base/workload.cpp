@@ -26,6 +26,42 @@ bool names_ipv6(const WorkloadSpec& spec) {
 
 }  // namespace
 
+const UpdateSpec& update_of(const WorkloadSpec& spec) {
+  static const UpdateSpec kUsual;
+  return spec.update ? *spec.update : kUsual;
+}
+
+bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
+  WorkloadSpec counted = one;
+  counted.replicas = other.replicas;
+  counted.on_return = other.on_return;
+  counted.priority = other.priority;
+  counted.strategy = other.strategy;
+  counted.affinity = other.affinity;
+  counted.after = other.after;
+  counted.service = other.service;
+  counted.external = other.external;
+  counted.update = other.update;
+  counted.scale = other.scale;
+  counted.tolerations = other.tolerations;
+  if (counted.job && other.job) counted.job = other.job;
+  if (counted.group && other.group) {
+    counted.group->standbys = other.group->standbys;
+    counted.group->prefer = other.group->prefer;
+    counted.group->failback = other.group->failback;
+  }
+  return counted == other;
+}
+
+std::string_view why_not_scalable(const WorkloadSpec& spec) {
+  if (spec.on_every_node) return "it runs on every node";
+  if (spec.job) return "it is a job";
+  if (spec.exclusive) return "it is exclusive";
+  if (spec.group) return "group.standbys says how many members it has";
+  const bool runs = !spec.command.empty() || !spec.unit.empty() || !spec.image.empty();
+  return runs ? "" : "it runs nothing";
+}
+
 std::string_view service_of(const WorkloadSpec& spec) {
   if (spec.port == 0 && !spec.auto_port && spec.external.empty()) return {};
   return spec.service && !spec.service->name.empty() ? spec.service->name : spec.name;
@@ -42,7 +78,8 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                limits, post_start, pre_stop, unit, dynamic_user, delegate, image, ports, volumes,
                prefetch, exclusive, lease, floating_address, group, on_return, priority, strategy,
                affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses,
-               files, secret_env, on_file_change] = spec;
+               files, secret_env, on_file_change, update, scale, job, tolerations] = spec;
+  if (update || scale || job || !tolerations.empty()) return kRolloutsSince;
   if (is_configured(spec) || on_file_change != OnFileChange{}) return kConfigSince;
   if (service || auto_port || !external.empty() || !uses.empty()) return kServicesSince;
   if (exclusive || lease != Duration{0} || floating_address || group ||

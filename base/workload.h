@@ -15,6 +15,7 @@
 
 #include "base/service.h"
 #include "base/time.h"
+#include "base/workload_rules.h"
 
 namespace muster {
 
@@ -175,8 +176,22 @@ struct WorkloadSpec {
   std::map<std::string, FileSpec> files{};          // by their names in a copy's directory
   std::map<std::string, std::string> secret_env{};  // variables, and the secret that each holds
   OnFileChange on_file_change{};
+  std::optional<UpdateSpec> update{};  // as update_of()
+  std::optional<ScaleSpec> scale{};    // then `replicas` is only the first count
+  std::optional<JobSpec> job{};        // then `replicas` is 1, and `restart` says never
+  std::vector<Toleration> tolerations{};
   bool operator==(const WorkloadSpec&) const = default;
 };
+
+[[nodiscard]] const UpdateSpec& update_of(const WorkloadSpec& spec);
+
+// No copy could tell the two apart: they differ only in how many there are, or in wishes for the
+// next.
+[[nodiscard]] bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other);
+
+inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on every node
+// Why nobody can say how many copies it has but its file; empty: `scale` can.
+[[nodiscard]] std::string_view why_not_scalable(const WorkloadSpec& spec);
 
 // It takes something from the masters' sets or secrets.
 [[nodiscard]] inline bool is_configured(const WorkloadSpec& spec) {

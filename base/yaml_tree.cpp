@@ -408,7 +408,13 @@ Status parse_yaml(std::string_view text, YamlTree& tree) {
       return refuse(builder.innermost(), {builder.path(), why});
     }
     const YamlPosition at = position(error.mark);
-    return refuse(at, {builder.path(), "not YAML: " + error.msg + cause_before(tree.odd, at.line)});
+    const auto first =
+        text.substr(std::min(text.size(), static_cast<std::size_t>(error.mark.pos)), 1);
+    // As a crontab's lines begin.
+    const std::string why = first == "*" || first == "@"
+                                ? "; text that begins with " + std::string(first) + " needs quotes"
+                                : cause_before(tree.odd, at.line);
+    return refuse(at, {builder.path(), "not YAML: " + error.msg + why});
   }
   return {};
 }

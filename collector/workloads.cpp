@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <set>
 #include <utility>
 
@@ -160,6 +161,19 @@ std::optional<Workloads::GroupUse> Workloads::read_group(const HostFs& fs, Accou
     use.io = *io;
   }
   return use;
+}
+
+std::uint64_t Workloads::idle_cache(const HostFs& fs, InstanceId copy) const {
+  constexpr std::string_view kKey = "\ninactive_file ";
+  const auto account = accounts_.find(copy);
+  if (account == accounts_.end() || !account->second.own) return 0;
+  const std::string stat =
+      fs.read("/sys/fs/cgroup" + account->second.own->path + "/memory.stat").value_or("");
+  const std::size_t at = stat.find(kKey);
+  std::uint64_t bytes = 0;
+  if (at != std::string::npos)
+    std::from_chars(stat.data() + at + kKey.size(), stat.data() + stat.size(), bytes);
+  return bytes;
 }
 
 void Workloads::add(const Copy& copy, const Use& use, const std::optional<GroupUse>& group,

@@ -25,6 +25,9 @@ class Workloads {
   // What belongs to a copy that has more than one value is left out for it when one cannot be
   // read: a process's io and descriptors are for root and its owner only.
   [[nodiscard]] Result<Families> collect(const HostFs& fs, const std::vector<Copy>& copies);
+  // Of a copy's memory as last collected, the bytes of files that it has not used lately, which the
+  // kernel takes back first; 0: it has no control group of its own, and so none were counted.
+  [[nodiscard]] std::uint64_t idle_cache(const HostFs& fs, InstanceId copy) const;
 
  private:
   // A sum over processes that come and go; never drops.

@@ -39,11 +39,10 @@ Status make_path(const std::string& path, mode_t mode) {
 
 // A new file; `path` is what errors call it.
 Status write_new(const std::string& fresh, const std::string& path, std::string_view bytes,
-                 mode_t mode = 0600, const workloads::User* owner = nullptr) {
+                 mode_t mode = 0600) {
   ::unlink(fresh.c_str());
   const Descriptor file(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (file.good() && write_all(file.get(), bytes) && ::fchmod(file.get(), mode) == 0 &&
-      (owner == nullptr || ::fchown(file.get(), owner->uid, owner->gid) == 0)) {
+  if (file.good() && write_all(file.get(), bytes) && ::fchmod(file.get(), mode) == 0) {
     return {};
   }
   const int error = errno;
@@ -92,6 +91,15 @@ bool PosixFiles::is_in_memory() const {
          (info.f_type == TMPFS_MAGIC || info.f_type == RAMFS_MAGIC);
 }
 
+Status PosixFiles::give(const workloads::User& owner, const std::vector<std::string>& paths) const {
+  for (const std::string& path : paths) {
+    if (::lchown(path.c_str(), owner.uid, owner.gid) == 0) continue;
+    if (errno != EPERM || !give_) return cannot("give files to", owner.name);
+    return give_(std::to_string(owner.uid) + ":" + std::to_string(owner.gid), paths);
+  }
+  return {};
+}
+
 Written PosixFiles::write(InstanceId instance, const std::string& user,
                           const std::vector<Composed>& files, const std::string& versions) {
   const std::string home = directory_ + "/" + std::to_string(instance);
@@ -107,15 +115,17 @@ Written PosixFiles::write(InstanceId instance, const std::string& user,
   const bool held = !all_made && !same_versions && ::access(noted.c_str(), F_OK) == 0;
   if (done && all_made && !same_versions) done = write_new(noted, noted, versions);
   std::vector<const Composed*> others;
+  std::vector<std::string> written;
   for (const Composed& file : files) {
     const std::string path = home + "/" + file.name;
     if (!done || held || !file.bytes || holds(path, **file.bytes, file.mode)) continue;
     done = make_path(directory_of(path), 0755).and_then([&] {
-      return write_new(fresh(others.size()), path, **file.bytes, file.mode,
-                       owner->change ? &*owner : nullptr);
+      return write_new(fresh(others.size()), path, **file.bytes, file.mode);
     });
+    written.push_back(fresh(others.size()));
     others.push_back(&file);
   }
+  if (done && owner->change) done = give(*owner, written);
   Written out{.complete = true};
   for (std::size_t i = 0; i < others.size(); ++i) {
     if (done) done = put_in_place(fresh(i), home + "/" + others[i]->name);

@@ -9,20 +9,26 @@
 // A file is written whole and then renamed into its place: programs that watch it see one change.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "base/supplies.h"
 #include "configuration/copy_files.h"
+#include "workloads/posix_user.h"
 
 namespace muster::configuration {
+
+// Makes files those of "UID:GID", for an agent that may not do so itself.
+using GiveFiles =
+    std::function<Status(const std::string& owner, const std::vector<std::string>& paths)>;
 
 class PosixFiles {
  public:
   // `closed`: only the agent's user gets into it.
-  PosixFiles(std::string directory, bool closed)
-      : directory_(std::move(directory)), closed_(closed) {}
+  PosixFiles(std::string directory, bool closed, GiveFiles give = {})
+      : directory_(std::move(directory)), closed_(closed), give_(std::move(give)) {}
 
   // Makes what is missing of it. Internal, naming run_dir; each write tries again.
   [[nodiscard]] Status open();
@@ -50,8 +56,12 @@ class PosixFiles {
     return directory_ + "/own/" + name;
   }
 
+  [[nodiscard]] Status give(const workloads::User& owner,
+                            const std::vector<std::string>& paths) const;
+
   std::string directory_;
   bool closed_;
+  GiveFiles give_;
   std::string salt_;  // so that a digest on a disk tells nothing of a secret
 };
 

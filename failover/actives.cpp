@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "failover/feasibility.h"
 #include "failover/placement_copies.h"
 #include "failover/reconcile.h"
 
@@ -12,7 +13,17 @@ namespace {
 
 bool vacated(const ClusterState& state, const Placement& copy) {
   const auto node = state.nodes.find(copy.node);
-  return node != state.nodes.end() && node->second.vacates();
+  if (node == state.nodes.end()) return false;
+  const WorkloadSpec& spec = spec_of(state.workloads.at(copy.workload), copy.revision);
+  return node->second.vacates() ||
+         (state.version >= kRolloutsSince && why_ousted(node->second, spec));
+}
+
+// The newest revision, once it may have more than canaries; else an earlier one; else that.
+int rank_of_revision(const WorkloadRecord& record, const Placement& copy) {
+  if (copy.revision != record.revision) return 1;
+  const bool proven = record.roll.free() && (!record.roll.open() || copy.proof == Proof::Healthy);
+  return proven || copy.pins != record.pins ? 0 : 2;
 }
 
 // What keeps it from serving; empty: nothing.
@@ -55,7 +66,7 @@ std::string why_give_way(const ClusterState& state, const WorkloadRecord& record
                          const Placement& active, const Placement& next) {
   if (vacated(state, next)) return "";
   if (vacated(state, active)) return active.node + " is being vacated";
-  if (next.failed_promotions != 0 || next.revision != record.revision) return "";
+  if (next.failed_promotions != 0 || rank_of_revision(record, next) != 0) return "";
   if (active.revision != record.revision) {
     return "it is of revision " + std::to_string(record.revision) + ", and " +
            instance_text(active) + " is not";
@@ -74,7 +85,7 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   const std::string preferred = record.spec.group ? record.spec.group->prefer : "";
   const auto rank = [&](const Placement* copy) {
     return std::tuple(copy->failed_promotions, vacated(state, *copy),
-                      copy->revision != record.revision, copy->node != preferred, copy->instance);
+                      rank_of_revision(record, *copy), copy->node != preferred, copy->instance);
   };
   const Placement* active = nullptr;
   const Placement* best = nullptr;
@@ -98,7 +109,7 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
     }
   }
   if (best == nullptr && active == nullptr) {
-    return {{}, record.spec.replicas == 0 ? "" : "no copy is ready to be made active"};
+    return {{}, record.replicas() == 0 ? "" : "no copy is ready to be made active"};
   }
   if (best == nullptr && !trouble.empty()) {
     return {{}, instance_text(*active) + " " + trouble + ", and no standby is ready"};

@@ -39,6 +39,21 @@ std::optional<std::string> cannot_run(const NodeInfo& node, const WorkloadSpec& 
   return std::nullopt;
 }
 
+std::optional<std::string> why_forbidden(const NodeRecord& node, const WorkloadSpec& spec,
+                                         TaintEffect least) {
+  if (const Constraint* unmet = unmet_constraint(node.info, spec)) {
+    return "constraint " + to_text(*unmet) + " is not met: it is \"" +
+           std::string(label_of(node.info, unmet->label)) + "\"";
+  }
+  for (const Taint& taint : node.marks.taints) {
+    const auto covers = [&](const Toleration& one) { return one.covers(taint); };
+    if (taint.effect >= least &&
+        std::none_of(spec.tolerations.begin(), spec.tolerations.end(), covers))
+      return "its taint " + to_text(taint) + " is not tolerated";
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::string> why_closed(const NodeRecord& node) {
@@ -70,7 +85,12 @@ const std::string* missing_volume(const NodeInfo& node, const WorkloadSpec& spec
   return nullptr;
 }
 
-std::optional<std::string> why_unsuited(const NodeInfo& node, const WorkloadSpec& spec) {
+std::optional<std::string> why_ousted(const NodeRecord& node, const WorkloadSpec& spec) {
+  return why_forbidden(node, spec, TaintEffect::NoExecute);
+}
+
+std::optional<std::string> why_unsuited(const NodeRecord& record, const WorkloadSpec& spec) {
+  const NodeInfo& node = record.info;
   if (!node.takes_root_workloads && runs_as_root(spec)) {
     return spec.driver == "systemd"
                ? "it takes no units that may run as root, only commands with dynamicUser"
@@ -80,10 +100,7 @@ std::optional<std::string> why_unsuited(const NodeInfo& node, const WorkloadSpec
     return "it runs muster " + node.version + ", which does not know all of its settings";
   }
   if (auto why = cannot_run(node, spec)) return why;
-  if (const Constraint* unmet = unmet_constraint(node, spec)) {
-    return "constraint " + to_text(*unmet) + " is not met: it is \"" +
-           std::string(label_of(node, unmet->label)) + "\"";
-  }
+  if (auto why = why_forbidden(record, spec, TaintEffect::NoSchedule)) return why;
   if (const std::string* volume = missing_volume(node, spec)) {
     return "it does not have the volume " + *volume;
   }
@@ -91,8 +108,7 @@ std::optional<std::string> why_unsuited(const NodeInfo& node, const WorkloadSpec
 }
 
 bool ever_fits(const NodeRecord& node, const WorkloadSpec& spec) {
-  return node.state == NodeState::Alive && node.info.takes_workloads &&
-         !why_unsuited(node.info, spec);
+  return node.state == NodeState::Alive && node.info.takes_workloads && !why_unsuited(node, spec);
 }
 
 }  // namespace muster::failover

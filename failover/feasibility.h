@@ -13,9 +13,12 @@ namespace muster::failover {
 // Why it gets no new copy of any workload now.
 [[nodiscard]] std::optional<std::string> why_closed(const NodeRecord& node);
 
-// Why never one of this: user, version, driver, limits, constraints, volumes.
-[[nodiscard]] std::optional<std::string> why_unsuited(const NodeInfo& node,
+// Why never one of this: user, version, driver, limits, constraints, taints, volumes.
+[[nodiscard]] std::optional<std::string> why_unsuited(const NodeRecord& record,
                                                       const WorkloadSpec& spec);
+// Why one that runs there is to go: constraints, and taints with NoExecute.
+[[nodiscard]] std::optional<std::string> why_ousted(const NodeRecord& node,
+                                                    const WorkloadSpec& spec);
 
 [[nodiscard]] bool meets(const NodeInfo& node, const Constraint& constraint);
 

@@ -275,7 +275,7 @@ std::optional<std::string> Occupancy::why_no_room(const Load& load,
 std::optional<std::string> Occupancy::why_not(const NodeRecord& node,
                                               const WorkloadSpec& spec) const {
   if (auto why = why_closed(node)) return why;
-  if (auto why = why_unsuited(node.info, spec)) return why;
+  if (auto why = why_unsuited(node, spec)) return why;
   return why_no_room(loads_.at(node.info.name), spec);
 }
 

@@ -36,6 +36,7 @@ struct Errand {
   NodeName gone{};  // is taken for a node that has failed
   NodeName last{};  // where the copy before it was: of nodes that only their load tells apart, this
   bool with_grounds = false;
+  std::uint64_t revision = 0;  // whose copies are spread first; 0: the newest
 };
 
 struct Choice {
@@ -49,6 +50,12 @@ inline constexpr std::size_t kOthersTold = 8;
 struct Eviction {
   NodeName node;
   Placements victims;  // empty: only what is ending already
+};
+
+struct Move {
+  const Placement* copy = nullptr;
+  NodeName to;
+  std::string reason;
 };
 
 class Occupancy {
@@ -115,8 +122,16 @@ class Occupancy {
   [[nodiscard]] std::optional<Eviction> eviction_for(const WorkloadSpec& spec,
                                                      std::string_view only = {}) const;
 
+  // occupancy_balance.cpp
+  // Of the fullest node that has one, the move that helps most; nothing: none helps. One does when
+  // both nodes have a lower share reserved after it than the fuller had before, so there is an end;
+  // a copy that reserves nothing, when they differ less in their numbers of copies. None makes a
+  // workload's spread or affinity worse, or moves a copy that has a lease or data on its node.
+  [[nodiscard]] std::optional<Move> best_move() const;
+
  private:
   class Choosing;
+  class Balancing;
   struct Load;
   // Thousandths reserved of what is scarcer, copies, name.
   using Rank = std::tuple<std::uint64_t, std::size_t, std::string>;
@@ -140,6 +155,8 @@ class Occupancy {
   };
 
   [[nodiscard]] static std::uint64_t reserved(const Load& load);  // as in Rank
+  [[nodiscard]] static bool fulfils(const Load& load, const Constraint& wish);
+  [[nodiscard]] static std::ptrdiff_t unmet_wishes(const Load& load, const WorkloadSpec& spec);
   [[nodiscard]] bool flaps(const Load& load) const;
   void take_back();  // what was supposed
   void follow_node(const NodeName& name, const NodeRecord* record);

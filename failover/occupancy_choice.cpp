@@ -55,6 +55,18 @@ struct Score {
 
 }  // namespace
 
+bool Occupancy::fulfils(const Load& load, const Constraint& wish) {
+  if (wish.label != "workload") return meets(load.node->info, wish);
+  return wish.equal == std::any_of(load.copies.begin(), load.copies.end(), [&](const auto* copy) {
+           return copy->workload == wish.value && copy->wanted == Wanted::Run;
+         });
+}
+
+std::ptrdiff_t Occupancy::unmet_wishes(const Load& load, const WorkloadSpec& spec) {
+  return std::count_if(spec.affinity.begin(), spec.affinity.end(),
+                       [&](const Constraint& wish) { return !fulfils(load, wish); });
+}
+
 class Occupancy::Choosing {
  public:
   Choosing(const Occupancy& nodes, const WorkloadSpec& spec, const Errand& errand)
@@ -68,7 +80,8 @@ class Occupancy::Choosing {
       if (copy->lost || copy->node == errand.gone || load == nullptr || load->node == nullptr)
         continue;
       all_.add(load->node->info);
-      if (record == nodes.state_.workloads.end() || copy->revision == record->second.revision) {
+      if (record == nodes.state_.workloads.end() ||
+          copy->revision == (errand.revision != 0 ? errand.revision : record->second.revision)) {
         present_.add(load->node->info);
       }
     }
@@ -94,7 +107,7 @@ class Occupancy::Choosing {
 
   [[nodiscard]] bool is_better(const Load& one, const Load& other) const {
     const auto worth = [&](const Load& load) {
-      const bool unfit = !load.open || why_unsuited(load.node->info, spec_);
+      const bool unfit = !load.open || why_unsuited(*load.node, spec_);
       const std::size_t copies = load.copies.size();
       return std::tuple(unfit, score_of(load), packs_ ? ~reserved(load) : reserved(load),
                         packs_ ? ~copies : copies);
@@ -124,19 +137,10 @@ class Occupancy::Choosing {
     walk(nodes_.open_.begin(), nodes_.open_.end());
   }
 
-  [[nodiscard]] static bool fulfils(const Load& load, const Constraint& wish) {
-    if (wish.label != "workload") return meets(load.node->info, wish);
-    return wish.equal == std::any_of(load.copies.begin(), load.copies.end(), [&](const auto* copy) {
-             return copy->workload == wish.value && copy->wanted == Wanted::Run;
-           });
-  }
-
   [[nodiscard]] Score score_of(const Load& load) const {
     const NodeInfo& node = load.node->info;
     Score score{std::count(errand_.given_up_on.begin(), errand_.given_up_on.end(), node.name),
-                nodes_.flaps(load),
-                std::count_if(spec_.affinity.begin(), spec_.affinity.end(),
-                              [&](const Constraint& wish) { return !fulfils(load, wish); })};
+                nodes_.flaps(load), unmet_wishes(load, spec_)};
     if (packs_) return score;
     score.present = present_.around(node);
     score.all = all_.around(node);
@@ -163,7 +167,7 @@ class Occupancy::Choosing {
     if (node.name == errand_.gone || missing_volume(node, spec_) != nullptr) return;
     const Score score = score_of(load);
     if (chosen_ != nullptr && best_ <= score) return;
-    if (!nodes_.has_room(load, spec_) || why_unsuited(node, spec_)) return;
+    if (!nodes_.has_room(load, spec_) || why_unsuited(*load.node, spec_)) return;
     best_ = score;
     chosen_ = &load;
   }
@@ -224,7 +228,8 @@ class Occupancy::Choosing {
 
   [[nodiscard]] std::string ground(const Load& load) const {
     const NodeInfo& node = load.node->info;
-    std::optional<std::string> why = load.open ? why_unsuited(node, spec_) : why_closed(*load.node);
+    std::optional<std::string> why =
+        load.open ? why_unsuited(*load.node, spec_) : why_closed(*load.node);
     if (!why) why = nodes_.why_no_room(load, spec_);
     const std::string words = why ? std::move(*why) : why_lower(load);
     std::string line;

@@ -51,7 +51,8 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec,
   Harm least;
   const auto consider = [&](const Load& load) {
     const NodeInfo& node = load.node->info;
-    if (!load.open || unmet_constraint(node, spec) != nullptr || why_unsuited(node, spec)) return;
+    if (!load.open || unmet_constraint(node, spec) != nullptr || why_unsuited(*load.node, spec))
+      return;
     std::optional<Placements> victims = victims_on(load, spec);
     if (!victims) return;
     std::uint64_t highest = 0;

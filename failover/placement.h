@@ -17,11 +17,17 @@
 #include "base/command.h"
 #include "failover/occupancy.h"
 #include "failover/placement_agenda.h"
+#include "failover/reading_table.h"
 
 namespace muster::failover {
 
-// How many copies `spec` wants; on every node: on those alive that it could ever run on.
+// How many copies `spec` wants; on every node: on those alive that it could ever run on. A job
+// wants none: its runs do.
 [[nodiscard]] std::uint32_t wanted_copies(const ClusterState& state, const WorkloadSpec& spec);
+[[nodiscard]] inline std::uint32_t wanted_copies(const ClusterState& state,
+                                                 const WorkloadRecord& record) {
+  return record.count ? record.count->copies : wanted_copies(state, record.spec);
+}
 
 struct Plan {
   std::vector<CommandBody> commands;  // in the order in which they must be proposed
@@ -29,6 +35,9 @@ struct Plan {
   // for people.
   std::map<std::string, std::string> waits;
   WallTime again{};  // then time alone changes the plan; 0: never
+  void wake_at(WallTime at) {
+    if (at != WallTime{} && (again == WallTime{} || at < again)) again = at;
+  }
   bool operator==(const Plan&) const = default;
 };
 
@@ -37,6 +46,12 @@ struct Circumstances {
   Brakes brakes{};
   std::set<NodeName> suspected{};         // by membership, and not failed yet
   std::uint32_t version = kStateVersion;  // of the commands that all masters read
+  // Deadlines count from here at the earliest: its election, or when its clock was set last.
+  WallTime began{};
+  bool clock_set = false;                  // since its election: earlier moments say nothing
+  std::set<NodeName> unheard{};            // nodes whose agents are not registered with it
+  const ReadingTable* readings = nullptr;  // for gates; null: they pass
+  bool clock_doubted = false;              // others do not confirm it: it ends no run
 };
 
 // Says what brings a state towards what its workloads want. Rules:
@@ -52,8 +67,11 @@ struct Circumstances {
 // - the successor of an exclusive copy is placed without waiting for anything: its lease does that;
 // - the active copy ends last, when another has taken over (failover/actives.h);
 // - a workload that is not managed is left alone;
-// - a changed spec is rolled out copy by copy, the new one ready before an old one is stopped,
-//   unless only the old one's port is in the way; on every node: node by node, old copy first;
+// - a changed spec goes out as its UpdateSpec says (docs/ROLLOUTS.md); without a Roll copy by copy,
+//   the new one ready before an old one is stopped, unless only the old one's port is in the way;
+//   on every node: node by node, old copy first;
+// - a copy that a label or a taint forbids, or that a rebalance moves, is as on a vacated node;
+// - a job has a copy for each task of its runs;
 // - copies take new versions of their files, and restart for files that have changed, one after
 //   another: the next when the last is ready again;
 // - a copy on a node that is gone for good, or that ended, is forgotten.

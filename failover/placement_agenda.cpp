@@ -14,7 +14,7 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr) everywhere_.erase(was->first);
     if (is == nullptr) return;
-    if (is->second.spec.on_every_node) everywhere_.insert(is->first);
+    if (is->second.spec.on_every_node && !is->second.spec.job) everywhere_.insert(is->first);
     changed_.push_back(&is->second);
   });
   const bool all = changed_.size() == state.workloads.size();  // then no name need be kept
@@ -33,6 +33,10 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
     const bool waits = !state.workloads.at(name).spec.after.empty();
     if (waits || !state.nodes.shares_all_with(state_.nodes)) keep(name);
   }
+  state.jobs.changes_since(state_.jobs, [&](const auto* /*was*/, const auto* is) {
+    if (is != nullptr) keep(is->first);
+  });
+  state_.jobs = state.jobs;
   for (const auto& [name, reasons] : state.unplaceable) keep(name);
   state_.workloads = state.workloads;
   state_.placements = state.placements;

@@ -31,7 +31,7 @@ class Agenda {
  private:
   void note(const Placement& copy, bool there);
 
-  ClusterState state_;  // its nodes, workloads and placements
+  ClusterState state_;  // its nodes, workloads, jobs and placements
   std::uint32_t version_ = 0;
   std::vector<const WorkloadRecord*> changed_;  // by name
   std::vector<std::string> names_;              // of others; in any order, and some twice

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/ladder.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 
@@ -39,13 +40,51 @@ Copies sorted(const Placements& placed, const WorkloadRecord& record, const Unus
     } else if (given_up(record, *copy) == GivenUp::There) {
       copies.moving.push_back(copy);
     } else if (copy->revision == record.revision &&
-               (done(*copy) || record.spec.on_every_node || !nodes.vacated.contains(copy->node))) {
+               (done(*copy) || record.spec.on_every_node || !nodes.moves(*copy))) {
       copies.current.push_back(copy);
     } else {
       copies.old.push_back(copy);
     }
   }
   return copies;
+}
+
+Budget budget_of(const WorkloadSpec& spec, std::uint32_t wanted) {
+  const UpdateSpec& update = update_of(spec);
+  const Portion usual = spec.on_every_node ? Portion{10, true} : Portion{};
+  Budget budget{wanted, spec.on_every_node ? 0 : update.max_surge.rounded_up(wanted),
+                std::min(update.max_unavailable.value_or(usual).rounded_down(wanted), wanted),
+                std::min(update.canary, wanted)};
+  if (budget.surge == 0 && budget.unavailable == 0) budget.unavailable = std::min(wanted, 1U);
+  return budget;
+}
+
+bool is_available(const WorkloadRecord& record, const Placement& copy) {
+  // Of a revision that has not come through, only what has shown itself counts.
+  const Roll& roll = record.roll;
+  const bool half_done =
+      roll.stable != 0 && copy.revision > roll.stable && copy.revision != record.revision;
+  const bool ready = copy.status.phase == Phase::Ready;
+  if (half_done) return ready && copy.proof == Proof::Healthy;
+  return is_new(record, copy) ? copy.proof == Proof::Healthy : ready;
+}
+
+Tally tally_of(const WorkloadRecord& record, const Copies& copies, const Unusual& nodes) {
+  Tally tally;
+  for (const Placements* some : {&copies.current, &copies.old, &copies.stopping}) {
+    for (const Placement* copy : *some) {
+      const bool fresh = is_new(record, *copy);
+      const bool ends = copy->wanted == Wanted::Stop;
+      tally.fresh += fresh;
+      tally.available += !ends && is_available(record, *copy);
+      if (some != &copies.current && nodes.moves(*copy)) continue;
+      ++tally.all;
+      if (ends) continue;
+      ++tally.staying;
+      if (fresh) ++(copy->proof == Proof::Healthy ? tally.healthy : tally.unproven);
+    }
+  }
+  return tally;
 }
 
 const Placement* given_up_first(const Placements& among, const std::set<InstanceId>& yielding) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -22,6 +23,11 @@ namespace muster::failover {
 struct Unusual {
   std::set<NodeName> vacated;
   std::set<NodeName> cut_off;
+  // Of the workload in hand: copies that are to leave a node that is not vacated, and why.
+  std::map<InstanceId, std::string> ousted;
+  [[nodiscard]] bool moves(const Placement& copy) const {
+    return vacated.contains(copy.node) || ousted.contains(copy.instance);
+  }
   // A copy that cannot renew its lease is as good as lost.
   [[nodiscard]] bool has_lost(const Placement& copy) const {
     return copy.lost || (copy.leased() && cut_off.contains(copy.node));
@@ -31,7 +37,7 @@ struct Unusual {
 // Copies of one workload. Pointers into the state.
 struct Copies {
   Placements current;             // of the wanted revision
-  Placements old;                 // of an earlier one, or on a node that is vacated
+  Placements old;                 // of an earlier one, or one that moves
   Placements stopping;            // still on their way out, and their node can say when they are
   Placements moving;              // given up where they were, to be placed elsewhere
   Placements lost;                // and not done, nor told to stop
@@ -42,6 +48,28 @@ struct Copies {
 };
 [[nodiscard]] Copies sorted(const Placements& placed, const WorkloadRecord& record,
                             const Unusual& nodes);
+
+// What an open Roll may do, in copies; as a Deployment's maxSurge and maxUnavailable.
+struct Budget {
+  std::uint32_t wanted = 0;
+  std::uint32_t surge = 0;
+  std::uint32_t unavailable = 0;
+  std::uint32_t canaries = 0;
+};
+[[nodiscard]] Budget budget_of(const WorkloadSpec& spec, std::uint32_t wanted);
+
+// How the copies of an open Roll stand.
+struct Tally {
+  std::uint32_t all = 0;        // also those that end, but none that moves
+  std::uint32_t staying = 0;    // ... and none that ends
+  std::uint32_t fresh = 0;      // of the new revision with its files, wherever they are going
+  std::uint32_t healthy = 0;    // of those, the ones that stay
+  std::uint32_t unproven = 0;   // the others that stay
+  std::uint32_t available = 0;  // healthy, or ready and not new
+};
+[[nodiscard]] Tally tally_of(const WorkloadRecord& record, const Copies& copies,
+                             const Unusual& nodes);
+[[nodiscard]] bool is_available(const WorkloadRecord& record, const Placement& copy);
 
 // Which of `among` is given up first: the active one last; one that cannot run, then one of
 // `yielding`, then one that is not ready, then the youngest. Pre: there is one.

@@ -4,16 +4,35 @@
 
 #include "failover/feasibility.h"
 #include "failover/placement_planning.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
+namespace {
+
+// It takes no new copy, and keeps the one that it has.
+bool is_only_tainted(const NodeRecord& node, const WorkloadSpec& spec) {
+  if (node.marks.taints.empty() || ever_fits(node, spec) || why_ousted(node, spec)) return false;
+  WorkloadSpec tolerant = spec;
+  tolerant.tolerations = {Toleration{}};
+  return ever_fits(node, tolerant);
+}
+
+Placements by_node(Placements copies) {
+  std::stable_sort(copies.begin(), copies.end(),
+                   [](const auto* a, const auto* b) { return a->node < b->node; });
+  return copies;
+}
+
+}  // namespace
 
 // Why a copy of an earlier revision goes on although its turn has come; empty: it does not.
 std::string Planning::why_kept(const WorkloadRecord& record, const Copies& all,
                                const Placement& old) {
   const auto is_maintained = [&](const Placement& copy) {
     const auto node = before_.nodes.find(copy.node);
-    return node != before_.nodes.end() && node->second.maintenance != Maintenance::None &&
-           ever_fits(node->second, record.spec);
+    if (node == before_.nodes.end()) return false;
+    return is_only_tainted(node->second, record.spec) ||
+           (node->second.maintenance != Maintenance::None && ever_fits(node->second, record.spec));
   };
   if (is_maintained(old)) {
     return instance_text(old) + " stays of an earlier revision: that node takes nothing new";
@@ -26,34 +45,139 @@ std::string Planning::why_kept(const WorkloadRecord& record, const Copies& all,
   return last ? "" : why_spared(record, all, old);
 }
 
-// One copy on every node that may have one. A changed spec goes from node to node: the next old
-// copy ends when every new one works. Old and new never run side by side on a node.
+// Without a Roll: the next old copy ends when every new one works.
+std::string Planning::change_nodes(const WorkloadRecord& record, const Copies& all) {
+  bool calm = all.stopping.empty() && all.proven() == all.current.size();
+  std::string kept;
+  for (const Placement* old : by_node(all.old)) {
+    const bool useless = going_nowhere(*old) || done(*old);
+    if (!calm && !useless) continue;
+    std::string why = useless ? "" : why_kept(record, all, *old);
+    if (why.empty()) {
+      stop(*old, "spec changed");
+      calm = false;
+    } else {
+      kept = std::move(why);
+    }
+  }
+  return kept;
+}
+
+// A node whose copy was not ready before says nothing of the new revision.
+bool Planning::is_set_aside(const WorkloadRecord& record, const Placement& copy,
+                            bool any_good) const {
+  const Roll& roll = record.roll;
+  const auto node = before_.nodes.find(copy.node);
+  if (copy.node == roll.refused_on || node == before_.nodes.end() || why_closed(node->second) ||
+      is_only_tainted(node->second, record.spec))
+    return true;
+  const bool as_before = is_new(record, copy) ? roll.like != 0 && copy.placed_at < record.applied_at
+                                              : copy.revision == roll.stable;
+  return any_good && as_before && copy.status.phase != Phase::Ready;
+}
+
+// Those that count against the canaries.
+std::uint32_t Planning::fresh_on_nodes(const WorkloadRecord& record, const Copies& all) const {
+  std::uint32_t fresh = 0;
+  for (const Placements* some : {&all.current, &all.stopping}) {
+    for (const Placement* copy : *some) {
+      const bool idle = copy->node == record.roll.refused_on ? some == &all.current
+                                                             : nodes_.cut_off.contains(copy->node);
+      fresh += is_new(record, *copy) && (!idle || copy->proof == Proof::Healthy);
+    }
+  }
+  return fresh;
+}
+
+// How many nodes are without a healthy copy for the roll-out's sake, and how many have or get a new
+// one.
+std::pair<std::uint32_t, std::uint32_t> Planning::nodes_in_change(const WorkloadRecord& record,
+                                                                  const Copies& all) const {
+  std::uint32_t down = 0;
+  std::uint32_t fresh = fresh_on_nodes(record, all);
+  std::set<NodeName> covered;
+  for (const Placements* some : {&all.current, &all.old, &all.stopping}) {
+    for (const Placement* copy : *some) {
+      covered.insert(copy->node);
+      const bool is = is_new(record, *copy);
+      const bool ends = some == &all.stopping;
+      const bool comes = is ? !is_set_aside(record, *copy)
+                            : copy->placed_at > record.applied_at && !going_nowhere(*copy);
+      down +=
+          ends || (comes && !is_available(record, *copy) && !nodes_.cut_off.contains(copy->node));
+      fresh += ends && !is;
+    }
+  }
+  for (const auto& [name, node] : before_.nodes) {  // those that get a copy in this plan
+    if (covered.contains(name) || occupancy_.why_not(node, record.spec)) continue;
+    ++down;
+    ++fresh;
+  }
+  return {down, fresh};
+}
+
+// An old copy that is not ready costs nothing of the budget.
+std::string Planning::roll_nodes(const WorkloadRecord& record, const Copies& all) {
+  const Roll& roll = record.roll;
+  const Tally tally = tally_of(record, all, nodes_);
+  auto [down, fresh] = nodes_in_change(record, all);
+  const bool any_good = tally.available != 0 || fresh != 0;
+  Placements old = by_node(all.old);
+  std::stable_partition(old.begin(), old.end(),
+                        [&](const auto* copy) { return copy->revision != roll.stable; });
+  std::stable_partition(old.begin(), old.end(),
+                        [&](const auto* copy) { return !is_available(record, *copy); });
+  std::stable_partition(old.begin(), old.end(), [](const auto* copy) { return !copy->active; });
+  std::string kept;
+  for (const Placement* copy : old) {
+    const bool costs = is_available(record, *copy);
+    const bool broken = copy->revision != roll.stable && going_nowhere(*copy) && roll.like != 0;
+    if (is_set_aside(record, *copy, any_good) && !broken) continue;
+    if (!may_add(record, fresh) || (costs && down >= budget(record).unavailable)) continue;
+    const NodeRecord& node = before_.nodes.at(copy->node);
+    const auto why =
+        occupancy_.without({copy}, [&] { return occupancy_.why_not(node, record.spec); });
+    const bool unwanted =
+        !ever_fits(node, record.spec) && roll.free() && (tally.healthy != 0 || roll.like != 0);
+    std::string stays =
+        why && !unwanted && !broken
+            ? instance_text(*copy) + " goes on, for a new one could not be there: " + *why
+        : costs ? why_kept(record, all, *copy)
+                : why_not_yet(record.spec);
+    if (!stays.empty()) {
+      kept = std::move(stays);
+      continue;
+    }
+    stop(*copy, "spec changed");
+    down += !why;
+    fresh += !why;
+  }
+  return kept;
+}
+
+// One copy on every node that may have one. Old and new never run side by side on a node.
 void Planning::cover_nodes(const WorkloadRecord& record) {
   const std::string& name = record.spec.name;
-  std::vector<std::string> reasons;
-  const Copies all = copies_of(record);
-  const bool worked = all.stopping.empty() && all.proven() == all.current.size();
-  const std::size_t decided = out_.commands.size();
-  const std::string awaited = why_not_yet(record.spec);
-  std::map<NodeName, Copies> by_node;
-  for (const auto kind : {&Copies::current, &Copies::old, &Copies::stopping}) {
-    for (const Placement* copy : all.*kind) (by_node[copy->node].*kind).push_back(copy);
+  for (const Placement* copy : Placements(occupancy_.copies_of(name))) {
+    if (copy->wanted == Wanted::Stop || !nodes_.ousted.contains(copy->instance)) continue;
+    const bool last = copies_of(record).current.size() == 1;
+    if (last || why_spared(record, copies_of(record), *copy).empty())
+      stop(*copy, nodes_.ousted.at(copy->instance));
   }
-  std::string kept;
+  const Copies all = copies_of(record);
+  const bool rolls = record.roll.open();
+  std::string kept = rolls ? roll_nodes(record, all) : change_nodes(record, all);
+  std::uint32_t fresh = rolls ? fresh_on_nodes(record, all) : 0;
+  const Revision* stable = fallback(record);
+  std::vector<std::string> reasons;
+  const std::string awaited = why_not_yet(record.spec);
+  std::map<NodeName, Copies> on;
+  for (const auto kind : {&Copies::current, &Copies::old, &Copies::stopping}) {
+    for (const Placement* copy : all.*kind) (on[copy->node].*kind).push_back(copy);
+  }
   for (const auto& [node, entry] : before_.nodes) {
     if (entry.state != NodeState::Alive) continue;
-    Copies& here = by_node[node];
-    const bool calm = worked && out_.commands.size() == decided;
-    for (const Placement* old : here.old) {
-      const bool useless = going_nowhere(*old) || done(*old);
-      if (!calm && !useless) continue;
-      std::string why = useless ? "" : why_kept(record, all, *old);
-      if (why.empty()) {
-        stop(*old, "spec changed");
-      } else {
-        kept = std::move(why);
-      }
-    }
+    Copies& here = on[node];
     for (; here.current.size() > 1; here.current.pop_back()) {
       stop(*here.current.back(), "one copy a node");
     }
@@ -62,12 +186,17 @@ void Planning::cover_nodes(const WorkloadRecord& record) {
       watch(record);
       continue;
     }
-    const std::optional<std::string> why = occupancy_.why_not(entry, record.spec);
+    const bool back =
+        stable != nullptr && (node == record.roll.refused_on || !may_add(record, fresh));
+    const std::optional<std::string> why =
+        occupancy_.why_not(entry, back ? stable->spec : record.spec);
     if (!awaited.empty() && ever_fits(entry, record.spec)) {
       wait(record, awaited);
     } else if (!why) {
-      decide(PlaceInstance{name, record.revision, node, 0, "one copy on every node"});
-    } else if (!preempt(record, node)) {
+      decide(PlaceInstance{name, back ? stable->number : record.revision, node, 0,
+                           "one copy on every node"});
+      fresh += !back;
+    } else if (back || !preempt(record, node)) {
       reasons.push_back(node + ": " + *why);
       if (ever_fits(entry, record.spec)) wait(record, reasons.back());
     }

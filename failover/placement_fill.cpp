@@ -29,9 +29,9 @@ void Planning::fill(const WorkloadRecord& record) {
   for (std::size_t promised = 0;;) {  // copies whose room is being cleared
     const Copies& copies = copies_of(record);
     const std::size_t there = copies.current.size() + promised;
-    if (there >= spec.replicas) return placeable(spec.name);
+    if (there >= record.replicas()) return placeable(spec.name);
     Held held = held_back(record, copies);
-    if (there + held.copies >= spec.replicas) return hold(record, std::move(held.why));
+    if (there + held.copies >= record.replicas()) return hold(record, std::move(held.why));
     const bool rolls = std::any_of(copies.old.begin(), copies.old.end(), [&](const auto* old) {
       return old->revision != record.revision;
     });
@@ -49,12 +49,18 @@ void Planning::fill(const WorkloadRecord& record) {
       ++promised;
       continue;
     }
-    std::vector<std::string> reasons;
-    for (const Rejection& r : occupancy_.rejections(spec)) {
-      reasons.push_back(r.node + ": " + r.reason);
-    }
-    return unplaceable(record, std::move(reasons));
+    return find_no_room(record);
   }
+}
+
+void Planning::find_no_room(const WorkloadRecord& record) {
+  std::vector<std::string> reasons;
+  for (const Rejection& r : occupancy_.rejections(record.spec)) {
+    reasons.push_back(r.node + ": " + r.reason);
+  }
+  if (record.roll.open() && !record.roll.refused_on.empty())
+    reasons.push_back(record.roll.refused_on + ": it has refused a copy of this revision");
+  unplaceable(record, std::move(reasons));
 }
 
 // It is not the lack of room any more that keeps a copy back, if it ever was.
@@ -74,13 +80,13 @@ const Placement* Planning::unreplaced(const WorkloadRecord& record, const Copies
   }
   if (copies.lost.empty() && copies.old.empty()) return nullptr;
   const Placements& all = occupancy_.copies_of(record.spec.name);
-  const bool missing = copies.current.size() + copies.old.size() < record.spec.replicas;
+  const bool missing = copies.current.size() + copies.old.size() < record.replicas();
   std::set<InstanceId> taken;
   for (const Placement* copy : all) taken.insert(copy->replaces);
   for (const Placement* copy : all) {
     if (copy->wanted == Wanted::Stop || done(*copy) || taken.contains(copy->instance)) continue;
     if (nodes_.has_lost(*copy) ? missing && why_not_replaced(record, *copy).empty()
-                               : nodes_.vacated.contains(copy->node)) {
+                               : nodes_.moves(*copy)) {
       return copy;
     }
   }
@@ -91,6 +97,7 @@ Errand Planning::errand_for(const WorkloadRecord& record, const Copies& copies,
                             const Placement* replaces) const {
   Errand errand;
   errand.with_grounds = beside_.version >= kGroundsSince;
+  if (record.roll.open()) errand.gone = record.roll.refused_on;
   if (replaces != nullptr && replaces->revision == record.revision) {
     errand.given_up_on = replaces->given_up_on;
     if (given_up(record, *replaces) == GivenUp::There) errand.given_up_on.push_back(replaces->node);
@@ -104,9 +111,27 @@ Errand Planning::errand_for(const WorkloadRecord& record, const Copies& copies,
   return errand;
 }
 
-void Planning::place(const WorkloadRecord& record, Choice choice, const Placement* replaces) {
-  PlaceInstance command{record.spec.name, record.revision, std::move(choice.node), 0,
-                        std::move(choice.reason)};
+// Where somebody has said that the copy is to go, if it can.
+Choice Planning::choose(const WorkloadSpec& spec, const Errand& errand,
+                        const Placement* replaces) const {
+  const auto from = replaces == nullptr ? before_.nodes.end() : before_.nodes.find(replaces->node);
+  if (from != before_.nodes.end()) {
+    const bool balances = !replaces->moves_to.empty();
+    const auto to =
+        before_.nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
+    if (to != before_.nodes.end() && to->first != errand.gone &&
+        !occupancy_.why_not(to->second, spec)) {
+      return {to->first,
+              to->first + (balances ? " is emptier than " : " takes the place of ") + from->first};
+    }
+  }
+  return occupancy_.choose_for(spec, errand);
+}
+
+void Planning::place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
+                     std::uint64_t revision) {
+  PlaceInstance command{record.spec.name, revision != 0 ? revision : record.revision,
+                        std::move(choice.node), 0, std::move(choice.reason)};
   Placements changes =
       record.spec.exclusive ? occupancy_.copies_of(record.spec.name) : Placements();
   if (replaces != nullptr) {
@@ -135,22 +160,31 @@ Planning::Step Planning::add_copy(const WorkloadRecord& record, const Placement*
     make_room(record, *member);
     return Step::Waits;
   }
-  Choice choice = occupancy_.choose_for(record.spec, errand_for(record, copies, replaces));
+  const Errand errand = errand_for(record, copies, replaces);
+  const Errand anywhere{.gone = errand.gone};
+  Choice choice = choose(record.spec, errand, replaces);
   if (!choice.node.empty()) {
     place(record, std::move(choice), replaces);
     return Step::Taken;
   }
   // What is on its way out may leave the room that is wanted: nobody need be told.
-  if (!copies.stopping.empty() && !choose_without(record, copies.stopping).node.empty()) {
+  if (!copies.stopping.empty() && !choose_without(record, copies.stopping, anywhere).node.empty()) {
     wait(record, needs_room_of(*copies.stopping.front()));
     return Step::Waits;
   }
   // One old copy ends if that lets a new one be placed: it holds the port or the memory.
-  for (Placements old = rolls ? copies.old : Placements(); !old.empty();) {
-    const Placement* victim = given_up_first(old, copies.replaced);
+  const bool open = record.roll.open();
+  std::set<InstanceId> first = copies.replaced;
+  for (const Placement* copy : copies.old) {
+    if (open && copy->revision != record.roll.stable) first.insert(copy->instance);
+  }
+  const bool may = rolls && update_of(record.spec).make_room;
+  for (Placements old = may ? copies.old : Placements(); !old.empty();) {
+    const Placement* victim = given_up_first(old, first);
     std::erase(old, victim);
-    if (choose_without(record, {victim}).node.empty()) continue;
-    make_room(record, *victim);
+    if (choose_without(record, {victim}, anywhere).node.empty()) continue;
+    std::string why = open && !going_nowhere(*victim) ? why_no_room_yet(record) : "";
+    why.empty() ? make_room(record, *victim) : wait(record, std::move(why));
     return Step::Waits;
   }
   return Step::NoRoom;
@@ -160,7 +194,8 @@ Planning::Step Planning::add_copy(const WorkloadRecord& record, const Placement*
 // revision that had none.
 Planning::Step Planning::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
   const Placements before = on_their_way_out(copies_of(record));
-  Choice choice = choose_without(record, before, errand_for(record, copies_of(record), replaces));
+  const Errand errand = errand_for(record, copies_of(record), replaces);
+  Choice choice = occupancy_.without(before, [&] { return choose(record.spec, errand, replaces); });
   if (choice.node.empty()) return Step::NoRoom;
   const bool room = !occupancy_.why_not(before_.nodes.at(choice.node), record.spec);
   bool waits = false;
@@ -192,7 +227,7 @@ Choice Planning::choose_without(const WorkloadRecord& record, const Placements& 
 // node; null: none.
 const Placement* Planning::on_preferred(const WorkloadRecord& record, const Copies& copies) {
   const std::optional<GroupSpec>& group = record.spec.group;
-  if (!group || copies.current.size() + 1 != record.spec.replicas) return nullptr;
+  if (!group || copies.current.size() + 1 != record.replicas()) return nullptr;
   for (const Placement* copy : on_their_way_out(copies)) {
     if (copy->node != group->prefer || done(*copy)) continue;
     if (choose_without(record, {copy}).node == group->prefer) return copy;

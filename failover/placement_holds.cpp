@@ -23,7 +23,7 @@ Planning::Held Planning::held_back(const WorkloadRecord& record, const Copies& c
   };
   const std::size_t there = copies.current.size() + copies.old.size() + copies.moving.size();
   for (const Placement* copy : copies.lost) {
-    if (there + held.copies >= record.spec.replicas) break;
+    if (there + held.copies >= record.replicas()) break;
     if (!copies.replaced.contains(copy->instance)) count(*copy);
   }
   for (const Placement* copy : copies.moving) count(*copy);
@@ -68,6 +68,12 @@ std::string Planning::why_no_move(const Placement& replaced) {
 
 // A job that only runs has not done what others wait for.
 bool Planning::serves(const WorkloadRecord& record) const {
+  if (record.spec.job) {
+    const JobRecord& runs = before_.jobs.at(record.spec.name);
+    const JobRun* last = runs.last_ended();
+    const bool again = record.spec.job->schedule.empty() && runs.running() != 0;
+    return last != nullptr && last->state == RunState::Succeeded && !again;
+  }
   const bool job = record.spec.restart.when != RestartWhen::Always;
   bool any = false;
   for (const Placement* copy : occupancy_.copies_of(record.spec.name)) {
@@ -102,7 +108,7 @@ std::string Planning::why_not_yet(const WorkloadSpec& spec) {
 std::string Planning::why_spared(const WorkloadRecord& record, const Copies& copies,
                                  const Placement& copy) {
   const WorkloadSpec& spec = record.spec;
-  if (!has_active(spec) || (spec.replicas == 0 && !spec.on_every_node)) return "";
+  if (!has_active(spec) || (record.replicas() == 0 && !spec.on_every_node)) return "";
   if (copy.active) return instance_text(copy) + " is the active one until a standby takes over";
   const bool turns = std::any_of(copies.current.begin(), copies.current.end(), [](const auto* one) {
     return one->active && one->status.standing != Standing::Active;

@@ -5,6 +5,7 @@
 #include "failover/actives.h"
 #include "failover/feasibility.h"
 #include "failover/placement_planning.h"
+#include "failover/reconcile.h"
 #include "failover/state/commands.h"
 
 namespace muster::failover {
@@ -48,6 +49,8 @@ Plan Planning::run() {
     plan_for(*in_hand_);
     if (unsettled_) agenda_.keep(in_hand_->spec.name);
   }
+  in_hand_ = nullptr;
+  if (before_.rebalancing) rebalance();
   return std::move(out_);
 }
 
@@ -75,17 +78,25 @@ void Planning::plan_for(const WorkloadRecord& record) {
   }
   copies_.reset();
   stuck_ = false;
-  if (!record.spec.on_every_node) fill(record);
+  crowded_ = false;
+  find_ousted(record);
+  if (record.spec.job) return run_job(record);
+  const bool rolls = record.roll.open();
+  if (rolls && judge(record)) return;
+  // Of an exclusive one the lease sees to it that the old copy ends first.
+  const bool surges = rolls && !record.spec.exclusive;
+  if (!record.spec.on_every_node) surges ? surge(record) : fill(record);
   const std::string inactive = activate(record);
   if (record.spec.on_every_node) {
     cover_nodes(record);
   } else {
     vacate(record);
-    roll(record);
+    surges ? retire(record) : roll(record);
     trim(record);
   }
   grant_turns(record);
   watch(record);
+  if (rolls) conclude(record);
   if (inactive.empty()) return;
   unsettled_ = true;
   std::string& why = out_.waits[name];
@@ -94,7 +105,8 @@ void Planning::plan_for(const WorkloadRecord& record) {
 
 bool Planning::decide(CommandBody body, const Placements& changes) {
   auto* place = std::get_if<PlaceInstance>(&body);
-  if (place != nullptr && before_.workloads.at(place->workload).spec.auto_port) {
+  if (place != nullptr &&
+      spec_of(before_.workloads.at(place->workload), place->revision).auto_port) {
     place->port = occupancy_.free_port(place->node, state_.next_instance);
   }
   auto& about = state_.placements;
@@ -127,7 +139,7 @@ void Planning::wait(const WorkloadRecord& record, std::string why) {
 
 void Planning::look_again(WallTime at) {
   unsettled_ = true;
-  if (at > at_ && (out_.again == WallTime{} || at < out_.again)) out_.again = at;
+  if (at > at_) out_.wake_at(at);
 }
 
 const Copies& Planning::copies_of(const WorkloadRecord& record) {
@@ -145,6 +157,20 @@ void Planning::watch(const WorkloadRecord& record) {
     }
   }
   if (!copies.stopping.empty()) wait(record, how_it_is(*copies.stopping.front()));
+}
+
+void Planning::find_ousted(const WorkloadRecord& record) {
+  nodes_.ousted.clear();
+  if (before_.version < kRolloutsSince) return;
+  for (const Placement* copy : occupancy_.copies_of(record.spec.name)) {
+    const auto node = before_.nodes.find(copy->node);
+    if (copy->lost || done(*copy) || node == before_.nodes.end()) continue;
+    if (const auto why = why_ousted(node->second, spec_of(record, copy->revision))) {
+      nodes_.ousted[copy->instance] = "it may not stay there: " + *why;
+    } else if (!copy->moves_to.empty()) {
+      nodes_.ousted[copy->instance] = "a rebalance moves it";
+    }
+  }
 }
 
 void Planning::take_stock() {
@@ -191,7 +217,7 @@ void Planning::placeable(const std::string& name) {
 std::string Planning::activate(const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
   if (!has_active(spec) || beside_.version < Activate::kKind.since) return "";
-  if (spec.replicas == 0 && !spec.on_every_node) return "";
+  if (record.replicas() == 0 && !spec.on_every_node) return "";
   const Placements& copies = occupancy_.copies_of(spec.name);
   Succession next = succession(before_, record, copies, at_);
   if (next.again != WallTime{}) look_again(next.again);
@@ -209,6 +235,7 @@ std::string Planning::activate(const WorkloadRecord& record) {
 }
 
 std::uint32_t wanted_copies(const ClusterState& state, const WorkloadSpec& spec) {
+  if (spec.job) return 0;
   if (!spec.on_every_node) return spec.replicas;
   return static_cast<std::uint32_t>(
       std::count_if(state.nodes.begin(), state.nodes.end(),

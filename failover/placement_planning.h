@@ -39,6 +39,7 @@ class Planning {
   // Of the workload in hand, until the next decision.
   const Copies& copies_of(const WorkloadRecord& record);
   void watch(const WorkloadRecord& record);
+  void find_ousted(const WorkloadRecord& record);
   void take_stock();  // counts the moves, and forgets the copies that have ended
   void unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons);
   void placeable(const std::string& name);
@@ -67,7 +68,12 @@ class Planning {
   [[nodiscard]] const Placement* unreplaced(const WorkloadRecord& record, const Copies& copies);
   [[nodiscard]] Errand errand_for(const WorkloadRecord& record, const Copies& copies,
                                   const Placement* replaces) const;
-  void place(const WorkloadRecord& record, Choice choice, const Placement* replaces);
+  [[nodiscard]] Choice choose(const WorkloadSpec& spec, const Errand& errand,
+                              const Placement* replaces) const;
+  // `revision`: 0 is the newest.
+  void place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
+             std::uint64_t revision = 0);
+  void find_no_room(const WorkloadRecord& record);
   [[nodiscard]] Step add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls);
   [[nodiscard]] Step add_exclusive(const WorkloadRecord& record, const Placement* replaces);
   [[nodiscard]] Choice choose_without(const WorkloadRecord& record, const Placements& copies,
@@ -79,16 +85,64 @@ class Planning {
   // placement_trim.cpp
   void vacate(const WorkloadRecord& record);
   void roll(const WorkloadRecord& record);
+  [[nodiscard]] std::string why_it_goes(const WorkloadRecord& record, const Placement& old) const;
   void trim(const WorkloadRecord& record);
   [[nodiscard]] std::set<InstanceId> yielding(const WorkloadRecord& record, const Copies& copies);
   [[nodiscard]] bool keeps_original(const WorkloadSpec& spec, const Placement& original,
                                     const Placement& replacement);
+
+  // placement_verdicts.cpp; all of an open Roll
+  // True: its record has changed, and the rest waits for the next plan.
+  [[nodiscard]] bool judge(const WorkloadRecord& record);
+  [[nodiscard]] bool judge_copies(const WorkloadRecord& record, const Placements& fresh);
+  [[nodiscard]] bool judge_members(const WorkloadRecord& record, const Placements& fresh);
+  [[nodiscard]] bool judge_gates(const WorkloadRecord& record, const Placements& fresh);
+  [[nodiscard]] bool note_healthy(const WorkloadRecord& record, const Placements& fresh);  // any
+  [[nodiscard]] std::string gate_without_data(const WorkloadRecord& record,
+                                              const Placement& copy) const;
+  void conclude(const WorkloadRecord& record);
+  bool step(const WorkloadRecord& record, RollStep step, std::string why = {}, NodeName node = {});
+  // What was dated by a coordinator's clock, as far as that can be believed.
+  [[nodiscard]] WallTime since(WallTime at) const;
+  [[nodiscard]] Budget budget(const WorkloadRecord& record) const;
+
+  // placement_surge.cpp; likewise
+  // What is placed in the place of a new copy that may not be; null: a new one all the same.
+  [[nodiscard]] const Revision* fallback(const WorkloadRecord& record) const;
+  [[nodiscard]] bool may_add(const WorkloadRecord& record, std::uint32_t fresh) const;
+  void surge(const WorkloadRecord& record);
+  [[nodiscard]] bool surge_once(const WorkloadRecord& record);  // false: nothing more now
+  [[nodiscard]] std::string why_no_room_yet(const WorkloadRecord& record);
+  [[nodiscard]] bool would_free_room(const WorkloadRecord& record, const Placement& old);
+  void retire(const WorkloadRecord& record);
+  [[nodiscard]] const Placement* next_to_retire(const WorkloadRecord& record);
+
+  // placement_runs.cpp
+  void run_job(const WorkloadRecord& record);
+  using Attempts = std::map<NodeName, const Placement*>;  // by RunTask::node
+  [[nodiscard]] bool advance(const WorkloadRecord& record, const JobRun& run,
+                             const Attempts& attempts);
+  [[nodiscard]] std::optional<TaskNews> news_of(const WorkloadRecord& record, const RunTask& task,
+                                                const Placement* attempt);
+  void attempt(const WorkloadRecord& record, const JobRun& run, const Attempts& attempts);
+
+  // placement_rebalance.cpp
+  void rebalance();
 
   // placement_turns.cpp
   void grant_turns(const WorkloadRecord& record);
 
   // placement_every_node.cpp
   void cover_nodes(const WorkloadRecord& record);
+  // Each stops copies of earlier revisions, and returns why one goes on although its turn has come.
+  [[nodiscard]] std::string change_nodes(const WorkloadRecord& record, const Copies& all);
+  [[nodiscard]] std::string roll_nodes(const WorkloadRecord& record, const Copies& all);
+  // The roll-out does not wait for it. `any_good`: some copy is ready, or new.
+  [[nodiscard]] bool is_set_aside(const WorkloadRecord& record, const Placement& copy,
+                                  bool any_good = true) const;
+  [[nodiscard]] std::uint32_t fresh_on_nodes(const WorkloadRecord& record, const Copies& all) const;
+  [[nodiscard]] std::pair<std::uint32_t, std::uint32_t> nodes_in_change(
+      const WorkloadRecord& record, const Copies& all) const;
   [[nodiscard]] std::string why_kept(const WorkloadRecord& record, const Copies& all,
                                      const Placement& old);
 
@@ -115,7 +169,9 @@ class Planning {
   const WorkloadRecord* in_hand_ = nullptr;
   bool unsettled_ = false;  // something was decided, or is waited for
   std::optional<Copies> copies_;
-  bool stuck_ = false;  // a copy is missing, and nothing that is under way will bring it
+  std::uint32_t wanted_ = 0;  // copies, while it has an open Roll
+  bool crowded_ = false;      // a new copy of that waits for an old one to end
+  bool stuck_ = false;        // a copy is missing, and nothing that is under way will bring it
 };
 
 }  // namespace muster::failover

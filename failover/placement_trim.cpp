@@ -52,28 +52,35 @@ void Planning::roll(const WorkloadRecord& record) {
     const Placement* victim = given_up_first(copies.old, copies.replaced);
     const std::uint32_t ready = copies.proven() + Copies::ready(copies.old) -
                                 (victim->status.phase == Phase::Ready ? 1U : 0U);
-    const bool enough = ready >= record.spec.replicas;
+    const bool enough = ready >= record.replicas();
     const bool useless = (going_nowhere(*victim) || done(*victim)) && !copies.current.empty();
-    const bool moves = nodes_.vacated.contains(victim->node);
-    const std::string how = !moves                                    ? ""
-                            : before_.nodes.at(victim->node).leaves() ? "leaving"
-                                                                      : "draining";
     if (!enough && !useless) {
-      const std::string whose = moves ? " on nodes that are " + how : " of an earlier revision";
+      const std::string whose = !nodes_.moves(*victim)                   ? " of an earlier revision"
+                                : !nodes_.vacated.contains(victim->node) ? " that must move"
+                                : before_.nodes.at(victim->node).leaves()
+                                    ? " on nodes that are leaving"
+                                    : " on nodes that are draining";
       return wait(record, copies_text(copies.old.size()) + whose + " go on until " +
-                              std::to_string(record.spec.replicas) + " are ready without them");
+                              std::to_string(record.replicas()) + " are ready without them");
     }
     if (std::string why = why_spared(record, copies, *victim); !why.empty()) {
       return wait(record, std::move(why));
     }
-    stop(*victim, moves ? victim->node + " is " + how
-                        : "revision " + std::to_string(record.revision) + " has replaced it");
+    stop(*victim, why_it_goes(record, *victim));
   }
+}
+
+std::string Planning::why_it_goes(const WorkloadRecord& record, const Placement& old) const {
+  if (nodes_.vacated.contains(old.node))
+    return old.node + (before_.nodes.at(old.node).leaves() ? " is leaving" : " is draining");
+  const auto ousted = nodes_.ousted.find(old.instance);
+  if (ousted != nodes_.ousted.end()) return ousted->second;
+  return "revision " + std::to_string(record.revision) + " has replaced it";
 }
 
 // Stops copies beyond the wanted number, never one that is needed to have that many ready.
 void Planning::trim(const WorkloadRecord& record) {
-  const std::uint32_t wanted = record.spec.replicas;
+  const std::uint32_t wanted = record.replicas();
   const auto surplus = [&] { return "more copies than the wanted " + std::to_string(wanted); };
   while (copies_of(record).current.size() >= wanted && !copies_of(record).moving.empty()) {
     stop(*copies_of(record).moving.front(), surplus());

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/quantity.h"
+
 namespace muster::failover {
 
 namespace {
@@ -13,6 +15,12 @@ bool only_adopted(const Placement& placement, const InstanceStatus& status) {
          status.pid == known.pid && status.why == kAdopted && status.probe.empty() &&
          status.standing == known.standing && status.files.turn == known.files.turn &&
          status.files.stale == known.files.stale;
+}
+
+NodeInfo as_said(const NodeRecord& node) {
+  NodeInfo info = node.info;
+  info.labels = node.own_labels();
+  return info;
 }
 
 // Those that are lost come last: one may be back while a hook runs.
@@ -64,6 +72,10 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Pla
       item.spec.lease = placement.lease;
     }
     if (item.spec.auto_port) item.spec.port = placement.port;
+    if (placement.run != 0) {
+      item.spec.env["MUSTER_RUN"] = utc_text(placement.scheduled);
+      item.spec.env["MUSTER_RUN_NUMBER"] = std::to_string(placement.run);
+    }
     item.active = placement.active;
     item.pins = placement.pins;
     item.turn = placement.turn;
@@ -94,7 +106,7 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
   const NodeName& name = registration.info.name;
   const auto record = state.nodes.find(name);
   if (record == state.nodes.end() || record->second.state != NodeState::Alive ||
-      record->second.info != registration.info) {
+      as_said(record->second) != registration.info) {
     commands.emplace_back(NodeUp{registration.info});
   }
   for (const auto& entry : state.placements) {

@@ -81,6 +81,9 @@ class Rehearsal {
       if (const auto done = carry_out(PutWorkload{spec}); !done)
         return tl::unexpected(done.error());
     }
+    if (supposed.order) {
+      if (const auto done = carry_out(*supposed.order); !done) return tl::unexpected(done.error());
+    }
     if (!supposed.drain.empty()) {
       const auto done =
           carry_out(MaintainNode{supposed.drain, Maintenance::Draining, supposed.deadline});
@@ -267,6 +270,14 @@ class Rehearsal {
     if (const auto* stop = std::get_if<StopInstance>(&command)) {
       stopped(state().placements.at(stop->instance), stop->reason);
     }
+    if (const auto* run = std::get_if<AdvanceRun>(&command)) {
+      for (const TaskNews& one : run->news) {
+        if (state().placements.contains(one.instance))
+          stopped(state().placements.at(one.instance), one.why);
+      }
+    }
+    if (const auto* turn = std::get_if<GrantTurn>(&command))
+      expect(Answer::Ready, turn->instance, clock_);
     return true;
   }
 
@@ -320,6 +331,8 @@ class Rehearsal {
         status.at = wall();
         status.why.clear();
         status.probe.clear();
+        status.files.turn = copy.turn;
+        status.files.stale = false;
       }
       const bool active = answer == Answer::Active && copy.active;
       status.standing = active ? Standing::Active : Standing::Standby;

@@ -27,6 +27,7 @@ struct Supposition {
   NodeName drain{};    // empty: none
   Duration deadline = std::chrono::hours(1);
   std::vector<WorkloadSpec> apply{};
+  std::optional<CommandBody> order{};  // MarkNode or Rebalance
 };
 
 // What counts beside the state. The times are those of the default settings.

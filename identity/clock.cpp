@@ -3,6 +3,8 @@
 #include <array>
 #include <cstdio>
 
+#include "base/quantity.h"
+
 namespace muster::identity {
 namespace {
 
@@ -17,19 +19,6 @@ std::string span_text(Milliseconds span) {
 constexpr const char* kSetIt = "set the one that is wrong (`timedatectl` shows it)";
 
 }  // namespace
-
-std::string utc_text(WallTime at) {
-  const auto day = std::chrono::floor<std::chrono::days>(at);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss time(std::chrono::floor<std::chrono::seconds>(at - day));
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02ld:%02ld:%02ldZ",
-                static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-                static_cast<unsigned>(date.day()), static_cast<long>(time.hours().count()),
-                static_cast<long>(time.minutes().count()),
-                static_cast<long>(time.seconds().count()));
-  return text.data();
-}
 
 bool clocks_differ(WallTime a, WallTime b, bool before) {
   constexpr auto kMax = std::chrono::duration_cast<Milliseconds>(kClockDifferenceMax);

@@ -13,9 +13,6 @@ namespace muster::identity {
 // Clocks that differ by more than this would refuse each other's certificates soon.
 inline constexpr Duration kClockDifferenceMax = std::chrono::minutes(30);
 
-// "2026-11-21T08:00:00Z".
-[[nodiscard]] std::string utc_text(WallTime at);
-
 // By more than kClockDifferenceMax; once they did, until they differ by half of it: what is said of
 // it is said once.
 [[nodiscard]] bool clocks_differ(WallTime a, WallTime b, bool before = false);

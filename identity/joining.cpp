@@ -6,6 +6,7 @@
 #include "base/hosts.h"
 #include "base/ip_address.h"
 #include "base/problem.h"
+#include "base/quantity.h"
 #include "identity/clock.h"
 #include "identity/token.h"
 

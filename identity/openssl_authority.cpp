@@ -11,6 +11,7 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 
+#include "base/quantity.h"
 #include "identity/clock.h"
 #include "identity/openssl_certificate.h"
 #include "identity/openssl_handles.h"

@@ -39,7 +39,8 @@ target_compile_definitions(driver_base PRIVATE WIRE_PROTO="${PROJECT_SOURCE_DIR}
 
 # The golden log is read where it lies; golden_log_append adds to it (golden_log.h says when).
 target_compile_definitions(driver_failover
-  PRIVATE GOLDEN_LOG="${CMAKE_CURRENT_SOURCE_DIR}/driver/failover/state/golden_log.txt")
+  PRIVATE GOLDEN_LOG="${CMAKE_CURRENT_SOURCE_DIR}/driver/failover/state/golden_log.txt"
+          SCALING_LOADS="${CMAKE_CURRENT_SOURCE_DIR}/fixtures/scaling/loads.txt")
 add_executable(output_relay driver/workloads/output_relay.cpp)
 target_link_libraries(output_relay PRIVATE workloads)
 add_dependencies(driver_workloads output_relay)
@@ -121,12 +122,17 @@ add_test(NAME sim.leases.without_margin COMMAND muster-sim --mode leases --seeds
 add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
 add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
 add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
+add_test(NAME sim.rollouts COMMAND muster-sim --mode rollouts --seeds 1..100)
+# A node that was passed over is left without a copy; one that has left waits to join again.
+add_test(NAME sim.rollouts.796 COMMAND muster-sim --mode rollouts --seed 796)
+add_test(NAME sim.config.4740 COMMAND muster-sim --mode config --seed 4740)
 # An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
 foreach(seed 559 1675 2824 4858)
   add_test(NAME sim.alerts.${seed} COMMAND muster-sim --mode alerts --seed ${seed} --seconds 45)
   set_tests_properties(sim.alerts.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
-set_tests_properties(sim.alerts sim.services sim.config sim.leases sim.leases.without_margin
+set_tests_properties(sim.alerts sim.services sim.config sim.config.4740 sim.rollouts sim.rollouts.796
+                     sim.leases sim.leases.without_margin
                      PROPERTIES LABELS sim TIMEOUT ${patience})
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 add_test(NAME sim.consensus.one COMMAND muster-sim --mode consensus --masters 1 --seeds 1..100)
@@ -200,6 +206,8 @@ option(MUSTER_FUZZ "build the fuzzers" OFF)
 set(fuzz_libraries agent_core health identity)
 set(alerts_libraries agent)
 set(collectors_libraries collector_core)
+set(crontab_libraries workloads_core)
+set(samples_libraries collector_core)
 set(dns_libraries discovery_core PkgConfig::LDNS)
 set(dns_drivers ${PROJECT_SOURCE_DIR}/discovery/names/ldns_question.cpp)
 set(history_libraries collector_core base)

@@ -42,7 +42,8 @@ def broken_links(page):
 
 def literals():
     """All that muster may say: its string literals, of which those that follow each other are one."""
-    files = [file for one in ROOMS for file in sorted((ROOT / one["room"]).glob("*.cpp"))]
+    files = [file for one in ROOMS for file in sorted((ROOT / one["room"]).glob("*.*"))
+             if file.suffix in (".cpp", ".h")]
     text = "\n".join(file.read_text(encoding="utf-8") for file in files)
     text = re.sub(r'"[ \t]*\n[ \t]*"', "", text)
     return "\n".join(re.findall(r'"((?:\\.|[^"\\\n])*)"', text)).replace('\\"', '"')

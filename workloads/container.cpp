@@ -116,6 +116,16 @@ std::vector<PublishedPort> published_ports(const WorkloadSpec& spec) {
   return all;
 }
 
+std::string served_at(const WorkloadSpec& spec, std::uint16_t port, const std::string& node) {
+  std::string found = node;
+  for (const PublishedPort& one : published_ports(spec)) {
+    if (one.node != port || one.udp || one.address.empty()) continue;
+    if (!is_everywhere(one.address)) return one.address;
+    if (is_ipv6(one.address) != is_ipv6(node)) found = is_ipv6(node) ? "127.0.0.1" : "::1";
+  }
+  return found;
+}
+
 std::optional<PublishedPort> published_as(const WorkloadSpec& spec, std::uint16_t port) {
   std::optional<PublishedPort> found;
   if (spec.driver != "podman") return found;

@@ -38,6 +38,10 @@ struct Volume {
 // Pre: container_problems() finds none.
 [[nodiscard]] std::vector<PublishedPort> published_ports(const WorkloadSpec& spec);
 
+// Where a copy takes connections on this port: a container may do so on one address only.
+[[nodiscard]] std::string served_at(const WorkloadSpec& spec, std::uint16_t port,
+                                    const std::string& node);
+
 // How this port of the node is published, by TCP if it is; nothing: it is no container's.
 [[nodiscard]] std::optional<PublishedPort> published_as(const WorkloadSpec& spec,
                                                         std::uint16_t port);

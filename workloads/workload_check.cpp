@@ -13,6 +13,7 @@
 #include "workloads/container.h"
 #include "workloads/failover_check.h"
 #include "workloads/files_check.h"
+#include "workloads/rules_check.h"
 #include "workloads/service_check.h"
 #include "workloads/unit_check.h"
 
@@ -130,6 +131,7 @@ class Check {
     for (Problem& problem : failover_problems(spec_)) problems_.push_back(std::move(problem));
     for (Problem& problem : service_problems(spec_)) problems_.push_back(std::move(problem));
     for (Problem& problem : file_problems(spec_)) problems_.push_back(std::move(problem));
+    for (Problem& problem : rule_problems(spec_)) problems_.push_back(std::move(problem));
     if (spec_.labels.size() > kLabelsMax) {
       add("labels", "more than " + std::to_string(kLabelsMax));
     }

@@ -17,6 +17,18 @@ namespace {
 
 using nlohmann::json;
 
+json measure_json(const Measure& measure, const char* key, std::optional<Millionths> amount) {
+  const double value = from_millionths(amount.value_or(0));
+  if (measure.kind <= MeasureKind::Memory)
+    return {{to_text(measure), measured_text(measure, value)}};
+  json out = measure.kind == MeasureKind::Metric
+                 ? json{{"metric", measure.query}, {"path", measure.place}}
+                 : json{{"prometheus", {{"url", measure.place}, {"query", measure.query}}}};
+  if (measure.port != 0) out["port"] = measure.port;
+  if (amount) out[key] = value;
+  return out;
+}
+
 // What workloads/workload_keys.h asks for, written into one object.
 struct JsonKeys {
   json out = json::object();
@@ -92,6 +104,25 @@ struct JsonKeys {
     if (value.reaction == Reaction::None) out[key] = "none";
     if (value.reaction == Reaction::Signal) out[key] = {{"signal", value.signal}};
   }
+  void number(const char* key, std::uint32_t value) { out[key] = value; }
+  void usual_flag(const char* key, bool value) { out[key] = value; }
+  void portion(const char* key, const std::optional<Portion>& value) {
+    if (value) out[key] = value->percent ? json(to_text(*value)) : json(value->value);
+  }
+  void gates(const char* key, const std::vector<Gate>& value) {
+    for (const Gate& one : value) {
+      json& gate = out[key].emplace_back(measure_json(one.measure, "max", one.max));
+      if (one.min) gate["min"] = from_millionths(*one.min);
+    }
+  }
+  void targets(const char* key, const std::vector<ScaleTarget>& value) {
+    for (const ScaleTarget& one : value)
+      out[key].push_back(measure_json(one.measure, "target", one.target));
+  }
+  void zone(const char* key, const std::string& value) { text(key, value); }
+  void tolerations(const char* key, const std::vector<Toleration>& value) {
+    for (const Toleration& one : value) out[key].push_back(to_text(one));
+  }
   void labels(const char* key, const std::map<std::string, std::string>& value) {
     out[key] = value;
   }
@@ -165,6 +196,10 @@ struct JsonKeys {
 json to_json(const WorkloadSpec& spec) {
   JsonKeys keys;
   workload_keys(spec, keys);
+  if (spec.job) {  // it says both
+    keys.out.erase("replicas");
+    keys.out.erase("restart");
+  }
   return std::move(keys.out);
 }
 

@@ -24,14 +24,49 @@ void service_keys(Part& part, Keys& keys) {
   keys.duration("drain", drain);
 }
 
+template <class Part, class Keys>
+void update_keys(Part& part, Keys& keys) {
+  auto& [canary, promote, max_surge, max_unavailable, min_ready, deadline, on_failure, gates,
+         make_room] = part;
+  keys.number("canary", canary);
+  keys.choice("promote", promote, Promotion::Manual);
+  keys.portion("maxSurge", max_surge);
+  keys.portion("maxUnavailable", max_unavailable);
+  keys.duration("minReady", min_ready);
+  keys.duration("deadline", deadline);
+  keys.choice("onFailure", on_failure, OnFailure::Pause);
+  keys.gates("gates", gates);
+  keys.usual_flag("makeRoom", make_room);
+}
+
+template <class Part, class Keys>
+void scale_keys(Part& part, Keys& keys) {
+  auto& [min, max, metrics] = part;
+  keys.number("min", min);
+  keys.number("max", max);
+  keys.targets("metrics", metrics);
+}
+
+template <class Part, class Keys>
+void job_keys(Part& part, Keys& keys) {
+  auto& [schedule, time_zone, overlap, starting_deadline, timeout, retries, parallel] = part;
+  keys.text("schedule", schedule);
+  keys.zone("timeZone", time_zone);
+  keys.choice("overlap", overlap, Overlap::Replace);
+  keys.optional_duration("startingDeadline", starting_deadline);
+  keys.optional_duration("timeout", timeout);
+  keys.number("retries", retries);
+  keys.portion("parallel", parallel);
+}
+
 template <class Spec, class Keys>
 void workload_keys(Spec& spec, Keys& keys) {
   auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port, resources,
          labels, constraints, restart, startup, liveness, readiness, stop_grace, limits, post_start,
          pre_stop, unit, dynamic_user, delegate, image, ports, volumes, prefetch, exclusive, lease,
          floating_address, group, on_return, priority, strategy, affinity, anti_affinity,
-         host_volumes, after, service, auto_port, external, uses, files, secret_env,
-         on_file_change] = spec;
+         host_volumes, after, service, auto_port, external, uses, files, secret_env, on_file_change,
+         update, scale, job, tolerations] = spec;
   keys.name("name", name);
   keys.copies(replicas, on_every_node);
   keys.text("driver", driver);
@@ -87,6 +122,10 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.part("service", service, [](auto& part, auto& in) { service_keys(part, in); });
   keys.addresses("external", external);
   keys.texts("uses", uses);
+  keys.part("update", update, [](auto& part, auto& in) { update_keys(part, in); });
+  keys.part("scale", scale, [](auto& part, auto& in) { scale_keys(part, in); });
+  keys.part("job", job, [](auto& part, auto& in) { job_keys(part, in); });
+  keys.tolerations("tolerations", tolerations);
 }
 
 template <class Part, class Keys>

@@ -13,6 +13,7 @@
 #include "workloads/workload_check.h"
 #include "workloads/workload_keys.h"
 #include "workloads/yaml_files.h"
+#include "workloads/yaml_rules.h"
 
 namespace muster::workloads {
 namespace {
@@ -65,7 +66,11 @@ constexpr std::array kForeign{
     ForeignKey{"DynamicUser", "write dynamicUser"},
     ForeignKey{"Delegate", "write delegate"},
     ForeignKey{"count", "write replicas"},
-    ForeignKey{"scale", "write replicas"},
+    ForeignKey{"schedule", "write job: {schedule: ...}"},
+    ForeignKey{"periodic", "write job: {schedule: ...}"},
+    ForeignKey{"OnCalendar", "write job: {schedule: ...}, as in a crontab"},
+    ForeignKey{"update_config", "write update"},
+    ForeignKey{"scaling", "write scale"},
     ForeignKey{"deploy", "write replicas and resources"},
     ForeignKey{"nodeSelector", "write constraints, such as [\"disk == ssd\"]"},
     ForeignKey{"ingress", "write service: {routes: [{host: ..., path: ...}]}"},
@@ -89,7 +94,6 @@ constexpr std::array kForeign{
     ForeignKey{"metadata", "write name and labels"},
     ForeignKey{"spec", "write what is in it without it"},
     ForeignKey{"services", "this is a file for Compose: write one document for each service"},
-    ForeignKey{"job", "this is a file for Nomad: a workload begins with name and command"},
 };
 constexpr std::array kForeignResources{
     ForeignKey{"requests", "write cpu and memory without it"},
@@ -303,6 +307,20 @@ class YamlKeys {
     read_files(from_.key(key), out);
   }
   void reaction(const char* key, OnFileChange& out) { read_reaction(from_.key(key), out); }
+  void number(const char* key, std::uint32_t& out) { optional_number(key, out); }
+  void usual_flag(const char* key, bool& out) { flag(key, out); }
+  void portion(const char* key, Portion& out) { read_portion(from_.key(key), out); }
+  void portion(const char* key, std::optional<Portion>& out) {
+    if (from_.key(key).present()) portion(key, out.emplace());
+  }
+  void gates(const char* key, std::vector<Gate>& out) { read_gates(from_.key(key), out); }
+  void targets(const char* key, std::vector<ScaleTarget>& out) {
+    read_targets(from_.key(key), out);
+  }
+  void zone(const char* key, std::string& out) { read_zone(from_.key(key), out); }
+  void tolerations(const char* key, std::vector<Toleration>& out) {
+    read_tolerations(from_.key(key), out);
+  }
   void labels(const char* key, std::map<std::string, std::string>& out) {
     read_texts(from_.key(key), kLabelsMax, out);
   }
@@ -403,8 +421,10 @@ WorkloadSpec read_workload(const YamlNode& document) {
   WorkloadSpec spec;
   document.foreign(kForeign);
   document.key("service").foreign(kForeignService);
+  name_foreign_rules(document);
   YamlKeys keys(document);
   workload_keys(spec, keys);
+  complete_job(document, spec);
   read_reschedule(document.key("reschedule"), spec.restart);
   if (spec.group && !document.key("replicas").present()) spec.replicas = spec.group->standbys + 1;
   if (spec.port == 0 && !spec.auto_port) spec.port = first_port(spec.ports);

@@ -146,12 +146,17 @@ json node_json(const NodeRecord& record, const ClusterState& state) {
     reserved.cpu_millis += placement.resources.cpu_millis;
     reserved.memory_bytes += placement.resources.memory_bytes;
   }
+  json taints = json::array();
+  for (const Taint& taint : record.marks.taints) taints.push_back(to_text(taint));
   return {{"name", info.name},
           {"state", to_text(record.state)},
           {"since", rfc3339(record.since)},
           {"since_ms", record.since.time_since_epoch().count()},
           {"zone", info.zone},
           {"labels", labels_json(info.labels)},
+          {"own_labels", labels_json(record.own_labels())},
+          {"taints", std::move(taints)},
+          {"removed", record.marks.removed},
           {"address", info.http.host},
           {"http", address_text(info.http)},
           {"rpc", address_text(info.rpc)},

@@ -56,7 +56,7 @@ void Changes::observe(const std::shared_ptr<const View>& view) {
   const bool placements = differs(&ClusterState::placements);
   note(Topic::Nodes, nodes || placements);
   note(Topic::Workloads, nodes || placements || differs(&ClusterState::workloads) ||
-                             differs(&ClusterState::unplaceable));
+                             differs(&ClusterState::unplaceable) || differs(&ClusterState::jobs));
   note(Topic::Events, differs(&ClusterState::next_event));
   note(Topic::Config, placements || differs(&ClusterState::workloads) ||
                           differs(&ClusterState::sets) || differs(&ClusterState::secrets) ||
@@ -69,7 +69,8 @@ void Changes::observe(const std::shared_ptr<const View>& view) {
   note(Topic::Alerts, nodes || differs(&ClusterState::alerts) || differs(&ClusterState::silences) ||
                           differs(&ClusterState::alerting));
   note(Topic::Masters, differs(&ClusterState::masters) || differs(&ClusterState::coordinator) ||
-                           differs(&ClusterState::certificates));
+                           differs(&ClusterState::certificates) ||
+                           differs(&ClusterState::masters_kept));
   note(Topic::GossipKeys, differs(&ClusterState::gossip_keys));
   const bool access = differs(&ClusterState::tokens) || differs(&ClusterState::revoked) ||
                       differs(&ClusterState::authorities);

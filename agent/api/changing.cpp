@@ -14,17 +14,6 @@
 namespace muster::agent {
 namespace {
 
-ApiResponse none_called(const char* what, const std::string& name) {
-  return problem(
-      Error{Code::NotFound, "no " + std::string(what) + " is called " + in_quotes(name)});
-}
-
-// A command about the workload or the node that the path names.
-ApiResponse propose_about(const char* what, Request& request, CommandBody command) {
-  if (!valid_name(request.name)) return none_called(what, request.name);
-  return propose_only(request, std::move(command));
-}
-
 std::string workloads_of(const std::vector<CommandBody>& writes) {
   std::string text;
   for (const CommandBody& write : writes) {
@@ -90,11 +79,29 @@ ApiResponse propose_only(Request& request, CommandBody command) {
   return outcome ? changed_response(*outcome) : problem(outcome.error());
 }
 
+ApiResponse none_called(const char* what, const std::string& name) {
+  return problem(
+      Error{Code::NotFound, "no " + std::string(what) + " is called " + in_quotes(name)});
+}
+
+ApiResponse propose_about(const char* what, Request& request, CommandBody command) {
+  if (!valid_name(request.name)) return none_called(what, request.name);
+  return propose_only(request, std::move(command));
+}
+
 // --- workloads and nodes ---
 ApiResponse put_workloads(Request& request) {
   auto writes = request.workloads();
   if (!writes) return problem(writes.error());
   request.subject = workloads_of(*writes);
+  const std::string comment = request.query.text("comment");
+  if (comment.size() > kCommentBytesMax || !one_line_text(comment))
+    return problem(Error{Code::InvalidArgument, "comment: expected a line of at most " +
+                                                    std::to_string(kCommentBytesMax) + " bytes"});
+  for (CommandBody& write : *writes) {
+    std::get<PutWorkload>(write).comment = comment;
+    std::get<PutWorkload>(write).retry = request.query.has("retry");
+  }
   return propose_each(request, std::move(*writes));
 }
 

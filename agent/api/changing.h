@@ -10,6 +10,9 @@ namespace muster::agent {
 
 // One command, and what became of it.
 [[nodiscard]] ApiResponse propose_only(Request& request, CommandBody command);
+// The same for one about the workload or the node, `what`, that the path names.
+[[nodiscard]] ApiResponse propose_about(const char* what, Request& request, CommandBody command);
+[[nodiscard]] ApiResponse none_called(const char* what, const std::string& name);
 
 [[nodiscard]] ApiResponse put_workloads(Request& request);
 [[nodiscard]] ApiResponse stop_workload(Request& request);

@@ -28,6 +28,7 @@ std::uint32_t version_of(const CommandBody& body) {
   const bool regex = put != nullptr && std::any_of(put->silence.matchers.begin(),
                                                    put->silence.matchers.end(), is_regex);
   const auto* workload = std::get_if<PutWorkload>(&body);
+  if (workload != nullptr && (workload->retry || !workload->comment.empty())) return kRolloutsSince;
   const std::uint32_t spec = workload != nullptr ? read_since(workload->spec) : 1;
   return std::max(regex ? 4U : kind_of(body).since, spec);
 }

@@ -31,6 +31,15 @@ json setbacks_json(const std::vector<Setback>& setbacks) {
   return list;
 }
 
+nlohmann::json versions_json(const Pins& pins) {
+  nlohmann::json out{{"sets", nlohmann::json::object()}, {"secrets", nlohmann::json::object()}};
+  for (const Pin& pin : pins) {
+    out[pin.source == FileSource::Secret ? "secrets" : "sets"][std::string(set_of(pin.name))] =
+        pin.version;
+  }
+  return out;
+}
+
 ApiResponse indexed(ApiResponse response, const ClusterState& state) {
   return std::move(response).with(kIndexHeader, std::to_string(state.index));
 }

@@ -20,6 +20,8 @@ namespace muster::agent {
 [[nodiscard]] nlohmann::json time_json(WallTime at);
 [[nodiscard]] nlohmann::json event_json(const EventRecord& event);
 [[nodiscard]] nlohmann::json setbacks_json(const std::vector<Setback>& setbacks);
+// {"sets": {NAME: version}, "secrets": {...}}
+[[nodiscard]] nlohmann::json versions_json(const Pins& pins);
 // With the index of the state that it is from.
 [[nodiscard]] ApiResponse indexed(ApiResponse response, const ClusterState& state);
 // {NAME: [...], "stale", "index"}.

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/json.h"
+#include "base/quantity.h"
 #include "configuration/vault.h"
 
 namespace muster::agent {
@@ -62,11 +63,19 @@ ApiResponse master_list(const ViewRead& read) {
   const MasterView& master = *view.master;
   json list = json::array();
   for (const ServerView& server : master.servers) list.push_back(master_json(view, server));
-  const json body{{"masters", std::move(list)},  {"coordinator", view.coordinator},
-                  {"term", master.term},         {"commit_index", master.commit},
-                  {"last_index", master.last},   {"applied_index", master.applied},
-                  {"election", master.election}, {"stale", !master.has_leader},
-                  {"index", master.state->index}};
+  const MastersKept& kept = master.state->masters_kept;
+  json spares = json::array();
+  for (const auto& [name, node] : master.state->nodes) {
+    if (node.info.master && node.state == NodeState::Alive && !master.state->masters.contains(name))
+      spares.push_back(name);
+  }
+  const json keep{
+      {"count", kept.count}, {"after", duration_text(kept.after)}, {"spares", std::move(spares)}};
+  const json body{{"masters", std::move(list)},      {"keep", kept.count == 0 ? json() : keep},
+                  {"coordinator", view.coordinator}, {"term", master.term},
+                  {"commit_index", master.commit},   {"last_index", master.last},
+                  {"applied_index", master.applied}, {"election", master.election},
+                  {"stale", !master.has_leader},     {"index", master.state->index}};
   return indexed(ok_json(body), *master.state);
 }
 

@@ -1,11 +1,13 @@
 #include "agent/api/plans.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "agent/api/json.h"
+#include "agent/api/marks.h"
 #include "agent/api/writes.h"
 
 namespace muster::agent {
@@ -66,21 +68,38 @@ json forecast_json(const failover::Forecast& forecast, const ClusterState& befor
           {"index", before.index}};
 }
 
+// Leaves what would not happen anyway, as retries of jobs and roll-outs do.
+void subtract(const failover::Forecast& anyway, failover::Forecast& from) {
+  std::multiset<std::pair<failover::Action, std::string>> known;
+  for (const failover::ForeseenStep& step : anyway.steps) known.emplace(step.action, step.workload);
+  std::erase_if(from.steps, [&](const failover::ForeseenStep& step) {
+    return !known.extract({step.action, step.workload}).empty();
+  });
+  std::erase_if(from.waits, [&](const auto& one) { return anyway.waits.contains(one.first); });
+}
+
 }  // namespace
 
 Result<failover::Supposition> supposition_of(const Query& query) {
   std::size_t events = 0;
-  for (const char* name : {"node_fails", "zone_fails", "drain"}) {
+  for (const char* name : {"node_fails", "zone_fails", "drain", "node"}) {
     if (!query.has(name)) continue;
     if (query.text(name).empty()) {
       return fail(Code::InvalidArgument, std::string(name) + ": expected a name");
     }
     ++events;
   }
-  if (events != 1) {
-    return fail(Code::InvalidArgument, "expected one of node_fails, zone_fails and drain");
+  if (events + query.has("rebalance") != 1) {
+    return fail(Code::InvalidArgument,
+                "expected one of node_fails, zone_fails, drain, node and rebalance");
   }
   failover::Supposition supposed;
+  if (query.has("rebalance")) supposed.order = Rebalance{};
+  if (query.has("node") || query.has("label[]") || query.has("taint[]")) {
+    auto marks = marks_of(query.text("node"), query.all("label[]"), query.all("taint[]"));
+    if (!marks) return tl::unexpected(marks.error());
+    supposed.order = std::move(*marks);
+  }
   supposed.zone = query.text("zone_fails");
   supposed.drain = query.text("drain");
   const std::string names = query.text("node_fails");
@@ -121,7 +140,11 @@ ApiResponse forecast_response(const View& view, const failover::Supposition& sup
     if (node == state.nodes.end()) continue;
     premises.beside.version = std::min(premises.beside.version, node->second.info.state_version);
   }
-  const auto forecast = failover::what_if(state, view.now, supposed, premises);
+  auto forecast = failover::what_if(state, view.now, supposed, premises);
+  if (forecast && supposed.order) {
+    if (const auto anyway = failover::what_if(state, view.now, {}, premises))
+      subtract(*anyway, *forecast);
+  }
   return forecast ? ok_json(forecast_json(*forecast, state)) : problem(forecast.error());
 }
 

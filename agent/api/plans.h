@@ -20,7 +20,8 @@ inline constexpr std::size_t kPlanFileBytesMax = std::size_t{60} << 10;  // a qu
 [[nodiscard]] ApiResponse plan_event(Request& request);      // GET
 [[nodiscard]] ApiResponse plan_workloads(Request& request);  // POST
 
-// InvalidArgument: not exactly one of node_fails, zone_fails and drain, or a deadline that is none.
+// InvalidArgument: not exactly one of node_fails, zone_fails, drain, node and rebalance, or a
+// deadline that is none.
 [[nodiscard]] Result<failover::Supposition> supposition_of(const Query& query);
 // What failover::what_if() says of this master's state. Of `premises` the view fills in who votes
 // and the circumstances. It takes long. Pre: view.master.

@@ -8,12 +8,15 @@
 #include "agent/api/alerts.h"
 #include "agent/api/api.h"
 #include "agent/api/changing.h"
+#include "agent/api/jobs.h"
 #include "agent/api/kv.h"
+#include "agent/api/marks.h"
 #include "agent/api/masters.h"
 #include "agent/api/operations.h"
 #include "agent/api/own_reads.h"
 #include "agent/api/plans.h"
 #include "agent/api/query.h"
+#include "agent/api/rollouts.h"
 #include "agent/api/services.h"
 #include "agent/api/sets.h"
 #include "agent/api/why.h"
@@ -64,9 +67,21 @@ constexpr std::array kRoutes{
           FromAgent{uncordon_node}, kSmall},
     Route{"POST", "/v1/nodes/{name}/acknowledge", Source::Change, kOperator, "",
           FromAgent{acknowledge_node}, kSmall},
+    Route{"POST", "/v1/nodes/{name}/labels", Source::Change, kAdmin, "", FromAgent{label_node},
+          kSmall},
+    Route{"POST", "/v1/nodes/{name}/taints", Source::Change, kAdmin, "", FromAgent{taint_node},
+          kSmall},
+    Route{"POST", "/v1/nodes/{name}/remove", Source::Change, kAdmin, "", FromAgent{remove_node},
+          kSmall},
+    Route{"POST", "/v1/nodes/{name}/replace", Source::Change, kAdmin, "", FromAgent{replace_node},
+          kSmall},
+    Route{"GET", "/v1/rebalance", Source::Cluster, kViewer, "stale", FromView{rebalance_status}},
+    Route{"POST", "/v1/rebalance", Source::Change, kAdmin, "", FromAgent{begin_rebalance}, kSmall},
+    Route{"DELETE", "/v1/rebalance", Source::Change, kAdmin, "", FromAgent{stop_rebalance}},
     Route{"GET", "/v1/workloads", Source::Cluster, kViewer, kListing,
           FromView{workload_list, Topic::Workloads}},
-    Route{"POST", "/v1/workloads", Source::Change, kOperator, "", FromAgent{put_workloads}, kSpecs},
+    Route{"POST", "/v1/workloads", Source::Change, kOperator, "comment,retry",
+          FromAgent{put_workloads}, kSpecs},
     Route{"GET", "/v1/workloads/{name}", Source::Cluster, kViewer, kListing,
           FromView{one_workload, Topic::Workloads}},
     Route{"DELETE", "/v1/workloads/{name}", Source::Change, kOperator, "",
@@ -81,10 +96,29 @@ constexpr std::array kRoutes{
           FromAgent{acknowledge_workload}, kSmall},
     Route{"POST", "/v1/workloads/{name}/switch", Source::Change, kOperator, "",
           FromAgent{switch_over}, kSmall},
+    Route{"GET", "/v1/workloads/{name}/revisions", Source::Cluster, kViewer, kListing,
+          FromView{revision_list, Topic::Workloads}},
+    Route{"POST", "/v1/workloads/{name}/rollout", Source::Change, kOperator, "",
+          FromAgent{steer_rollout}, kSmall},
+    Route{"GET", "/v1/workloads/{name}/scale", Source::Cluster, kViewer, "stale",
+          FromView{scale_status}},
+    Route{"POST", "/v1/workloads/{name}/scale", Source::Change, kOperator, "",
+          FromAgent{scale_workload}, kSmall},
+    Route{"GET", "/v1/jobs", Source::Cluster, kViewer, kListing,
+          FromView{job_list, Topic::Workloads}},
+    Route{"GET", "/v1/jobs/{name}", Source::Cluster, kViewer, kListing,
+          FromView{one_job, Topic::Workloads}},
+    Route{"POST", "/v1/jobs/{name}/start", Source::Change, kOperator, "", FromAgent{start_job},
+          kSmall},
+    Route{"POST", "/v1/jobs/{name}/suspend", Source::Change, kOperator, "", FromAgent{suspend_job},
+          kSmall},
+    Route{"POST", "/v1/jobs/{name}/resume", Source::Change, kOperator, "", FromAgent{resume_job},
+          kSmall},
     Route{"GET", "/v1/brake", Source::Cluster, kViewer, "stale", FromView{brake_status}},
     Route{"POST", "/v1/brake/release", Source::Change, kOperator, "", FromAgent{release_brake},
           kSmall},
-    Route{"GET", kPlanPath, Source::Operation, kViewer, "node_fails,zone_fails,drain,deadline",
+    Route{"GET", kPlanPath, Source::Operation, kViewer,
+          "node_fails,zone_fails,drain,deadline,node,label[],taint[],rebalance",
           FromAgent{plan_event}},
     Route{"POST", kPlanPath, Source::Operation, kOperator, "", FromAgent{plan_workloads},
           kPlanFileBytesMax},
@@ -181,6 +215,7 @@ constexpr std::array kRoutes{
     Route{"POST", "/v1/masters", Source::Operation, kAdmin, "", FromAgent{add_master}, kSmall},
     Route{"POST", "/v1/masters/transfer", Source::Operation, kAdmin, "",
           FromAgent{transfer_coordination}, kSmall},
+    Route{"POST", "/v1/masters/keep", Source::Change, kAdmin, "", FromAgent{keep_masters}, kSmall},
     Route{"DELETE", "/v1/masters/{name}", Source::Operation, kAdmin, "", FromAgent{remove_master}},
     Route{"POST", "/v1/join", Source::Operation, std::nullopt, "", FromAgent{join_node}, kSmall},
     Route{"GET", "/v1/ca", Source::Cluster, std::nullopt, "stale", FromView{authority_bundle}},

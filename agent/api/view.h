@@ -23,6 +23,7 @@
 #include "base/supplies.h"
 #include "base/time.h"
 #include "discovery/service_list.h"
+#include "failover/autoscaler.h"
 #include "health/membership/member_history.h"
 #include "health/membership/swim_types.h"
 
@@ -84,12 +85,13 @@ struct MasterView {  // only on masters
   std::vector<ServerView> servers;
   std::string election;    // why the last election that this master saw began; empty: none yet
   std::size_t agents = 0;  // registered here
-  std::vector<RotationView> rotations;        // under way; only the coordinator knows
-  std::shared_ptr<const ClusterState> state;  // never null
-  std::shared_ptr<const Waits> waits;         // null: only the coordinator knows
-  alerting::WholeMatch whole_match{};         // for silences; any thread
-  std::string external_url{};                 // that its notifications name
-  Brakes brakes{};                            // as this master is set
+  std::vector<RotationView> rotations;                 // under way; only the coordinator knows
+  std::shared_ptr<const ClusterState> state;           // never null
+  std::shared_ptr<const Waits> waits;                  // null: only the coordinator knows
+  std::shared_ptr<const failover::Scalings> scalings;  // likewise
+  alerting::WholeMatch whole_match{};                  // for silences; any thread
+  std::string external_url{};                          // that its notifications name
+  Brakes brakes{};                                     // as this master is set
   // For alerts: the one in force, of the state or of muster.yaml. Never null.
   std::shared_ptr<const alerting::Document> document = std::make_shared<const alerting::Document>();
 };

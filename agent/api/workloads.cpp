@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/json.h"
+#include "agent/api/rollouts.h"
 #include "agent/api/steps.h"
 #include "base/ladder.h"
 #include "base/problem.h"
@@ -62,14 +63,9 @@ json active_node_json(const Placements& placed) {
 
 json files_json(const Placement& copy) {
   if (copy.pins.empty()) return nullptr;
-  json out{{"sets", json::object()},
-           {"secrets", json::object()},
-           {"kept", copy.status.files.kept},
-           {"waits_for_restart", copy.status.files.stale}};
-  for (const Pin& pin : copy.pins) {
-    out[pin.source == FileSource::Secret ? "secrets" : "sets"][std::string(set_of(pin.name))] =
-        pin.version;
-  }
+  json out = versions_json(copy.pins);
+  out["kept"] = copy.status.files.kept;
+  out["waits_for_restart"] = copy.status.files.stale;
   return out;
 }
 
@@ -124,9 +120,9 @@ json workload_json(const MasterView& master, const WorkloadRecord& record,
   const Copies copies = count_copies(placed);
   const auto unplaceable = state.unplaceable.find(spec.name);
   return {{"name", spec.name},
-          {"replicas", spec.on_every_node ? json() : json(spec.replicas)},
+          {"replicas", spec.on_every_node ? json() : json(record.replicas())},
           {"on_every_node", spec.on_every_node},
-          {"wanted", failover::wanted_copies(state, spec)},
+          {"wanted", failover::wanted_copies(state, record)},
           {"ready", copies.ready},
           {"running", copies.running},
           {"revision", record.revision},
@@ -139,6 +135,8 @@ json workload_json(const MasterView& master, const WorkloadRecord& record,
           {"setbacks", setbacks_json(record.setbacks)},
           {"has_active", has_active(spec)},
           {"active_node", active_node_json(placed)},
+          {"job", spec.job.has_value()},
+          {"rollout", rollout_json(record, placed)},
           {"instances", instances_json(state, placed)}};
 }
 
@@ -162,6 +160,8 @@ json stopped_json(const ClusterState& state, const std::string& name, const Plac
           {"setbacks", json::array()},
           {"has_active", false},
           {"active_node", nullptr},
+          {"job", false},
+          {"rollout", nullptr},
           {"instances", instances_json(state, placed)}};
 }
 
@@ -246,7 +246,7 @@ std::size_t workloads_ready(const ClusterState& state) {
   return static_cast<std::size_t>(
       std::count_if(state.workloads.begin(), state.workloads.end(), [&](const auto& workload) {
         return count_copies(copies.of(workload.first)).ready >=
-               failover::wanted_copies(state, workload.second.spec);
+               failover::wanted_copies(state, workload.second);
       }));
 }
 

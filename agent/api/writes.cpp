@@ -1,6 +1,7 @@
 #include "agent/api/writes.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <limits>
 
@@ -364,6 +365,65 @@ Result<NodeName> parse_switch(std::string_view body) {
   auto name = fields->text("node", true, 63);
   if (name && !valid_name(*name)) return wrong("node", "a node's name, found " + in_quotes(*name));
   return name;
+}
+
+Result<RetireNode> parse_retirement(const NodeName& node, std::string_view body, bool is_replaced) {
+  const auto fields = is_replaced ? Fields::parse(body, {"by", "deadline"})
+                                  : Fields::parse(body.empty() ? "{}" : body, {"deadline"});
+  if (!fields) return tl::unexpected(fields.error());
+  const auto by = fields->text("by", is_replaced, kIdBytesMax);
+  if (!by || (is_replaced && !valid_name(*by))) return wrong("by", "a node's name");
+  return fields->duration("deadline", kDrainUsual, kDrainDeadlineMax).map([&](Duration deadline) {
+    return RetireNode{node, *by, deadline};
+  });
+}
+
+Result<std::vector<std::string>> parse_changes(std::string_view body) {
+  const auto fields = Fields::parse(body, {"changes"});
+  if (!fields) return tl::unexpected(fields.error());
+  const json list = fields->has("changes") ? fields->at("changes") : json();
+  if (!list.is_array() ||
+      !std::all_of(list.begin(), list.end(), [](const json& one) { return one.is_string(); }))
+    return wrong("changes", "a list of texts");
+  return list.get<std::vector<std::string>>();
+}
+
+Result<KeepMasters> parse_kept(std::string_view body) {
+  const auto fields = Fields::parse(body, {"count", "after"});
+  if (!fields) return tl::unexpected(fields.error());
+  const auto count = fields->integer("count", 0, 5);
+  if (!count || !fields->has("count"))
+    return wrong("count", "3 or 5, or 0 for every node that is set up as one");
+  return fields->duration("after", std::chrono::minutes(10), kDrainDeadlineMax)
+      .map([&](Duration after) {
+        return KeepMasters{{static_cast<std::uint32_t>(*count), after}};
+      });
+}
+
+Result<SteerRollout> parse_steering(const std::string& name, std::string_view body) {
+  constexpr std::array<std::string_view, 4> kOrders{"pause", "resume", "promote", "revert"};
+  const auto fields = Fields::parse(body, {"action", "revision", "comment"});
+  if (!fields) return tl::unexpected(fields.error());
+  const auto* action = std::find(kOrders.begin(), kOrders.end(),
+                                 fields->text("action", true, kIdBytesMax).value_or(""));
+  if (action == kOrders.end()) return wrong("action", "pause, resume, promote or revert");
+  const auto order = static_cast<RollOrder>(action - kOrders.begin());
+  const auto revision = fields->integer("revision", 0, ~std::uint64_t{0});
+  if (!revision || (fields->has("revision") && (*revision == 0 || order != RollOrder::Revert)))
+    return wrong("revision", "a revision's number, and only with revert");
+  return fields->text("comment", false, kCommentBytesMax).map([&](const std::string& comment) {
+    return SteerRollout{name, order, *revision, comment};
+  });
+}
+
+Result<ScaleWorkload> parse_count(const std::string& name, std::string_view body) {
+  const auto fields = Fields::parse(body, {"copies"});
+  if (!fields) return tl::unexpected(fields.error());
+  if (fields->has("copies") && fields->at("copies") == "auto") return ScaleWorkload{name};
+  const auto copies = fields->integer("copies", 0, kCopiesMax);
+  if (!copies || !fields->has("copies"))
+    return wrong("copies", "auto, or a number from 0 to " + std::to_string(kCopiesMax));
+  return ScaleWorkload{name, static_cast<std::uint32_t>(*copies)};
 }
 
 Result<std::string> parse_release(std::string_view body) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "alerting/matchers.h"
 #include "base/command.h"
@@ -61,6 +62,17 @@ namespace muster::agent {
 inline constexpr Duration kDrainUsual = std::chrono::hours(1);
 // {"deadline": "5m"}; without it, or without a body, kDrainUsual.
 [[nodiscard]] Result<Duration> parse_drain(std::string_view body);
+// {"deadline"} likewise, and where it `is_replaced` {"by": "n7"}.
+[[nodiscard]] Result<RetireNode> parse_retirement(const NodeName& node, std::string_view body,
+                                                  bool is_replaced);
+// The texts of {"changes": [...]}
+[[nodiscard]] Result<std::vector<std::string>> parse_changes(std::string_view body);
+// {"count": 3, "after": "10m"}
+[[nodiscard]] Result<KeepMasters> parse_kept(std::string_view body);
+// {"action": "pause", "resume", "promote" or "revert", "revision", "comment"}
+[[nodiscard]] Result<SteerRollout> parse_steering(const std::string& name, std::string_view body);
+// {"copies": 5} or {"copies": "auto"}
+[[nodiscard]] Result<ScaleWorkload> parse_count(const std::string& name, std::string_view body);
 // {"node": "n2"}
 [[nodiscard]] Result<NodeName> parse_switch(std::string_view body);
 // The text of {"comment"}; without it, or without a body, none.

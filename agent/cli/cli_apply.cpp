@@ -1,6 +1,7 @@
 // muster apply: how an operator starts and changes workloads.
 #include <algorithm>
 #include <cstdio>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -8,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "agent/api/query.h"
 #include "agent/api/workloads.h"
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
@@ -28,7 +30,9 @@ using nlohmann::json;
 
 struct ApplyArguments {
   std::string file;
-  std::string timeout = "5m";
+  std::string timeout = "15m";  // longer than a roll-out's deadline
+  std::string comment;
+  bool retry = false;
   bool dry = false;
   bool wait = false;
 };
@@ -90,10 +94,23 @@ void tell_failures(const AgentClient& client, const std::vector<std::string>& na
   if (!answer) return;  // the change itself was answered
   for (const json& workload : objects(read_json(*answer), "workloads")) {
     if (std::find(names.begin(), names.end(), text(workload, "name")) == names.end()) continue;
+    if (yes(workload, "job") || yes(field(workload, "rollout"), "under_way")) continue;
     if (const std::string failure = failure_of(workload); !failure.empty()) {
       complain({Code::Conflict, failure}, Exit::Done);
     }
   }
+}
+
+// A revert from before is not this change's.
+std::map<std::string, std::int64_t> reverts_so_far(const AgentClient& client) {
+  std::map<std::string, std::int64_t> revisions;
+  // Who does not answer refuses the change, too.
+  for (const json& one :
+       objects(read_json(client.get("/v1/workloads").value_or("")), "workloads")) {
+    if (!field(field(one, "rollout"), "like").is_null())
+      revisions[text(one, "name")] = number(one, "revision");
+  }
+  return revisions;
 }
 
 // Checks the file here first, so that a mistake is named by its file, line and column.
@@ -115,11 +132,15 @@ Exit apply(const Target& target, const ApplyArguments& from) {
       return complain(tried.error(), Exit::Failed);
   }
   if (from.dry) return show_plans(target, *specs);
-  const Exit done = say_results(target, client.post("/v1/workloads", std::move(*text)));
+  const auto over = from.wait ? reverts_so_far(client) : std::map<std::string, std::int64_t>();
+  std::string query = from.retry ? "?retry" : "";
+  if (!from.comment.empty())
+    query += (query.empty() ? "?comment=" : "&comment=") + percent_encoded(from.comment);
+  const Exit done = say_results(target, client.post("/v1/workloads" + query, std::move(*text)));
   if (done != Exit::Done) return done;
   std::vector<std::string> names;
   for (const WorkloadSpec& spec : *specs) names.push_back(spec.name);
-  if (from.wait) return wait_for_workloads(target, names, *patience);
+  if (from.wait) return wait_for_workloads(target, names, *patience, over);
   std::vector<std::string> of_units;
   for (const WorkloadSpec& spec : *specs) {
     if (spec.unit.empty() || spec.on_every_node || workloads::is_template(spec.unit)) continue;
@@ -140,8 +161,11 @@ void add_apply(CLI::App& app, Chosen& chosen) {
       ->type_name("FILE")
       ->required();
   CLI::Option* dry = made->add_flag("--dry-run", from->dry, "only say what would change");
-  made->add_flag("--wait", from->wait, "until every copy is ready, or say why one is not")
+  made->add_flag("--wait", from->wait,
+                 "until every copy is ready; it fails when the change is reverted")
       ->excludes(dry);
+  made->add_option("--comment", from->comment, "why, for its history")->type_name("TEXT");
+  made->add_flag("--retry", from->retry, "also what has failed before");
   made->add_option("--timeout", from->timeout, "how long to wait at most")
       ->type_name("DURATION")
       ->capture_default_str();

@@ -59,10 +59,14 @@ void add_commands(CLI::App& app, Chosen& chosen) {
   add_why(app, chosen);
   add_apply(app, chosen);
   add_writes(app, chosen);
+  add_rollouts(app, chosen);
+  add_scale(app, chosen);
+  add_jobs(app, chosen);
   add_validate(app, chosen);
   add_reload(app, chosen);
   add_alerts(app, chosen);
   add_nodes(app, chosen);
+  add_rebalance(app, chosen);
   add_maintenance(app, chosen);
   add_plan(app, chosen);
   add_services(app, chosen);

@@ -13,6 +13,7 @@
 #include "agent/runtime/asio_start.h"
 #include "base/hosts.h"
 #include "base/key_value.h"
+#include "base/quantity.h"
 #include "identity/clock.h"
 #include "identity/joining.h"
 #include "identity/openssl_authority.h"
@@ -105,7 +106,7 @@ std::string objection(const Config& config, const ClusterState& state,
   }
   const auto* role = std::get_if<NodeRole>(&own.name->role);
   if (role == nullptr || *role != NodeRole::Master) return "is not a master's";
-  if (own.ends <= wall_now()) return "expired at " + identity::utc_text(own.ends);
+  if (own.ends <= wall_now()) return "expired at " + utc_text(own.ends);
   if (state.revoked.contains(own.serial)) return "was revoked";
   return {};
 }

@@ -62,6 +62,7 @@ void add_identity(CLI::App& app, Chosen& chosen);
 // Overwrites tokens in the arguments, which every user of the machine can see. After parsing.
 void hide_tokens(int argc, char** argv);
 void add_keyring(CLI::App& app, Chosen& chosen);
+void add_jobs(CLI::App& app, Chosen& chosen);
 void add_keys(CLI::App& app, Chosen& chosen);
 void add_leases(CLI::App& app, Chosen& chosen);
 void add_logs(CLI::App& app, Chosen& chosen);
@@ -70,8 +71,11 @@ void add_masters(CLI::App& app, Chosen& chosen);
 void add_nodes(CLI::App& app, Chosen& chosen);
 void add_plan(CLI::App& app, Chosen& chosen);
 void add_reads(CLI::App& app, Chosen& chosen);
+void add_rebalance(CLI::App& app, Chosen& chosen);
 void add_recover(CLI::App& app, Chosen& chosen);
 void add_reload(CLI::App& app, Chosen& chosen);
+void add_rollouts(CLI::App& app, Chosen& chosen);
+void add_scale(CLI::App& app, Chosen& chosen);
 void add_secrets(CLI::App& app, Chosen& chosen);
 void add_services(CLI::App& app, Chosen& chosen);  // after add_why()
 void add_silences(CLI::App& app, Chosen& chosen);

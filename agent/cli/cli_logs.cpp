@@ -1,4 +1,6 @@
 // muster logs: what a workload's copies have printed, and print.
+#include "agent/cli/cli_logs.h"
+
 #include <algorithm>
 #include <charconv>
 #include <chrono>
@@ -111,7 +113,8 @@ bool is_over(const std::vector<json>& workloads, const std::string& what) {
   const bool all = std::all_of(copies.begin(), copies.end(), [](const Copy& c) { return c.over; });
   for (const json& workload : workloads) {
     if (raw(workload, "name") != what) continue;
-    return number(workload, "wanted") == 0 || (all && !copies.empty());
+    const bool runs = yes(workload, "job") && !copies.empty();
+    return (number(workload, "wanted") == 0 && !runs) || (all && !copies.empty());
   }
   return all;
 }
@@ -412,6 +415,16 @@ Exit show_logs(const Target& target, const LogArguments& from) {
 }
 
 }  // namespace
+
+Exit print_output_of(const Target& target, const std::string& workload) {
+  LogArguments all;
+  all.what = workload;
+  all.lines = kAllLines;
+  const auto nodes = nodes_of(AgentClient(target));
+  if (!nodes) return complain(nodes.error(), exit_of(nodes.error().code));
+  const std::vector<Copy> copies = ended_copies(target, *nodes, workload);
+  return copies.empty() ? Exit::Done : print_once(target, all, copies, *nodes);
+}
 
 void add_logs(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<LogArguments>();

@@ -98,6 +98,11 @@ std::string masters_text(const json& body, bool moving) {
     if (!problem.empty())
       out += text(one, "name") + " " + problem + ": it leads only while no other can\n";
   }
+  if (const json& keep = field(body, "keep"); keep.is_object()) {
+    const std::string spares = words_in(keep, "spares");
+    out += digits(keep, "count") + " are kept, one that has failed for " + text(keep, "after") +
+           " is replaced; spares: " + (spares.empty() ? "none" : spares) + "\n";
+  }
   return out + even_text(field(body, "masters")) + table.text();
 }
 
@@ -135,6 +140,21 @@ void add_masters(CLI::App& app, Chosen& chosen) {
        [](const AgentClient& client, const std::string& node) {
          return client.remove("/v1/masters/" + percent_encoded(node));
        });
+  const auto kept = std::make_shared<std::pair<std::uint32_t, std::string>>(0, "10m");
+  CLI::App* keep = add_word(
+      *masters, chosen, "keep", "have one that has failed replaced by a spare",
+      [kept](const Target& target) {
+        return say_results(target,
+                           AgentClient(target).post(
+                               "/v1/masters/keep",
+                               write_json(json{{"count", kept->first}, {"after", kept->second}})));
+      });
+  keep->add_option("count", kept->first, "3 or 5; 0: every node with role: master is one")
+      ->type_name("COUNT")
+      ->required();
+  keep->add_option("--after", kept->second, "when it has failed for so long")
+      ->type_name("DURATION")
+      ->capture_default_str();
   verb("transfer", "hand the lead to another master", false,
        [body](const AgentClient& client, const std::string& node) {
          return client.post("/v1/masters/transfer", body(node));

@@ -1,6 +1,8 @@
 // muster node: what is done with one node that the masters know.
+#include <cstdio>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
@@ -9,11 +11,13 @@
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_plan.h"
 #include "agent/cli/cli_wait.h"
 #include "base/ids.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "base/quantity.h"
+#include "base/rollout_commands.h"
 
 namespace muster::agent {
 namespace {
@@ -22,6 +26,10 @@ struct NodeArguments {
   std::string name;
   std::string deadline = "1h";
   bool wait = false;
+  bool dry = false;
+  bool stop = false;
+  std::string successor;
+  std::vector<std::string> changes;
 };
 
 Exit maintain(const Target& target, const std::string& name, const std::string& verb,
@@ -32,19 +40,70 @@ Exit maintain(const Target& target, const std::string& name, const std::string& 
   return say_results(target, AgentClient(target).post("/v1/nodes/" + name + "/" + verb, body));
 }
 
-Exit drain(const Target& target, const NodeArguments& typed) {
+// `verb`: drain, replace or remove.
+Exit vacate(const Target& target, const NodeArguments& typed, const std::string& verb) {
   const auto deadline = parse_duration(typed.deadline);
   if (!deadline) {
     return complain({Code::InvalidArgument, "--deadline: " + deadline.error().text}, Exit::Usage);
   }
+  nlohmann::json body{{"deadline", typed.deadline}};
+  if (verb == "replace") body["by"] = typed.successor;
   DrainWait waiting(target, typed.name);
   if (typed.wait) waiting.note_workloads();
-  const Exit done = maintain(target, typed.name, "drain",
-                             write_json(nlohmann::json{{"deadline", typed.deadline}}));
-  return done == Exit::Done && typed.wait ? waiting.until_drained(*deadline) : done;
+  const Exit done = maintain(target, typed.name, verb, write_json(body));
+  if (done != Exit::Done || !typed.wait) return done;
+  if (verb != "remove") return waiting.until_drained(*deadline);
+  return wait_until(target, "/v1/nodes", [&](const nlohmann::json& all) -> std::optional<Exit> {
+    for (const nlohmann::json& one : objects(all, "nodes")) {
+      if (text(one, "name") != typed.name) continue;
+      if (yes(one, "removed")) return std::nullopt;
+      return complain({Code::Conflict, "the removal of " + typed.name + " was called off"},
+                      Exit::Failed);
+    }
+    if (!target.json()) std::printf("%s is removed\n", typed.name.c_str());
+    return Exit::Done;
+  });
+}
+
+// `what`: label or taint.
+Exit mark_node(const Target& target, const NodeArguments& typed, const std::string& what) {
+  if (!typed.dry)
+    return maintain(target, typed.name, what + "s",
+                    write_json(nlohmann::json{{"changes", typed.changes}}));
+  std::string query = "node=" + percent_encoded(typed.name);
+  for (const std::string& change : typed.changes)
+    query += "&" + what + "%5B%5D=" + percent_encoded(change);
+  return show_forecast(target, query);
+}
+
+Exit rebalance_nodes(const Target& target, const NodeArguments& typed) {
+  if (typed.dry) return show_forecast(target, "rebalance");
+  const AgentClient client(target);
+  const Exit done = say_results(
+      target, typed.stop ? client.remove("/v1/rebalance") : client.post("/v1/rebalance", ""));
+  if (done != Exit::Done || !typed.wait) return done;
+  return wait_until(target, "/v1/rebalance",
+                    [&](const nlohmann::json& body) -> std::optional<Exit> {
+                      if (yes(body, "under_way")) return std::nullopt;
+                      const std::string last = text(body, "last");
+                      if (!last.ends_with(kBalanced))
+                        return complain({Code::Conflict, last}, Exit::Failed);
+                      if (!target.json()) std::puts(last.c_str());
+                      return Exit::Done;
+                    });
 }
 
 }  // namespace
+
+void add_rebalance(CLI::App& app, Chosen& chosen) {
+  const auto typed = std::make_shared<NodeArguments>();
+  CLI::App* word = add_word(app, chosen, "rebalance", "move copies to emptier nodes, one at a time",
+                            typed, rebalance_nodes);
+  CLI::Option* dry = word->add_flag("--dry-run", typed->dry, "only say which copies would move");
+  CLI::Option* stop =
+      word->add_flag("--stop", typed->stop, "end the one that is under way")->excludes(dry);
+  word->add_flag("--wait", typed->wait, "until no move would help")->excludes(dry, stop);
+}
 
 void add_nodes(CLI::App& app, Chosen& chosen) {
   CLI::App* node = add_group(app, "node", "what the masters know of a node, and its maintenance");
@@ -53,13 +112,35 @@ void add_nodes(CLI::App& app, Chosen& chosen) {
     word->add_option("name", typed->name, "the node")->type_name(kNodeName)->required();
     return word;
   };
-  CLI::App* drains =
-      named(add_word(*node, chosen, "drain", "move its work elsewhere, and place nothing new there",
-                     typed, drain));
-  drains->add_option("--deadline", typed->deadline, "what is still there by then is stopped")
-      ->type_name("DURATION")
-      ->capture_default_str();
-  drains->add_flag("--wait", typed->wait, "until its work is ready elsewhere");
+  const auto vacating = [&](const char* verb, const char* what, const char* until) {
+    CLI::App* word = named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
+      return vacate(target, *typed, verb);
+    }));
+    word->add_option("--deadline", typed->deadline, "what is still there by then is stopped")
+        ->type_name("DURATION")
+        ->capture_default_str();
+    word->add_flag("--wait", typed->wait, until);
+    return word;
+  };
+  const auto marking = [&](const char* verb, const char* what, const char* how) {
+    CLI::App* word = named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
+      return mark_node(target, *typed, verb);
+    }));
+    word->add_option("changes", typed->changes, how)->type_name("CHANGE")->required();
+    word->add_flag("--dry-run", typed->dry, "only say which copies would move");
+  };
+  marking("label", "set labels, which win over its file", "KEY=VALUE, or KEY- to take one away");
+  marking("taint", "keep workloads off it that do not tolerate this",
+          "KEY[=VALUE]:NoSchedule or :NoExecute, or KEY- to take one away");
+  vacating("drain", "move its work elsewhere, and place nothing new there",
+           "until its work is ready elsewhere");
+  vacating("replace", "hand its labels, taints and copies over to another",
+           "until its work is ready elsewhere")
+      ->add_option("new", typed->successor, "the other")
+      ->type_name(kNodeName)
+      ->required();
+  vacating("remove", "drain it, have its agent leave, revoke and forget it",
+           "until it is forgotten");
   named(
       add_word(*node, chosen, "cordon", "place nothing new there; what runs there stays",
                [typed](const Target& target) { return maintain(target, typed->name, "cordon"); }));

@@ -1,4 +1,6 @@
 // muster plan: what would happen if.
+#include "agent/cli/cli_plan.h"
+
 #include <array>
 #include <cstdio>
 #include <memory>
@@ -115,10 +117,14 @@ Exit ask_what_if(const Target& target, const WhatIfArguments& typed) {
     }
     query += "&deadline=" + percent_encoded(typed.deadline);
   }
-  return show(target, "/v1/plan?" + query, forecast_text);
+  return show_forecast(target, query);
 }
 
 }  // namespace
+
+Exit show_forecast(const Target& target, const std::string& query) {
+  return show(target, "/v1/plan?" + query, forecast_text);
+}
 
 void add_plan(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<WhatIfArguments>();

@@ -169,9 +169,17 @@ std::string volumes_text(const json& node) {
   return or_dash(names);
 }
 
+std::string labels_text(const json& node) {
+  const json& labels = field(node, "labels");
+  std::string out;
+  for (const auto& one : labels.items())
+    out += (out.empty() ? "" : ",") + printable(one.key()) + "=" + text(labels, one.key().c_str());
+  return or_dash(out);
+}
+
 std::string nodes_text(const json& body) {
   TextTable table({"NAME", "STATE", "FOR", "ROLE", "ZONE", "COPIES", "CPU", "MiB", "HTTP",
-                   "FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE"});
+                   "FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE", "LABELS", "TAINTS"});
   for (const json& one : field(body, "nodes")) {
     const std::size_t failures = objects(one, "setbacks").size();
     table.add({text(one, "name"), node_state(one), age(one, "since_ms"),
@@ -179,9 +187,10 @@ std::string nodes_text(const json& body) {
                yes(one, "takes_workloads") ? digits(one, "instances") : "none taken",
                cores_text(one), memory_text(one), or_dash(text(one, "http")),
                or_dash(words_in(one, "fencers", ",")), volumes_text(one),
-               failures == 0 ? "-" : std::to_string(failures), maintenance_text(one)});
+               failures == 0 ? "-" : std::to_string(failures), maintenance_text(one),
+               labels_text(one), or_dash(words_in(one, "taints", ","))});
   }
-  table.drop_unused({"FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE"});
+  table.drop_unused({"FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE", "LABELS", "TAINTS"});
   return stale_line(body) + table.text() + unkept_limits_text(body);
 }
 

@@ -78,7 +78,7 @@ class Asking {
       if (text(one, "name") != info.name) continue;
       info.zone = text(one, "zone");
       info.rpc = parse_address(text(one, "rpc")).value_or(Address{});
-      const json& labels = field(one, "labels");
+      const json& labels = field(one, one.contains("own_labels") ? "own_labels" : "labels");
       for (const auto& label : labels.items())
         info.labels[label.key()] = text(labels, label.key().c_str());
     }

@@ -41,6 +41,24 @@ bool is_settled(const json& workload) {
   return good >= number(workload, "wanted") && (!lacks_active || good == 0);
 }
 
+// Its roll-out may wait for an operator.
+bool is_served_meanwhile(const json& workload) {
+  const bool lacks_active = yes(workload, "has_active") && text(workload, "active_node").empty();
+  return yes(field(workload, "rollout"), "under_way") && !lacks_active &&
+         number(workload, "ready") >= number(workload, "wanted");
+}
+
+// On every node, its roll-out is over but for nodes that were not waited for.
+bool is_out_but_for_some(const json& workload) {
+  const std::vector<json> copies = objects(workload, "instances");
+  return yes(workload, "on_every_node") && number(field(workload, "rollout"), "old") != 0 &&
+         std::all_of(copies.begin(), copies.end(), [&](const json& copy) {
+           const bool newest = number(copy, "revision") == number(workload, "revision");
+           return yes(copy, "lost") ||
+                  (text(copy, "wanted") == "run" && (!newest || phase_of(copy) == "ready"));
+         });
+}
+
 // What a copy that is not ready says, and why one finds no node.
 std::string reasons_for(const json& workload) {
   std::string out = reasons_of(workload);
@@ -65,6 +83,35 @@ void tell_remarks(const std::map<std::string, json>& workloads) {
   }
 }
 
+// How a change of it has ended; nothing: it has not. A failure is for people.
+std::optional<Status> outcome_of(const AgentClient& client, const json& workload, bool was_over) {
+  const std::string name = text(workload, "name");
+  if (yes(workload, "job")) {
+    const json job = read_json(client.get("/v1/jobs/" + name).value_or(""));
+    const json& run = field(job, "last_run");
+    if (!text(job, "schedule").empty() || text(run, "state") == "succeeded") return Status();
+    if (text(run, "state") != "failed") return std::nullopt;
+    return fail(Code::Conflict,
+                "run " + digits(run, "run") + " of " + name + " has failed: " + text(run, "why"));
+  }
+  const json& rollout = field(workload, "rollout");
+  const std::string why = text(rollout, "why").empty() ? "" : ": " + text(rollout, "why");
+  if (yes(rollout, "needs_operator"))
+    return fail(Code::Conflict, "the roll-out of " + name + " is paused" + why);
+  if (yes(rollout, "under_way")) return std::nullopt;
+  if (text(rollout, "state") == "reverted" && !was_over)
+    return fail(Code::Conflict,
+                name + " was reverted to revision " + digits(rollout, "like") + why);
+  if (const std::string failure = failure_of(workload); !failure.empty())
+    return fail(Code::Conflict, failure);
+  if (is_out_but_for_some(workload)) {
+    if (const std::string why = text(workload, "waiting"); !why.empty())
+      complain({Code::Conflict, name + ": " + why}, Exit::Done);
+    return Status();
+  }
+  return is_settled(workload) ? std::optional(Status()) : std::nullopt;
+}
+
 // The coordinator, if it is this node and another master could take its place.
 bool must_hand_over(const json& nodes, const std::string& node, const std::string& coordinator) {
   const std::vector<json> all = objects(nodes, "nodes");
@@ -83,7 +130,9 @@ struct DrainWait::Look {
 
   void add(const json& workload, const std::string& node, std::set<std::string>& moved) {
     const std::string name = text(workload, "name");
-    const bool stays = yes(workload, "on_every_node");  // its copy, but not as the active one
+    const bool job = yes(workload, "job");
+    const bool stays =
+        yes(workload, "on_every_node") && !job;  // its copy, but not as the active one
     bool there = false;
     for (const json& copy : objects(workload, "instances")) {
       const std::string phase = phase_of(copy);
@@ -99,7 +148,8 @@ struct DrainWait::Look {
       const std::string reasons = reasons_of(workload);
       open += name + " is still on " + node + "\n" +
               (field(workload, "unplaceable").empty() ? "" : reasons);
-    } else if (!moved.contains(name) || is_settled(workload)) {
+    } else if (!moved.contains(name) || job || is_settled(workload) ||
+               is_served_meanwhile(workload)) {
       return;
     } else if (!field(workload, "unplaceable").empty()) {
       failed += reasons_of(workload);
@@ -185,8 +235,27 @@ void warn_of_enabled_units(const Target& target, const std::vector<std::string>&
   }
 }
 
+Exit wait_until(const Target& target, const std::string& path, const Judge& judge) {
+  constexpr auto kUnansweredMax = std::chrono::minutes(1);
+  for (auto answered = Clock::now(); std::fflush(stdout) == 0;
+       std::this_thread::sleep_for(kLookEvery)) {
+    const auto answer = AgentClient(target).get(path);
+    const json body = answer ? read_json(*answer) : json();
+    const Error error =
+        answer ? Error{Code::Unavailable, "no quorum: nothing goes on"} : answer.error();
+    if (answer && !yes(body, "stale")) {
+      answered = Clock::now();
+      if (const std::optional<Exit> exit = judge(body)) return *exit;
+    } else if (exit_of(error.code) != Exit::Unavailable ||
+               Clock::now() - answered > kUnansweredMax) {
+      return complain(error, exit_of(error.code));
+    }
+  }
+  return Exit::Failed;  // nobody reads any more
+}
+
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
-                        Duration patience) {
+                        Duration patience, const std::map<std::string, std::int64_t>& over) {
   const AgentClient client(target);
   const auto end = Clock::now() + patience;
   std::map<std::string, std::string> said;
@@ -205,12 +274,13 @@ Exit wait_for_workloads(const Target& target, const std::vector<std::string>& na
       }
       const json workload = read_json(*answer);
       const std::string standing = standing_of(workload);
-      if (!target.json() && said[name] != standing) std::puts(standing.c_str());
-      said[name] = standing;
-      if (const std::string failure = failure_of(workload); !failure.empty()) {
-        return complain({Code::Conflict, failure}, Exit::Failed);
-      }
-      if (is_settled(workload)) {
+      const bool rolls = yes(field(workload, "rollout"), "under_way");
+      const std::string told = standing + "\n" + (rolls ? reasons_of(workload) : "");
+      if (std::exchange(said[name], told) != told && !target.json())
+        std::fputs(told.c_str(), stdout);
+      const bool was_over = over.contains(name) && over.at(name) == number(workload, "revision");
+      if (const std::optional<Status> outcome = outcome_of(client, workload, was_over)) {
+        if (!*outcome) return complain(outcome->error(), Exit::Failed);
         settled[name] = workload;
         continue;
       }

@@ -3,10 +3,16 @@
 // A driver (stdout, an agent's API).
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <nlohmann/json_fwd.hpp>
 
 #include "agent/cli/cli_client.h"
 #include "base/time.h"
@@ -16,9 +22,15 @@ namespace muster::agent {
 // Prints how each of these workloads stands, whenever that changes, until all copies are ready at
 // the newest revision (or, of a job, have ended well), older ones are gone, and one is active
 // where one is to be. Failed: a copy cannot run or has failed for good, or `patience` is over; the
-// reason was said.
+// reason was said. So is a roll-out that is reverted or cannot go on, unless the revert is the
+// revision that `over` has for its workload. A job without a schedule is waited for until its run
+// ends.
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
-                        Duration patience);
+                        Duration patience, const std::map<std::string, std::int64_t>& over = {});
+
+// Asks for `path` until `judge` says how it ends, also over elections.
+using Judge = std::function<std::optional<Exit>(const nlohmann::json&)>;
+Exit wait_until(const Target& target, const std::string& path, const Judge& judge);
 
 // Of these workloads of units, just applied: warns of each unit that is enabled. Only the nodes of
 // its copies know that, for whose word it waits two seconds at most.

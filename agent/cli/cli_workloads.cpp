@@ -59,12 +59,20 @@ std::string standing_text(const json& workload, const json& copy) {
   return standing == "standby" && yes(copy, "active") ? "chosen" : standing;
 }
 
+// What is unusual about it.
+std::string rollout_remark(const json& workload) {
+  const std::string state = text(field(workload, "rollout"), "state");
+  return state.empty() || state == "done" || state == "rolling" ? "" : " (" + state + ")";
+}
+
 std::string workloads_text(const json& body) {
   TextTable table({"NAME", "READY", "REVISION", "PORT", "FAILOVERS", "NODES"});
   std::string remarks;
   for (const json& one : field(body, "workloads")) {
-    table.add({text(one, "name"), digits(one, "ready") + "/" + digits(one, "wanted"),
-               digits(one, "revision"), port_text(one), failovers_text(one), places_of(one)});
+    table.add({text(one, "name"),
+               yes(one, "job") ? "job" : digits(one, "ready") + "/" + digits(one, "wanted"),
+               digits(one, "revision") + rollout_remark(one), port_text(one), failovers_text(one),
+               places_of(one)});
     const std::string progress = progress_of(one);
     if (!progress.empty()) remarks += text(one, "name") + ": " + progress + "\n";
     remarks += unmanaged_line(one) + reasons_of(one);
@@ -180,6 +188,8 @@ std::string failure_of(const json& workload) {
 
 std::string standing_of(const json& workload) {
   if (number(workload, "revision") == 0) return text(workload, "name") + ": stopped";
+  if (yes(workload, "job"))
+    return text(workload, "name") + ": a job, " + digits(workload, "running") + " running";
   const std::string progress = progress_of(workload);
   const std::string node = text(workload, "active_node");
   const std::string active = !yes(workload, "has_active") ? ""
@@ -187,7 +197,8 @@ std::string standing_of(const json& workload) {
                                                           : "active on " + node + ", ";
   return text(workload, "name") + ": " + digits(workload, "ready") + " of " +
          digits(workload, "wanted") + " ready, " + active +
-         (progress.empty() ? "revision " + digits(workload, "revision") : progress);
+         (progress.empty() ? "revision " + digits(workload, "revision") : progress) +
+         rollout_remark(workload);
 }
 
 void add_workloads(CLI::App& app, Chosen& chosen) {

@@ -6,8 +6,8 @@
 
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_alert_parts.h"
-#include "alerting/absl_zones.h"
 #include "alerting/routing.h"
+#include "base/absl_zones.h"
 #include "base/quantity.h"
 
 namespace muster::agent {
@@ -177,7 +177,7 @@ class Reader {
     spans(from.key("years"), alerting::read_years, out.years);
     std::string location;
     if (!from.key("location").read(location)) return;
-    const Result<alerting::Zone> zone = alerting::load_zone(location);
+    const Result<Zone> zone = load_zone(location);
     if (zone) {
       out.zone = *zone;
     } else if (reading_.stored) {

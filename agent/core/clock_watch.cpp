@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/quantity.h"
 #include "identity/clock.h"
 
 namespace muster::agent {
@@ -30,9 +31,9 @@ std::vector<const ClockReading*> most_masters(const std::vector<ClockReading>& r
 
 Notice wrong_here(const std::vector<const ClockReading*>& differ) {
   const ClockReading& one = *differ.front();
-  std::string text = "this coordinator's own clock is wrong: it says " +
-                     identity::utc_text(one.here) + ", and most masters differ from it, as " +
-                     one.node + ", whose clock says " + identity::utc_text(one.there);
+  std::string text = "this coordinator's own clock is wrong: it says " + utc_text(one.here) +
+                     ", and most masters differ from it, as " + one.node + ", whose clock says " +
+                     utc_text(one.there);
   text +=
       ": set it (`timedatectl` shows it); until then nobody joins, no certificate is renewed "
       "and the authority is not changed; `muster masters transfer` lets another master lead";

@@ -104,6 +104,8 @@ void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now)
   granting_.reset();
   herald_.reset();
   planner_ = std::make_unique<failover::Planner>();
+  sampling_ = std::make_unique<failover::Sampling>();
+  timetable_.reset();
   assigning_ = std::make_unique<failover::Assigning>();
   supplier_.emplace(options_.sends_secrets ? &options_.vault : nullptr);
   commit_.reset();
@@ -116,6 +118,8 @@ void Coordinator::end() {
   active_ = false;
   waits_.reset();
   planner_.reset();
+  sampling_.reset();
+  timetable_.reset();
   assigning_.reset();
   supplier_.reset();
   granting_.reset();
@@ -156,6 +160,7 @@ void Coordinator::note(CommandBody body) {
 void Coordinator::on_state(const ClusterState& state) {
   if (!active_) return;
   dirty_ = true;
+  sampling_->on_change();
   push_assignments(state);
   confirm_partings(state);
   if (granting_) granting_->on_state(state);
@@ -173,6 +178,7 @@ void Coordinator::push_assignments(const ClusterState& state) {
   if (!changed.empty()) ahead_ = failover::images_ahead(state);
   for (auto& [stream, agent] : agents_) {
     if (agent.admitted) tell_config(state, stream, agent);
+    if (agent.admitted && !agent.sent) ask_samples(stream, agent);
     const bool told =
         agent.sent && !changed.contains(agent.node) && agent.images == images_for(agent.node);
     if (!agent.admitted || told) continue;
@@ -302,7 +308,8 @@ bool Coordinator::add_registrations(Batch& batch) {
     const auto record = batch.scratch().nodes.find(agent.node);
     const bool down =
         record != batch.scratch().nodes.end() && record->second.state != NodeState::Alive;
-    if (agent.admitting != 0 && !down) continue;
+    // What a stream has said before its node lost its power is not what runs there.
+    if ((agent.admitting != 0 && !down) || (down && agent.given_up)) continue;
     // A node that was failed while its stream lived on is taken in again, with what it runs now.
     any = true;
     agent.admitting = id;
@@ -381,12 +388,21 @@ void Coordinator::cut_silent(Instant now) {
 }
 
 void Coordinator::add_plan(Batch& batch, Instant now) {
-  failover::Circumstances beside{options_.brakes, {}, written_for_};
+  const bool doubted =
+      !batch.scratch().jobs.empty() && !is_clock_believed(batch.scratch(), batch.at(), now);
+  failover::Plan timed = timed_plan(batch.scratch(), batch.at(), doubted);
+  batch.add_all(std::move(timed.commands));
+  failover::Circumstances beside{options_.brakes, {}, written_for_,          steady_.wall,
+                                 clock_set_,      {}, &sampling_->readings()};
+  beside.clock_doubted = doubted;
+  for (const auto& [node, since] : unheard_) beside.unheard.insert(node);
   for (const auto& [node, seen] : sightings_) {
     if (seen.state == MemberState::Suspect) beside.suspected.insert(node);
   }
   failover::Plan plan = planner_->plan(batch.scratch(), batch.at(), beside);
   batch.add_all(std::move(plan.commands));
+  plan.waits.merge(timed.waits);
+  plan.wake_at(timed.again);
   waits_ = std::make_shared<const Waits>(std::move(plan.waits));
   plan_check_ = batch.again();
   if (plan.again <= batch.at()) return;
@@ -402,6 +418,8 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   grant_leases(state, now);
   tell_services(state, now);
   tell_supplies(state, wall, now);
+  heed_clock(wall, now);
+  sample(state, now);
   if (commit_ && commit_->last == 0)
     commit_ = NoteCommit{commit_->first, state.next_event - 1, wall};
   for (Instant* check : {&cut_off_check_, &expected_check_, &unseen_check_, &plan_check_}) {
@@ -450,10 +468,10 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
 
 Instant Coordinator::deadline() const {
   if (!active_) return kNever;
-  const Instant checks =
-      std::min({silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_,
-                plan_check_, granting_ ? granting_->deadline() : kNever,
-                herald_ ? herald_->deadline() : kNever, supplier_->deadline()});
+  const Instant checks = std::min(
+      {silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_, plan_check_,
+       granting_ ? granting_->deadline() : kNever, herald_ ? herald_->deadline() : kNever,
+       supplier_->deadline(), sampling_->deadline()});
   return dirty_ && !proposed_ ? std::min(not_before_, checks) : checks;
 }
 

@@ -26,12 +26,15 @@
 #include "base/gossip.h"
 #include "base/rpc.h"
 #include "base/time.h"
+#include "base/time_zone.h"
 #include "configuration/layers.h"
 #include "configuration/steps.h"
 #include "configuration/supplier.h"
 #include "discovery/herald.h"
 #include "failover/assigning.h"
 #include "failover/placement.h"
+#include "failover/sampling.h"
+#include "failover/timetable.h"
 
 namespace muster::agent {
 
@@ -59,6 +62,7 @@ struct CoordinatorOptions {
   configuration::Vault vault{};
   bool sends_secrets = true;                // false: streams are plain, and others may listen
   configuration::ReadLayers read_layers{};  // none: no version of kAgentsSet is taken
+  Zones zones{};                            // none: jobs know only UTC
 };
 
 struct ProposeBatch {  // answered by on_batch_done() once every command is applied or has failed
@@ -91,6 +95,7 @@ class Coordinator {
   void on_status(StreamId stream, const rpc::StatusReport& report, Instant now);
 
   void on_config(StreamId stream, const AgentsReport& report);
+  void on_readings(StreamId stream, const Readings& readings, Instant now);
   // It is told so, too, when the masters know.
   void on_parting(StreamId stream, const Parting& parting);
 
@@ -137,6 +142,10 @@ class Coordinator {
   [[nodiscard]] std::size_t agents() const { return agents_.size(); }
   // failover::Plan::waits of the last plan; null while this is not the coordinator.
   [[nodiscard]] const std::shared_ptr<const Waits>& waits() const { return waits_; }
+  // What its autoscalers last worked out; null: it has none.
+  [[nodiscard]] std::shared_ptr<const failover::Scalings> scalings() const {
+    return sampling_ ? sampling_->scalings() : nullptr;
+  }
   // Registered agents that are set up as masters, and can read what the masters keep.
   [[nodiscard]] std::map<NodeName, Candidate> candidates() const;
   // How the registered masters are, by their own words: when heard, and the heartbeat.
@@ -169,6 +178,8 @@ class Coordinator {
     std::uint64_t facts_told = 0;    // the revision of those that answered its registration
     rpc::Heartbeat beat;             // the last one
     bool lists = false;              // it was greeted with the services of this term
+    SamplesWanted asked;             // that it was last sent
+    bool dismissed = false;
     AgentsReport config;
     // AgentsConfig::attempt and version that it was last sent.
     std::optional<std::pair<std::uint64_t, std::uint64_t>> config_sent;
@@ -209,6 +220,13 @@ class Coordinator {
   [[nodiscard]] std::vector<configuration::Taker> takers(const ClusterState& state) const;
   [[nodiscard]] std::optional<StepConfig> config_step(const ClusterState& state,
                                                       WallTime wall) const;
+
+  // coordinator_timed.cpp
+  void heed_clock(WallTime wall, Instant now);
+  [[nodiscard]] bool is_clock_believed(const ClusterState& state, WallTime wall, Instant now) const;
+  [[nodiscard]] failover::Plan timed_plan(const ClusterState& state, WallTime wall, bool doubted);
+  void sample(const ClusterState& state, Instant now);
+  void ask_samples(StreamId stream, Agent& agent, bool anyway = false);
 
   void grant_leases(const ClusterState& state, Instant now);
   void add_plan(Batch& batch, Instant now);
@@ -272,6 +290,10 @@ class Coordinator {
   // While it is active:
   std::unique_ptr<failover::Planner> planner_;
   std::unique_ptr<failover::Assigning> assigning_;  // of the state that agents were last told of
+  std::unique_ptr<failover::Sampling> sampling_;
+  std::optional<failover::Timetable> timetable_;  // from the first step() of a term, and these two
+  WallAnchor steady_;                             // since then its clock has not been set
+  bool clock_set_ = false;                        // in this term
   std::shared_ptr<const Waits> waits_;
   std::optional<discovery::Herald> herald_;      // from the first step() of a term
   std::map<StreamId, std::uint64_t> ungreeted_;  // rpc::Register::services

@@ -44,6 +44,7 @@ void Coordinator::reply_all() {
       agent.registered = false;
       agent.admitted = false;
       agent.sent.reset();
+      agent.asked = {};
     }
     effects_.emplace_back(SendFrame{stream, reply()});
   }
@@ -176,7 +177,7 @@ void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Inst
   std::uint32_t lease_ms = 0;
   if (agent.registered) {
     agent.last_heard = now;
-    agent.given_up = false;
+    dirty_ = std::exchange(agent.given_up, false) || dirty_;
     agent.beat = beat;
     if (supplier_->owes(stream)) owed_.insert(stream);
     lease_ms = static_cast<std::uint32_t>(

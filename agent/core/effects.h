@@ -67,6 +67,10 @@ struct RunRules {    // from now on; answered by a RulesEvaluated for each measu
 struct KeepSupplies {  // for the next agent of this boot; not answered
   SupplyNews news;
 };
+struct TakeSamples {  // these alone from now on; answered by a SamplesTaken each kSampleEvery
+  SamplesWanted wanted;
+};
+struct BeginLeaving {};  // as if it had been told to stop; answered by LeaveRequested
 
 enum class Level { Info, Warning, Error };
 struct Subject {  // whom a line of the log is about; each is a field in systemd's journal
@@ -102,7 +106,7 @@ using Effect = CompiledOnce<std::variant<
     AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts, MakeCertificateRequest,
     StoreCertificate, RetireMaster, Notice, Measured, Halt, Guard, Unguard, HoldAddress,
     DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies, configuration::KeepTrial,
-    configuration::UseAgentsConfig>>;
+    configuration::UseAgentsConfig, TakeSamples, BeginLeaving>>;
 
 }  // namespace muster::agent
 

@@ -94,9 +94,36 @@ const raft::Server* Electorate::server_of(const NodeName& name) const {
   return found == servers_.end() ? nullptr : &*found;
 }
 
-std::optional<ElectorateStep> Electorate::next_step(
-    const ClusterState& state, const std::set<MasterId>& heard, const std::set<MasterId>& caught_up,
-    const std::map<NodeName, Candidate>& candidates) const {
+std::set<NodeName> dead_masters(const ClusterState& state, WallTime now) {
+  std::set<NodeName> dead;
+  if (state.masters_kept.count == 0 || state.brake) return dead;
+  for (const auto& [name, master] : state.masters) {
+    const auto node = state.nodes.find(name);
+    if (node == state.nodes.end() || node->second.state == NodeState::Alive) continue;
+    if (now - node->second.since >= state.masters_kept.after) dead.insert(name);
+  }
+  return dead;
+}
+
+bool Electorate::is_spare(const NodeName& name, const ClusterState& state,
+                          const std::set<NodeName>& dead) const {
+  const auto node = state.nodes.find(name);
+  if (contains(name) || state.masters.contains(name) || asked_for_.contains(name)) return false;
+  if (node != state.nodes.end() && node->second.marks.removed) return true;
+  if (state.masters_kept.count == 0) return false;
+  std::set<NodeName> living;
+  for (const auto& [other, address] : masters_) living.insert(other);
+  for (const auto& [other, record] : state.masters) living.insert(other);
+  for (const NodeName& other : dead) living.erase(other);
+  return living.size() >= state.masters_kept.count ||
+         (node != state.nodes.end() && node->second.vacates());
+}
+
+std::optional<ElectorateStep> Electorate::next_step(const ClusterState& state,
+                                                    const std::set<MasterId>& heard,
+                                                    const std::set<MasterId>& caught_up,
+                                                    const std::map<NodeName, Candidate>& candidates,
+                                                    const std::set<NodeName>& dead) const {
   // Whoever has acknowledged an entry is remembered: should its disk be empty one day, it was lost.
   for (const raft::Server& server : servers_) {
     const NodeName name = name_of(server.id);
@@ -111,11 +138,22 @@ std::optional<ElectorateStep> Electorate::next_step(
   for (const raft::Server& server : servers_) {
     if (server.voter) ++voters;
   }
+  // Before the spare gets its vote: two of four would be no quorum for that.
+  const auto spares = std::count_if(servers_.begin(), servers_.end(), [&](const raft::Server& one) {
+    return !one.voter && caught_up.contains(one.id) && candidates.contains(name_of(one.id));
+  });
+  for (const NodeName& name : dead) {
+    const raft::Server* server = server_of(name);
+    if (server == nullptr || name == self_ || candidates.contains(name)) continue;
+    if (!server->voter || voters + static_cast<std::size_t>(spares) > state.masters_kept.count)
+      return ServerStep{name, {raft::ChangeKind::Remove, *server}};
+  }
   for (const raft::Server& server : servers_) {
     if (server.voter || !caught_up.contains(server.id) || voters >= kVotersMax) continue;
     return ServerStep{name_of(server.id), {raft::ChangeKind::Promote, server}};
   }
   for (const auto& [name, candidate] : candidates) {
+    if (is_spare(name, state, dead)) continue;
     if (auto step = towards(name, candidate, state)) return step;
   }
   for (const auto& [name, record] : state.masters) {

@@ -49,6 +49,9 @@ struct Candidate {
   return master.find(':') != NodeName::npos;
 }
 
+// Those that have been failed, or gone, for MastersKept::after; none behind the brake.
+[[nodiscard]] std::set<NodeName> dead_masters(const ClusterState& state, WallTime now);
+
 class Electorate {
  public:
   Electorate(std::map<NodeName, Address> configured, NodeName self);
@@ -67,14 +70,23 @@ class Electorate {
   [[nodiscard]] bool changed() const { return changed_; }
 
   // The coordinator asks. `caught_up`: masters whose logs reach, or nearly reach, the leader's end;
-  // `heard`: those that have acknowledged an entry.
+  // `heard`: those that have acknowledged an entry. `dead`: dead_masters(). With MastersKept a
+  // candidate is added only while too few others live, and a dead one is removed only when another
+  // has caught up in its place: so their number never falls by itself.
   [[nodiscard]] std::optional<ElectorateStep> next_step(
       const ClusterState& state, const std::set<MasterId>& heard,
-      const std::set<MasterId>& caught_up, const std::map<NodeName, Candidate>& candidates) const;
+      const std::set<MasterId>& caught_up, const std::map<NodeName, Candidate>& candidates,
+      const std::set<NodeName>& dead = {}) const;
 
   // An operator took this one away: the process that was it is not added again by itself.
-  void retire(const NodeName& name, const std::string& boot) { retired_[name] = boot; }
-  void unretire(const NodeName& name) { retired_.erase(name); }
+  void retire(const NodeName& name, const std::string& boot) {
+    retired_[name] = boot;
+    asked_for_.erase(name);
+  }
+  void unretire(const NodeName& name) {  // ... and added, however many are kept
+    retired_.erase(name);
+    asked_for_.insert(name);
+  }
   // A master speaks that need not be known here: the log from which we know names may be behind, or
   // we know nobody yet. `rpc`: where it listens, by membership; may be empty. False: it is not to
   // be heard, somebody else has that id.
@@ -88,6 +100,10 @@ class Electorate {
                                                       const Candidate& candidate,
                                                       const ClusterState& state) const;
 
+  [[nodiscard]] bool is_spare(const NodeName& name, const ClusterState& state,
+                              const std::set<NodeName>& dead) const;
+
+  std::set<NodeName> asked_for_;
   std::map<NodeName, Address> configured_;
   NodeName self_;
   std::map<NodeName, Address> masters_;

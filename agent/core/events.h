@@ -252,6 +252,9 @@ struct AgentsConfigUsed {  // of a UseAgentsConfig
   AgentsConfig config;
   Status used;
 };
+struct SamplesTaken {
+  Readings readings;
+};
 struct LeaveRequested {};    // answered by Halt{0} when everything has ended
 struct RestartRequested {};  // answered by Halt{0}; workloads run on
 struct Tick {};              // deadline() has come
@@ -264,7 +267,8 @@ using Event = CompiledOnce<std::variant<
     ProcessExited, CheckEnded, HookEnded, DeliveryEnded, WriteRequested, ReadRequested,
     MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested, WallRead,
     SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick, AddressChanged,
-    FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed>>;
+    FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed,
+    SamplesTaken>>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

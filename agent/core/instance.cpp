@@ -13,8 +13,7 @@ constexpr Duration kSaveRetry = std::chrono::seconds(1);
 constexpr Duration kKillRepeat = std::chrono::seconds(1);
 constexpr Duration kPostStartMax = std::chrono::minutes(10);
 
-constexpr const char* kUnwatched = "ended while no agent watched";
-
+using failover::kUnwatched;
 using health::ProbeRole;
 
 }  // namespace

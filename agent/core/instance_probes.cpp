@@ -19,17 +19,6 @@ Duration longest_start(const ProbeSpec& startup) {
   return startup.initial_delay + each * startup.failure_threshold + startup.timeout;
 }
 
-// Where a copy takes connections on this port: a container may do so on one address only.
-std::string served_at(const WorkloadSpec& spec, std::uint16_t port, const std::string& node) {
-  std::string found = node;
-  for (const workloads::PublishedPort& one : workloads::published_ports(spec)) {
-    if (one.node != port || one.udp || one.address.empty()) continue;
-    if (!is_everywhere(one.address)) return one.address;
-    if (is_ipv6(one.address) != is_ipv6(node)) found = is_ipv6(node) ? "127.0.0.1" : "::1";
-  }
-  return found;
-}
-
 // group.check stands for one.
 std::optional<ProbeSpec> readiness_of(const WorkloadSpec& spec) {
   if (!spec.group || spec.group->check.empty()) return spec.readiness;
@@ -63,7 +52,7 @@ void Instance::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, 
   ProbeSpec resolved = spec;
   if (resolved.port == 0) resolved.port = assignment_.spec.port;
   if (resolved.host.empty()) {
-    resolved.host = served_at(assignment_.spec, resolved.port, context_.address);
+    resolved.host = workloads::served_at(assignment_.spec, resolved.port, context_.address);
   }
   check_of(role).emplace(
       Check{health::Probe(resolved, role, since, context_.rng, spread), resolved});

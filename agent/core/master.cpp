@@ -129,6 +129,8 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     coordinator_.on_status(stream, *report, now);
   } else if (const auto* config = std::get_if<AgentsReport>(&frame)) {
     coordinator_.on_config(stream, *config);
+  } else if (const auto* readings = std::get_if<Readings>(&frame)) {
+    coordinator_.on_readings(stream, *readings, now);
   } else if (const auto* alerts = std::get_if<rpc::NodeAlerts>(&frame)) {
     const NodeName node = coordinator_.registered_on(stream);
     if (coordinating_ && !node.empty()) coordinating_->alerts->of_node(node, *alerts);
@@ -244,6 +246,11 @@ void Master::submit(const Origin& origin, const Command& command, Instant now) {
     const std::vector<Problem> wrong = workloads::problems(put->spec);
     if (!wrong.empty()) return finish(origin, tl::unexpected(to_error(wrong.front())));
     if (Status ok = check_lease(put->spec); !ok) return finish(origin, tl::unexpected(ok.error()));
+    const Zones& zones = options_.coordinator.zones;
+    if (const auto& job = put->spec.job; job && !job->time_zone.empty() && zones) {
+      if (const auto zone = zones(job->time_zone); !zone)
+        return finish(origin, fail(Code::InvalidArgument, "job.timeZone: " + zone.error().text));
+    }
   }
   const auto* revoke = std::get_if<RevokeNode>(&command.body);
   if (revoke != nullptr && std::as_const(*state_).masters.contains(revoke->node)) {
@@ -412,6 +419,7 @@ std::string Master::why_unwritable() const {
 }
 
 void Master::watch_leader(Instant now) {
+  if (!belongs()) leaderless_since_ = now;  // nobody leads a spare
   const bool lost = leader_.empty() && now - leaderless_since_ >= options_.quorum_patience;
   if (lost == quorum_lost_) return;
   quorum_lost_ = lost;
@@ -454,6 +462,7 @@ MasterView Master::view() const {
   view.servers = servers_view();
   view.agents = coordinator_.agents();
   view.waits = coordinator_.waits();
+  view.scalings = coordinator_.scalings();
   view.brakes = coordinator_.brakes();
   if (coordinating_) view.rotations = views_of(coordinating_->rotations);
   view.state = state_;

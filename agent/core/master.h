@@ -209,6 +209,7 @@ class Master {
     Instant disks_due{};                 // to be looked at again
     std::uint64_t confirming = 0;        // the read that answers ConfirmLead; 0: none
     Instant yield_not_before{};
+    alerting::Notables notables{};
   };
   // An empty disk: do the others know a cluster that had this one?
   struct Forming {

@@ -62,7 +62,8 @@ void Master::evaluate_alerts(Instant now) {
   if (now >= coordinating_->clocks_due) look_at_clocks(now);
   yield_lead(now);
   options_.rules.brakes = coordinator_.brakes();
-  coordinating_->alerts->of_cluster(alerting::evaluate(*state_, wall, options_.rules));
+  coordinating_->alerts->of_cluster(
+      alerting::evaluate(*state_, wall, options_.rules, &coordinating_->notables));
 }
 
 // A master that is new to the record counts as an old one for a moment. But none that is too old

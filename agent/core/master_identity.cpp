@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "agent/core/master.h"
+#include "base/quantity.h"
 #include "identity/clock.h"
 
 namespace muster::agent {
@@ -81,7 +82,7 @@ void Master::begin_rotation(const Asker& asker, rpc::Rotation rotation, Instant 
     if (coordinating_->clocks.own_is_wrong()) {
       return tell(asker, fail(Code::Unavailable,
                               "a new authority would not be valid: the clock of coordinator " +
-                                  self_ + " says " + identity::utc_text(wall_.wall_at(now)) +
+                                  self_ + " says " + utc_text(wall_.wall_at(now)) +
                                   ", and most masters differ from it: set it (`timedatectl` shows "
                                   "it), or let another lead with `muster masters transfer`"));
     }

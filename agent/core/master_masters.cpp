@@ -25,6 +25,12 @@ Notice said_of(const NodeName& master, const raft::Change& step) {
       return {Level::Info, "master " + master + " has caught up and gets a vote", {.node = master}};
     case raft::ChangeKind::Remove: break;
   }
+  if (step.server.voter) {
+    return {
+        Level::Warning,
+        "master " + master + " has failed for too long: it is removed, and another takes its place",
+        {.node = master}};
+  }
   return {Level::Warning,
           "master " + master + " lost its log before it had a vote: it is added anew",
           {.node = master}};
@@ -206,7 +212,8 @@ void Master::step_electorate(Instant now) {
     heard.insert(peer.id);
     if (!peer.catching_up) caught_up.insert(peer.id);
   }
-  const auto step = electorate_.next_step(*state_, heard, caught_up, coordinator_.candidates());
+  const auto step = electorate_.next_step(*state_, heard, caught_up, coordinator_.candidates(),
+                                          dead_masters(*state_, wall_.wall_at(now)));
   if (!step) return;
   changing_ = OwnStep{};
   if (const auto* command = std::get_if<CommandBody>(&*step)) {

@@ -184,6 +184,12 @@ void Node::on(const AddressChanged& event, Instant now) {
            : Notice{Level::Warning, address + " is not taken: " + event.why});
 }
 
+// An older coordinator would cut the stream.
+void Node::on(const SamplesTaken& event, Instant /*now*/) {
+  if (session_.registered() && session_.peer_reads() >= kRolloutsSince)
+    session_.send(event.readings);
+}
+
 void Node::on(const RulesEvaluated& event, Instant now) {
   alerts_.on_evaluated(event.firing);
   send_alerts();
@@ -298,7 +304,8 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->parts = parts_;
   view->config_version = trial_.version();
   view->config = trial_.report();
-  if (master_) view->master = std::make_shared<const MasterView>(master_->view());
+  const bool spare = master_ && !master_->belongs() && session_.registered();
+  if (master_ && !spare) view->master = std::make_shared<const MasterView>(master_->view());
   return view;
 }
 

@@ -134,6 +134,7 @@ class Node {
   void on(const FencersChanged& event, Instant now);
   void on(const AddressChanged& event, Instant now);
   void on(const RulesEvaluated& event, Instant now);
+  void on(const SamplesTaken& event, Instant now);
   void on(const LeaveRequested& event, Instant now);
   void on(const RestartRequested& event, Instant now);
   void on(const Tick& event, Instant now);

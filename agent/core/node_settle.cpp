@@ -146,6 +146,7 @@ bool Node::drain_session(Instant now) {
                      begun_.reset();
                      trial_.on_coordinator(true, now);
                      if (std::exchange(tried_announced_, false)) join_masters(now);
+                     if (!swim_.joined()) swim_.join({}, now);  // the seeds are back: no back-off
                      if (going_) say_parting();
                      if (master_) master_->ask_coordinator(up.coordinator, now);
                      for (rpc::Frame& frame : questions_.coordinator_found()) {

@@ -297,6 +297,11 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     on_supplies(*supplies, now);
   } else if (const auto* config = std::get_if<AgentsConfig>(&frame)) {
     trial_.on_wanted(*config);
+  } else if (const auto* wanted = std::get_if<SamplesWanted>(&frame)) {
+    emit(TakeSamples{*wanted});
+  } else if (const auto* dismissal = std::get_if<rpc::Dismissal>(&frame)) {
+    emit(Notice{Level::Warning, "this agent leaves: " + dismissal->why});
+    emit(BeginLeaving{});
   } else if (const auto* write = std::get_if<rpc::WriteReply>(&frame)) {
     if (renewing_.waits_for(write->id)) return on_renewed(*write, now);
     if (hand_overs_.waits_for(write->id)) return emit(hand_overs_.answer(*write));

@@ -25,6 +25,22 @@ std::string owner_of(const WorkloadSpec& spec) {
   return spec.driver == "podman" && !workloads::user_number(spec.user) ? "" : spec.user;
 }
 
+// muster.service has no CAP_CHOWN; its launcher has.
+configuration::GiveFiles giver_of(const Surroundings& around) {
+  return [launcher = around.launcher, group = "muster-probe-" + around.agent_id + "-files"](
+             const std::string& owner, const std::vector<std::string>& paths) -> Status {
+    workloads::Launch launch;
+    launch.start.command = {"chown", "--no-dereference", owner, "--"};
+    launch.start.command.insert(launch.start.command.end(), paths.begin(), paths.end());
+    launch.group = group;
+    launch.timeout = std::chrono::seconds(10);
+    const auto ran = launcher->launch(std::move(launch));
+    if (ran && ran->end.in_time && ran->end.exit == workloads::Exit{}) return {};
+    return fail(Code::Internal, "cannot give files to " + owner + ": " +
+                                    (ran ? ran->end.last_line : ran.error().text));
+  };
+}
+
 }  // namespace
 
 AsioConfiguration::AsioConfiguration(asio::io_context& io, asio::thread_pool& disk,
@@ -36,7 +52,7 @@ AsioConfiguration::AsioConfiguration(asio::io_context& io, asio::thread_pool& di
       files_dir_(prepared.around.files_dir),
       node_(configuration::node_names(prepared.options.info)),
       closed_(prepared.around.files_closed),
-      files_(files_dir_, closed_) {
+      files_(files_dir_, closed_, giver_of(prepared.around)) {
   instances_ = files_.instances();
 }
 

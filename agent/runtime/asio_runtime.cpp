@@ -15,6 +15,7 @@
 #include "agent/runtime/sd_notify.h"
 #include "agent/runtime/service_status.h"
 #include "agent/runtime/spdlog_journal.h"
+#include "base/absl_zones.h"
 #include "base/wire/protobuf_codec.h"
 #include "configuration/posix_kept_trial.h"
 
@@ -62,6 +63,11 @@ Runtime::Runtime(Config own, const Layered& first, Prepared prepared,
                      [this](const Event& event) { happened(event); }),
       workloads_(io_, std::move(prepared.around), [this](const Event& event) { happened(event); }),
       notifications_(io_, instruments_, [this](const Event& event) { happened(event); }),
+      samples_(views_,
+               [this](Readings readings) {
+                 asio::post(io_,
+                            [this, taken = SamplesTaken{std::move(readings)}] { happened(taken); });
+               }),
       node_(prepared.options, std::move(prepared.recovered), protobuf_codec(), wall_now(),
             control_now()),
       http_({config_, io_, storage_.disk(), instruments_, views_, identity_, metrics_, network_,
@@ -233,6 +239,11 @@ void Runtime::act(Measured& effect) {
   }
 }
 
+void Runtime::act(BeginLeaving& /*effect*/) {
+  if (std::exchange(leaving_, true)) return;
+  asio::post(io_, [this] { happened(LeaveRequested{}); });
+}
+
 void Runtime::act(Halt& effect) {
   exit_code_ = effect.exit_code;
   say(effect.exit_code == 0 ? Level::Info : Level::Error, effect.why);
@@ -282,6 +293,7 @@ int start_and_run(const Config& own, ConfigSource source) {
   prepared->options.master.whole_match = make_whole_match();
   prepared->options.master.read_document = read_alert_document;
   prepared->options.master.coordinator.read_layers = read_layers;
+  prepared->options.master.coordinator.zones = load_zone;
   prepared->recovered.trial = std::move(kept);
   const std::shared_ptr<void> lock = prepared->lock;
   Runtime runtime(own, *first, std::move(*prepared), *sealer, std::move(source));

@@ -32,6 +32,7 @@
 #include "agent/runtime/asio_strain.h"
 #include "agent/runtime/asio_workloads.h"
 #include "agent/runtime/posix_reload_words.h"
+#include "agent/runtime/posix_samples.h"
 #include "base/published.h"
 
 namespace muster::agent {
@@ -83,6 +84,8 @@ class Runtime {
   void act(Notice& effect);
   void act(Measured& effect);
   void act(Halt& effect);
+  void act(BeginLeaving& effect);
+  void act(TakeSamples& effect) { samples_.act(effect); }
   // Any other is carried out by the group that knows it; one that nobody knows does not compile.
   template <class T>
   void act(T& effect) {
@@ -131,6 +134,7 @@ class Runtime {
   AsioConfiguration configuration_;
   AsioWorkloads workloads_;
   AsioNotifications notifications_;
+  PosixSamples samples_;
   Node node_;
   AsioHttp http_;
   Instant publish_at_ = kNever;

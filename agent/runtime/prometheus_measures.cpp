@@ -49,9 +49,36 @@ void measure_state(collector::Instruments& to, const MasterView& master) {
 
   Series wanted;
   for (const auto& [name, record] : state.workloads) {
-    wanted.push_back({{{"workload", name}}, double(failover::wanted_copies(state, record.spec))});
+    wanted.push_back({{{"workload", name}}, double(failover::wanted_copies(state, record))});
   }
   to.replace("muster_workload_wanted", wanted);
+}
+
+void measure_rules(collector::Instruments& to, const ClusterState& state) {
+  Series rolls;
+  Series counts;
+  for (const auto& [name, record] : state.workloads) {
+    if (record.roll.stage != Stage::None)
+      rolls.push_back(
+          {{{"workload", name}},
+           double(record.roll.pause == Pause::NoData ? RollState::Failed : state_of(record.roll))});
+    if (record.spec.scale) counts.push_back({{{"workload", name}}, double(record.replicas())});
+  }
+  Series successes;
+  Series failures;
+  Series due;
+  for (const auto& [name, job] : state.jobs) {
+    const Labels labels{{"workload", name}};
+    const JobRun* last = job.last_ended();
+    successes.push_back({labels, unix_seconds(job.last_success)});
+    failures.push_back({labels, last != nullptr && last->state == RunState::Failed ? 1 : 0});
+    if (job.next != WallTime{} && !job.suspended) due.push_back({labels, unix_seconds(job.next)});
+  }
+  to.replace("muster_rollout_state", rolls);
+  to.replace("muster_scale_wanted", counts);
+  to.replace("muster_job_last_success_timestamp_seconds", successes);
+  to.replace("muster_job_failed", failures);
+  to.replace("muster_job_next_run_timestamp_seconds", due);
 }
 
 void measure_alerts(collector::Instruments& to, const View& view) {
@@ -70,7 +97,7 @@ void measure_failover(collector::Instruments& to, const ClusterState& state) {
   std::map<std::string, double> actives;
   Series unmanaged;
   for (const auto& [name, record] : state.workloads) {
-    if (has_active(record.spec) && record.spec.replicas > 0) actives[name] = 0;
+    if (has_active(record.spec) && record.replicas() > 0) actives[name] = 0;
     if (record.unmanaged) unmanaged.push_back({{{"workload", name}}, 1});
   }
   for (const auto& [id, copy] : state.placements) {
@@ -212,14 +239,29 @@ void Measures::measure_traffic(std::uint64_t received, std::uint64_t sent) {
 void Measures::forget_mastery() {
   if (!std::exchange(mastered_, false)) return;
   commands_counted_ = {};  // one that is made a master again counts from the beginning
-  for (const char* name :
-       {"muster_raft_term", "muster_raft_commit_index", "muster_raft_applied_index",
-        "muster_raft_has_leader", "muster_raft_last_index", "muster_master_vote",
-        "muster_master_lag_entries", "muster_master_last_contact_seconds",
-        "muster_master_certificate_expiry_timestamp_seconds", "muster_nodes",
-        "muster_workload_instances", "muster_workload_wanted", "muster_alerts_firing",
-        "muster_alerts", "muster_workload_active", "muster_workload_unmanaged",
-        "muster_node_maintenance", "muster_brake_engaged"}) {
+  for (const char* name : {"muster_raft_term",
+                           "muster_raft_commit_index",
+                           "muster_raft_applied_index",
+                           "muster_raft_has_leader",
+                           "muster_raft_last_index",
+                           "muster_master_vote",
+                           "muster_master_lag_entries",
+                           "muster_master_last_contact_seconds",
+                           "muster_master_certificate_expiry_timestamp_seconds",
+                           "muster_nodes",
+                           "muster_workload_instances",
+                           "muster_workload_wanted",
+                           "muster_alerts_firing",
+                           "muster_alerts",
+                           "muster_workload_active",
+                           "muster_workload_unmanaged",
+                           "muster_node_maintenance",
+                           "muster_brake_engaged",
+                           "muster_rollout_state",
+                           "muster_scale_wanted",
+                           "muster_job_last_success_timestamp_seconds",
+                           "muster_job_failed",
+                           "muster_job_next_run_timestamp_seconds"}) {
     to_.replace(name, {});
   }
 }
@@ -264,6 +306,7 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   measure_state(to_, *view.master);
   measure_alerts(to_, view);
   measure_failover(to_, *view.master->state);
+  measure_rules(to_, *view.master->state);
 }
 
 }  // namespace muster::agent

@@ -46,7 +46,11 @@ MESSAGE(ForgetMaster, "forget_master", field(1, "name", &T::name, Name{}));
 
 // --- workloads and alerts ---
 
-MESSAGE(PutWorkload, "put_workload", field(1, "spec", &T::spec, Required{}));
+MESSAGE(PutWorkload,
+        "put_workload",
+        field(1, "spec", &T::spec, Required{}),
+        field(2, "comment", &T::comment, Text{kLabelBytesMax}),
+        field(3, "retry", &T::retry));
 MESSAGE(StopWorkload, "stop_workload", field(1, "name", &T::name, Name{}));
 MESSAGE(RestartWorkload, "restart_workload", field(1, "name", &T::name, Name{}));
 MESSAGE(PlaceInstance,
@@ -57,7 +61,8 @@ MESSAGE(PlaceInstance,
         field(4, "replaces", &T::replaces),
         field(5, "reason", &T::reason, Text{kTextBytesMax}),
         list(6, "grounds", &T::grounds, kTextsMax, Text{kTextBytesMax}),
-        field(7, "port", &T::port));
+        field(7, "port", &T::port),
+        field(8, "run", &T::run));
 MESSAGE(StopInstance,
         "stop_instance",
         field(1, "instance", &T::instance),

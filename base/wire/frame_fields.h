@@ -270,6 +270,8 @@ MESSAGE(ServiceNews,
         list(3, "gone", &T::gone, 2 * kInstancesMax),
         list(4, "ended", &T::ended, 2 * kWorkloadsMax, Name{}));
 
+MESSAGE(rpc::Dismissal, "dismissal", field(1, "why", &T::why, Text{kTextBytesMax}));
+
 inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(nullptr),
                                                  as<rpc::Heartbeat>(1),
                                                  as<rpc::HeartbeatAck>(2),
@@ -296,7 +298,10 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<ServiceNews>(23),
                                                  as<SupplyNews>(24),
                                                  as<AgentsConfig>(25),
-                                                 as<AgentsReport>(26));
+                                                 as<AgentsReport>(26),
+                                                 as<SamplesWanted>(27),
+                                                 as<Readings>(28),
+                                                 as<rpc::Dismissal>(29));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

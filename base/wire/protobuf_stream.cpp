@@ -10,6 +10,8 @@ namespace {
 // All lists of one message together: this many elements, and one more for every 16 bytes.
 constexpr std::size_t kElementsFree = 200'000;
 constexpr std::size_t kBytesPerElement = 16;
+// A state is the sum of many commands, each of which was free to have short ones.
+constexpr std::size_t kBytesPerElementOfState = 4;
 
 class Admission {
  public:
@@ -51,7 +53,9 @@ class Admission {
 
 bool admitted(std::string_view bytes, std::size_t bytes_max, const Shape& shape, Reader& reader) {
   if (!reader.fits({shape.name, ""}, bytes, bytes_max)) return false;
-  Admission(kElementsFree + bytes.size() / kBytesPerElement, reader).take(bytes, shape);
+  const std::size_t each =
+      shape.name == "cluster_state" ? kBytesPerElementOfState : kBytesPerElement;
+  Admission(kElementsFree + bytes.size() / each, reader).take(bytes, shape);
   return !reader.failed();
 }
 

@@ -6,6 +6,7 @@
 #include "base/wire/access_fields.h"
 #include "base/wire/config_fields.h"
 #include "base/wire/fields.h"
+#include "base/wire/rollout_fields.h"
 #include "base/wire/workload_fields.h"
 
 namespace muster::protobuf {
@@ -83,12 +84,14 @@ MESSAGE(NodeRecord,
         field(6, "parting", &T::parting),
         field(7, "maintenance", &T::maintenance, Later{}),
         field(8, "drain_by_ms", &T::drain_by),
-        list(9, "setbacks", &T::setbacks, 16 * kSetbacksMax));
+        list(9, "setbacks", &T::setbacks, 16 * kSetbacksMax),
+        field(10, "marks", &T::marks, Optional{}));
 
 MESSAGE(FormerSpec,
         "former_spec",
         field(1, "revision", &T::revision),
-        field(2, "spec", &T::spec, Required{}));
+        field(2, "spec", &T::spec, Required{}),
+        field(3, "restarted", &T::restarted));
 
 MESSAGE(WorkloadRecord,
         "workload_record",
@@ -100,7 +103,9 @@ MESSAGE(WorkloadRecord,
         field(6, "unmanaged", &T::unmanaged),
         list(7, "setbacks", &T::setbacks, 16 * kSetbacksMax),
         field(8, "address_number", &T::address_number),
-        list(9, "pins", &T::pins, kTextsMax));
+        list(9, "pins", &T::pins, kTextsMax),
+        field(10, "roll", &T::roll, Optional{}),
+        field(11, "count", &T::count));
 
 MESSAGE(InstanceStatus,
         "instance_status",
@@ -138,7 +143,13 @@ MESSAGE(Placement,
         field(18, "active", &T::active),
         field(19, "failed_promotions", &T::failed_promotions),
         list(20, "pins", &T::pins, kTextsMax),
-        field(21, "turn", &T::turn));
+        field(21, "turn", &T::turn),
+        field(22, "ready_at_ms", &T::ready_at),
+        field(23, "proof", &T::proof, Later{}),
+        field(24, "restarts_before", &T::restarts_before),
+        field(25, "run", &T::run),
+        field(26, "scheduled_ms", &T::scheduled),
+        field(27, "moves_to", &T::moves_to, NameOrNone{}));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,
@@ -315,6 +326,10 @@ MESSAGE(ClusterState,
         entries(37, "secrets", &T::secrets, kRecordsMost),
         field(38, "config_bytes", &T::config_bytes),
         field(39, "rollout", &T::rollout, Optional{}),
+        entries(40, "revisions", &T::revisions, kWorkloadsMax),
+        entries(41, "jobs", &T::jobs, kWorkloadsMax),
+        field(42, "masters_kept", &T::masters_kept, Optional{}),
+        field(43, "rebalancing", &T::rebalancing),
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::requests));

@@ -107,6 +107,58 @@ MESSAGE(OnFileChange,
         "on_file_change",
         field(1, "reaction", &T::reaction, Later{}),
         field(2, "signal", &T::signal, Text{kLabelBytesMax}));
+
+ENUMERATORS(MeasureKind, Cpu, Memory, Metric, Prometheus);
+ENUMERATORS(Promotion, Auto, Manual);
+ENUMERATORS(OnFailure, Revert, Pause);
+ENUMERATORS(Overlap, Forbid, Allow, Replace);
+MESSAGE(Portion, "portion", field(1, "value", &T::value), field(2, "percent", &T::percent));
+MESSAGE(Measure,
+        "measure",
+        field(1, "kind", &T::kind, Later{}),
+        field(2, "query", &T::query, Text{kTextBytesMax}),
+        field(3, "place", &T::place, Text{kTextBytesMax}),
+        field(4, "port", &T::port));
+MESSAGE(Gate,
+        "gate",
+        field(1, "measure", &T::measure, Required{}),
+        field(2, "min", &T::min),
+        field(3, "max", &T::max));
+MESSAGE(UpdateSpec,
+        "update_spec",
+        field(1, "canary", &T::canary),
+        field(2, "promote", &T::promote, Later{}),
+        field(3, "max_surge", &T::max_surge, Required{}),
+        field(4, "max_unavailable", &T::max_unavailable),
+        field(5, "min_ready_ns", &T::min_ready),
+        field(6, "deadline_ns", &T::deadline),
+        field(7, "on_failure", &T::on_failure, Later{}),
+        list(8, "gates", &T::gates, kTextsMax),
+        field(9, "make_room", &T::make_room));
+MESSAGE(ScaleTarget,
+        "scale_target",
+        field(1, "measure", &T::measure, Required{}),
+        field(2, "target", &T::target));
+MESSAGE(ScaleSpec,
+        "scale_spec",
+        field(1, "min", &T::min),
+        field(2, "max", &T::max),
+        list(3, "metrics", &T::metrics, kTextsMax));
+MESSAGE(JobSpec,
+        "job_spec",
+        field(1, "schedule", &T::schedule, Text{kLabelBytesMax}),
+        field(2, "time_zone", &T::time_zone, Text{kLabelBytesMax}),
+        field(3, "overlap", &T::overlap, Later{}),
+        field(4, "starting_deadline_ns", &T::starting_deadline),
+        field(5, "timeout_ns", &T::timeout),
+        field(6, "retries", &T::retries),
+        field(7, "parallel", &T::parallel));
+MESSAGE(Toleration,
+        "toleration",
+        field(1, "key", &T::key, Text{kLabelBytesMax}),
+        field(2, "value", &T::value, Text{kLabelBytesMax}),
+        field(3, "effect", &T::effect, Text{kLabelBytesMax}));
+
 MESSAGE(WorkloadSpec,
         "workload_spec",
         field(1, "name", &T::name, Name{}),
@@ -153,6 +205,10 @@ MESSAGE(WorkloadSpec,
         list(42, "uses", &T::uses, kTextsMax, Name{}),
         entries(43, "files", &T::files, kTextsMax),
         pairs(44, "secret_env", &T::secret_env, kLabelBytesMax),
-        field(45, "on_file_change", &T::on_file_change, Optional{}));
+        field(45, "on_file_change", &T::on_file_change, Optional{}),
+        field(46, "update", &T::update),
+        field(47, "scale", &T::scale),
+        field(48, "job", &T::job),
+        list(49, "tolerations", &T::tolerations, kTextsMax));
 
 }  // namespace muster::protobuf

@@ -51,6 +51,24 @@ class Applying {
   Said operator()(const ReportInstances& c);
   Said operator()(const MarkUnplaceable& c);
 
+  // commands_revisions.cpp
+  Said operator()(const NoteHealthy& c);
+  Said operator()(const StepRollout& c);
+  Said operator()(const SteerRollout& c);
+  // commands_counts.cpp
+  Said operator()(const ScaleWorkload& c);
+  Said operator()(const Autoscale& c);
+  // commands_jobs.cpp
+  Said operator()(const KeepSchedule& c);
+  Said operator()(const AdvanceRun& c);
+  Said operator()(const SteerJob& c);
+  // commands_marks.cpp
+  Said operator()(const MarkNode& c);
+  Said operator()(const RetireNode& c);
+  Said operator()(const Rebalance& c);
+  Said operator()(const StepRebalance& c);
+  Said operator()(const KeepMasters& c);
+
   // commands_failover.cpp
   Said operator()(const Activate& c);
   Said operator()(const SwitchOver& c);
@@ -118,11 +136,46 @@ class Applying {
 
  private:
   Said down(const NodeName& name, NodeState to, const char* kind, const std::string& text);
-  void revise(WorkloadRecord& record, const WorkloadSpec& spec);  // its next revision
+  // Not by the command's version: a master that is new to the record lowers that for a moment.
+  [[nodiscard]] bool keeps_revisions() const { return state_.version >= kRolloutsSince; }
+  // revising.cpp
+  enum class Cause { Applied, Retried, Files, Restart, Revert };
+  struct Change {
+    Cause cause;
+    WorkloadSpec spec;
+    Pins pins;
+    std::string comment{};
+    std::uint64_t like = 0;  // with Revert: Roll::like and Roll::why
+    std::string why{};
+  };
+  void revise(WorkloadRecord& record, const Change& change);  // its next revision
+  [[nodiscard]] Revision as_past(const WorkloadRecord& record, const Change& change) const;
+  void remember(const std::string& workload, Revision past, std::uint64_t stable);
   // Makes the copies whose revisions are in `same` copies of its present one, all `but` these and
-  // those that cannot go on with its files.
+  // those that cannot go on with its files. `trusted`: those that are ready are healthy.
   void adopt(const WorkloadRecord& record, const std::set<std::uint64_t>& same,
-             const std::set<InstanceId>& but);
+             const std::set<InstanceId>& but, bool trusted);
+  void open_roll(WorkloadRecord& record, const Change& change, std::uint64_t stable, bool returns);
+  // Why this has failed when it was last rolled out; empty: it has not.
+  [[nodiscard]] std::string failure_of(const WorkloadRecord& record, const WorkloadSpec& spec,
+                                       const Pins& pins) const;
+  // commands_revisions.cpp
+  [[nodiscard]] Result<WorkloadRecord*> under_way(const std::string& name, std::uint64_t revision);
+  Said revert(const std::string& name, std::uint64_t to, const std::string& why,
+              const std::string& comment);
+  std::string promote(WorkloadRecord& record);
+  std::string pause(WorkloadRecord& record, Pause kind, const std::string& why);
+  std::string resume(WorkloadRecord& record);
+  // commands_counts.cpp; before the record has that spec.
+  static void recount(WorkloadRecord& record, const Change& change);
+  std::string set_count(WorkloadRecord& record, Count count, const std::string& why);
+  // commands_jobs.cpp
+  void retime(const WorkloadSpec& before, const WorkloadRecord& record, Cause cause);
+  std::string begin_run(const WorkloadSpec& spec, WallTime scheduled, bool replaces);
+  void end_task(const WorkloadSpec& spec, JobRun& run, const TaskNews& news);
+  void end_run(const std::string& name, JobRun& run, RunState state);
+  // commands_marks.cpp
+  void end_move();  // of a rebalance
   // Those of its copies that are tried again when it is applied anew.
   [[nodiscard]] std::set<InstanceId> given_up_everywhere(const WorkloadRecord& record) const;
   void take_over(Placement& placement);  // from the one that it replaces
@@ -148,8 +201,8 @@ class Applying {
   // The versions of a set, or of a secret, that somebody has, each with one who does.
   [[nodiscard]] std::map<std::uint64_t, std::string> in_use(const std::string& name,
                                                             bool secret) const;
-  // Gives every workload the newest versions. Returns what is to be said of that.
-  std::string repin();
+  // Gives every workload the newest version of that. Returns what is to be said of it.
+  std::string repin(const std::string& name, bool secret);
   void files_events(const std::vector<InstanceStatus>& statuses);  // before they are taken
   // commands_rollout.cpp
   std::string roll_out(std::uint64_t version, const NodeName& canary);  // returns likewise
@@ -186,12 +239,16 @@ class Applying {
   std::uint64_t token_ = 0;
 };
 
+inline constexpr std::uint32_t kFormerSince = 4;  // version that knows what earlier revisions run
 inline constexpr std::uint32_t kFailoverSince =
     6;  // version that counts setbacks and keeps decisions
 
 [[nodiscard]] tl::unexpected<Error> no_node(const NodeName& name);
 [[nodiscard]] tl::unexpected<Error> no_workload(const std::string& name);
 [[nodiscard]] tl::unexpected<Error> gone(InstanceId instance);
+
+// Makes NodeRecord::info say what its agent has said, `own`, with the marks over it.
+void relabel(NodeRecord& node, std::map<std::string, std::string> own);
 
 // "instance 4 of web on n1", "instance/4".
 [[nodiscard]] std::string about(const Placement& placement);

@@ -4,6 +4,7 @@
 
 #include "failover/state/applying.h"
 #include "failover/state/pins.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {
@@ -24,6 +25,10 @@ const TemplateNames& names_of(const ClusterState& state, const PutConfig& c,
   const auto put = std::find_if(c.files.begin(), c.files.end(),
                                 [&](const PutFile& file) { return file.sha256 == sha256; });
   return put != c.files.end() ? put->names : state.contents.at(sha256).names;
+}
+
+bool is_of(const Pin& pin, const std::string& name, bool secret) {
+  return (pin.source == FileSource::Secret) == secret && set_of(pin.name) == name;
 }
 
 bool says_nothing(const ClusterState& state, const SetVersion* version) {
@@ -139,12 +144,15 @@ std::map<std::uint64_t, std::string> Applying::in_use(const std::string& name, b
   std::map<std::uint64_t, std::string> used;
   const auto note = [&](const Pins& pins, const auto& who) {
     for (const Pin& pin : pins) {
-      const bool its = (pin.source == FileSource::Secret) == secret && set_of(pin.name) == name;
-      if (its && pin.version != 0 && !used.contains(pin.version)) used.emplace(pin.version, who());
+      if (is_of(pin, name, secret) && pin.version != 0 && !used.contains(pin.version))
+        used.emplace(pin.version, who());
     }
   };
-  for (const auto& one : state.workloads)
-    note(one.second.pins, [&] { return "workload " + one.first; });
+  for (const auto& one : state.workloads) {
+    const auto who = [&] { return "workload " + one.first; };
+    note(one.second.pins, who);
+    if (const Revision* stable = stable_of(state, one.second)) note(stable->pins, who);
+  }
   for (const auto& one : state.placements) {
     // What is lost and unwanted is only ever told to end.
     if (one.second.lost && one.second.wanted == Wanted::Stop) continue;
@@ -154,19 +162,27 @@ std::map<std::uint64_t, std::string> Applying::in_use(const std::string& name, b
   return used;
 }
 
-std::string Applying::repin() {
+std::string Applying::repin(const std::string& name, bool secret) {
+  const auto pins_for = [&](const WorkloadRecord& record) {
+    Pins kept = record.pins;  // one that was reverted keeps what it has of others
+    std::erase_if(kept, [&](const Pin& pin) { return is_of(pin, name, secret); });
+    return pins_of(state_, record.spec, kept);
+  };
   std::vector<std::string> names;
-  for (const auto& [name, record] : std::as_const(state_).workloads) {
-    if (!record.pins.empty() && record.pins != pins_of(state_, record.spec)) names.push_back(name);
+  for (const auto& [user, record] : std::as_const(state_).workloads) {
+    if (record.pins.empty()) continue;
+    const Pins pins = pins_for(record);
+    if (record.pins != pins && failure_of(record, record.spec, pins).empty()) names.push_back(user);
   }
   constexpr std::size_t kNamed = 10;
   std::string text;
   for (std::size_t i = 0; i < names.size(); ++i) {
     WorkloadRecord& record = state_.workloads[names[i]];
-    revise(record, WorkloadSpec(record.spec));
-    const std::string revision = "revision " + std::to_string(record.revision);
+    const std::string revision = "revision " + std::to_string(record.revision + 1);
     event("workload-applied", "workload/" + names[i],
           "workload " + names[i] + " has new versions of its files, " + revision + on_behalf());
+    revise(record, {Cause::Files, record.spec, pins_for(record),
+                    (secret ? "new secret " : "new version of set ") + name});
     if (i < kNamed) text += "; workload " + names[i] + " is at " + revision;
   }
   if (names.size() > kNamed)
@@ -197,7 +213,7 @@ Applying::Said Applying::operator()(const PutConfig& c) {
   event("config-put", "config/" + c.name,
         text + on_behalf() + (next->comment.empty() ? "" : ": " + next->comment));
   keep(c, std::move(*next));
-  text += c.name == kAgentsSet ? roll_out(version, c.canary) : repin();
+  text += c.name == kAgentsSet ? roll_out(version, c.canary) : repin(c.name, false);
   prune(state_.sets[c.name].versions, in_use(c.name, false),
         [&](const SetVersion& old) { release(old); });
   if (c.name != kAlertsSet) return text;
@@ -239,6 +255,10 @@ Applying::Said Applying::operator()(const GrantTurn& c) {
   const bool versions =
       copy->revision == record->second.revision && copy->pins != record->second.pins;
   if (versions) copy->pins = record->second.pins;
+  if (versions && keeps_revisions()) {
+    copy->proof = Proof::None;
+    copy->restarts_before = copy->setbacks();
+  }
   if (c.awaited) ++copy->turn;
   const std::string text =
       about(*copy) + (versions ? " gets the files of revision " + std::to_string(copy->revision)

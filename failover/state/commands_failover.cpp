@@ -165,6 +165,10 @@ Applying::Said Applying::operator()(const MaintainNode& c) {
                                                   : " takes workloads again");
   if (record.maintenance == c.mode && !drains) return text;
   record.maintenance = c.mode;
+  if (!drains) {
+    record.marks.successor.clear();
+    record.marks.removed = false;
+  }
   record.drain_by =
       drains ? at_ + std::chrono::ceil<std::chrono::milliseconds>(c.deadline) : WallTime{};
   event(drains                            ? "node-draining"
@@ -180,6 +184,7 @@ Applying::Said Applying::operator()(const ManageWorkload& c) {
   const std::string text = "workload " + c.name +
                            (c.managed ? " is managed" : " is neither probed, restarted nor moved");
   if (std::exchange(record->unmanaged, !c.managed) == !c.managed) return text;
+  if (record->roll.open()) record->roll.progress_at = at_;
   event(c.managed ? "workload-managed" : "workload-unmanaged", "workload/" + c.name,
         text + on_behalf());
   return text;

@@ -26,6 +26,7 @@ Applying::Said Applying::operator()(const NodeUp& c) {
   const bool back = known && found->second.state != NodeState::Alive;
   NodeRecord& record = state_.nodes[c.info.name];
   record.info = c.info;
+  if (!record.marks.labels.empty()) relabel(record, c.info.labels);
   record.cut_off = false;
   record.parting.reset();
   if (known && !back) return "node " + c.info.name + " registered again";

@@ -32,7 +32,7 @@ Applying::Said Applying::operator()(const PutSecret& c) {
   state_.config_bytes += size_of(c.value);
   std::string text = "secret " + c.name + " is at version " + std::to_string(there + 1);
   event("secret-put", "secret/" + c.name, text + on_behalf());
-  text += repin();
+  text += repin(c.name, true);
   prune(state_.secrets[c.name].versions, in_use(c.name, true),
         [&](const SecretVersion& old) { state_.config_bytes -= size_of(old.value); });
   return text;

@@ -4,32 +4,24 @@
 #include "base/ladder.h"
 #include "failover/state/applying.h"
 #include "failover/state/pins.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {
 
-constexpr std::uint32_t kFormerSince = 4;     // version that knows what earlier revisions run
 constexpr std::uint32_t kProbesSince = 4;     // version whose events tell what probes say
 constexpr std::uint32_t kNextStartSince = 5;  // and when a copy is started again
 constexpr std::uint32_t kOutcomesSince = 5;   // and that it failed, and when a probe answered
 
-// Another number of copies makes those that there are no worse, nor do other wishes for the next.
-bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
-  WorkloadSpec counted = one;
-  counted.replicas = other.replicas;
-  counted.on_return = other.on_return;
-  counted.priority = other.priority;
-  counted.strategy = other.strategy;
-  counted.affinity = other.affinity;
-  counted.after = other.after;
-  counted.service = other.service;
-  counted.external = other.external;
-  if (counted.group && other.group) {
-    counted.group->standbys = other.group->standbys;
-    counted.group->prefer = other.group->prefer;
-    counted.group->failback = other.group->failback;
-  }
-  return counted == other;
+// By the coordinator's clock, for phases carry those of the agents.
+void time_readiness(Placement& copy, const InstanceStatus& said, WallTime at) {
+  const InstanceStatus& known = copy.status;
+  const bool well = said.phase == Phase::Ready || (said.phase == Phase::Done && !said.failed);
+  const bool still = known.phase == Phase::Ready && known.restarts == said.restarts &&
+                     known.files.turn == said.files.turn;
+  if (well && still) return;
+  copy.ready_at = well ? at : WallTime{};
+  if (copy.proof == Proof::Healthy) copy.proof = Proof::Lapsed;
 }
 
 std::string unless_unmanaged(const WorkloadRecord& record) {
@@ -60,91 +52,61 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
   if (Status ok = check_service(c.spec); !ok) return tl::unexpected(ok.error());
   const NamesOf names = [&](const std::string& file) { return newest_names(state_, file); };
   if (Status ok = check_templates(c.spec, names); !ok) return tl::unexpected(ok.error());
+  if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
+    return tl::unexpected(ok.error());
+  }
   const std::uint32_t address_number = address_number_for(c.spec);
   WorkloadRecord& record = state_.workloads[c.spec.name];
   const bool fresh = record.spec.name.empty();
-  if (!fresh && record.spec == c.spec && given_up_everywhere(record).empty()) {
-    return "workload " + c.spec.name + " is unchanged";
+  // Files that it was reverted from do not come back with another number of copies.
+  const bool keeps = !fresh && !c.retry && runs_the_same(record.spec, c.spec);
+  Change change{Cause::Applied, c.spec, keeps ? record.pins : pins_of(state_, c.spec), c.comment};
+  const std::string failure = fresh ? "" : failure_of(record, c.spec, change.pins);
+  if (!failure.empty() && !c.retry) {
+    return fail(Code::Conflict, "this spec of " + c.spec.name + " has failed as " + failure +
+                                    "; nothing was changed, --retry rolls it out again");
+  }
+  if (!failure.empty()) change.cause = Cause::Retried;
+  if (!fresh && record.spec == c.spec && record.pins == change.pins && failure.empty() &&
+      given_up_everywhere(record).empty()) {
+    if (c.spec.scale || !record.count) return "workload " + c.spec.name + " is unchanged";
+    const std::string text = set_count(record, {c.spec.replicas}, "as its file says");
+    record.count.reset();
+    return text;
   }
   record.address_number = address_number;
-  revise(record, c.spec);
   std::string text = "workload " + c.spec.name + (fresh ? " created" : " changed") + ", revision " +
-                     std::to_string(record.revision);
-  event("workload-applied", "workload/" + c.spec.name, text + on_behalf());
+                     std::to_string(fresh ? 1 : record.revision + 1);
+  event("workload-applied", "workload/" + c.spec.name,
+        text + on_behalf() + (c.comment.empty() ? "" : ": " + c.comment));
+  revise(record, change);
   if (const std::string missing = what_is_missing(state_, record.pins); !missing.empty())
     text += "; no copy of it starts until there is a " + missing;
   return text + unless_unmanaged(record);
-}
-
-void Applying::revise(WorkloadRecord& record, const WorkloadSpec& spec) {
-  const bool fresh = record.spec.name.empty();
-  const std::set<InstanceId> failed = given_up_everywhere(record);
-  std::set<std::uint64_t> same;  // revisions whose copies run what is wanted now
-  if (!fresh && runs_the_same(record.spec, spec)) same.insert(record.revision);
-  for (const FormerSpec& former : record.former) {
-    if (runs_the_same(former.spec, spec)) same.insert(former.revision);
-  }
-  if (!fresh && version_ >= kFormerSince) record.former.push_back({record.revision, record.spec});
-  record.revision = fresh ? 1 : record.revision + 1;
-  record.spec = spec;
-  record.pins = pins_of(state_, spec);
-  record.applied_at = at_;
-  adopt(record, same, failed);
-  if (version_ >= kFormerSince) prune_former(spec.name);
-}
-
-std::set<InstanceId> Applying::given_up_everywhere(const WorkloadRecord& record) const {
-  std::set<InstanceId> failed;
-  for (const auto& [id, placement] : std::as_const(state_).placements) {
-    if (placement.workload != record.spec.name) continue;
-    if (given_up(record, placement) == GivenUp::Everywhere) failed.insert(id);
-  }
-  return failed;
-}
-
-void Applying::adopt(const WorkloadRecord& record, const std::set<std::uint64_t>& same,
-                     const std::set<InstanceId>& but) {
-  if (same.empty()) return;
-  const auto goes_on = [&](const Placement& one) {
-    return one.workload == record.spec.name && same.contains(one.revision) &&
-           !but.contains(one.instance) && fit_of(one, record.spec, record.pins) != Fit::Replaced;
-  };
-  state_.placements.edit_if(goes_on, [&](Placement& copy) {
-    copy.revision = record.revision;
-    if (fit_of(copy, record.spec, record.pins) == Fit::AtOnce) copy.pins = record.pins;
-  });
-}
-
-void Applying::prune_former(const std::string& workload) {
-  const ClusterState& state = state_;
-  const auto found = state.workloads.find(workload);
-  if (found == state.workloads.end() || found->second.former.empty()) return;
-  std::set<std::uint64_t> run;
-  for (const auto& [id, placement] : state.placements) {
-    if (placement.workload == workload) run.insert(placement.revision);
-  }
-  std::vector<FormerSpec>& former = state_.workloads[workload].former;
-  std::erase_if(former, [&](const FormerSpec& one) { return !run.contains(one.revision); });
-  if (former.size() > kFormerSpecsMax) {
-    former.erase(former.begin(), former.end() - static_cast<std::ptrdiff_t>(kFormerSpecsMax));
-  }
 }
 
 // Every copy that there is now is of an earlier revision from here on, whatever it runs.
 Applying::Said Applying::operator()(const RestartWorkload& c) {
   WorkloadRecord* record = state_.workloads.edit(c.name);
   if (record == nullptr) return no_workload(c.name);
-  ++record->revision;
-  record->former.clear();
+  if (record->spec.job) return (*this)(SteerJob{c.name, JobOrder::Start});
   const std::string text = "workload " + c.name + " is being restarted copy by copy, revision " +
-                           std::to_string(record->revision);
+                           std::to_string(record->revision + 1);
   event("workload-restarted", "workload/" + c.name, text + on_behalf());
+  if (keeps_revisions()) {
+    revise(*record, {Cause::Restart, record->spec, record->pins, "restarted"});
+  } else {
+    ++record->revision;
+    record->former.clear();
+  }
   return text + unless_unmanaged(*record);
 }
 
 Applying::Said Applying::operator()(const StopWorkload& c) {
   if (state_.workloads.erase(c.name) == 0) return no_workload(c.name);
   state_.unplaceable.erase(c.name);
+  state_.revisions.erase(c.name);
+  state_.jobs.erase(c.name);
   state_.placements.edit_if([&](const Placement& one) { return one.workload == c.name; },
                             [](Placement& placement) { placement.wanted = Wanted::Stop; });
   event("workload-stopped", "workload/" + c.name,
@@ -154,9 +116,17 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
 
 Applying::Said Applying::operator()(const PlaceInstance& c) {
   const auto workload = state_.workloads.find(c.workload);
-  if (workload == state_.workloads.end() || workload->second.revision != c.revision) {
+  const auto changed = [&] {
     return fail(Code::Conflict, "workload " + c.workload + " changed since it was placed");
-  }
+  };
+  if (workload == state_.workloads.end()) return changed();
+  const WorkloadRecord& record = workload->second;
+  const Revision* stable = record.revision == c.revision ? nullptr : stable_of(state_, record);
+  if ((stable != nullptr ? stable->number : record.revision) != c.revision) return changed();
+  const WorkloadSpec& spec = stable != nullptr ? stable->spec : record.spec;
+  const JobRun* run = record.spec.job ? state_.jobs.at(c.workload).find(c.run) : nullptr;
+  if (record.spec.job ? run == nullptr || run->state != RunState::Running : c.run != 0)
+    return changed();
   const auto node = state_.nodes.find(c.node);
   if (node == state_.nodes.end() || node->second.state != NodeState::Alive) {
     return fail(Code::Conflict, "node " + c.node + " is not alive any more");
@@ -168,15 +138,22 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   placement.node = c.node;
   placement.token = state_.next_token++;
   placement.replaces = c.replaces;
-  placement.port = workload->second.spec.auto_port ? c.port : workload->second.spec.port;
-  placement.resources = workload->second.spec.resources;
+  placement.port = spec.auto_port ? c.port : spec.port;
+  placement.resources = spec.resources;
   placement.placed_at = at_;
   placement.reason = c.reason;
   placement.status.instance = placement.instance;
   placement.status.at = at_;
-  placement.lease = lease_of(workload->second.spec);
-  placement.exclusive = workload->second.spec.exclusive;
-  placement.pins = workload->second.pins;
+  placement.lease = lease_of(spec);
+  placement.exclusive = spec.exclusive;
+  placement.pins = stable != nullptr ? stable->pins : record.pins;
+  placement.run = c.run;
+  if (run != nullptr) placement.scheduled = run->scheduled;
+  // Its process can stay when its turn for the new files comes.
+  if (stable != nullptr && runs_the_same(spec, record.spec) &&
+      fit_of(placement, record.spec, record.pins) == Fit::InTurn) {
+    placement.revision = record.revision;
+  }
   take_over(placement);
   const std::string text = about(placement) + " placed: " + c.reason;
   event("placed", subject(placement), text, c.grounds);
@@ -240,6 +217,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     const bool moved = placement.status.phase != status.phase;
     const bool asked =
         version_ >= kProbesSince && !status.probe.empty() && placement.status.probe != status.probe;
+    if (keeps_revisions()) time_readiness(placement, status, at_);
     const bool turned = std::exchange(placement.status, status).standing != status.standing;
     if (turned && status.standing == Standing::Unfit) ++placement.failed_promotions;
     if (turned && status.standing == Standing::Active) placement.failed_promotions = 0;

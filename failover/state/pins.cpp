@@ -32,19 +32,48 @@ bool same_content(const Pin& one, const Pin& other) {
 
 }  // namespace
 
-Pins pins_of(const ClusterState& state, const WorkloadSpec& spec) {
+Pins pins_of(const ClusterState& state, const WorkloadSpec& spec, const Pins& kept) {
   std::set<Pin> pins;
-  for (const auto& [variable, secret] : spec.secret_env) {
-    pins.insert(newest(state, FileSource::Secret, secret));
-  }
+  const auto add = [&](FileSource source, const std::string& name) -> const Pin& {
+    const Pin* had = find_pin(kept, source, name);
+    return *pins.insert(had != nullptr && had->version != 0 ? *had : newest(state, source, name))
+                .first;
+  };
+  for (const auto& [variable, secret] : spec.secret_env) add(FileSource::Secret, secret);
   for (const auto& [name, file] : spec.files) {
-    const Pin& pin = *pins.insert(newest(state, file.source, file.from)).first;
+    const Pin& pin = add(file.source, file.from);
     if (file.source != FileSource::Template || pin.version == 0) continue;
     for (const std::string& secret : state.contents.at(pin.sha256).names.secrets) {
-      pins.insert(newest(state, FileSource::Secret, secret));
+      add(FileSource::Secret, secret);
     }
   }
   return {pins.begin(), pins.end()};
+}
+
+bool same_contents(const Pins& one, const Pins& other) {
+  return std::equal(one.begin(), one.end(), other.begin(), other.end(), same_content);
+}
+
+std::string what_is_gone(const ClusterState& state, const Pins& pins) {
+  for (const Pin& pin : pins) {
+    if (pin.version == 0) continue;
+    const std::string name(set_of(pin.name));
+    const std::string which = "version " + std::to_string(pin.version) + " of ";
+    if (pin.source == FileSource::Secret) {
+      const auto secret = state.secrets.find(name);
+      if (secret == state.secrets.end() || version_in(secret->second, pin.version) == nullptr)
+        return which + "secret " + name;
+      continue;
+    }
+    // A name may have been deleted and used again.
+    const auto set = state.sets.find(name);
+    const SetVersion* version =
+        set == state.sets.end() ? nullptr : version_in(set->second, pin.version);
+    const auto is_it = [&](const auto& file) { return file.second == pin.sha256; };
+    if (version == nullptr || std::none_of(version->files.begin(), version->files.end(), is_it))
+      return which + "set " + name;
+  }
+  return "";
 }
 
 namespace {
@@ -107,8 +136,7 @@ Reaction reaction_of(const WorkloadSpec& spec) {
 
 Fit fit_of(const Placement& copy, const WorkloadSpec& spec, const Pins& pins) {
   const Pins& had = copy.pins;
-  if (std::equal(had.begin(), had.end(), pins.begin(), pins.end(), same_content))
-    return Fit::AtOnce;
+  if (same_contents(had, pins)) return Fit::AtOnce;
   const auto missing = [](const Pin& pin) { return pin.version == 0; };
   const bool same_env =
       std::all_of(spec.secret_env.begin(), spec.secret_env.end(), [&](const auto& variable) {

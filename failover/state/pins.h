@@ -11,8 +11,13 @@
 
 namespace muster::failover {
 
-// The newest of all that `spec` names, with the secrets that its templates name.
-[[nodiscard]] Pins pins_of(const ClusterState& state, const WorkloadSpec& spec);
+// The newest of all that `spec` names, with the secrets that its templates name; but those `kept`.
+[[nodiscard]] Pins pins_of(const ClusterState& state, const WorkloadSpec& spec,
+                           const Pins& kept = {});
+// No copy could tell them apart.
+[[nodiscard]] bool same_contents(const Pins& one, const Pins& other);
+// The first whose version the masters keep no longer, such as "version 2 of set web"; empty: none.
+[[nodiscard]] std::string what_is_gone(const ClusterState& state, const Pins& pins);
 
 // Of "SET/FILE"; null: there is no such file.
 using NamesOf = std::function<const TemplateNames*(const std::string&)>;

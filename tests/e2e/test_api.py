@@ -105,12 +105,12 @@ class Api(Described, ClusterCase):
             concrete = concrete.replace("{name}", "nosuch").replace("{id}", "nosuch")
             methods = {method.upper() for method in path if method != "parameters"}
             allowed = methods | ({"HEAD"} if "GET" in methods else set())
-            if concrete == "/v1/masters/transfer":
+            if concrete in ("/v1/masters/transfer", "/v1/masters/keep"):
                 allowed.add("DELETE")  # a master may have that name
             refused = self.ask("PATCH", concrete)
             self.assertEqual(refused.status, 405, concrete)
             self.assertEqual(set(refused.headers["Allow"].split(", ")), allowed, concrete)
-            if concrete in ("/v1/watch", "/v1/events/stream", "/v1/masters/transfer"):
+            if concrete in ("/v1/watch", "/v1/events/stream", "/v1/masters/transfer", "/v1/masters/keep"):
                 continue
             for method in methods - {"POST"}:
                 answer = self.ask(method, concrete)

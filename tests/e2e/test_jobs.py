@@ -100,6 +100,7 @@ class Jobs(Working, ClassCase):
         (run,) = self.reach("endless", "failed")
         self.assertIn("timeout", run["why"])
         self.assertGreaterEqual(run["seconds"], 0.5)
+        self.assertEqual(run["attempts"], 1)
         self.wait(lambda: not self.cluster.processes("endless"), "it to be ended")
 
     def test_runs_overlap_as_the_job_says(self):
@@ -140,6 +141,17 @@ class Jobs(Working, ClassCase):
         self.reach(name, "succeeded")
         self.muster("run", "--on", "some nodes", "--", "/bin/true", status=2)
 
+    def test_a_silent_command_stays_silent_and_an_interrupted_one_is_stopped(self):
+        silent = self.run_muster("run", "--wait", "--", "/bin/true")
+        self.assertEqual((silent.returncode, silent.stdout, silent.stderr), (0, "", ""))
+        self.assertIn("n3", self.muster("run", "--on", "every node", "--wait", "--", "/bin/false", status=1))
+        waiting = self.begun("run", "--wait", "--", "/bin/sleep", "600")
+        (name,) = self.wait(lambda: [one["name"] for one in self.read("/v1/jobs")["jobs"]
+                                     if self.cluster.processes(one["name"]) and one["name"] != "second-try"], "it")
+        waiting.terminate()
+        self.assertEqual(waiting.wait(10 * harness.SCALE), 1)
+        self.wait(lambda: not self.cluster.processes(name), "it to be ended")
+
     def test_listings_go_on_with_what_changes(self):
         self.make("watched", rules=YEARLY)
         self.wait(lambda: self.job("watched")["next"], "its next time")
@@ -158,6 +170,7 @@ class Jobs(Working, ClassCase):
     def test_rules_that_cannot_work_are_refused_by_their_key(self):
         for rules, keys, *said in (({"schedule": "59 23 31 2 *"}, {}, "job.schedule", "never"),
                                    ({**YEARLY, "timeZone": "Europe/Atlantis"}, {}, "job.timeZone", "Atlantis"),
+                                   ({"schedule": ""}, {}, "job.schedule"),
                                    ({}, {"replicas": 2}, "replicas: has no meaning"),
                                    ({}, {"restart": {"policy": "never"}}, "restart: has no meaning"),
                                    ({"parallel": 2}, {}, "job.parallel"),

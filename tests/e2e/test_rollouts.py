@@ -116,6 +116,7 @@ class Rollouts(Rolling, ClassCase):
         self.muster("rollout", "revert", "web", "--comment", "too slow")
         self.assertEqual(self.reach("reverted")["like"], 1)
         self.run_as([1] * 3)
+        self.muster("rollout", "status", "web", "--wait")
         self.assertIn("too slow", self.history()[-1]["comment"])
         self.assertIn("no revision 9", self.muster("rollout", "revert", "web", 9, status=3))
         self.check("POST", "/v1/workloads/{name}/rollout", {"action": "pause", "revision": 2}, 400, name="web")
@@ -126,7 +127,7 @@ class Rollouts(Rolling, ClassCase):
         self.place(self.spec(1))
         before, bad = self.pids(), self.spec(2, update={"onFailure": "revert"}, **CRASHES)
         with Course(self.cluster) as course:
-            self.assertRegex(self.apply(bad, "--wait", status=1), "reverted to revision 1: .*restarted 3 times")
+            self.assertRegex(self.apply(bad, "--wait", status=1), "reverted to revision 1: .*3 times: exit 1; see")
         self.assertEqual((max(course.counts(lambda copy: copy["revision"] == 2)), course.fewest_ready()), (1, 3))
         self.assertEqual(self.pids(), before)
         self.assertIn("revision 3 is as revision 1", self.told("rollout-reverted")[0])
@@ -207,6 +208,48 @@ class Rollouts(Rolling, ClassCase):
         self.apply(self.spec(2, **keys), "--wait")
         self.assertEqual(self.versions("db"), [2, 2])
         self.assertEqual(self.notes.read_text().splitlines(), ["promote 1", "demote 1", "promote 2"])
+
+    def test_a_group_whose_new_members_cannot_take_over_is_reverted(self):
+        def group(number, promote):
+            return self.spec(number, name="db", replicas=None, **IDLE,
+                             group={"standbys": 1, "promote": [promote], "demote": ["/bin/true"]})
+        self.place(group(1, "/bin/true"))
+        self.wait(lambda: self.cluster.workload("db")["active_node"], "an active member")
+        self.assertIn("could not be made active", self.apply(group(2, "/bin/false"), "--wait", status=1))
+        self.run_as([1, 1], "db")
+        self.wait(lambda: self.cluster.workload("db")["active_node"], "an active member")
+
+    def test_scaled_to_nothing_it_proves_nothing_and_the_stable_revision_comes_back_spread(self):
+        self.place(self.spec(1))
+        self.apply(self.spec(2, **NEVER_READY))
+        self.run_as([1, 1, 1, 2])
+        self.muster("scale", "web", 0)
+        self.run_as([])
+        self.muster("scale", "web", 6)
+        self.run_as([1] * 6 + [2])
+        self.assertEqual(self.rollout()["state"], "rolling")
+        self.assertEqual(sorted(one["node"] for one in self.cluster.instances("web") if one["revision"] == 1),
+                         ["n1", "n1", "n2", "n2", "n3", "n3"])
+
+    def test_a_drain_does_not_wait_for_a_promotion(self):
+        self.place(self.spec(1))
+        self.apply(self.spec(2, update=MANUAL))
+        self.reach("awaits-promotion")
+        self.addCleanup(self.muster, "node", "uncordon", "n2")
+        self.muster("node", "drain", "n2", "--wait")
+        self.assertNotIn("n2", self.nodes_of())
+        self.assertEqual(self.versions().count(1), 3)
+
+    def test_a_node_that_takes_nothing_new_keeps_its_copy_and_is_not_waited_for(self):
+        keys = {"name": "each", "replicas": None, "on": "every node"}
+        self.place(self.spec(1, **keys))
+        self.addCleanup(self.muster, "node", "uncordon", "n2")
+        self.addCleanup(self.muster, "node", "taint", "n3", "a-")
+        self.muster("node", "cordon", "n2")
+        self.muster("node", "taint", "n3", "a=b:NoSchedule")
+        self.apply(self.spec(2, **keys), "--wait")
+        self.muster("rollout", "status", "each", "--wait")
+        self.assertEqual(self.versions("each"), [1, 1, 2])
 
     def test_a_restart_is_rolled_out_too(self):
         self.place(self.spec(1))

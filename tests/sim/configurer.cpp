@@ -34,6 +34,7 @@ void Configurer::put_workloads() {
     spec.restart.cap = std::chrono::seconds(2);
     spec.files["conf"] = {FileSource::Template, "web/conf"};
     spec.on_file_change = {reaction, reaction == Reaction::Signal ? "SIGHUP" : ""};
+    spec.update = quick_update();
     write(PutWorkload{spec});
   }
 }

@@ -8,6 +8,9 @@
 
 namespace muster::sim {
 
+// For workloads whose roll-outs are not the subject.
+[[nodiscard]] inline UpdateSpec quick_update() { return {.min_ready = std::chrono::seconds(1)}; }
+
 class Configurer {
  public:
   Configurer(World& world, std::uint64_t seed);  // begins at once

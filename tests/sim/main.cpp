@@ -185,6 +185,7 @@ int run(const Arguments& arguments) {
   if (arguments.mode == "alerts") options.mode = Mode::Alerts;
   if (arguments.mode == "services") options.mode = Mode::Services;
   if (arguments.mode == "config") options.mode = Mode::Config;
+  if (arguments.mode == "rollouts") options.mode = Mode::Rollouts;
   if (arguments.mode == "leases") options.mode = Mode::Leases;
   options.without_margin = arguments.without_margin;
   options.nodes = arguments.nodes;
@@ -238,8 +239,10 @@ int main(int argc, char** argv) {
                  "alerts: with rules that fire and receivers that fail;\n"
                  "services: with lists of services, and copies that drain;\n"
                  "config: with versions that go out in steps, and copies with files;\n"
+                 "rollouts: with revisions, good and bad, and a job;\n"
                  "consensus: of masters nothing but that, and much more of it")
-      ->check(CLI::IsMember({"agents", "leases", "alerts", "services", "config", "consensus"}))
+      ->check(CLI::IsMember(
+          {"agents", "leases", "alerts", "services", "config", "rollouts", "consensus"}))
       ->capture_default_str();
   app.add_option("--crowds", arguments.crowds, "of those memberships, one after another")
       ->check(CLI::Range(1, 1000));

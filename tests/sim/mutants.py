@@ -29,7 +29,14 @@ CONFIG = (
      "  if (files_) ++files_->saves;\n  stored.assignment.files_seen = 0;"),
     ("nobody gets a turn", "failover/placement_turns.cpp", "busy == nullptr && next != nullptr", "false"),
 )
-MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120")}
+ROLLOUTS = (
+    ("no minReady", "failover/placement_verdicts.cpp", "at_ < due && !done(*copy)", "false"),
+    ("reverts of reverts", "failover/state/commands_revisions.cpp", "if (roll.like != 0)", "if (false)"),
+    ("runs without their time", "failover/state/commands_jobs.cpp", "job.last = c.until;", ""),
+    ("no deadline", "failover/placement_verdicts.cpp", "if (at_ < due) return false;", "return false;"),
+    ("every clock is believed", "agent/core/coordinator_timed.cpp", "2 * masters > state.masters.size()", "true"),
+)
+MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120"), "rollouts": (ROLLOUTS, "120")}
 
 
 def main():

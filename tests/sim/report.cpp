@@ -35,6 +35,7 @@ std::string command_of(const SeedOptions& options) {
   if (options.mode == Mode::Alerts) command += " --mode alerts";
   if (options.mode == Mode::Services) command += " --mode services";
   if (options.mode == Mode::Config) command += " --mode config";
+  if (options.mode == Mode::Rollouts) command += " --mode rollouts";
   if (options.without_margin) command += " --without-margin";
   command += " --seed " + std::to_string(options.seed);
   if (options.nodes != 0) command += " --nodes " + std::to_string(options.nodes);

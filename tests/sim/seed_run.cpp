@@ -5,6 +5,7 @@
 
 #include "alarms.h"
 #include "configurer.h"
+#include "releaser.h"
 
 namespace muster::sim {
 namespace {
@@ -49,6 +50,7 @@ class Client {
     spec.replicas = 1 + static_cast<std::uint32_t>(rng_.below(4));
     spec.command = {"service"};
     spec.resources = {100, std::uint64_t{64} << 20};
+    spec.update = quick_update();
     if (rng_.chance(30)) {  // processes that die are given up and moved, never everywhere
       spec.restart.attempts = 1;
       spec.restart.moves = 100;
@@ -77,6 +79,7 @@ class Client {
     spec.restart.initial = std::chrono::milliseconds(200);
     spec.restart.cap = std::chrono::seconds(2);
     spec.stop_grace = std::chrono::seconds(3);
+    spec.update = quick_update();
     if (rng_.chance(20)) spec.lease = std::chrono::seconds(3);
     spec.exclusive = kind < 2;
     spec.replicas = spec.exclusive ? 1 : 2;
@@ -105,6 +108,10 @@ class SeedRun {
     WorldOptions world;
     world.nodes = options_.nodes != 0 ? options_.nodes : 5 + rng_.below(3);
     world.masters = options_.masters != 0 ? options_.masters : (rng_.chance(75) ? 3 : 5);
+    if (options_.mode == Mode::Rollouts) {
+      world.masters = 3;
+      world.nodes = std::max<std::size_t>(world.nodes, 6);
+    }
     world.skewed_clocks = kinds_.contains(Fault::ClockSkew);
     world.small_snapshots = kinds_.contains(Fault::SmallSnapshots);
     world.without_margin = options_.without_margin;
@@ -129,10 +136,12 @@ class SeedRun {
     const Instant calm = begun + options_.time * 2 / 3;
     std::optional<Alarms> alarms;
     if (options_.mode == Mode::Alerts) alarms.emplace(*world_, rng_.next());
+    std::optional<Releaser> releaser;
+    if (options_.mode == Mode::Rollouts) releaser.emplace(*world_, rng_.next());
     start_agents();
     std::optional<Configurer> configurer;
     if (options_.mode == Mode::Config) configurer.emplace(*world_, rng_.next());
-    if (!configurer) client.begin();
+    if (!configurer && !releaser) client.begin();
     if (go_on(begun + rng_.below(std::chrono::seconds(10)))) {
       faults.begin();
       if (go_on(calm)) {
@@ -140,6 +149,7 @@ class SeedRun {
         faults.end();
         if (alarms) alarms->calm();
         if (configurer) configurer->calm();
+        if (releaser) releaser->calm();
         if (alarms) hear_out(*alarms);
         if (!alarms) converge(calm, begun + options_.time);
       }
@@ -154,6 +164,7 @@ class SeedRun {
     std::set<Fault> drawn = draw_faults(all_faults(), rng_);
     // Silences and what was posted end by the wall clock: an hour later, after a jump.
     if (options_.mode == Mode::Alerts) drawn.erase(Fault::ClockJump);
+    if (options_.mode == Mode::Rollouts) drawn.clear();  // it has its own
     return options_.faults ? *options_.faults : drawn;
   }
 
@@ -177,10 +188,10 @@ class SeedRun {
 
   void converge(Instant calm, Instant end) {
     const Duration bound = membership_bounds({}, report_.nodes).down;
-    const Duration rest =
-        bound + kRestarts + (options_.mode == Mode::Config ? kSteps : Duration{0});
+    const bool in_steps = options_.mode == Mode::Config || options_.mode == Mode::Rollouts;
+    const Duration rest = bound + kRestarts + (in_steps ? kSteps : Duration{0});
     // A version that was put just before may not be on record yet.
-    if (options_.mode == Mode::Config && !go_on(calm + std::chrono::seconds(5))) return;
+    if (in_steps && !go_on(calm + std::chrono::seconds(5))) return;
     std::string apart = world_->membership_disagreement();
     std::string differ = world_->disagreement();
     while (!differ.empty() && world_->now() - calm < (apart.empty() ? rest : bound)) {

@@ -21,6 +21,7 @@ enum class Mode {
   Alerts,    // the same as Agents with alerts that come and go: alarms.h
   Services,  // the same as Agents with workloads that have ports, share services and drain
   Config,    // whole agents with versions that go out in steps, and copies with files: configurer.h
+  Rollouts,  // whole agents with revisions, good and bad, and a job: releaser.h
   Consensus,  // masters, of which nothing runs but their consensus: quorum_run.h
 };
 

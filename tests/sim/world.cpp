@@ -236,6 +236,10 @@ void World::act(HostId id, Host& host, alerting::Deliver& effect) {
 
 // Whoever wants rules to fire says so with happen().
 void World::act(HostId /*id*/, Host& /*host*/, agent::RunRules& /*effect*/) {}
+void World::act(HostId /*id*/, Host& /*host*/, agent::TakeSamples& /*effect*/) {}
+void World::act(HostId /*id*/, Host& /*host*/, agent::BeginLeaving& /*effect*/) {
+  CHECK(false);  // no client of the simulator removes a node
+}
 
 // --- questions ---
 

@@ -118,6 +118,12 @@ class World {
 
   bool promoting = false;  // somebody promotes versions of `agents`: their steps need not last
 
+  // --- what processes do; none: they start, and run until they are ended ---
+  std::function<bool(const NodeName&, const WorkloadSpec&)> refuses;
+  // How long one runs, and whether it then fails.
+  std::function<std::optional<std::pair<Duration, bool>>(const WorkloadSpec&)> lasts;
+  void report(Violation violation) { violations_.add(std::move(violation)); }
+
   // --- questions ---
   [[nodiscard]] const std::vector<NodeName>& names() const { return names_; }
   [[nodiscard]] Instant now() const { return time_.now(); }
@@ -259,6 +265,8 @@ class World {
   void act(HostId id, Host& host, agent::DropAddress& effect);
   void act(HostId id, Host& host, alerting::Deliver& effect);
   void act(HostId id, Host& host, agent::RunRules& effect);
+  void act(HostId id, Host& host, agent::TakeSamples& effect);
+  void act(HostId id, Host& host, agent::BeginLeaving& effect);
   void act(HostId id, Host& host, agent::WriteFiles& effect);
   void act(HostId id, Host& host, agent::NudgeProcess& effect);
   void act(HostId id, Host& host, agent::KeepSupplies& effect);

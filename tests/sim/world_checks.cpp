@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "failover/placement.h"
 #include "views.h"
 #include "world.h"
 
@@ -109,7 +110,7 @@ std::string World::masters_disagreement() const {
       return names_[id] + " " + other;
   }
   for (const auto& [name, workload] : state.workloads) {
-    if (state.unplaceable.contains(name)) continue;
+    if (state.unplaceable.contains(name) || workload.spec.job) continue;
     const auto ready = static_cast<std::size_t>(std::count_if(
         state.placements.begin(), state.placements.end(),
         [&name = name, &workload = workload](const auto& entry) {
@@ -124,9 +125,16 @@ std::string World::masters_disagreement() const {
     if (workload.spec.group && std::none_of(running.begin(), running.end(), promoted)) {
       return "no member of " + name + " is active";
     }
-    if (ready == workload.spec.replicas) continue;
-    return std::to_string(ready) + " of " + std::to_string(workload.spec.replicas) + " copies of " +
-           name + " are ready";
+    if (workload.roll.open()) {
+      const auto waits = node(leader).master()->view().waits;
+      return "revision " + std::to_string(workload.revision) + " of " + name + " is " +
+             std::string(to_text(state_of(workload.roll))) +
+             (waits && waits->contains(name) ? ": " + waits->at(name) : "");
+    }
+    const std::uint32_t wanted = failover::wanted_copies(state, workload);
+    if (ready == wanted) continue;
+    return std::to_string(ready) + " of " + std::to_string(wanted) + " copies of " + name +
+           " are ready";
   }
   return {};
 }

@@ -35,6 +35,11 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std:
              id, life, wait,
              agent::ProcessNotStarted{order.instance, order.attempt, {Code::Timeout, "too late"}});
        }
+       if (refuses && refuses(names_[id], order.spec)) {
+         return post(id, life, wait,
+                     agent::ProcessNotStarted{
+                         order.instance, order.attempt, {Code::NotFound, "no such file"}});
+       }
        const std::int64_t pid = ++last_pid_;
        check_alone(id, order.instance, pid);
        const std::uint64_t token = std::stoull(order.env.at("MUSTER_TOKEN"));
@@ -47,6 +52,8 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std:
          configs_.started(id, order.instance, process.files, now());
        }
        host.processes[pid] = process;
+       if (const auto end = lasts ? lasts(order.spec) : std::nullopt)
+         end_process(id, pid, options_.exec + end->first, end->second ? "exit 1" : "exit 0");
        post(id, life, options_.exec - options_.exec / 2,
             agent::ProcessStarted{order.instance, order.attempt, pid,
                                   static_cast<std::uint64_t>(pid)});

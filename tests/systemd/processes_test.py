@@ -28,7 +28,7 @@ class Processes(bed.Bed):
     def test_the_agent_is_walled_in_and_its_workloads_are_not(self):
         exposure = re.search(r"exposure level .*: ([\d.]+)", self.shell("systemd-analyze security muster"))[1]
         print(f"systemd-analyze security of a node that takes workloads: {exposure}")
-        self.assertLessEqual(float(exposure), 4.2)  # the aim is 4.0: CAP_CHOWN, for files of copies, misses it
+        self.assertLessEqual(float(exposure), 4.0)
         # A user's setuid program, and a container of their own.
         # With a /proc of its own, unless the node lets no user have that, as systemd-nspawn of Debian 13.
         container = "unshare --map-root-user --mount-proc --pid --fork id"

@@ -1,8 +1,9 @@
-#include "alerting/absl_zones.h"
+#include "base/absl_zones.h"
 
 #include <gtest/gtest.h>
 
 #include "alerting/payload.h"
+#include "alerting/time_intervals.h"
 
 namespace muster::alerting {
 namespace {

@@ -157,7 +157,10 @@ TEST(YamlReader, WrongTypesSayWhatIsExpectedAndWhatIsThere) {
 
 TEST(YamlReader, TextThatIsNotPlainYamlIsRefusedWithItsPlace) {
   const BadScalar cases[] = {
-      {"a: *x", "f.yaml:1:4: a: not YAML: the referenced anchor is not defined"},
+      {"a: *x",
+       "f.yaml:1:4: a: not YAML: the referenced anchor is not defined; text that begins with * "
+       "needs quotes"},
+      {"a: @daily", "f.yaml:1:4: a: not YAML: unknown token; text that begins with @ needs quotes"},
       {"a: &x 1\nb: [*x]", "f.yaml:2:5: b[0]: aliases (*name) are not taken: write the value out"},
       {"a: !!int 3", "f.yaml:1:4: a: tags are not taken: remove \"tag:yaml.org,2002:int\""},
       {"? [a]\n: b", "f.yaml:1:3: a key must be a word, found a list"},

@@ -5,12 +5,12 @@
 
 #include <string>
 
-#include "alerting/time_intervals.h"
 #include "base/error.h"
+#include "base/time_zone.h"
 
-namespace muster::alerting {
+namespace muster {
 
 // Of a name of the IANA database, such as Europe/Berlin. NotFound: this machine has none such.
 [[nodiscard]] Result<Zone> load_zone(const std::string& name);
 
-}  // namespace muster::alerting
+}  // namespace muster

@@ -1,4 +1,4 @@
-#include "alerting/absl_zones.h"
+#include "base/absl_zones.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 #include "base/problem.h"
 
-namespace muster::alerting {
+namespace muster {
 
 Result<Zone> load_zone(const std::string& name) {
   constexpr std::size_t kBytesMax = 64;
@@ -29,4 +29,4 @@ Result<Zone> load_zone(const std::string& name) {
   });
 }
 
-}  // namespace muster::alerting
+}  // namespace muster

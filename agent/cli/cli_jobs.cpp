@@ -1,0 +1,181 @@
+// muster job, muster run: work that ends.
+#include <csignal>
+#include <cstdio>
+#include <memory>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_logs.h"
+#include "agent/cli/cli_wait.h"
+#include "agent/cli/text_table.h"
+#include "base/json_text.h"
+#include "base/workload_rules.h"
+#include "workloads/yaml_workload.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+struct JobArguments {
+  std::string name;
+  std::string on;
+  std::string user;
+  std::string timeout;
+  std::vector<std::string> command;
+  bool wait = false;
+
+  [[nodiscard]] std::string path() const { return "/v1/jobs/" + percent_encoded(name); }
+};
+
+std::string waiting_line(const json& job) {
+  return text(job, "waiting").empty()
+             ? ""
+             : text(job, "name") + " waits: " + text(job, "waiting") + "\n";
+}
+
+std::string jobs_text(const json& body) {
+  TextTable table({"NAME", "SCHEDULE", "ZONE", "NEXT", "RUNNING", "LAST RUN", "LAST SUCCESS"});
+  std::string remarks;
+  for (const json& job : objects(body, "jobs")) {
+    const bool once = text(job, "schedule").empty();
+    table.add({text(job, "name"), once ? "once" : text(job, "schedule"),
+               once ? "-" : text(job, "time_zone"),
+               yes(job, "suspended") ? "suspended" : moment(job, "next"), digits(job, "running"),
+               word(field(job, "last_run"), "state"), moment(job, "last_success")});
+    remarks += waiting_line(job);
+  }
+  return stale_line(body) + table.text() + remarks;
+}
+
+std::string runs_text(const json& job) {
+  TextTable table({"RUN", "SCHEDULED", "STATE", "TOOK", "ATTEMPTS", "NODES", "INSTANCE", "WHY"});
+  for (const json& run : objects(job, "runs")) {
+    const std::int64_t nodes =
+        number(run, "left") + number(run, "succeeded") + number(run, "failed");
+    const json& took = field(run, "seconds");
+    table.add({digits(run, "run"), moment(run, "scheduled"),
+               text(run, "state") +
+                   (number(run, "missed") > 1 ? " " + digits(run, "missed") + " times" : ""),
+               took.is_number() ? decimal_text(took.get<double>()) + "s" : "-",
+               digits(run, "attempts"),
+               nodes > 1 ? digits(run, "succeeded") + " of " + std::to_string(nodes) : "-",
+               digits(run, "instance"), text(run, "why")});
+  }
+  table.drop_unused({"NODES"});
+  return stale_line(job) + table.text() + waiting_line(job);
+}
+
+volatile std::sig_atomic_t interrupted = 0;
+
+Exit wait_for_run(const Target& target, const JobArguments& typed, bool& ended) {
+  std::string said;
+  return wait_until(target, typed.path(), [&](const json& job) -> std::optional<Exit> {
+    const json& run = field(job, "last_run");
+    if (interrupted != 0) {
+      ended = true;
+      return complain({Code::Conflict, "interrupted: " + typed.name + " is stopped"}, Exit::Failed);
+    }
+    if (text(run, "state") == "running") {
+      const std::string waiting = text(job, "waiting");
+      if (std::exchange(said, waiting) != waiting && !waiting.empty())
+        complain({Code::Conflict, "it waits: " + waiting}, Exit::Done);
+      return std::nullopt;
+    }
+    ended = true;
+    if (target.json()) say_json(write_json(run) + "\n");
+    // What is missing of it is said, and changes nothing of how the run has ended.
+    if (!target.json() && number(run, "attempts") != 0) print_output_of(target, typed.name);
+    if (text(run, "state") == "succeeded")
+      return text(run, "why").empty() ? Exit::Done
+                                      : complain({Code::Conflict, text(run, "why")}, Exit::Done);
+    return complain(
+        {Code::Conflict, typed.name + " has " + text(run, "state") + ": " + text(run, "why")},
+        Exit::Failed);
+  });
+}
+
+Exit run_once(const Target& target, const JobArguments& from) {
+  JobArguments typed = from;
+  typed.name = "run-" + std::to_string(std::random_device()() % 900'000'000 + 100'000'000);
+  json spec{{"name", typed.name}, {"command", typed.command}, {"job", {{"retries", 0}}}};
+  if (!typed.on.empty()) spec["on"] = typed.on;
+  if (!typed.user.empty()) spec["user"] = typed.user;
+  if (!typed.timeout.empty()) spec["job"]["timeout"] = typed.timeout;
+  const std::string file = write_json(spec);
+  if (const auto read = workloads::parse_workloads(file, ""); !read) {
+    const std::string first = read.error().text.substr(0, read.error().text.find('\n'));
+    return complain({Code::InvalidArgument, first.substr(first.find(' ') + 1)},
+                    Exit::Usage);  // it has no lines
+  }
+  const AgentClient client(target);
+  for (const int signal : {SIGINT, SIGTERM}) {
+    if (!typed.wait) break;
+    std::signal(signal, [](int number) {
+      interrupted = 1;
+      std::signal(number, SIG_DFL);  // a second one waits for nothing
+    });
+  }
+  if (const auto made = client.post("/v1/workloads", file); !made)
+    return complain(made.error(), exit_of(made.error().code));
+  if (!typed.wait) {
+    if (target.json()) return say_json(write_json(json{{"name", typed.name}}) + "\n");
+    std::puts((typed.name + " has begun: see `muster job runs " + typed.name +
+               "` and `muster logs`; `muster stop` forgets it")
+                  .c_str());
+    return Exit::Done;
+  }
+  bool ended = false;
+  const Exit exit = wait_for_run(target, typed, ended);
+  if (!ended) return complain({Code::Unavailable, typed.name + " may go on"}, exit);
+  const auto gone = client.remove("/v1/workloads/" + typed.name);
+  return gone ? exit
+              : complain({gone.error().code, typed.name + " stays on record: " + gone.error().text},
+                         exit);
+}
+
+}  // namespace
+
+void add_jobs(CLI::App& app, Chosen& chosen) {
+  CLI::App* group = add_group(app, "job", "workloads that run once, or by a schedule");
+  const auto typed = std::make_shared<JobArguments>();
+  const auto named = [&](CLI::App* word) {
+    word->add_option("name", typed->name, "the job")->type_name(kWorkloadName)->required();
+    return word;
+  };
+  const auto order = [&](const char* verb, const char* what) {
+    named(add_word(*group, chosen, verb, what, [typed, verb](const Target& target) {
+      return say_results(target, AgentClient(target).post(typed->path() + "/" + verb, ""));
+    }));
+  };
+  add_watch(*add_word(*group, chosen, "list", "when each runs next, and how it went last",
+                      [](const Target& target) { return show(target, "/v1/jobs", jobs_text); }),
+            chosen);
+  add_watch(*named(add_word(
+                *group, chosen, "runs", "its last runs",
+                [typed](const Target& target) { return show(target, typed->path(), runs_text); })),
+            chosen);
+  order("start", "begin a run now");
+  order("suspend", "begin no scheduled runs");
+  order("resume", "keep its schedule again; the latest missed run is made up");
+  CLI::App* run =
+      add_word(app, chosen, "run", "run a command once, on some node or on all", typed, run_once);
+  run->add_option("--on", typed->on, "\"every node\"")->type_name("WHERE");
+  run->add_option("--user", typed->user, "as whom; else as the agent")->type_name("USER");
+  run->add_option("--timeout", typed->timeout, "then it is ended")->type_name("DURATION");
+  run->add_flag("--wait", typed->wait, "until it has ended; then print its output, and forget it");
+  run->add_option("command", typed->command, "after --: the program and its arguments")
+      ->type_name("COMMAND")
+      ->required();
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,15 @@
+// How is all printed that the copies of a workload have printed?
+//
+// A driver (stdout, agents' APIs).
+#pragma once
+
+#include <string>
+
+#include "agent/cli/cli_client.h"
+
+namespace muster::agent {
+
+// Of one whose copies have ended: of each node the last.
+Exit print_output_of(const Target& target, const std::string& workload);
+
+}  // namespace muster::agent

@@ -1,0 +1,67 @@
+// muster scale: how many copies a workload has, and why.
+#include <memory>
+#include <string>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_groups.h"
+#include "base/json_text.h"
+#include "base/workload_rules.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+struct ScaleArguments {
+  std::string name;
+  std::string count;
+};
+
+std::string scale_text(const json& body) {
+  std::string out = stale_line(body) + text(body, "name") + ": " + digits(body, "copies") +
+                    " wanted, by its " + text(body, "set_by");
+  if (!field(body, "min").is_null())
+    out += "; min " + digits(body, "min") + ", max " + digits(body, "max");
+  out += "\n";
+  for (const json& metric : objects(body, "metrics")) {
+    out += text(metric, "formula") +
+           (field(metric, "wish").is_null() ? "" : ": wishes " + digits(metric, "wish")) + "\n";
+    for (const json& sample : objects(metric, "samples")) {
+      const json& value = field(sample, "value");
+      if (value.is_number())
+        out += "  instance " + digits(sample, "instance") + ": " +
+               decimal_text(value.get<double>()) + "\n";
+    }
+    if (!text(metric, "problem").empty()) out += "  " + text(metric, "problem") + "\n";
+  }
+  return out + (text(body, "held").empty() ? "" : "held back: " + text(body, "held") + "\n");
+}
+
+Exit scale_or_show(const Target& target, const ScaleArguments& typed) {
+  const std::string path = "/v1/workloads/" + percent_encoded(typed.name) + "/scale";
+  if (typed.count.empty()) return show(target, path, scale_text);
+  const json copies = typed.count == "auto" ? json("auto") : read_json(typed.count);
+  if (typed.count != "auto" && !copies.is_number_unsigned())
+    return complain({Code::InvalidArgument, "the count is a number of copies, or auto"},
+                    Exit::Usage);
+  return say_results(target, AgentClient(target).post(path, write_json(json{{"copies", copies}})));
+}
+
+}  // namespace
+
+void add_scale(CLI::App& app, Chosen& chosen) {
+  const auto typed = std::make_shared<ScaleArguments>();
+  CLI::App* word =
+      add_word(app, chosen, "scale", "set how many copies a workload has, or see why so many",
+               typed, scale_or_show);
+  word->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
+  word->add_option("count", typed->count, "a number; auto gives it back to its autoscaler")
+      ->type_name("COUNT");
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,159 @@
+#include "agent/runtime/posix_samples.h"
+
+#include <algorithm>
+#include <future>
+#include <map>
+#include <utility>
+
+#include <pthread.h>
+
+#include "agent/api/query.h"
+#include "agent/net/posix_clock.h"
+#include "base/curl_transfers.h"
+#include "collector/posix_host_fs.h"
+#include "collector/sampler.h"
+#include "collector/workloads.h"
+
+namespace muster::agent {
+namespace {
+
+using collector::Sampled;
+
+constexpr Duration kAnswerWithin = std::chrono::seconds(3);
+constexpr std::size_t kAnswerBytesMax = std::size_t{8} << 20;
+constexpr std::size_t kAskedAtOnce = 32;
+
+std::string url_of(const SampleAsk& ask) {
+  const muster::Measure& measure = ask.measure;
+  if (measure.kind == MeasureKind::Metric)
+    return "http://" + Address{ask.host, measure.port}.text() + measure.place;
+  return measure.place + (measure.place.ends_with('/') ? "" : "/") +
+         "api/v1/query?query=" + percent_encoded(measure.query);
+}
+
+Result<Sampled> sampled_of(const muster::Measure& measure, const HttpOutcome& answer) {
+  if (!answer.reached) return fail(Code::Unavailable, answer.error);
+  if (answer.truncated) return fail(Code::Exhausted, "the answer has more than 8 MiB");
+  const bool own = measure.kind == MeasureKind::Metric;
+  // With these two Prometheus says what is wrong with a query.
+  if (answer.status != 200 && (own || (answer.status != 400 && answer.status != 422)))
+    return fail(Code::Unavailable, measure.place + " answers " + std::to_string(answer.status));
+  return own ? collector::metric_in(answer.body, measure.query) : collector::number_in(answer.body);
+}
+
+Result<Sampled> use_of(const SampleAsk& ask, const Families& families) {
+  const bool cpu = ask.measure.kind == MeasureKind::Cpu;
+  const std::pair<std::string, std::string> label("copy", std::to_string(ask.instance));
+  for (const Family& family : families) {
+    if (family.name != (cpu ? "muster_workload_cpu_seconds_total" : "muster_workload_memory_bytes"))
+      continue;
+    for (const Sample& sample : family.samples) {
+      if (std::count(sample.labels.begin(), sample.labels.end(), label) != 0)
+        return Sampled{sample.value, cpu};
+    }
+  }
+  return fail(Code::NotFound, "it has no process");
+}
+
+}  // namespace
+
+// What the thread keeps from one round to the next.
+class PosixSamples::Round {
+ public:
+  Readings take(const std::vector<SampleAsk>& asks, bool all, const View& view) {
+    sampler_.keep_only(asks);
+    std::vector<collector::Copy> copies;
+    std::vector<const SampleAsk*> used;
+    std::map<std::string, std::vector<const SampleAsk*>> by_url;
+    for (const SampleAsk& ask : asks) {
+      const auto copy = view.instances.find(ask.instance);
+      if (copy == view.instances.end() || copy->second.status.pid == 0) continue;
+      const bool of_process = ask.measure.kind <= MeasureKind::Memory;
+      if (of_process && (copies.empty() || copies.back().id != ask.instance))
+        copies.push_back({copy->second.workload, ask.instance, copy->second.status.pid,
+                          copy->second.start_time});
+      if (all || !sampler_.knows(ask)) (of_process ? used : by_url[url_of(ask)]).push_back(&ask);
+    }
+    const Result<Families> families = used.empty() ? Families() : workloads_.collect(fs_, copies);
+    for (const SampleAsk* ask : used) {
+      Result<Sampled> use =
+          families.and_then([&](const Families& some) { return use_of(*ask, some); });
+      if (use && ask->measure.kind == MeasureKind::Memory)  // the working set, as in Kubernetes
+        use->value -= std::min(use->value, double(workloads_.idle_cache(fs_, ask->instance)));
+      sampler_.on_sample(*ask, use, control_now());
+    }
+    while (!by_url.empty()) fetch(by_url);
+    return sampler_.readings();
+  }
+
+ private:
+  // Some of them, which it takes away.
+  void fetch(std::map<std::string, std::vector<const SampleAsk*>>& by_url) {
+    using Answer = std::pair<HttpOutcome, Instant>;
+    std::vector<std::pair<std::future<Answer>, std::vector<const SampleAsk*>>> open;
+    while (!by_url.empty() && open.size() < kAskedAtOnce) {
+      auto next = by_url.extract(by_url.begin());
+      const auto promise = std::make_shared<std::promise<Answer>>();
+      open.emplace_back(promise->get_future(), std::move(next.mapped()));
+      HttpRequest request;
+      request.url = std::move(next.key());
+      request.timeout = kAnswerWithin;
+      request.body_bytes_max = kAnswerBytesMax;
+      request.follow_same_host_redirects = true;
+      transfers_.start(std::move(request), [promise](HttpOutcome outcome) {
+        promise->set_value({std::move(outcome), control_now()});
+      });
+    }
+    for (auto& [future, asks] : open) {
+      const auto [answer, at] = future.get();
+      for (const SampleAsk* ask : asks)
+        sampler_.on_sample(*ask, sampled_of(ask->measure, answer), at);
+    }
+  }
+
+  collector::PosixHostFs fs_;
+  collector::Workloads workloads_;
+  collector::Sampler sampler_;
+  CurlTransfers transfers_;
+};
+
+PosixSamples::~PosixSamples() {
+  {
+    const std::lock_guard lock(mutex_);
+    ending_ = true;
+  }
+  woken_.notify_one();
+  if (thread_.joinable()) thread_.join();
+}
+
+void PosixSamples::act(TakeSamples& effect) {
+  if (!thread_.joinable() && effect.wanted.asks.empty()) return;
+  {
+    const std::lock_guard lock(mutex_);
+    asked_ = std::move(effect.wanted.asks);
+  }
+  woken_.notify_one();
+  if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
+}
+
+void PosixSamples::run() {
+  using Clock = std::chrono::steady_clock;
+  pthread_setname_np(pthread_self(), "samples");
+  Round round;
+  std::vector<SampleAsk> asks;
+  Clock::time_point due{};
+  std::unique_lock lock(mutex_);
+  for (const auto woken = [this] { return ending_ || asked_; };; lock.lock()) {
+    asks.empty() ? woken_.wait(lock, woken)
+                 : static_cast<void>(woken_.wait_until(lock, due, woken));
+    if (ending_) return;
+    const bool all = asks.empty() || Clock::now() >= due;
+    if (asked_) asks = *std::exchange(asked_, std::nullopt);
+    lock.unlock();
+    if (all) due = Clock::now() + kSampleEvery;
+    Readings readings = round.take(asks, all, *views_.read());
+    if (!readings.all.empty()) taken_(std::move(readings));
+  }
+}
+
+}  // namespace muster::agent

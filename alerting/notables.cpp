@@ -1,0 +1,36 @@
+#include "alerting/notables.h"
+
+namespace muster::alerting {
+
+void Notables::follow(const ClusterState& state) {
+  state.workloads.changes_since(workloads_, [&](const auto* was, const auto* is) {
+    if (was != nullptr) notable_.erase(was->first);
+    if (is == nullptr) return;
+    const WorkloadRecord& record = is->second;
+    if (!record.setbacks.empty() || has_active(record.spec) || record.roll.pause != Pause::No)
+      notable_.put(is->first, record);
+  });
+  state.jobs.changes_since(jobs_, [&](const auto* was, const auto* is) {
+    if (was != nullptr) {
+      troubled_.erase(was->first);
+      due_.erase({was->second.next, was->first});
+    }
+    if (is == nullptr) return;
+    const JobRecord& job = is->second;
+    const JobRun* last = job.last_ended();
+    const bool missed = !job.runs.empty() && job.runs.back().state == RunState::Missed;
+    if (missed || (last != nullptr && last->state == RunState::Failed)) troubled_.insert(is->first);
+    if (!job.suspended && job.next != WallTime{}) due_.emplace(job.next, is->first);
+  });
+  workloads_ = state.workloads;
+  jobs_ = state.jobs;
+}
+
+std::set<std::string> Notables::jobs(WallTime due_by) const {
+  std::set<std::string> names = troubled_;
+  for (auto one = due_.begin(); one != due_.end() && one->first <= due_by; ++one)
+    names.insert(one->second);
+  return names;
+}
+
+}  // namespace muster::alerting

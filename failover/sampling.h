@@ -1,0 +1,62 @@
+// Which copies are to be measured, and what do autoscalers make of it?
+//
+// Core; the coordinator has one for a term. Without a workload that has an autoscaler or an open
+// roll-out with gates it costs nothing.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/cluster_state.h"
+#include "base/command.h"
+#include "failover/autoscaler.h"
+#include "failover/copies_by.h"
+#include "failover/reading_table.h"
+
+namespace muster::failover {
+
+class Sampling {
+ public:
+  // What the node was not asked for is dropped.
+  void on_readings(const NodeName& node, const Readings& readings, Instant now);
+  void on_change() { changed_ = true; }  // of the state
+
+  struct Look {
+    std::vector<CommandBody> commands;  // Autoscale
+    bool gated = false;                 // a plan may depend on what was read
+  };
+  // Nothing: it is not the time.
+  [[nodiscard]] std::optional<Look> look(const ClusterState& state, Instant now);
+  [[nodiscard]] Instant deadline() const;
+
+  // All as of the last look.
+  [[nodiscard]] const SamplesWanted& wanted_of(const NodeName& node) const;
+  [[nodiscard]] const ReadingTable& readings() const { return readings_; }
+  [[nodiscard]] const std::shared_ptr<const Scalings>& scalings() const { return scalings_; }
+
+ private:
+  struct Scaled {
+    Autoscaler autoscaler;
+    Instant told = Instant::min();  // when a problem was last there
+  };
+  void ask(const ClusterState& state, const WorkloadRecord& record, const Measure& measure,
+           bool only_new);
+  [[nodiscard]] Observed observed(const WorkloadRecord& record, const Measure& measure) const;
+  [[nodiscard]] Scaling scale(const WorkloadRecord& record, bool no_room, Instant now, Look& out);
+
+  ClusterState state_;  // its workloads and placements, into which copies_ points
+  CopiesBy copies_{&Placement::workload};
+  std::set<std::string> watched_;
+  std::map<NodeName, SamplesWanted> wanted_;  // each sorted
+  ReadingTable readings_;
+  std::map<std::string, Scaled> scaled_;
+  std::shared_ptr<const Scalings> scalings_;
+  bool changed_ = true;
+  Instant looked_{};
+};
+
+}  // namespace muster::failover

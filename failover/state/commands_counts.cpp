@@ -1,0 +1,74 @@
+// What says how many copies a workload has, beside its spec.
+#include <algorithm>
+#include <utility>
+
+#include "failover/state/applying.h"
+
+namespace muster::failover {
+namespace {
+
+std::uint32_t within(const ScaleSpec& scale, std::uint32_t copies) {
+  return std::max(scale.min, std::min(copies, scale.max));
+}
+
+}  // namespace
+
+// A workload that gets an autoscaler keeps the copies that it has.
+void Applying::recount(WorkloadRecord& record, const Change& change) {
+  const WorkloadSpec& spec = change.spec;
+  if (!spec.scale) {
+    const bool written = change.cause == Cause::Applied || change.cause == Cause::Retried;
+    if (written || record.spec.scale || !why_not_scalable(spec).empty()) record.count.reset();
+    return;
+  }
+  if (record.spec.scale && record.count && record.count->pinned) return;
+  const bool counted = !record.spec.name.empty() && why_not_scalable(record.spec).empty();
+  record.count = Count{within(*spec.scale, counted ? record.replicas() : spec.replicas)};
+}
+
+std::string Applying::set_count(WorkloadRecord& record, Count count, const std::string& why) {
+  const std::uint32_t before = record.replicas();
+  const std::string text = record.spec.name + " has " + std::to_string(count.copies) +
+                           (count.copies == 1 ? " copy" : " copies") +
+                           (before == count.copies ? "" : ", was " + std::to_string(before));
+  if (before == 0 && record.roll.open()) record.roll.progress_at = at_;
+  if (std::exchange(record.count, count) != count)
+    event("scaled", "workload/" + record.spec.name, text + on_behalf() + ": " + why);
+  return text + ": " + why;
+}
+
+Applying::Said Applying::operator()(const ScaleWorkload& c) {
+  WorkloadRecord* record = state_.workloads.edit(c.workload);
+  if (record == nullptr) return no_workload(c.workload);
+  const WorkloadSpec& spec = record->spec;
+  if (const std::string_view why = why_not_scalable(spec); !why.empty()) {
+    return fail(Code::Conflict, c.workload + " cannot be scaled: " + std::string(why));
+  }
+  if (!c.copies) {
+    if (!spec.scale) return fail(Code::Conflict, c.workload + " has no `scale:` in its file");
+    return set_count(*record, {within(*spec.scale, record->replicas())}, "its autoscaler counts");
+  }
+  if (*c.copies > kCopiesMax) {
+    return fail(Code::InvalidArgument,
+                "a workload has at most " + std::to_string(kCopiesMax) + " copies");
+  }
+  return set_count(*record, {*c.copies, true},
+                   spec.scale ? "so it stays until `muster scale " + c.workload + " auto`"
+                              : "so it stays until it is applied again");
+}
+
+Applying::Said Applying::operator()(const Autoscale& c) {
+  const auto found = std::as_const(state_).workloads.find(c.workload);
+  if (found == state_.workloads.end()) return no_workload(c.workload);
+  const WorkloadRecord& known = found->second;
+  if (!known.spec.scale || known.count != Count{c.from} ||
+      within(*known.spec.scale, c.to) != c.to) {
+    return fail(Code::Conflict, "workload " + c.workload + " changed since it was counted");
+  }
+  if (c.from != c.to) return set_count(state_.workloads[c.workload], {c.to}, c.why);
+  const std::string text = c.workload + " is not scaled down: " + c.why;
+  event("scale-held", "workload/" + c.workload, text);
+  return text;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,218 @@
+// What the commands about jobs do. All that a run has done is counted in its record, for the
+// copies that were its attempts are forgotten as they end.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/quantity.h"
+#include "failover/state/applying.h"
+
+namespace muster::failover {
+namespace {
+
+// Before a failed attempt is followed by the next, as Kubernetes' Jobs: it doubles.
+constexpr std::chrono::seconds kRetryFirst{10};
+constexpr std::size_t kToldBytesMax = 1000;  // of the nodes on which a run has not succeeded
+
+std::string run_text(const std::string& name, const JobRun& run) {
+  return "run " + std::to_string(run.number) + " of " + name;
+}
+
+void prune_runs(JobRecord& job) {
+  std::map<RunState, std::size_t> newer;
+  for (auto run = job.runs.end(); run != job.runs.begin();) {
+    const RunState state = (--run)->state;
+    const std::size_t kept = state == RunState::Succeeded ? kGoodRunsKept : kBadRunsKept;
+    if (state != RunState::Running && ++newer[state] > kept) run = job.runs.erase(run);
+  }
+}
+
+Status check_overlap(const WorkloadSpec& spec, const JobRecord& job) {
+  const std::size_t running = job.running();
+  const Overlap rule = spec.job->overlap;
+  if (rule == Overlap::Replace || running < (rule == Overlap::Allow ? kRunningMax : 1)) return {};
+  return fail(Code::Conflict,
+              spec.name + " is running, and " +
+                  (rule == Overlap::Forbid ? "its overlap is forbid" : "no more runs may at once"));
+}
+
+// False: no retry was waited for.
+bool hurry(JobRecord& job, WallTime now) {
+  bool any = false;
+  for (JobRun& run : job.runs) {
+    for (RunTask& task : run.tasks) any = std::exchange(task.not_before, {}) > now || any;
+  }
+  return any;
+}
+
+tl::unexpected<Error> no_job(const std::string& name) {
+  return fail(Code::NotFound,
+              "no job is named \"" + name + "\": `muster job list` lists those there are");
+}
+
+}  // namespace
+
+// New files alone run nothing again.
+void Applying::retime(const WorkloadSpec& before, const WorkloadRecord& record, Cause cause) {
+  const WorkloadSpec& spec = record.spec;
+  if (!spec.job) {
+    if (before.job) state_.jobs.erase(spec.name);
+    return;
+  }
+  const bool timed_anew = !before.job || before.job->schedule != spec.job->schedule ||
+                          before.job->time_zone != spec.job->time_zone;
+  if (timed_anew) {
+    JobRecord& job = state_.jobs[spec.name];
+    job.last = std::max(job.last, at_);
+    job.next = {};
+  }
+  const bool changed = timed_anew || (cause != Cause::Files && !runs_the_same(before, spec));
+  if (changed) hurry(state_.jobs[spec.name], at_);
+  if (spec.job->schedule.empty() && changed) begin_run(spec, at_, true);
+}
+
+std::string Applying::begin_run(const WorkloadSpec& spec, WallTime scheduled, bool replaces) {
+  JobRecord& job = state_.jobs[spec.name];
+  for (JobRun& other : job.runs) {
+    if (!replaces || other.state != RunState::Running) continue;
+    other.why = "run " + std::to_string(job.next_run) + " has taken its place";
+    end_run(spec.name, other, RunState::Replaced);
+  }
+  JobRun run{.number = job.next_run++, .scheduled = scheduled, .began = at_, .by = by_.name};
+  if (spec.on_every_node) {
+    for (const auto& [name, node] : std::as_const(state_).nodes) {
+      if (node.state == NodeState::Alive) run.tasks.push_back({name});
+    }
+  } else {
+    run.tasks.emplace_back();
+  }
+  const std::string text = run_text(spec.name, run) + " has begun";
+  event("run-began", "workload/" + spec.name, text + ", for " + utc_text(scheduled) + on_behalf());
+  job.runs.push_back(std::move(run));
+  prune_runs(job);
+  return text;
+}
+
+void Applying::end_run(const std::string& name, JobRun& run, RunState state) {
+  run.state = state;
+  run.ended = at_;
+  run.tasks.clear();
+  event("run-ended", "workload/" + name,
+        run_text(name, run) + (state == RunState::Replaced ? " is " : " has ") +
+            std::string(to_text(state)) + (run.why.empty() ? "" : ": " + run.why));
+}
+
+Applying::Said Applying::operator()(const KeepSchedule& c) {
+  const ClusterState& state = state_;
+  if (!state.jobs.contains(c.workload)) return no_job(c.workload);
+  const WorkloadRecord& record = state.workloads.at(c.workload);
+  const JobRecord& known = state.jobs.at(c.workload);
+  const bool past =
+      (c.begins && c.until <= known.last) || (c.missed != 0 && c.missed_at <= known.last);
+  if (past || record.revision != c.revision || known.suspended) {
+    return fail(Code::Conflict, "job " + c.workload + " changed since its times were worked out");
+  }
+  if (Status ok = c.begins ? check_overlap(record.spec, known) : Status(); !ok) {
+    return tl::unexpected(ok.error());
+  }
+  JobRecord& job = state_.jobs[c.workload];
+  job.last = c.until;
+  job.next = c.next;
+  if (c.missed != 0) {
+    job.runs.push_back({.number = job.next_run++,
+                        .scheduled = c.missed_at,
+                        .state = RunState::Missed,
+                        .ended = at_,
+                        .missed = c.missed,
+                        .why = c.why});
+    prune_runs(job);
+    event("run-missed", "workload/" + c.workload,
+          c.workload + " has missed " +
+              (c.missed == 1 ? "its run for " : std::to_string(c.missed) + " runs, the last for ") +
+              utc_text(c.missed_at) + ": " + c.why);
+  }
+  if (!c.begins) return "noted";
+  return begin_run(record.spec, c.until, record.spec.job->overlap == Overlap::Replace);
+}
+
+void Applying::end_task(const WorkloadSpec& spec, JobRun& run, const TaskNews& news) {
+  const auto task =
+      std::lower_bound(run.tasks.begin(), run.tasks.end(), news.node,
+                       [](const RunTask& one, const NodeName& node) { return one.node < node; });
+  if (task == run.tasks.end() || task->node != news.node) return;
+  if (news.instance != 0) {
+    Placement* copy = state_.placements.edit(news.instance);
+    if (copy == nullptr || copy->run != run.number || copy->wanted == Wanted::Stop) return;
+    copy->wanted = Wanted::Stop;
+    ++run.attempts;
+    run.instance = news.instance;
+    task->failed_on.push_back(copy->node);
+    if (task->failed_on.size() > kFailedOnMax) task->failed_on.erase(task->failed_on.begin());
+  }
+  const bool last = news.end == TaskEnd::Abandoned ||
+                    (news.end == TaskEnd::Failed && task->failures >= spec.job->retries);
+  if (task->node.empty()) {
+    run.why = news.why;
+  } else if ((last || news.end == TaskEnd::Skipped) && !news.why.empty() &&
+             run.why.size() < kToldBytesMax) {
+    run.why += (run.why.empty() ? "" : "; ") + news.why.substr(0, kToldBytesMax);
+    if (run.why.size() >= kToldBytesMax) run.why += "; perhaps more";
+  }
+  if (news.end == TaskEnd::Lost)
+    return add_setback(state_.workloads[spec.name].setbacks, "repeated: " + news.why);
+  if (news.end == TaskEnd::Failed && !last) {
+    task->not_before = at_ + std::min<std::chrono::seconds>(
+                                 kRetryFirst * (1 << std::min(task->failures, 6U)), kRetryMax);
+    ++task->failures;
+    return;
+  }
+  if (news.end == TaskEnd::Succeeded) ++run.succeeded;
+  if (last) ++run.failed;
+  run.tasks.erase(task);
+}
+
+Applying::Said Applying::operator()(const AdvanceRun& c) {
+  JobRecord* job = state_.jobs.edit(c.workload);
+  if (job == nullptr) return no_job(c.workload);
+  const auto run = std::find_if(job->runs.begin(), job->runs.end(), [&](const JobRun& one) {
+    return one.number == c.run && one.state == RunState::Running;
+  });
+  if (run == job->runs.end()) return fail(Code::Conflict, "that run of " + c.workload + " is over");
+  const WorkloadSpec spec = std::as_const(state_).workloads.at(c.workload).spec;
+  for (const TaskNews& news : c.news) end_task(spec, *run, news);
+  if (!run->tasks.empty() && c.failure.empty()) return "noted";
+  const bool well = run->tasks.empty() && run->failed == 0 && run->succeeded != 0;
+  if (!run->tasks.empty()) {
+    run->why = c.failure;
+  } else if (run->failed == 0 && !well) {
+    run->why = "no node can take it" + (run->why.empty() ? "" : "; " + run->why);
+  }
+  if (well) job->last_success = at_;
+  end_run(c.workload, *run, well ? RunState::Succeeded : RunState::Failed);
+  prune_runs(*job);
+  return "the run is over";
+}
+
+Applying::Said Applying::operator()(const SteerJob& c) {
+  JobRecord* job = state_.jobs.edit(c.workload);
+  if (job == nullptr) return no_job(c.workload);
+  const WorkloadSpec& spec = std::as_const(state_).workloads.at(c.workload).spec;
+  if (c.order == JobOrder::Start) {
+    if (Status ok = check_overlap(spec, *job); !ok) {
+      if (hurry(*job, at_))
+        return "the run of " + c.workload + " that waits for a retry is tried now";
+      return tl::unexpected(ok.error());
+    }
+    return begin_run(spec, at_, spec.job->overlap == Overlap::Replace);
+  }
+  const bool suspends = c.order == JobOrder::Suspend;
+  if (suspends && spec.job->schedule.empty())
+    return fail(Code::Conflict, c.workload + " has no schedule");
+  const std::string text =
+      "job " + c.workload + (suspends ? " is suspended" : " keeps its schedule");
+  if (std::exchange(job->suspended, suspends) != suspends)
+    event(suspends ? "job-suspended" : "job-resumed", "workload/" + c.workload, text + on_behalf());
+  return text;
+}
+
+}  // namespace muster::failover

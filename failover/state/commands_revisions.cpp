@@ -1,0 +1,178 @@
+// What the commands about a workload's roll-out do.
+#include <utility>
+
+#include "failover/state/applying.h"
+#include "failover/state/pins.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+namespace {
+
+std::string revision_text(const WorkloadRecord& record) {
+  return "revision " + std::to_string(record.revision) + " of " + record.spec.name;
+}
+
+}  // namespace
+
+Result<WorkloadRecord*> Applying::under_way(const std::string& name, std::uint64_t revision) {
+  const auto found = std::as_const(state_).workloads.find(name);
+  if (found == state_.workloads.end()) return no_workload(name);
+  if (!found->second.roll.open() || (revision != 0 && found->second.revision != revision)) {
+    return fail(Code::Conflict, "no roll-out of " + name + " is under way: nothing was changed");
+  }
+  return state_.workloads.edit(name);
+}
+
+Applying::Said Applying::operator()(const NoteHealthy& c) {
+  const auto record = under_way(c.workload, c.revision);
+  if (!record) return tl::unexpected(record.error());
+  Placement* copy = state_.placements.edit(c.instance);
+  if (copy == nullptr) return gone(c.instance);
+  if (std::exchange(copy->proof, Proof::Healthy) == Proof::None) (*record)->roll.progress_at = at_;
+  return about(*copy) + " is healthy";
+}
+
+std::string Applying::promote(WorkloadRecord& record) {
+  if (record.roll.pause != Pause::No) resume(record);
+  record.roll.stage = Stage::All;
+  record.roll.awaits = false;
+  record.roll.progress_at = at_;
+  const std::string text = revision_text(record) + " is promoted";
+  event("rollout-promoted", "workload/" + record.spec.name, text + on_behalf());
+  return text;
+}
+
+std::string Applying::pause(WorkloadRecord& record, Pause kind, const std::string& why) {
+  record.roll.pause = kind;
+  record.roll.progress_at = at_;
+  if (kind != Pause::Asked) record.roll.why = why;
+  const std::string text = "the roll-out of " + revision_text(record) +
+                           (kind == Pause::Failed ? " has failed and is paused" : " is paused");
+  event("rollout-paused", "workload/" + record.spec.name,
+        text + (kind == Pause::Asked ? on_behalf() : "") + (why.empty() ? "" : ": " + why));
+  return text;
+}
+
+// What has failed gets its chances anew.
+std::string Applying::resume(WorkloadRecord& record) {
+  Roll& roll = record.roll;
+  if (std::exchange(roll.pause, Pause::No) != Pause::Asked) roll.why.clear();
+  roll.progress_at = at_;
+  roll.refused_on.clear();
+  state_.placements.edit_if([&](const Placement& one) { return one.workload == record.spec.name; },
+                            [&](Placement& copy) {
+                              copy.restarts_before = copy.setbacks();
+                              copy.failed_promotions = 0;
+                              const bool over =
+                                  copy.status.failed || copy.status.phase == Phase::Refused;
+                              if (over && is_new(record, copy)) copy.wanted = Wanted::Stop;
+                            });
+  const std::string text = "the roll-out of " + revision_text(record) + " goes on";
+  event("rollout-resumed", "workload/" + record.spec.name, text + on_behalf());
+  return text;
+}
+
+Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const std::string& why,
+                                const std::string& comment) {
+  const ClusterState& state = state_;
+  const WorkloadRecord& known = state.workloads.at(name);
+  const auto kept = state.revisions.find(name);
+  const Revision* back = nullptr;
+  if (to != 0 && kept != state.revisions.end()) back = kept->second.find(to);
+  if (to == 0 && known.roll.like == 0) back = stable_of(state, known);
+  if (to == 0 && back == nullptr) back = last_healthy(state, known, true);
+  if (to == known.revision) return fail(Code::Conflict, name + " is at that revision");
+  if (back == nullptr) {
+    return fail(Code::NotFound,
+                name +
+                    (to == 0 ? " has no revision that was healthy as a whole and runs anything else"
+                             : " has no revision " + std::to_string(to)) +
+                    ": `muster rollout history " + name + "` lists those kept");
+  }
+  const std::string which = "revision " + std::to_string(back->number);
+  if (const std::string gone = what_is_gone(state, back->pins); !gone.empty()) {
+    return fail(Code::Conflict, which + " has " + gone + ", which is not kept any more");
+  }
+  if (Status ok = check_beside_others(back->spec); !ok) return tl::unexpected(ok.error());
+  if (Status ok = check_service(back->spec); !ok) return tl::unexpected(ok.error());
+  const Change change{
+      Cause::Revert,
+      back->spec,
+      pins_of(state, back->spec, back->pins),
+      "as " + which +
+          (comment.empty()
+               ? ""
+               : ": " + comment.substr(0, utf8_length(comment.substr(0, kCommentBytesMax - 64)))),
+      back->number,
+      why};
+  const std::string text = revision_text(known) + " is reverted: revision " +
+                           std::to_string(known.revision + 1) + " is as " + which;
+  const std::string& reason = why.empty() ? comment : why;
+  event("rollout-reverted", "workload/" + name,
+        text + on_behalf() + (reason.empty() ? "" : ": " + reason));
+  const std::uint32_t address_number = address_number_for(change.spec);
+  WorkloadRecord& record = state_.workloads[name];
+  record.address_number = address_number;
+  revise(record, change);
+  return text;
+}
+
+Applying::Said Applying::operator()(const StepRollout& c) {
+  const auto found = under_way(c.workload, c.revision);
+  if (!found) return tl::unexpected(found.error());
+  WorkloadRecord& record = **found;
+  Roll& roll = record.roll;
+  // An operator's word may have come between.
+  if (roll.pause != Pause::No && c.step != RollStep::Finish) {
+    return fail(Code::Conflict, "the roll-out of " + c.workload + " is paused");
+  }
+  switch (c.step) {
+    case RollStep::Await: roll.awaits = true; return "it awaits its promotion";
+    case RollStep::Promote: return promote(record);
+    case RollStep::LackData: return pause(record, Pause::NoData, c.why);
+    case RollStep::PassOver: roll.refused_on = c.node; return c.node + " is passed over";
+    case RollStep::Fail: break;
+    case RollStep::Finish: {
+      // Without a copy it has shown nothing.
+      roll.stage = record.replicas() == 0 && !record.spec.on_every_node ? Stage::None : Stage::Done;
+      roll.pause = Pause::No;
+      const std::string text = revision_text(record) + " is rolled out" + c.why;
+      event("rollout-done", "workload/" + c.workload, text);
+      prune_former(c.workload);
+      return text;
+    }
+  }
+  if (roll.like != 0) return pause(record, Pause::Failed, c.why + "; a revert is never reverted");
+  if (update_of(record.spec).on_failure == OnFailure::Pause)
+    return pause(record, Pause::Failed, c.why);
+  if (roll.stable == 0)
+    return pause(record, Pause::Failed, c.why + "; no revision before it was healthy");
+  const Said reverted = revert(c.workload, roll.stable, c.why, "");
+  if (reverted) return reverted;
+  return pause(record, Pause::Failed, c.why + "; it cannot be reverted: " + reverted.error().text);
+}
+
+Applying::Said Applying::operator()(const SteerRollout& c) {
+  if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
+    return tl::unexpected(ok.error());
+  }
+  if (!state_.workloads.contains(c.workload)) return no_workload(c.workload);
+  if (c.order == RollOrder::Revert) return revert(c.workload, c.revision, "", c.comment);
+  const auto found = under_way(c.workload, 0);
+  if (!found) return tl::unexpected(found.error());
+  WorkloadRecord& record = **found;
+  const bool paused = record.roll.pause != Pause::No;
+  const std::string it = "the roll-out of " + revision_text(record);
+  if (c.order == RollOrder::Pause)
+    return paused ? it + " is paused already" : pause(record, Pause::Asked, c.comment);
+  if (c.order == RollOrder::Resume) return paused ? resume(record) : it + " is not paused";
+  if (record.roll.stage != Stage::Canary) return fail(Code::Conflict, it + " is past its canaries");
+  if (!record.roll.awaits && !paused) {
+    return fail(Code::Conflict,
+                "the canaries of " + revision_text(record) +
+                    " are not healthy yet: wait, or pause it first to overrule that");
+  }
+  return promote(record);
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,221 @@
+// How a workload gets its next revision: which copies go on, what is remembered, what is rolled
+// out.
+#include <algorithm>
+#include <utility>
+
+#include "base/ladder.h"
+#include "failover/state/applying.h"
+#include "failover/state/pins.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+namespace {
+
+// Of copies that were never rolled out, and so have no Proof.
+bool seem_well(const ClusterState& state, const WorkloadRecord& record) {
+  bool any = false;
+  for (const auto& [id, copy] : state.placements) {
+    if (copy.workload != record.spec.name || copy.lost || copy.wanted == Wanted::Stop) continue;
+    const Phase phase = copy.status.phase;
+    if (copy.revision != record.revision || copy.status.failed) return false;
+    if (phase == Phase::Backoff || phase == Phase::Refused) return false;
+    any = any || phase == Phase::Ready;
+  }
+  return any;
+}
+
+template <class Test>
+bool any_copy(const ClusterState& state, const WorkloadRecord& record, const Test& test) {
+  return std::any_of(state.placements.begin(), state.placements.end(), [&](const auto& one) {
+    const Placement& copy = one.second;
+    return copy.workload == record.spec.name && copy.wanted == Wanted::Run && test(copy);
+  });
+}
+
+// What runs once has no health to wait for, and must not be run again by a revert.
+bool runs_once(const WorkloadSpec& spec) { return spec.restart.when == RestartWhen::Never; }
+
+bool but_for_replicas(WorkloadSpec one, const WorkloadSpec& other) {
+  one.replicas = other.replicas;
+  return one == other;
+}
+
+}  // namespace
+
+const Revision* last_healthy(const ClusterState& state, const WorkloadRecord& record, bool other) {
+  const auto kept = state.revisions.find(record.spec.name);
+  if (kept == state.revisions.end()) return nullptr;
+  const std::vector<Revision>& past = kept->second.past;
+  const auto found = std::find_if(past.rbegin(), past.rend(), [&](const Revision& one) {
+    return one.fate == Fate::Done &&
+           !(other && runs_the_same(one.spec, record.spec) && same_contents(one.pins, record.pins));
+  });
+  return found == past.rend() ? nullptr : &*found;
+}
+
+std::string Applying::failure_of(const WorkloadRecord& record, const WorkloadSpec& spec,
+                                 const Pins& pins) const {
+  if (runs_the_same(record.spec, spec) && same_contents(record.pins, pins)) {
+    const bool again = record.roll.pause == Pause::Failed && record.spec == spec;
+    return again ? "revision " + std::to_string(record.revision) + ": " + record.roll.why : "";
+  }
+  const auto kept = std::as_const(state_).revisions.find(spec.name);
+  if (kept == state_.revisions.end()) return "";
+  for (auto one = kept->second.past.rbegin(); one != kept->second.past.rend(); ++one) {
+    if (!but_for_replicas(one->spec, spec) || !same_contents(one->pins, pins)) continue;
+    if (one->fate == Fate::Done) break;
+    if (!one->failure.empty())
+      return "revision " + std::to_string(one->number) + ": " + one->failure;
+  }
+  return "";
+}
+
+Revision Applying::as_past(const WorkloadRecord& record, const Change& change) const {
+  const Roll& roll = record.roll;
+  Revision past{record.revision,   record.spec, record.pins,
+                record.applied_at, roll.by,     roll.comment};
+  const bool whole = record.spec.job || roll.stage == Stage::Done ||
+                     (roll.stage == Stage::None && seem_well(state_, record));
+  past.fate = change.cause == Cause::Revert ? Fate::Reverted
+              : whole                       ? Fate::Done
+                                            : Fate::Superseded;
+  past.failure = roll.pause == Pause::Failed ? roll.why : change.why;
+  return past;
+}
+
+void Applying::remember(const std::string& workload, Revision past, std::uint64_t stable) {
+  std::vector<Revision>& all = state_.revisions[workload].past;
+  all.push_back(std::move(past));
+  if (all.size() >= kRevisionsKept) all.erase(all.begin() + (all.front().number == stable ? 1 : 0));
+}
+
+void Applying::revise(WorkloadRecord& record, const Change& change) {
+  const bool fresh = record.spec.name.empty();
+  const Cause cause = change.cause;
+  const WorkloadSpec before = record.spec;
+  const bool alike = !fresh && runs_the_same(before, change.spec);
+  const bool goes_on = alike && same_contents(record.pins, change.pins) &&
+                       (cause == Cause::Applied || cause == Cause::Files);
+  std::set<InstanceId> failed = given_up_everywhere(record);
+  std::uint64_t stable = record.roll.open() ? record.roll.stable : 0;
+  bool was_whole = false;
+  if (!fresh && keeps_revisions()) {
+    Revision past = as_past(record, change);
+    was_whole = past.fate == Fate::Done;
+    remember(before.name, std::move(past), stable);
+    const Revision* healthy = last_healthy(state_, record, false);
+    if (!record.roll.open() && healthy != nullptr) stable = healthy->number;
+  }
+  if (!fresh && version_ >= kFormerSince) record.former.push_back({record.revision, before});
+  std::set<std::uint64_t> same;  // revisions whose copies run what is wanted now
+  if (alike && cause != Cause::Restart) same.insert(record.revision);
+  for (FormerSpec& former : record.former) {
+    former.restarted = former.restarted || cause == Cause::Restart;
+    const bool stays = !former.restarted || cause == Cause::Revert;
+    if (stays && runs_the_same(former.spec, change.spec)) same.insert(former.revision);
+  }
+  if (cause == Cause::Retried && record.roll.pause == Pause::Failed) {
+    for (const auto& [id, copy] : std::as_const(state_).placements) {
+      const bool its = copy.workload == before.name && is_new(record, copy);
+      if (its && copy.proof != Proof::Healthy) failed.insert(id);
+    }
+  }
+  if (record.replicas() == 0 && record.roll.open()) record.roll.progress_at = at_;
+  recount(record, change);
+  record.revision = fresh ? 1 : record.revision + 1;
+  record.spec = change.spec;
+  record.pins = change.pins;
+  record.applied_at = at_;
+  const Revision* back = stable == 0 ? nullptr : state_.revisions.at(before.name).find(stable);
+  const bool returns = back != nullptr && cause != Cause::Restart && !goes_on &&
+                       runs_the_same(back->spec, record.spec) &&
+                       same_contents(back->pins, record.pins);
+  adopt(record, same, failed, returns);
+  if (keeps_revisions()) {
+    Roll& roll = record.roll;
+    if (!goes_on) {
+      open_roll(record, change, stable, returns);
+    } else if (!roll.open()) {
+      roll = {.stage = was_whole ? Stage::Done : Stage::None};
+    } else if (roll.pause > Pause::Asked && before.update != record.spec.update) {
+      resume(record);
+    }
+    roll.by = by_.name;
+    roll.comment = change.comment;
+    retime(before, record, cause);
+  }
+  if (version_ >= kFormerSince) prune_former(record.spec.name);
+}
+
+void Applying::open_roll(WorkloadRecord& record, const Change& change, std::uint64_t stable,
+                         bool returns) {
+  const WorkloadSpec& spec = record.spec;
+  const bool was_open = record.roll.open();
+  record.roll = {.like = change.like, .why = change.why};
+  if (record.revision == 1 || runs_once(spec)) return;
+  const auto is_behind = [&](const Placement& copy) { return !copy.lost && !is_new(record, copy); };
+  if (!was_open && !any_copy(state_, record, is_behind)) return;
+  const bool at_once = change.cause == Cause::Revert || returns || spec.exclusive;
+  record.roll.stage = at_once || update_of(spec).canary == 0 ? Stage::All : Stage::Canary;
+  record.roll.progress_at = at_;
+  const Revision* back = state_.revisions.at(spec.name).find(stable);
+  const auto has_work = [](const Placement& copy) {
+    return copy.status.phase != Phase::Done || copy.status.failed;
+  };
+  if (back != nullptr && !runs_once(back->spec) && what_is_gone(state_, back->pins).empty() &&
+      (was_open || any_copy(state_, record, has_work))) {
+    record.roll.stable = stable;
+    const auto is_it = [&](const FormerSpec& one) { return one.revision == stable; };
+    if (std::none_of(record.former.begin(), record.former.end(), is_it))
+      record.former.insert(record.former.begin(), {stable, back->spec});
+  }
+  if (change.cause == Cause::Revert) return;
+  event("rollout-began", "workload/" + spec.name,
+        "revision " + std::to_string(record.revision) + " of " + spec.name +
+            " is being rolled out" +
+            (record.roll.stage == Stage::Canary ? ", canaries first" : ""));
+}
+
+std::set<InstanceId> Applying::given_up_everywhere(const WorkloadRecord& record) const {
+  std::set<InstanceId> failed;
+  for (const auto& [id, placement] : std::as_const(state_).placements) {
+    if (placement.workload != record.spec.name) continue;
+    if (given_up(record, placement) == GivenUp::Everywhere) failed.insert(id);
+  }
+  return failed;
+}
+
+void Applying::adopt(const WorkloadRecord& record, const std::set<std::uint64_t>& same,
+                     const std::set<InstanceId>& but, bool trusted) {
+  if (same.empty()) return;
+  const auto goes_on = [&](const Placement& one) {
+    return one.workload == record.spec.name && same.contains(one.revision) &&
+           !but.contains(one.instance) && fit_of(one, record.spec, record.pins) != Fit::Replaced;
+  };
+  state_.placements.edit_if(goes_on, [&](Placement& copy) {
+    if (keeps_revisions() && (trusted || copy.revision + 1 != record.revision))
+      copy.restarts_before = copy.setbacks();
+    copy.revision = record.revision;
+    if (fit_of(copy, record.spec, record.pins) != Fit::AtOnce) return;
+    copy.pins = record.pins;
+    if (trusted && copy.status.phase == Phase::Ready) copy.proof = Proof::Healthy;
+  });
+}
+
+void Applying::prune_former(const std::string& workload) {
+  const ClusterState& state = state_;
+  const auto found = state.workloads.find(workload);
+  if (found == state.workloads.end() || found->second.former.empty()) return;
+  const std::uint64_t stable = found->second.roll.open() ? found->second.roll.stable : 0;
+  std::set<std::uint64_t> run{stable};
+  for (const auto& [id, placement] : state.placements) {
+    if (placement.workload == workload) run.insert(placement.revision);
+  }
+  std::vector<FormerSpec>& former = state_.workloads[workload].former;
+  std::erase_if(former, [&](const FormerSpec& one) { return !run.contains(one.revision); });
+  while (former.size() > kFormerSpecsMax) {
+    former.erase(former.begin() + (former.front().revision == stable ? 1 : 0));
+  }
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,25 @@
+// Can a schedule harm a coordinator? libFuzzer's entry point: what is parsed comes, soon enough to
+// be found, and ever later, also where the clocks are changed.
+#include <cstddef>
+#include <cstdint>
+
+#include "workloads/crontab.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace muster;
+  using namespace std::chrono;
+  const auto line = workloads::parse_crontab({reinterpret_cast<const char*>(data), size});
+  if (!line) return 0;
+  const Zone changing = [](WallTime at) {
+    return hours(at.time_since_epoch() / hours(24 * 181 + 1) % 2);
+  };
+  for (const Zone& zone : {Zone(), changing}) {
+    WallTime at(hours(24 * 181 * 110) + hours(size));
+    for (int i = 0; i < 3; ++i) {
+      const WallTime next = workloads::next_time(*line, zone, at);
+      CHECK(next > at && next - at < years(100) && next == floor<minutes>(next));
+      at = next;
+    }
+  }
+  return 0;
+}

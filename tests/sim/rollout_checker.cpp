@@ -1,0 +1,181 @@
+#include "rollout_checker.h"
+
+#include <algorithm>
+
+#include "base/quantity.h"
+#include "failover/placement.h"
+#include "failover/placement_copies.h"
+
+namespace muster::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kClocksReadWithin = 6s;
+
+std::uint32_t surge_of(const WorkloadSpec& spec) {
+  return spec.on_every_node ? 0 : spec.update->max_surge.rounded_up(spec.replicas);
+}
+
+std::string of_wanted(std::size_t copies, std::size_t wanted, const WorkloadRecord& record,
+                      const ClusterState& state) {
+  const WorkloadSpec& spec = record.spec;
+  std::string text = std::to_string(copies) + " of " + std::to_string(wanted) + " at revision " +
+                     std::to_string(record.revision) + " (" + spec.command.front() +
+                     (spec.on_every_node ? ", on every node" : "") +
+                     (spec.port != 0 ? ", with a port" : "") + ", surge " +
+                     std::to_string(surge_of(spec)) + ", unavailable " +
+                     to_text(spec.update->max_unavailable.value_or(Portion{})) + ")";
+  text += "\n  the stable revision is " + std::to_string(record.roll.stable);
+  for (const auto& [id, copy] : state.placements) {
+    text += "\n  " + failover::how_it_is(copy) + ", of revision " + std::to_string(copy.revision);
+  }
+  for (const EventRecord& event : state.events) {
+    if (event.sequence + 30 >= state.next_event)
+      text += "\n  " + std::to_string(event.at.time_since_epoch().count() % 1'000'000) + " " +
+              event.text;
+  }
+  return text;
+}
+
+}  // namespace
+
+void RolloutChecker::clocks_set(const NodeName& wrong) {
+  wrong_clock_ = wrong;
+  clocks_set_at_ = world_.now();
+}
+
+void RolloutChecker::look(const ClusterState& state, const NodeName& coordinator) {
+  if (state.index < index_) return;  // one that was deposed and does not know it
+  index_ = state.index;
+  if (const auto web = state.workloads.find("web"); web != state.workloads.end()) {
+    check_healthy(state, web->second);
+    check_placed(state, web->second);
+    check_end(state, web->second);
+  }
+  if (state.jobs.contains("job")) check_runs(state, coordinator);
+}
+
+bool RolloutChecker::is_healthy(const WorkloadRecord& record, const Placement& copy) const {
+  if (copy.status.phase != Phase::Ready || copy.lost || copy.wanted == Wanted::Stop) return false;
+  const bool fresh = copy.revision == record.revision &&
+                     (record.roll.like == 0 || copy.placed_at > record.applied_at);
+  const bool half_done = copy.revision != record.revision && copy.revision > record.roll.stable &&
+                         record.roll.stable != 0;
+  if (half_done && copy.proof != Proof::Healthy) return false;
+  if (!fresh || healthy_.contains(copy.instance)) return true;
+  const auto& processes = world_.processes_on(copy.node);
+  const auto process = std::find_if(processes.begin(), processes.end(), [&](const auto& one) {
+    return one.second.instance == copy.instance;
+  });
+  // The masters may not know yet that it was killed.
+  if (process == processes.end()) return true;
+  return world_.now() - process->second.started >= record.spec.update->min_ready - 50ms;
+}
+
+// Of what the coordinator itself ends.
+void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadRecord& record) {
+  const WorkloadSpec& spec = record.spec;
+  std::set<InstanceId> healthy;
+  std::size_t killed = 0;
+  for (auto event = state.events.rbegin();
+       event != state.events.rend() && event->sequence >= next_event_; ++event) {
+    const bool with_its_node = event->text.ends_with("its node is back and does not run it");
+    if (event->kind != "instance-backoff" && !with_its_node) continue;
+    const bool was_healthy =
+        healthy_.erase(std::stoull(event->subject.substr(event->subject.find('/') + 1))) != 0;
+    killed += was_healthy || (with_its_node && spec.on_every_node);
+  }
+  next_event_ = state.next_event;
+  std::size_t broken_before = 0;
+  for (const auto& [id, copy] : state.placements) {
+    if (copy.workload != spec.name) continue;
+    if (is_healthy(record, copy)) healthy.insert(id);
+    if (copy.proof != Proof::None) ever_healthy_.insert(id);
+    if (healthy.contains(id) || copy.wanted == Wanted::Stop) continue;
+    killed += healthy_.contains(id);
+    const bool adopted = record.roll.like != 0 && copy.placed_at < record.applied_at;
+    broken_before += !healthy_.contains(id) && (copy.revision != record.revision || adopted ||
+                                                copy.lost || copy.node == record.roll.refused_on);
+  }
+  const auto ended = std::count_if(healthy_.begin(), healthy_.end(), [&](InstanceId id) {
+    return !state.placements.contains(id) || state.placements.at(id).wanted == Wanted::Stop;
+  });
+  const std::size_t wanted = failover::wanted_copies(state, record);
+  std::size_t spared = std::max(spec.update->max_unavailable.value_or(Portion{}).value,
+                                surge_of(spec) == 0 ? 1U : 0U);
+  // Where the old copy ends first, a node that is away or broken holds up no other.
+  if (spec.port != 0 || spec.on_every_node) spared += broken_before + (spec.on_every_node ? 0 : 1);
+  if (ended != 0 && record.roll.open() && healthy.size() + killed + spared < wanted)
+    broken("enough copies are healthy", of_wanted(healthy.size(), wanted, record, state));
+  healthy_ = std::move(healthy);
+}
+
+// Of what it places: a node may come back with more.
+void RolloutChecker::check_placed(const ClusterState& state, const WorkloadRecord& record) {
+  const InstanceId first = std::exchange(next_instance_, state.next_instance);
+  const std::string& nature = record.spec.command.front();
+  std::size_t all = 0;
+  std::size_t bad = 0;
+  bool placed = false;
+  bool placed_bad = false;
+  for (const auto& [id, copy] : state.placements) {
+    if (copy.workload != record.spec.name || copy.lost) continue;
+    const bool is_bad =
+        copy.revision == record.revision && (nature == "crashes" || nature == "refused");
+    ++all;
+    bad += is_bad;
+    placed = placed || id >= first;
+    placed_bad = placed_bad || (is_bad && id >= first);
+  }
+  const std::size_t wanted = failover::wanted_copies(state, record);
+  const std::uint32_t canaries = record.spec.update->canary;
+  if (state.next_instance > first + 50 && first != 0)
+    broken("copies are not placed in a loop", of_wanted(all, wanted, record, state));
+  if (placed && record.roll.open() && all > wanted + surge_of(record.spec))
+    broken("the surge is kept", of_wanted(all, wanted, record, state));
+  if (placed_bad && canaries != 0 && record.roll.stable != 0 && bad > canaries)
+    broken("a bad revision has no more copies than canaries",
+           of_wanted(bad, wanted, record, state));
+}
+
+void RolloutChecker::check_end(const ClusterState& state, const WorkloadRecord& record) {
+  const Roll& roll = record.roll;
+  const std::tuple progress(state.term, record.revision, roll.stage, roll.pause,
+                            ever_healthy_.size());
+  if (std::exchange(progress_, progress) != progress) progress_at_ = world_.now();
+  const Duration still = world_.now() - std::max(progress_at_, clocks_set_at_ + kClocksReadWithin);
+  const std::string which = "revision " + std::to_string(record.revision);
+  if (roll.open() && roll.pause == Pause::No && still > record.spec.update->deadline + 2s)
+    broken("each roll-out ends", which + " stands still");
+  const bool fires = std::any_of(state.alerts.begin(), state.alerts.end(), [](const auto& one) {
+    return !one.second.over && text_in(one.second.labels, "alertname") == "RolloutFailed";
+  });
+  if (roll.pause == Pause::Failed && still > 2s && !fires)
+    broken("a roll-out that is paused has its alert", which);
+  if (!state.revisions.contains("web")) return;
+  const Revision& last = state.revisions.at("web").past.back();
+  if (last.fate == Fate::Reverted && last.comment.starts_with("as revision"))
+    broken("a revert is never reverted", which);
+}
+
+void RolloutChecker::check_runs(const ClusterState& state, const NodeName& coordinator) {
+  const JobRecord& job = state.jobs.at("job");
+  if (accounted_ == WallTime{})
+    accounted_ = std::chrono::floor<std::chrono::minutes>(state.workloads.at("job").applied_at);
+  for (const JobRun& run : job.runs) {
+    if (run.number <= runs_) continue;
+    runs_ = run.number;
+    accounted_ += std::chrono::minutes(run.state == RunState::Missed ? run.missed : 1);
+    if (accounted_ != run.scheduled) {
+      broken("every scheduled time begins one run or is missed",
+             "run " + std::to_string(run.number) + " is for " + utc_text(run.scheduled) + ", not " +
+                 utc_text(accounted_));
+    }
+    if (coordinator == wrong_clock_ && world_.now() - clocks_set_at_ > kClocksReadWithin)
+      broken("a coordinator whose clock is off begins none", coordinator);
+  }
+  if (job.running() > 1) broken("runs do not overlap", "two are running");
+}
+
+}  // namespace muster::sim

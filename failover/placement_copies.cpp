@@ -69,6 +69,11 @@ bool is_available(const WorkloadRecord& record, const Placement& copy) {
   return is_new(record, copy) ? copy.proof == Proof::Healthy : ready;
 }
 
+bool stands_in(const WorkloadRecord& record, const Placement& copy) {
+  return copy.revision == record.roll.stable && copy.placed_at > record.applied_at &&
+         !going_nowhere(copy);
+}
+
 Tally tally_of(const WorkloadRecord& record, const Copies& copies, const Unusual& nodes) {
   Tally tally;
   for (const Placements* some : {&copies.current, &copies.old, &copies.stopping}) {

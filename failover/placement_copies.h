@@ -70,6 +70,8 @@ struct Tally {
 [[nodiscard]] Tally tally_of(const WorkloadRecord& record, const Copies& copies,
                              const Unusual& nodes);
 [[nodiscard]] bool is_available(const WorkloadRecord& record, const Placement& copy);
+// Of the stable revision, placed during the roll-out, and ready or on its way.
+[[nodiscard]] bool stands_in(const WorkloadRecord& record, const Placement& copy);
 
 // Which of `among` is given up first: the active one last; one that cannot run, then one of
 // `yielding`, then one that is not ready, then the youngest. Pre: there is one.

@@ -101,8 +101,7 @@ std::pair<std::uint32_t, std::uint32_t> Planning::nodes_in_change(const Workload
       covered.insert(copy->node);
       const bool is = is_new(record, *copy);
       const bool ends = some == &all.stopping;
-      const bool comes = is ? !is_set_aside(record, *copy)
-                            : copy->placed_at > record.applied_at && !going_nowhere(*copy);
+      const bool comes = is ? !is_set_aside(record, *copy) : stands_in(record, *copy);
       down +=
           ends || (comes && !is_available(record, *copy) && !nodes_.cut_off.contains(copy->node));
       fresh += ends && !is;

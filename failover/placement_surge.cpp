@@ -92,8 +92,7 @@ std::string Planning::why_no_room_yet(const WorkloadRecord& record) {
   if (!copies.stopping.empty()) return text(*copies.stopping.front(), " has ended");
   for (const Placements* some : {&copies.current, &copies.old}) {
     for (const Placement* copy : *some) {
-      const bool awaited =
-          is_new(record, *copy) || (copy->placed_at > record.applied_at && !going_nowhere(*copy));
+      const bool awaited = is_new(record, *copy) || stands_in(record, *copy);
       if (awaited && !is_available(record, *copy) && !nodes_.cut_off.contains(copy->node))
         return text(*copy, " is healthy");
     }

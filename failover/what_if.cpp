@@ -266,6 +266,9 @@ class Rehearsal {
   bool decide(const CommandBody& command) {
     if (const auto* place = std::get_if<PlaceInstance>(&command)) return decide(*place);
     if (const auto* activate = std::get_if<Activate>(&command)) return decide(*activate);
+    // Its revert would hide what does not fit.
+    const auto* step = std::get_if<StepRollout>(&command);
+    if (step != nullptr && step->step == RollStep::Fail) return false;
     if (!carry_out(command)) return false;
     if (const auto* stop = std::get_if<StopInstance>(&command)) {
       stopped(state().placements.at(stop->instance), stop->reason);

@@ -153,7 +153,10 @@ void Applying::open_roll(WorkloadRecord& record, const Change& change, std::uint
   const bool was_open = record.roll.open();
   record.roll = {.like = change.like, .why = change.why};
   if (record.revision == 1 || runs_once(spec)) return;
-  const auto is_behind = [&](const Placement& copy) { return !copy.lost && !is_new(record, copy); };
+  const auto is_behind = [&](const Placement& copy) {
+    const bool given_up = copy.status.phase == Phase::Done && copy.status.failed;
+    return !copy.lost && !is_new(record, copy) && (stable != 0 || !given_up);
+  };
   if (!was_open && !any_copy(state_, record, is_behind)) return;
   const bool at_once = change.cause == Cause::Revert || returns || spec.exclusive;
   record.roll.stage = at_once || update_of(spec).canary == 0 ? Stage::All : Stage::Canary;

@@ -172,6 +172,8 @@ class Rollouts(Rolling, ClassCase):
         self.place(self.spec(1, port=8080))
         before = self.pids()
         forbidden = self.spec(2, port=8080, update={"makeRoom": False, "deadline": "500ms"})
+        foreseen = self.run_muster("apply", "-f", self.write("forbidden.yaml", forbidden), "--dry-run")
+        self.assertIn("port 8080 is taken", foreseen.stdout)
         self.assertIn("no node can take one", self.apply(forbidden, "--wait", status=1))
         self.assertEqual(self.pids(), before)
         with Course(self.cluster) as course:
@@ -238,7 +240,7 @@ class Rollouts(Rolling, ClassCase):
         self.addCleanup(self.muster, "node", "uncordon", "n2")
         self.muster("node", "drain", "n2", "--wait")
         self.assertNotIn("n2", self.nodes_of())
-        self.assertEqual(self.versions().count(1), 3)
+        self.assertIn(self.versions(), ([1, 1, 2], [1, 1, 1, 2]))  # a healthy canary stands for one
 
     def test_a_node_that_takes_nothing_new_keeps_its_copy_and_is_not_waited_for(self):
         keys = {"name": "each", "replicas": None, "on": "every node"}

@@ -279,7 +279,7 @@ TEST_F(Leased, ARestartOfAGroupGoesThroughAllMembers) {
   run(group());
   const Instant asked = world->now();
   ASSERT_TRUE(ask(RestartWorkload{"db"}));
-  EXPECT_TRUE(world->run_until([&] { return world->disagreement().empty(); }, 20s))
+  EXPECT_TRUE(world->run_until([&] { return world->disagreement().empty(); }, 25s))
       << world->disagreement();
   for (const Process& process : world->processes("db")) EXPECT_GT(process.started, asked);
   EXPECT_TRUE(world->state()->workloads.at("db").setbacks.empty());

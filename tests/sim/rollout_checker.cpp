@@ -81,24 +81,32 @@ void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadReco
   for (auto event = state.events.rbegin();
        event != state.events.rend() && event->sequence >= next_event_; ++event) {
     const bool with_its_node = event->text.ends_with("its node is back and does not run it");
-    if (event->kind != "instance-backoff" && !with_its_node) continue;
+    if (event->kind != "instance-backoff" && event->kind != "instance-starting" && !with_its_node)
+      continue;
     const bool was_healthy =
         healthy_.erase(std::stoull(event->subject.substr(event->subject.find('/') + 1))) != 0;
     killed += was_healthy || (with_its_node && spec.on_every_node);
   }
   next_event_ = state.next_event;
   std::size_t broken_before = 0;
+  std::set<InstanceId> unproven;
   for (const auto& [id, copy] : state.placements) {
     if (copy.workload != spec.name) continue;
     if (is_healthy(record, copy)) healthy.insert(id);
     if (copy.proof != Proof::None) ever_healthy_.insert(id);
-    if (healthy.contains(id) || copy.wanted == Wanted::Stop) continue;
+    if (copy.revision == record.revision && record.roll.open() && copy.proof != Proof::Healthy)
+      unproven.insert(id);
+    const bool adopted = record.roll.like != 0 && copy.revision == record.revision &&
+                         copy.placed_at < record.applied_at;
+    const bool ends =
+        copy.wanted == Wanted::Stop && !copy.lost && !(adopted && !healthy_.contains(id));
+    if (healthy.contains(id) || ends) continue;
     killed += healthy_.contains(id);
-    const bool adopted = record.roll.like != 0 && copy.placed_at < record.applied_at;
     broken_before += !healthy_.contains(id) && (copy.revision != record.revision || adopted ||
                                                 copy.lost || copy.node == record.roll.refused_on);
   }
   const auto ended = std::count_if(healthy_.begin(), healthy_.end(), [&](InstanceId id) {
+    if (unproven_.contains(id)) return false;  // the coordinator has not counted on it
     return !state.placements.contains(id) || state.placements.at(id).wanted == Wanted::Stop;
   });
   const std::size_t wanted = failover::wanted_copies(state, record);
@@ -109,6 +117,7 @@ void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadReco
   if (ended != 0 && record.roll.open() && healthy.size() + killed + spared < wanted)
     broken("enough copies are healthy", of_wanted(healthy.size(), wanted, record, state));
   healthy_ = std::move(healthy);
+  unproven_ = std::move(unproven);
 }
 
 // Of what it places: a node may come back with more.

@@ -34,6 +34,7 @@ class RolloutChecker {
   std::uint64_t index_ = 0;
   std::uint64_t next_event_ = 0;
   std::set<InstanceId> healthy_;  // at the last look
+  std::set<InstanceId> unproven_;
   std::set<InstanceId> ever_healthy_;
   InstanceId next_instance_ = 0;
   std::tuple<std::uint64_t, std::uint64_t, Stage, Pause, std::size_t> progress_{};

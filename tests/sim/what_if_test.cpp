@@ -107,7 +107,7 @@ TEST_P(Foreseen, IsWhatHappens) {
       world.write("n1", MaintainNode{event.drain, Maintenance::Draining, event.deadline});
     for (const WorkloadSpec& spec : event.apply) world.write("n1", PutWorkload{spec});
 
-    world.run_for(foreseen + 1500ms);
+    world.run_for(foreseen + (event.apply.empty() ? 0s : 10s) + 1500ms);  // and minReady
     ASSERT_TRUE(world.state());
     raced += outcome_of(*world.state()) == outcome_of(forecast->state) ? 0 : 1;
     EXPECT_EQ(outcome_of(*world.state(), anywhere), outcome_of(forecast->state, anywhere))

@@ -212,6 +212,10 @@ TEST_F(RulesTest, EveryAlertAndLabelIsAmongThoseThatAreListed) {
   state.rollout.stage = Stage::Reverted;
   state.workloads["pg"].spec.group.emplace();
   state.workloads["pg"].setbacks = {{kNow, "failed over to n2: it ended"}};
+  state.workloads["mail"].roll = {.stage = Stage::Canary, .pause = Pause::Failed};
+  state.workloads["nightly"].spec.job.emplace();
+  state.jobs["nightly"].next = kNow - std::chrono::hours(1);
+  state.jobs["nightly"].runs.emplace_back().state = RunState::Failed;
   std::vector<Alert> all = now();
   all.push_back(quorum_lost("lab", "n1", kNow));
   std::set<std::string_view> names;

@@ -9,6 +9,7 @@ struct RolloutTest : PlanTest {
   WorkloadSpec web = spec("web", 4);
 
   void SetUp() override {
+    patient = false;
     nodes(3);
     web.update.emplace();
   }
@@ -267,6 +268,7 @@ TEST_F(RolloutTest, OnEveryNodeANodeThatRefusesGetsItsOldCopyBackAndHoldsUpNoOth
   web.on_every_node = true;
   begin();
   plan_all();
+  wall += 1s;
   is(4, Phase::Refused);
   plan_all();
   EXPECT_EQ(running("two"), Ids{}) << "until the old one is ready again";

@@ -10,6 +10,7 @@ namespace muster::failover {
 struct PlanTest : StateTest {
   using Names = std::vector<NodeName>;
   using Ids = std::vector<InstanceId>;
+  bool patient = true;  // finish() lets minReady pass
 
   void now(CommandBody body) {
     Command command{std::move(body), wall, {}};
@@ -84,7 +85,7 @@ struct PlanTest : StateTest {
         EXPECT_NE(id, serving) << "the active copy is stopped";
         ids.push_back(id);
       }
-      if (last.commands.empty()) return ids;
+      if (last.commands.empty() && !(patient && prove())) return ids;
     }
     ADD_FAILURE() << "the plan never comes to rest";
     return ids;

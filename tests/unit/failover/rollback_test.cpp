@@ -35,9 +35,9 @@ TEST_F(RollbackTest, TheCopiesOfTheFormerSpecGoOnAndTheNewOneEnds) {
   ASSERT_TRUE(put(PutWorkload{shop("2")}));
   const InstanceId hanging = hang();
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
-  const std::vector<CommandBody> decisions = step();
-  ASSERT_EQ(decisions.size(), 1U);
-  EXPECT_EQ(std::get<StopInstance>(decisions[0]).instance, hanging);
+  const auto stops = only<StopInstance>(step());
+  ASSERT_EQ(stops.size(), 1U);
+  EXPECT_EQ(stops[0].instance, hanging);
   agents_obey();
   settle();
   EXPECT_EQ(copies("shop"), healthy);
@@ -84,7 +84,7 @@ TEST_F(RollbackTest, FormerSpecsAreKeptWhileSomethingRunsThemAndNotBeyondTheirBo
 
 // Masters of the first release remember no former spec: what they are sent must not need one.
 TEST_F(RollbackTest, CommandsOfOlderVersionsRememberNone) {
-  rules = 2;
+  state.version = rules = 2;
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   settle();
   ASSERT_TRUE(put(PutWorkload{shop("2")}));

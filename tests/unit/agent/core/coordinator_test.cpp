@@ -207,6 +207,8 @@ TEST_F(CoordinatorTest, ANodeThatFailedWhileItsStreamLivesIsTakenInAgainWithWhat
   EXPECT_TRUE(sent<rpc::Assignments>(2).empty()) << "a failed node is told nothing";
   settle();
   see("n2", MemberState::Alive);
+  EXPECT_FALSE(step()) << "the stream may be of before a loss of power";
+  coordinator.on_heartbeat(2, {1, 1}, now);
   const auto back = step();
   ASSERT_TRUE(back);
   EXPECT_EQ(within<NodeUp>(*back).size(), 1U);

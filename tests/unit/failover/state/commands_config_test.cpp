@@ -44,9 +44,12 @@ TEST_F(Sets, CopiesThatStayGetAVersionEachWhenTheOneBeforeIsThroughWithIt) {
   run(3, Reaction::None);
   ASSERT_TRUE(set("app", "two"));
   for (const char* expected : {"211", "221", "222"}) {
-    const InstanceId next = only<GrantTurn>(plan(state, wall).commands).at(0).instance;
-    ASSERT_TRUE(put(GrantTurn{next}));
-    EXPECT_TRUE(plan(state, wall).commands.empty());
+    std::vector<GrantTurn> turns;
+    for (int round = 0; round < 5 && turns.empty(); ++round, wall += 10s)
+      turns = only<GrantTurn>(step());
+    ASSERT_EQ(turns.size(), 1U);
+    const InstanceId next = turns.front().instance;
+    EXPECT_TRUE(only<GrantTurn>(plan(state, wall).commands).empty());
     EXPECT_EQ(versions(), expected);
     InstanceStatus status = placement(next).status;
     status.files.turn = placement(next).turn;

@@ -16,6 +16,7 @@
 #include "failover/placement.h"
 #include "failover/reconcile.h"
 #include "failover/state/commands.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 
@@ -53,7 +54,7 @@ struct StateTest : testing::Test {
   }
   // Plans once and applies the decisions; returns them.
   std::vector<CommandBody> step() {
-    Plan decisions = plan(state, wall);
+    Plan decisions = plan(state, wall, {.version = rules});
     for (const CommandBody& body : decisions.commands) {
       EXPECT_TRUE(put(body)) << "a planned command must fit";
     }
@@ -65,6 +66,7 @@ struct StateTest : testing::Test {
   }
   // Every copy that is wanted works or has done its work, and there is no other.
   [[nodiscard]] bool as_wanted(const WorkloadRecord& record) const {
+    if (record.roll.open()) return false;
     std::uint32_t good = 0;
     for (const auto& [id, copy] : state.placements) {
       if (copy.workload != record.spec.name) continue;
@@ -96,10 +98,23 @@ struct StateTest : testing::Test {
     }
     for (const auto& [id, phase] : phases) report(id, phase);
   }
+  // Lets minReady pass, if a roll-out waits for that.
+  bool prove() {
+    const bool waits =
+        std::any_of(state.placements.begin(), state.placements.end(), [&](const auto& one) {
+          const Placement& copy = one.second;
+          if (copy.wanted == Wanted::Stop || copy.status.phase != Phase::Ready) return false;
+          const WorkloadRecord& record = state.workloads.at(copy.workload);
+          return record.roll.open() && is_new(record, copy) && copy.proof != Proof::Healthy &&
+                 wall < copy.ready_at + 10s;
+        });
+    if (waits) wall += 10s;
+    return waits;
+  }
   // Plans and obeys until nothing is left to decide.
   void settle() {
     for (int round = 0; round < 100; ++round) {
-      if (step().empty()) return;
+      if (step().empty() && !prove()) return;
       agents_obey();
     }
     FAIL() << "the plan never comes to rest";
@@ -142,7 +157,7 @@ struct StateTest : testing::Test {
   // Plans and obeys one command at a time; checks that enough are ready all the way.
   void roll_out(const std::string& workload, std::size_t ready_min) {
     for (int round = 0; round < 100; ++round) {
-      if (step().empty()) return;
+      if (step().empty() && !prove()) return;
       EXPECT_GE(ready(workload), ready_min) << "after round " << round;
       agents_obey();
     }

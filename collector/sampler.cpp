@@ -80,8 +80,8 @@ Result<Sampled> number_in(std::string_view answer) {
   using nlohmann::json;
   const auto wrong = [](std::string why) { return fail(Code::InvalidArgument, std::move(why)); };
   const auto part = [](const json& object, const char* key) -> const json& {
-    static const json kNothing;
-    return object.is_object() && object.contains(key) ? object.at(key) : kNothing;
+    static const json nothing;
+    return object.is_object() && object.contains(key) ? object.at(key) : nothing;
   };
   const json body = read_json(answer);
   if (const json& error = part(body, "error"); error.is_string())

@@ -23,9 +23,9 @@ bool is_measured(const Placement& copy) {
 }  // namespace
 
 const SamplesWanted& Sampling::wanted_of(const NodeName& node) const {
-  static const SamplesWanted kNone;
+  static const SamplesWanted none;
   const auto found = wanted_.find(node);
-  return found == wanted_.end() ? kNone : found->second;
+  return found == wanted_.end() ? none : found->second;
 }
 
 void Sampling::on_readings(const NodeName& node, const Readings& readings, Instant now) {

@@ -123,7 +123,9 @@ add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --secon
 add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
 add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
 add_test(NAME sim.rollouts COMMAND muster-sim --mode rollouts --seeds 1..100)
-# A node that was passed over is left without a copy; one that has left waits to join again.
+# A node that was passed over is left without a copy; a new spec comes as the canary gets healthy;
+# one that has left waits to join again.
+add_test(NAME sim.rollouts.3268 COMMAND muster-sim --mode rollouts --seed 3268)
 add_test(NAME sim.rollouts.796 COMMAND muster-sim --mode rollouts --seed 796)
 add_test(NAME sim.config.4740 COMMAND muster-sim --mode config --seed 4740)
 # An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
@@ -132,6 +134,7 @@ foreach(seed 559 1675 2824 4858)
   set_tests_properties(sim.alerts.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 set_tests_properties(sim.alerts sim.services sim.config sim.config.4740 sim.rollouts sim.rollouts.796
+                     sim.rollouts.3268
                      sim.leases sim.leases.without_margin
                      PROPERTIES LABELS sim TIMEOUT ${patience})
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")

@@ -99,7 +99,7 @@ WallTime next_on_the_clock(const Crontab& line, WallTime after) {
   auto day = chrono::floor<chrono::days>(first);
   for (auto minute = (first - day).count();; day += chrono::days(1), minute = 0) {
     if (!is_its_day(line, day)) continue;
-    for (; minute < 24 * 60; ++minute) {
+    for (; minute < std::int64_t{24} * 60; ++minute) {
       if (!has_bit(line.hours, minute / 60)) {
         minute += 59 - minute % 60;
       } else if (has_bit(line.minutes, minute % 60)) {

@@ -41,7 +41,7 @@ class RuleCheck {
   }
   void portion(const char* path, const Portion& value) {
     if (value.percent && value.value > 100) return add(path, "more than 100%");
-    at_most(path, value.value, 5 * kCopiesMax);
+    at_most(path, value.value, std::size_t{5} * kCopiesMax);
   }
 
   void measure(const std::string& path, const Measure& one) {

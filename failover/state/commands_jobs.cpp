@@ -86,7 +86,7 @@ std::string Applying::begin_run(const WorkloadSpec& spec, WallTime scheduled, bo
   } else {
     run.tasks.emplace_back();
   }
-  const std::string text = run_text(spec.name, run) + " has begun";
+  std::string text = run_text(spec.name, run) + " has begun";
   event("run-began", "workload/" + spec.name, text + ", for " + utc_text(scheduled) + on_behalf());
   job.runs.push_back(std::move(run));
   prune_runs(job);

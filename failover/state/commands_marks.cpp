@@ -43,7 +43,7 @@ std::string changes_text(const MarkNode& c) {
   std::string text;
   const auto add = [&](const std::string& one) { text += (text.empty() ? "" : ", ") + one; };
   for (const auto& [key, value] : c.labels)
-    add(value.empty() ? "no label " + key : "label " + key + "=" + value);
+    add(value.empty() ? "no label " + key : ("label " + key).append("=").append(value));
   for (const Taint& taint : c.taints) add("taint " + to_text(taint));
   for (const Toleration& gone : c.untaints) add("no taint " + to_text(gone));
   return text;

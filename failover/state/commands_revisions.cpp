@@ -25,10 +25,13 @@ Result<WorkloadRecord*> Applying::under_way(const std::string& name, std::uint64
 
 Applying::Said Applying::operator()(const NoteHealthy& c) {
   const auto record = under_way(c.workload, c.revision);
-  if (!record) return tl::unexpected(record.error());
+  const auto found = std::as_const(state_).placements.find(c.instance);
+  if (found == state_.placements.end()) return gone(c.instance);
+  // A new spec may have come between: the old copy that ends with this counts on it all the same.
+  if (!record && found->second.revision != c.revision) return tl::unexpected(record.error());
   Placement* copy = state_.placements.edit(c.instance);
-  if (copy == nullptr) return gone(c.instance);
-  if (std::exchange(copy->proof, Proof::Healthy) == Proof::None) (*record)->roll.progress_at = at_;
+  if (std::exchange(copy->proof, Proof::Healthy) == Proof::None && record)
+    (*record)->roll.progress_at = at_;
   return about(*copy) + " is healthy";
 }
 
@@ -37,7 +40,7 @@ std::string Applying::promote(WorkloadRecord& record) {
   record.roll.stage = Stage::All;
   record.roll.awaits = false;
   record.roll.progress_at = at_;
-  const std::string text = revision_text(record) + " is promoted";
+  std::string text = revision_text(record) + " is promoted";
   event("rollout-promoted", "workload/" + record.spec.name, text + on_behalf());
   return text;
 }
@@ -46,8 +49,8 @@ std::string Applying::pause(WorkloadRecord& record, Pause kind, const std::strin
   record.roll.pause = kind;
   record.roll.progress_at = at_;
   if (kind != Pause::Asked) record.roll.why = why;
-  const std::string text = "the roll-out of " + revision_text(record) +
-                           (kind == Pause::Failed ? " has failed and is paused" : " is paused");
+  std::string text = "the roll-out of " + revision_text(record) +
+                     (kind == Pause::Failed ? " has failed and is paused" : " is paused");
   event("rollout-paused", "workload/" + record.spec.name,
         text + (kind == Pause::Asked ? on_behalf() : "") + (why.empty() ? "" : ": " + why));
   return text;
@@ -67,7 +70,7 @@ std::string Applying::resume(WorkloadRecord& record) {
                                   copy.status.failed || copy.status.phase == Phase::Refused;
                               if (over && is_new(record, copy)) copy.wanted = Wanted::Stop;
                             });
-  const std::string text = "the roll-out of " + revision_text(record) + " goes on";
+  std::string text = "the roll-out of " + revision_text(record) + " goes on";
   event("rollout-resumed", "workload/" + record.spec.name, text + on_behalf());
   return text;
 }
@@ -147,7 +150,7 @@ Applying::Said Applying::operator()(const StepRollout& c) {
     return pause(record, Pause::Failed, c.why);
   if (roll.stable == 0)
     return pause(record, Pause::Failed, c.why + "; no revision before it was healthy");
-  const Said reverted = revert(c.workload, roll.stable, c.why, "");
+  Said reverted = revert(c.workload, roll.stable, c.why, "");
   if (reverted) return reverted;
   return pause(record, Pause::Failed, c.why + "; it cannot be reverted: " + reverted.error().text);
 }

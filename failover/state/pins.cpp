@@ -58,11 +58,11 @@ std::string what_is_gone(const ClusterState& state, const Pins& pins) {
   for (const Pin& pin : pins) {
     if (pin.version == 0) continue;
     const std::string name(set_of(pin.name));
-    const std::string which = "version " + std::to_string(pin.version) + " of ";
+    std::string which = "version " + std::to_string(pin.version) + " of ";
     if (pin.source == FileSource::Secret) {
       const auto secret = state.secrets.find(name);
       if (secret == state.secrets.end() || version_in(secret->second, pin.version) == nullptr)
-        return which + "secret " + name;
+        return which.append("secret ").append(name);
       continue;
     }
     // A name may have been deleted and used again.
@@ -71,7 +71,7 @@ std::string what_is_gone(const ClusterState& state, const Pins& pins) {
         set == state.sets.end() ? nullptr : version_in(set->second, pin.version);
     const auto is_it = [&](const auto& file) { return file.second == pin.sha256; };
     if (version == nullptr || std::none_of(version->files.begin(), version->files.end(), is_it))
-      return which + "set " + name;
+      return which.append("set ").append(name);
   }
   return "";
 }

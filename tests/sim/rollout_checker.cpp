@@ -5,6 +5,7 @@
 #include "base/quantity.h"
 #include "failover/placement.h"
 #include "failover/placement_copies.h"
+#include "failover/state/revisions.h"
 
 namespace muster::sim {
 namespace {
@@ -49,6 +50,8 @@ void RolloutChecker::look(const ClusterState& state, const NodeName& coordinator
   if (state.index < index_) return;  // one that was deposed and does not know it
   index_ = state.index;
   if (const auto web = state.workloads.find("web"); web != state.workloads.end()) {
+    if (std::exchange(revision_, web->second.revision) != web->second.revision)
+      first_of_revision_ = next_instance_;
     check_healthy(state, web->second);
     check_placed(state, web->second);
     check_end(state, web->second);
@@ -56,21 +59,30 @@ void RolloutChecker::look(const ClusterState& state, const NodeName& coordinator
   if (state.jobs.contains("job")) check_runs(state, coordinator);
 }
 
+// By a revert. Times tell nothing after the clocks were set back.
+bool RolloutChecker::is_adopted(const WorkloadRecord& record, const Placement& copy) const {
+  return record.roll.like != 0 && copy.revision == record.revision &&
+         (copy.placed_at <= record.applied_at || copy.instance < first_of_revision_);
+}
+
+const Process* RolloutChecker::process_of(const Placement& copy) const {
+  for (const auto& [pid, process] : world_.processes_on(copy.node)) {
+    if (process.instance == copy.instance) return &process;
+  }
+  return nullptr;
+}
+
 bool RolloutChecker::is_healthy(const WorkloadRecord& record, const Placement& copy) const {
   if (copy.status.phase != Phase::Ready || copy.lost || copy.wanted == Wanted::Stop) return false;
-  const bool fresh = copy.revision == record.revision &&
-                     (record.roll.like == 0 || copy.placed_at > record.applied_at);
+  const bool fresh = copy.revision == record.revision && !is_adopted(record, copy);
   const bool half_done = copy.revision != record.revision && copy.revision > record.roll.stable &&
                          record.roll.stable != 0;
   if (half_done && copy.proof != Proof::Healthy) return false;
   if (!fresh || healthy_.contains(copy.instance)) return true;
-  const auto& processes = world_.processes_on(copy.node);
-  const auto process = std::find_if(processes.begin(), processes.end(), [&](const auto& one) {
-    return one.second.instance == copy.instance;
-  });
+  const Process* process = process_of(copy);
   // The masters may not know yet that it was killed.
-  if (process == processes.end()) return true;
-  return world_.now() - process->second.started >= record.spec.update->min_ready - 50ms;
+  return process == nullptr ||
+         world_.now() - process->started >= record.spec.update->min_ready - 50ms;
 }
 
 // Of what the coordinator itself ends.
@@ -96,22 +108,27 @@ void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadReco
     if (copy.proof != Proof::None) ever_healthy_.insert(id);
     if (copy.revision == record.revision && record.roll.open() && copy.proof != Proof::Healthy)
       unproven.insert(id);
-    const bool adopted = record.roll.like != 0 && copy.revision == record.revision &&
-                         copy.placed_at < record.applied_at;
+    if (process_of(copy) == nullptr) unproven.insert(id);
+    const bool adopted = is_adopted(record, copy);
     const bool ends =
         copy.wanted == Wanted::Stop && !copy.lost && !(adopted && !healthy_.contains(id));
     if (healthy.contains(id) || ends) continue;
     killed += healthy_.contains(id);
-    broken_before += !healthy_.contains(id) && (copy.revision != record.revision || adopted ||
-                                                copy.lost || copy.node == record.roll.refused_on);
+    broken_before +=
+        !healthy_.contains(id) && (copy.revision != record.revision || adopted || copy.lost ||
+                                   !world_.alive(copy.node) || copy.node == record.roll.refused_on);
   }
   const auto ended = std::count_if(healthy_.begin(), healthy_.end(), [&](InstanceId id) {
-    if (unproven_.contains(id)) return false;  // the coordinator has not counted on it
+    if (unproven_.contains(id)) return false;  // not counted on, or dead already
     return !state.placements.contains(id) || state.placements.at(id).wanted == Wanted::Stop;
   });
   const std::size_t wanted = failover::wanted_copies(state, record);
   std::size_t spared = std::max(spec.update->max_unavailable.value_or(Portion{}).value,
                                 surge_of(spec) == 0 ? 1U : 0U);
+  // A node that refuses the stable revision too is broken, also while it has no copy.
+  const Revision* stable = failover::stable_of(state, record);
+  if (stable != nullptr && stable->spec.command.front().starts_with("refused on"))
+    broken_before = std::max<std::size_t>(broken_before, 1);
   // Where the old copy ends first, a node that is away or broken holds up no other.
   if (spec.port != 0 || spec.on_every_node) spared += broken_before + (spec.on_every_node ? 0 : 1);
   if (ended != 0 && record.roll.open() && healthy.size() + killed + spared < wanted)

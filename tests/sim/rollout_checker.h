@@ -25,6 +25,8 @@ class RolloutChecker {
   void check_placed(const ClusterState& state, const WorkloadRecord& record);
   void check_end(const ClusterState& state, const WorkloadRecord& record);
   void check_runs(const ClusterState& state, const NodeName& coordinator);
+  [[nodiscard]] bool is_adopted(const WorkloadRecord& record, const Placement& copy) const;
+  [[nodiscard]] const Process* process_of(const Placement& copy) const;
   [[nodiscard]] bool is_healthy(const WorkloadRecord& record, const Placement& copy) const;
   void broken(const char* rule, const std::string& text) {
     world_.report({world_.now(), rule, text, {}});
@@ -34,6 +36,8 @@ class RolloutChecker {
   std::uint64_t index_ = 0;
   std::uint64_t next_event_ = 0;
   std::set<InstanceId> healthy_;  // at the last look
+  std::uint64_t revision_ = 0;
+  InstanceId first_of_revision_ = 0;  // no later than that
   std::set<InstanceId> unproven_;
   std::set<InstanceId> ever_healthy_;
   InstanceId next_instance_ = 0;

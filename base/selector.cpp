@@ -26,7 +26,7 @@ std::string take_name(std::string_view& text) {
     if (!letter && (size == 0 || c < '0' || c > '9')) break;
     ++size;
   }
-  const std::string name(text.substr(0, size));
+  std::string name(text.substr(0, size));
   text.remove_prefix(size);
   return name;
 }

@@ -250,7 +250,7 @@ class Dns(Case):
             for path, port in (("/v1/services", harness.HTTP), ("/v1/sd/prometheus?service=web", harness.HTTP),
                                ("/v1/health/service/web", 8500)):
                 self.assertEqual(harness.request(node.address, "GET", path, port=port).status, 503)
-            self.assertEqual(parts(cluster, "n2"), {"consul": "", "dns": ""})
+            self.assertEqual(cluster.wait_for(lambda: parts(cluster, "n2"), "its parts"), {"consul": "", "dns": ""})
             node.agent.send_signal(signal.SIGINT)
             self.assertEqual(node.agent.wait(15), 0)
 

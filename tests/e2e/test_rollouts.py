@@ -172,7 +172,7 @@ class Rollouts(Rolling, ClassCase):
         self.place(self.spec(1, port=8080))
         before = self.pids()
         forbidden = self.spec(2, port=8080, update={"makeRoom": False, "deadline": "500ms"})
-        foreseen = self.run_muster("apply", "-f", self.write("forbidden.yaml", forbidden), "--dry-run")
+        foreseen = self.run_muster("plan", "--apply", self.write("forbidden.yaml", forbidden))
         self.assertIn("port 8080 is taken", foreseen.stdout)
         self.assertIn("no node can take one", self.apply(forbidden, "--wait", status=1))
         self.assertEqual(self.pids(), before)

@@ -60,12 +60,14 @@ Budget budget_of(const WorkloadSpec& spec, std::uint32_t wanted) {
 }
 
 bool is_available(const WorkloadRecord& record, const Placement& copy) {
-  // Of a revision that has not come through, only what has shown itself counts.
+  // Of a revision that has not come through, only what has shown itself counts. An active member
+  // does: it cannot go before a new one is there, for which a standby must make room.
   const Roll& roll = record.roll;
   const bool half_done =
       roll.stable != 0 && copy.revision > roll.stable && copy.revision != record.revision;
   const bool ready = copy.status.phase == Phase::Ready;
-  if (half_done) return ready && copy.proof == Proof::Healthy;
+  if (half_done)
+    return ready && (copy.proof == Proof::Healthy || copy.status.standing == Standing::Active);
   return is_new(record, copy) ? copy.proof == Proof::Healthy : ready;
 }
 

@@ -186,13 +186,13 @@ class SeedRun {
     return true;
   }
 
-  // As their operator does, once the hooks work again.
-  void resume_failed_reverts() {
+  // As their operator does, once hooks and disks work again.
+  void resume_failed_rollouts() {
     const NodeName leader = world_->coordinator();
     if (leader.empty()) return;
     const ClusterState state = world_->node(leader).master()->state();
     for (const auto& [name, record] : state.workloads) {
-      if (record.roll.pause == Pause::Failed && record.roll.like != 0)
+      if (record.roll.pause == Pause::Failed)
         world_->write(leader, SteerRollout{name, RollOrder::Resume});
     }
   }
@@ -209,7 +209,7 @@ class SeedRun {
       // To compare every table with every other costs the square of their number.
       const auto slices = static_cast<Duration::rep>(1 + report_.nodes / 16);
       if (!go_on(world_->now() + kSlice * slices)) return;
-      if (options_.mode == Mode::Leases) resume_failed_reverts();
+      if (options_.mode == Mode::Leases) resume_failed_rollouts();
       if (!apart.empty()) {
         apart = world_->membership_disagreement();
         report_.members_after = seconds(world_->now() - calm);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "failover/placement.h"
+#include "failover/placement_copies.h"
 #include "views.h"
 #include "world.h"
 
@@ -12,6 +13,16 @@ namespace {
 // Tables are compared at every event up to sixteen members, then less often: a comparison costs as
 // much as there are members, so an event costs the less the larger the cluster is.
 constexpr std::size_t kSquareAnEvent = 256;
+
+std::string copies_text(const ClusterState& state, const std::string& workload) {
+  std::string text;
+  for (const auto& [instance, copy] : state.placements) {
+    if (copy.workload != workload) continue;
+    text += "; " + failover::how_it_is(copy) + ", of revision " + std::to_string(copy.revision) +
+            (copy.proof == Proof::Healthy ? ", healthy" : "") + (copy.active ? ", active" : "");
+  }
+  return text;
+}
 
 }  // namespace
 
@@ -129,7 +140,8 @@ std::string World::masters_disagreement() const {
       const auto waits = node(leader).master()->view().waits;
       return "revision " + std::to_string(workload.revision) + " of " + name + " is " +
              std::string(to_text(state_of(workload.roll))) +
-             (waits && waits->contains(name) ? ": " + waits->at(name) : "");
+             (waits && waits->contains(name) ? ": " + waits->at(name) : "") +
+             copies_text(state, name);
     }
     const std::uint32_t wanted = failover::wanted_copies(state, workload);
     if (ready == wanted) continue;

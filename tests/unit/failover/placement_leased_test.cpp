@@ -192,6 +192,24 @@ TEST_F(GroupPlanTest, ARevertWhoseMembersCannotBeMadeActivePausesAndDoesNotWaitF
   EXPECT_EQ(active(), old);
 }
 
+TEST_F(GroupPlanTest, ANewSpecGetsThroughWhileAnUntriedMemberOfTheOneBeforeIsActive) {
+  nodes(4);
+  WorkloadSpec db = group("db");
+  run(db);
+  db.command.emplace_back("--newer");
+  now(PutWorkload{db});
+  turn();
+  obey();
+  now(SwitchOver{"db", node_of(3)});
+  obey();
+  ASSERT_EQ(active(), 3U);
+  ASSERT_NE(placement(3).proof, Proof::Healthy);
+  db.command.emplace_back("--newest");
+  run(db);
+  EXPECT_TRUE(all_current("db"));
+  EXPECT_TRUE(last.waits.empty()) << last.waits["db"];
+}
+
 TEST_F(GroupPlanTest, ThePreferredNodeHasAMemberAlsoAfterARestart) {
   nodes(6);
   WorkloadSpec db = group("db");

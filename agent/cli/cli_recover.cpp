@@ -143,7 +143,9 @@ Status check_survivor(const Config& config, const Survivor& survivor) {
                                   std::to_string(survivor.reachable()) + " of " +
                                   std::to_string(survivor.voters()) +
                                   " with this one: nothing was changed; start this agent, and "
-                                  "they go on by themselves without losing anything");
+                                  "they go on by themselves without losing anything. A master that "
+                                  "has lost its data is of no help: stop its agent, and run this "
+                                  "again");
 }
 
 // What there was, in case that this was the wrong master.

@@ -367,7 +367,10 @@ std::vector<ServerView> Master::servers_view() const {
 
 void Master::publish_facts() {
   if (!std::exchange(facts_due_, false)) return;
-  coordinator_.set_facts(facts_of(*state_, electorate_));
+  rpc::Facts facts = facts_of(*state_, electorate_);
+  // Who the masters are is of entries that the state does not count.
+  facts.revision = std::max(facts.revision, engine_->applied_index());
+  coordinator_.set_facts(std::move(facts));
 }
 
 // --- reads ---

@@ -265,10 +265,6 @@ class UnderLoad(test_traffic.Case):
         self.assertEqual([json.loads(clients.answers[at])["node"] for at in (0, -1)], ["n4", "n5"])
 
 
-if __name__ == "__main__":
-    unittest.main()
-
-
 class SecuredMasters(SecuredCase):
     joining = (("n2", "master"), ("n3", "master"))
 
@@ -279,3 +275,18 @@ class SecuredMasters(SecuredCase):
         self.ask("masters", "remove", "n3", status=0)
         self.ask("revoke", "n3", status=0)
         self.assertIn(("node-revoked", "node/n3"), [(one["kind"], one["subject"]) for one in self.events()])
+
+
+class RemovedMasters(SecuredCase):
+    joining = (("n2", "master"), ("n3", "master"))
+
+    def test_the_last_one_to_get_a_vote_and_the_coordinator_learn_of_it_and_can_go_for_good(self):
+        for name in ("n3", "n1"):
+            self.ask("masters", "remove", name, status=0)
+            self.wait(lambda: "is no master any more" in (self.directory / f"{name}.log").read_text(),
+                      f"{name} to learn of it")
+        self.wait(lambda: self.ask("node", "remove", "n3", "--wait").returncode == 0, "n3 to be removed")
+
+
+if __name__ == "__main__":
+    unittest.main()

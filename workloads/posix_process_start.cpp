@@ -379,14 +379,25 @@ tl::unexpected<Error> child_error(const ProcessStart& start, const Failure& fail
   return exec_error(start, failure.error);
 }
 
+// fork() holds every lock of the allocator while it copies the page tables, and each page that any
+// thread then writes to faults: on a busy machine the control thread waits for seconds. vfork()
+// does neither. But a child that becomes another user must not share the agent's memory, nor one
+// that may be short of its own: the kernel would end both.
+pid_t begin_child(const Plan& plan) {
+  const bool apart = plan.identity->change || plan.view->needed() || !plan.limiting_groups.empty();
+  const pid_t pid =
+      apart ? ::fork() : ::vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
+  if (pid == 0) run_child(plan);  // NOLINT(clang-analyzer-unix.Vfork): it ends with exec or _exit
+  return pid;
+}
+
 // Forks with all signals blocked: no handler of the agent's may run in the child.
 pid_t fork_child(const Plan& plan) {
   sigset_t all;
   sigset_t before;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_SETMASK, &all, &before);
-  const pid_t pid = ::fork();
-  if (pid == 0) run_child(plan);
+  const pid_t pid = begin_child(plan);
   const int error = errno;
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   errno = error;

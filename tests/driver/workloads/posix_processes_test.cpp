@@ -6,6 +6,8 @@
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
@@ -128,6 +130,29 @@ TEST_F(Processes, LeadASessionAndAGroupOfTheirOwn) {
   const Process process = run(shell("exec sleep 1000"));
   EXPECT_EQ(::getsid(static_cast<pid_t>(process.pid)), process.pid);
   EXPECT_EQ(::getpgid(static_cast<pid_t>(process.pid)), process.pid);
+}
+
+TEST_F(Processes, CostTheAgentNoFaultForEachOfItsPages) {
+  constexpr std::size_t kPages = 4096;
+  const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  void* const memory =
+      ::mmap(nullptr, kPages * page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  ASSERT_NE(memory, MAP_FAILED);
+  ::madvise(memory, kPages * page, MADV_NOHUGEPAGE);
+  const auto faults_of_writing = [&] {
+    rusage before{};
+    rusage after{};
+    ::getrusage(RUSAGE_THREAD, &before);
+    for (std::size_t at = 0; at < kPages; ++at) static_cast<volatile char*>(memory)[at * page] = 1;
+    ::getrusage(RUSAGE_THREAD, &after);
+    return static_cast<std::size_t>(after.ru_minflt - before.ru_minflt);
+  };
+  EXPECT_GT(faults_of_writing(), kPages / 32);
+  EXPECT_EQ(output_of(shell("echo ran")), "ran\n");
+#ifndef __SANITIZE_THREAD__  // which makes a fork of every vfork
+  EXPECT_LT(faults_of_writing(), kPages / 32);
+#endif
+  ::munmap(memory, kPages * page);
 }
 
 TEST_F(Processes, RunInTheirWorkingDirectory) {

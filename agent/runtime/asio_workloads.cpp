@@ -180,7 +180,7 @@ void AsioWorkloads::look_after(const View& view) {
   processes_.look_after(running);
   if (podman_.empty()) return;
   look_for_podman(view.self);
-  containers_.look_after({running.begin(), running.end()}, view.settled);
+  if (without_podman_ == 0) containers_.look_after({running.begin(), running.end()}, view.settled);
   containers_.images().prefetch(view.images, control_now());
 }
 

@@ -21,6 +21,7 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kRouterLookEvery = std::chrono::milliseconds(250);
+constexpr Duration kAddressesLookEvery = std::chrono::seconds(1);
 constexpr Duration kDaemonLookEvery = std::chrono::seconds(2);
 constexpr Duration kSeekAfter = std::chrono::seconds(3);  // an election is over by then
 constexpr Duration kBrowseFor = std::chrono::seconds(1);
@@ -89,15 +90,19 @@ Status AsioServices::open_dns() {
 }
 
 void AsioServices::follow_traffic() {
-  const auto traffic = std::make_shared<PosixTraffic>(config_, host_, instruments_, reporter());
-  const Duration every = config_.services.router.on() ? kRouterLookEvery
-                         : config_.services.range     ? Duration(std::chrono::seconds(1))
-                                                      : Duration(std::chrono::hours(1));
-  followers_.push_back(
-      std::make_unique<PosixFollower>("muster-traffic", views_, [traffic, every](const View& view) {
-        traffic->follow(view);
-        return PosixFollower::Next{{}, every};
-      }));
+  const auto follow = [this](const char* thread, const auto& traffic, Duration every) {
+    followers_.push_back(
+        std::make_unique<PosixFollower>(thread, views_, [traffic, every](const View& view) {
+          traffic->follow(view);
+          return PosixFollower::Next{{}, every};
+        }));
+  };
+  follow("muster-traffic",
+         std::make_shared<PosixDirectTraffic>(config_, host_, instruments_, reporter()),
+         config_.services.router.on() ? kRouterLookEvery : Duration(std::chrono::hours(1)));
+  if (!config_.services.range) return;
+  follow("muster-nat", std::make_shared<PosixVirtualTraffic>(config_, instruments_, reporter()),
+         kAddressesLookEvery);
 }
 
 // Not before the first list: resolved would remember the SERVFAIL.

@@ -19,6 +19,7 @@ namespace muster::agent {
 namespace {
 
 constexpr auto kNatLookEvery = std::chrono::seconds(1);
+constexpr const char* kEndingFlows = "ending connections to virtual addresses";
 
 // Each is there for as long as what it is named for may be.
 std::string router_directory(const Config& config) { return config.data_dir + "/router"; }
@@ -91,6 +92,13 @@ discovery::Containers containers_of(const View& view, bool six) {
   return containers;
 }
 
+Status end_counted(const std::set<discovery::Peer>& peers, const std::set<discovery::Flow>& flows,
+                   collector::Instruments& instruments) {
+  return discovery::end_connections(peers, flows).map([&](std::size_t ended) {
+    instruments.count("muster_connections_ended_total", {}, static_cast<double>(ended));
+  });
+}
+
 }  // namespace
 
 Status prepare_traffic(const Config& config, const TrafficHost& host) {
@@ -121,50 +129,75 @@ Status remove_traffic(const Config& config, const TrafficHost& host) {
   return router ? addresses : router;
 }
 
-PosixTraffic::PosixTraffic(const Config& config, const TrafficHost& host,
-                           collector::Instruments& instruments, ReportPart report)
+PosixDirectTraffic::PosixDirectTraffic(const Config& config, const TrafficHost& host,
+                                       collector::Instruments& instruments, ReportPart report)
     : config_(config),
       instruments_(instruments),
       report_(std::move(report)),
       endings_(config.node.name, naming_of(config)) {
-  if (config.services.range) nat_.emplace(naming_of(config), link_directory(config));
   if (config.services.router.on()) {
     router_.emplace(config.services.router, router_directory(config), host.agent_id, host.launcher);
   }
 }
 
-void PosixTraffic::follow(const View& view) {
+void PosixDirectTraffic::follow(const View& view) {
   const discovery::ServiceList& list = view.services;
-  discovery::Ending ending = endings_.follow(list);
-  if (list.known() && nat_) follow_addresses(view, ending);
-  if (nat_) follow_suspects(view);
+  const discovery::Ending ending = endings_.follow(list);
   if (list.known() && router_) follow_routes(list);
   if (router_) instruments_.set("muster_router_up", {}, router_->up() ? 1 : 0);
-  if (ending.empty()) return;
-  const Status ended = end_connections(ending);
-  if (!ended || !ending.dead.empty()) report_("ending connections", ended);
+  if (!ending.dead.empty())
+    report_("ending connections", end_counted(ending.dead, {}, instruments_));
 }
 
-void PosixTraffic::follow_addresses(const View& view, discovery::Ending& ending) {
-  const IpPrefix range = config_.services.range.value();
+void PosixDirectTraffic::follow_routes(const discovery::ServiceList& list) {
+  report_("router", router_->follow(list));
+  const std::uint64_t reloads = router_->take_reloads();
+  if (reloads != 0)
+    instruments_.count("muster_router_reloads_total", {}, static_cast<double>(reloads));
+  if (config_.services.router.https.port == 0) return;
+  const std::string trouble = router_->certificate_trouble();
+  report_("router.certificates", trouble.empty() ? Status() : fail(Code::InvalidArgument, trouble));
+}
+
+PosixVirtualTraffic::PosixVirtualTraffic(const Config& config, collector::Instruments& instruments,
+                                         ReportPart report)
+    : config_(config),
+      instruments_(instruments),
+      report_(std::move(report)),
+      range_(config.services.range.value()),
+      nat_(naming_of(config), link_directory(config)),
+      endings_(config.node.name, naming_of(config)) {}
+
+void PosixVirtualTraffic::follow(const View& view) {
+  discovery::Ending ending = endings_.follow(view.services);
+  if (view.services.known()) follow_addresses(view, ending);
+  follow_suspects(view);
+  if (ending.empty()) return;
+  const Status ended = discovery::forget_flows(range_, ending).and_then([&](const auto& flows) {
+    return flows.empty() ? Status() : end_counted({}, flows, instruments_);
+  });
+  if (!ended || !ending.dead.empty()) report_(kEndingFlows, ended);
+}
+
+void PosixVirtualTraffic::follow_addresses(const View& view, discovery::Ending& ending) {
   const auto now = std::chrono::steady_clock::now();
   if (std::exchange(nat_index_, view.services.index) == view.services.index && now < nat_again_)
     return;
   nat_again_ = now + kNatLookEvery;
   const discovery::Containers before =
-      std::exchange(containers_, containers_of(view, range.ip.six));
+      std::exchange(containers_, containers_of(view, range_.ip.six));
   for (const auto& [published, inner] : before) {
     if (ending.unlisted.contains(published)) ending.unlisted.insert(inner);
   }
-  const Result<bool> anew = nat_->follow(view.services, containers_);
+  const Result<bool> anew = nat_.follow(view.services, containers_);
   ending.unled = anew.value_or(false);
-  const auto route = [&](const IpAddress& source) { return discovery::keep_route(range, source); };
+  const auto route = [&](const IpAddress& source) { return discovery::keep_route(range_, source); };
   report_("services.range",
           anew ? source_for(config_).and_then(route) : tl::unexpected(anew.error()));
 }
 
 // At once for a new one, and again for as long as it lasts: a suspect still gets new connections.
-void PosixTraffic::follow_suspects(const View& view) {
+void PosixVirtualTraffic::follow_suspects(const View& view) {
   if (std::exchange(member_changes_, view.member_changes) != view.member_changes) {
     const std::set<NodeName> before = std::exchange(suspects_, {});
     for (const auto& [name, member] : *view.members) {
@@ -178,29 +211,7 @@ void PosixTraffic::follow_suspects(const View& view) {
   const discovery::Detours detours =
       discovery::detours_around(suspects_, view.services, view.naming, containers_);
   if (detours.empty()) return;
-  report_("ending connections", discovery::divert_flows(config_.services.range.value(), detours));
-}
-
-void PosixTraffic::follow_routes(const discovery::ServiceList& list) {
-  report_("router", router_->follow(list));
-  const std::uint64_t reloads = router_->take_reloads();
-  if (reloads != 0)
-    instruments_.count("muster_router_reloads_total", {}, static_cast<double>(reloads));
-  if (config_.services.router.https.port == 0) return;
-  const std::string trouble = router_->certificate_trouble();
-  report_("router.certificates", trouble.empty() ? Status() : fail(Code::InvalidArgument, trouble));
-}
-
-Status PosixTraffic::end_connections(const discovery::Ending& ending) {
-  Result<std::set<discovery::Flow>> flows;
-  if (nat_) flows = discovery::forget_flows(*config_.services.range, ending);
-  if (!ending.dead.empty()) {
-    const auto ended =
-        discovery::end_connections(ending.dead, flows.value_or(std::set<discovery::Flow>()));
-    if (!ended) return tl::unexpected(ended.error());
-    instruments_.count("muster_connections_ended_total", {}, static_cast<double>(*ended));
-  }
-  return flows ? Status() : tl::unexpected(flows.error());
+  report_(kEndingFlows, discovery::divert_flows(range_, detours));
 }
 
 }  // namespace muster::agent

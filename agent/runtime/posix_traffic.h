@@ -1,7 +1,8 @@
 // In which order do the kernel and HAProxy hear of a change of services?
 //
-// A driver (those of discovery/traffic). One thread, which it blocks. First nothing new goes to a
-// failed node, then open connections to it end: so whoever connects again finds another.
+// A driver (those of discovery/traffic). Each class has a thread of its own, which it blocks: a
+// reload of HAProxy takes seconds, and so do many rules. First nothing new goes to a failed node,
+// then open connections to it end: so whoever connects again finds another.
 #pragma once
 
 #include <chrono>
@@ -28,33 +29,49 @@ struct TrafficHost {
   std::shared_ptr<workloads::Launcher> launcher;
 };
 
-class PosixTraffic {
- public:
-  // Adopts what the agent before has left. `config` and `instruments` outlive this object. Pre:
-  // prepare_traffic().
-  PosixTraffic(const Config& config, const TrafficHost& host, collector::Instruments& instruments,
-               ReportPart report);
+// Both adopt what the agent before has left. `config` and `instruments` outlive them. Pre:
+// prepare_traffic(). follow() is called with every change, and often where there is a range or a
+// router to look after. Until there is a list, all stays as it is.
 
-  // With every change, and several times a second. Until there is a list, all stays as it is.
+// What goes to an endpoint's own address: the connections of programs, and the router if there is
+// one.
+class PosixDirectTraffic {
+ public:
+  PosixDirectTraffic(const Config& config, const TrafficHost& host,
+                     collector::Instruments& instruments, ReportPart report);
+  void follow(const View& view);
+
+ private:
+  void follow_routes(const discovery::ServiceList& list);
+
+  const Config& config_;
+  collector::Instruments& instruments_;
+  ReportPart report_;
+  std::optional<discovery::PosixRouter> router_;
+  discovery::Endings endings_;
+};
+
+// What goes to a virtual address. Pre: services.range.
+class PosixVirtualTraffic {
+ public:
+  PosixVirtualTraffic(const Config& config, collector::Instruments& instruments, ReportPart report);
   void follow(const View& view);
 
  private:
   void follow_addresses(const View& view, discovery::Ending& ending);
   void follow_suspects(const View& view);
-  void follow_routes(const discovery::ServiceList& list);
-  [[nodiscard]] Status end_connections(const discovery::Ending& ending);
 
   const Config& config_;
   collector::Instruments& instruments_;
   ReportPart report_;
-  std::optional<discovery::PosixNat> nat_;
+  IpPrefix range_;
+  discovery::PosixNat nat_;
   std::uint64_t nat_index_ = 0;       // of the list that it has
   discovery::Containers containers_;  // likewise
   std::chrono::steady_clock::time_point nat_again_{};
   std::uint64_t member_changes_ = 0;  // when suspects_ were taken
   std::set<NodeName> suspects_;
   std::chrono::steady_clock::time_point divert_at_{};
-  std::optional<discovery::PosixRouter> router_;
   discovery::Endings endings_;
 };
 

@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import http.client
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -288,6 +289,15 @@ class Addresses(Case):
                               "one endpoint for all")
             harness.request(self.lan.nodes[first].address, "GET", "/unready", port=8080)
             self.wait(lambda: answer() != first, "the same socket to reach the other")
+
+    def test_they_change_while_the_router_of_their_node_hangs(self):
+        for pid in self.lan.haproxies("n1"):
+            os.kill(pid, signal.SIGSTOP)
+            self.addCleanup(os.kill, pid, signal.SIGCONT)
+        for name, port in (("first", 8081), ("second", 8082)):  # a route of a new service takes a reload
+            self.place(name, 1, {**SHOP, "routes": [{"host": f"{name}.example"}]}, port=port)
+            address = self.virtual(name)
+            self.lan.wait_for(lambda: self.by_address(address, port, at="n1"), f"the address of {name}", 5)
 
     def test_a_table_or_link_that_somebody_takes_away_comes_back(self):
         self.place()

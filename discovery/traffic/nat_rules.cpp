@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <set>
 
 namespace muster::discovery {
 namespace {
@@ -34,7 +35,8 @@ std::vector<std::size_t> turns_of(std::vector<std::uint32_t> weights) {
 }
 
 // With an empty key: there is none.
-NatRules::Chain NatRules::chain_of(const ServiceList& list, const std::string& name) const {
+NatRules::Chain NatRules::chain_of(const ServiceList& list, const Containers& containers,
+                                   const std::string& name) const {
   const Service* service = list.find(name);
   const auto address = service != nullptr ? virtual_address(service->terms, naming_) : std::nullopt;
   if (!address) return {};
@@ -42,8 +44,8 @@ NatRules::Chain NatRules::chain_of(const ServiceList& list, const std::string& n
   std::erase_if(backends, [&](const Backend& one) { return one.ip.six != address->six; });
   if (backends.empty()) return {};
   for (Backend& one : backends) {
-    const auto inner = containers_.find({one.ip, one.port});
-    if (inner != containers_.end()) one = {inner->second.ip, inner->second.port, one.weight};
+    const auto inner = containers.find({one.ip, one.port});
+    if (inner != containers.end()) one = {inner->second.ip, inner->second.port, one.weight};
   }
   const std::uint16_t port = service->terms.address_port;
   const bool ports = std::any_of(backends.begin(), backends.end(),
@@ -94,7 +96,6 @@ std::string NatRules::whole(const ServiceList& list, const Containers& container
   add("filter", "output", "0", refuse);
   add("filter", "forward", "0", refuse);
   told_ = {};
-  chains_.clear();
   return script + "}\n" + changes(list, containers);
 }
 
@@ -104,9 +105,8 @@ std::string NatRules::changes(const ServiceList& list, const Containers& contain
   std::string going;
   std::string coming;
   const auto follow = [&](const std::string& name) {
-    const Chain now = chain_of(list, name);
-    const Chain before = std::exchange(chains_[name], now);
-    if (now.key.empty()) chains_.erase(name);
+    const Chain now = chain_of(list, containers, name);
+    const Chain before = chain_of(told_, containers_, name);
     if (now == before) return;
     const std::string chain = table + " service_" + name;
     const std::string element = " element " + table + " services { ";
@@ -120,10 +120,13 @@ std::string NatRules::changes(const ServiceList& list, const Containers& contain
     if (before.key != now.key)
       coming += "add" + element + now.key + " : goto service_" + name + " }\n";
   };
-  const bool moved = std::exchange(containers_, containers) != containers;
-  list.changes_since(told_, follow);
-  if (moved) list.changes_since({}, follow);
+  std::set<std::string> names;
+  const auto note = [&](const std::string& name) { names.insert(name); };
+  list.changes_since(told_, note);
+  if (containers != containers_) list.changes_since({}, note);
+  for (const std::string& name : names) follow(name);
   told_ = list;
+  containers_ = containers;
   return going + coming;
 }
 

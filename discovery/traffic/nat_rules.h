@@ -5,7 +5,6 @@
 // script is one transaction.
 #pragma once
 
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,12 +34,12 @@ class NatRules {
     std::string rule;
     bool operator==(const Chain&) const = default;
   };
-  [[nodiscard]] Chain chain_of(const ServiceList& list, const std::string& name) const;
+  [[nodiscard]] Chain chain_of(const ServiceList& list, const Containers& containers,
+                               const std::string& name) const;
 
   Naming naming_;
-  ServiceList told_;
+  ServiceList told_;  // the table has the chains of these two
   Containers containers_;
-  std::map<std::string, Chain> chains_;  // by service
 };
 
 // Whose turn it is, as indices of `weights`: each as often as its weight says against the others,

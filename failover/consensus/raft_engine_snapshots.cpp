@@ -16,6 +16,21 @@ constexpr std::size_t kHeldBytesMax = std::size_t{256} << 20;
 // costs no more than five times what is written anyway; or when the log has so many thresholds.
 constexpr std::uint64_t kShare = 4;
 constexpr std::uint64_t kThresholdsMax = 64;
+// The log is in memory. So many bytes of it count as a threshold of entries, and so many are kept
+// behind a snapshot at most.
+constexpr std::uint64_t kThresholdBytes = std::uint64_t{16} << 20;
+constexpr std::size_t kTrailingBytesMax = std::size_t{8} << 20;
+
+// The oldest entry that stays when there is a snapshot at `index`; that one always does.
+raft::Index first_kept(const EntryLog& log, raft::Index index, std::uint64_t trailing) {
+  const raft::Index least = index > trailing ? index - trailing + 1 : 1;
+  std::size_t bytes = 0;
+  for (raft::Index at = index; at >= least && log.at(at) != nullptr; --at) {
+    bytes += log.at(at)->data->size();
+    if (bytes > kTrailingBytesMax) return std::min(at + 1, index);
+  }
+  return least;
+}
 
 }  // namespace
 
@@ -27,9 +42,8 @@ void RaftEngine::own_snapshot_durable(const Write& write) {
   snapshot_ = write.meta;
   snapshot_data_ = write.data;
   snapshot_bytes_ = written.bytes;
-  if (carry_out("keeping a snapshot",
-                library_.snapshotted(now_ms_, write.meta,
-                                     static_cast<unsigned>(options_.snapshot_trailing)))) {
+  const auto trailing = static_cast<unsigned>(write.meta.index + 1 - write.first);
+  if (carry_out("keeping a snapshot", library_.snapshotted(now_ms_, write.meta, trailing))) {
     log_.drop_before(write.first);
   }
 }
@@ -46,10 +60,11 @@ void RaftEngine::install_durable(const Write& write) {
 void RaftEngine::want_snapshot() {
   if (next_snapshot_ || library_.installing()) return;
   const raft::Index fresh = applied_ - snapshot_.index;
-  if (fresh < options_.snapshot_threshold || holds_for_transfer()) return;
+  const std::uint64_t bytes = applied_bytes_ - snapshot_bytes_;
+  if ((fresh < options_.snapshot_threshold && bytes < kThresholdBytes) || holds_for_transfer())
+    return;
   const std::size_t size = snapshot_data_ ? snapshot_data_->size() : 0;
-  if ((applied_bytes_ - snapshot_bytes_) * kShare < size &&
-      fresh < kThresholdsMax * options_.snapshot_threshold) {
+  if (bytes * kShare < size && fresh < kThresholdsMax * options_.snapshot_threshold) {
     return;
   }
   // A configuration that is known to be committed and not applied yet is none of this state.
@@ -67,8 +82,7 @@ void RaftEngine::provide_snapshot(raft::Index index, raft::Blob data, Instant no
   advance(now);
   next_snapshot_->writing = true;
   const raft::SnapshotMeta& meta = next_snapshot_->meta;
-  const raft::Index keep =
-      index > options_.snapshot_trailing ? index - options_.snapshot_trailing + 1 : 1;
+  const raft::Index keep = first_kept(log_, index, options_.snapshot_trailing);
   writes_.push_back({.ticket = ++last_ticket_,
                      .kind = WriteKind::OwnSnapshot,
                      .first = keep,

@@ -125,6 +125,26 @@ TEST(RaftCluster, ALogIsCompactedAndAnEmptyMasterGetsASnapshot) {
   EXPECT_TRUE(cluster.wrong.empty()) << cluster.wrong.front();
 }
 
+TEST(RaftCluster, ALogOfFewLargeEntriesIsCompactedToo) {
+  Cluster cluster(3, 6);
+  for (int i = 0; i < 40; ++i) {
+    if (i == 10) cluster.crash(3);
+    const std::uint64_t id = cluster.propose(cluster.elect(), std::size_t{512} << 10);
+    ASSERT_TRUE(cluster.run_until(seconds(5), [&] { return cluster.is_done(id); }));
+  }
+  const MasterId leader = cluster.ready_leader();
+  EXPECT_EQ(cluster.master(leader).snapshots_put, 1);
+  EXPECT_LE(cluster.master(leader).disk.entries.size(), 16U + 8U + 1U);
+  cluster.boot(3);
+  ASSERT_TRUE(cluster.run_until(seconds(10), [&] { return cluster.converged(); }));
+  EXPECT_EQ(cluster.master(3).snapshots_installed, 1);
+  cluster.crash(leader);
+  cluster.boot(leader);
+  propose_many(cluster, 5);
+  ASSERT_TRUE(cluster.run_until(seconds(10), [&] { return cluster.converged(); }));
+  EXPECT_TRUE(cluster.wrong.empty()) << cluster.wrong.front();
+}
+
 TEST(RaftCluster, LeadershipIsHandedOverWithinAnElectionTimeout) {
   Cluster cluster(3, 7);
   const MasterId old = cluster.elect();

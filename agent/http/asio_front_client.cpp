@@ -8,6 +8,7 @@
 #include "agent/api/api.h"
 #include "agent/http/asio_tls_front.h"
 #include "agent/net/posix_clock.h"
+#include "agent/net/posix_socket.h"
 #include "base/hosts.h"
 
 namespace muster::agent {
@@ -46,6 +47,16 @@ void FrontClient::end_if_late(Instant now) {
   if (waits_for_turn_) return answer(503, "too many requests wait here: try again");
   if (upstream_ != nullptr || (in_.empty() && request_.done())) return end();
   answer(408, "the request did not come in time");
+}
+
+std::optional<std::uint16_t> FrontClient::note_if_gone() {
+  if (upstream_ == nullptr || !sent_ || !peer_has_gone(client_->socket.native_handle()))
+    return std::nullopt;
+  asio::error_code error;
+  const std::uint16_t port = upstream_->socket.local_endpoint(error).port();
+  if (error) return std::nullopt;  // it is broken, which pump_down() finds
+  gone_ = true;
+  return port;
 }
 
 void FrontClient::end() {
@@ -335,7 +346,7 @@ void FrontClient::answer_ended() {
 void FrontClient::give_back() {
   const ConnectionPtr upstream = std::exchange(upstream_, nullptr);
   if (upstream == nullptr) return;
-  if (keep_upstream_ && sent_ && up_.empty() && answer_.empty()) {
+  if (keep_upstream_ && !gone_ && sent_ && up_.empty() && answer_.empty()) {
     house_.upstream.release(upstream);
   } else {
     house_.upstream.discard(upstream);

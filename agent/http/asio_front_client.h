@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,9 @@ class FrontClient : public std::enable_shared_from_this<FrontClient> {
   void end_if_late(Instant now);  // it stopped in the middle of something
   void end();
   void compose();  // if it took the shortcut: waits no longer
+  // If it has said its last while the server has its request: the port by which the server knows
+  // that.
+  [[nodiscard]] std::optional<std::uint16_t> note_if_gone();
   [[nodiscard]] Instant late_at() const { return late_at_; }
   [[nodiscard]] bool certified() const;  // by an authority, which may cease to be trusted
   [[nodiscard]] const ssl_st* tls() const { return client_->channel->tls(); }
@@ -106,6 +110,7 @@ class FrontClient : public std::enable_shared_from_this<FrontClient> {
   HttpBodyReader reply_;  // the answer's body
   bool chunked_down_ = false;
   bool keep_upstream_ = true;
+  bool gone_ = false;          // the server was told so: that connection serves nobody else
   bool writing_down_ = false;  // it is waited until the client takes more
   bool awaiting_ = false;      // likewise until the server says more
   bool waits_for_turn_ = false;

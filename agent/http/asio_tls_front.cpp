@@ -196,10 +196,23 @@ class AsioTlsFront::Impl {
         client->end_if_late(now);
       }
     }
+    tell_of_abandoned();
     Instant due = upstream_.in_use() ? now + AsioUpstream::kIdle / 2 : kNever;
     for (const auto& [key, client] : clients_)
       due = std::min(due, client->certified() ? now : client->late_at());
     sweep_by(std::max(due, now + kSweep));
+  }
+
+  void tell_of_abandoned() {
+    const BehindFront& server = options_.server;
+    if (!server.crowded) return;
+    std::set<std::uint16_t> ports;
+    if (server.crowded()) {
+      for (const auto& [key, client] : clients_) {
+        if (const auto port = client->note_if_gone()) ports.insert(*port);
+      }
+    }
+    server.abandoned(std::move(ports));
   }
 
   void sweep_by(Instant due) {

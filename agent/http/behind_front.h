@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 
 #include "base/ids.h"
@@ -27,6 +29,13 @@ struct BehindFront {
   // Begins all that was taken since the last call. The front calls it when it has read what waited.
   std::function<void()> begin_shortcuts{};
   Duration shortcut_patience{};  // then it is composed all the same
+
+  // Asked several times a second while connections are in use: are places for those who wait for
+  // news short? Only then does a client that has said its last count as gone: some wait like that.
+  // May be left out.
+  std::function<bool()> crowded{};
+  // Follows each crowded(): the front's own ports of the connections whose clients have gone.
+  std::function<void(std::set<std::uint16_t>)> abandoned{};
 };
 
 }  // namespace muster::agent

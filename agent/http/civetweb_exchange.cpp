@@ -36,6 +36,7 @@ Exchange::Exchange(mg_connection* connection, std::string_view front) : connecti
   path_ = view_of(info.local_uri_raw);
   query_ = view_of(info.query_string);
   address_ = view_of(info.remote_addr);
+  port_ = static_cast<std::uint16_t>(info.remote_port);
   head_.old = view_of(info.http_version) == "1.0";
   head_.fields.reserve(static_cast<std::size_t>(std::max(info.num_headers, 0)));
   for (int i = 0; i < info.num_headers; ++i) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,6 +37,8 @@ class Exchange {
   [[nodiscard]] Sender sender(bool tls) const;
   // Where the client is, numeric, without a port.
   [[nodiscard]] const std::string& address() const { return address_; }
+  // From which the connection came: one of the front's. 0: it has none.
+  [[nodiscard]] std::uint16_t port() const { return port_; }
   // That the client proved to have, in front of this server.
   [[nodiscard]] const std::optional<UserIdentity>& certificate() const { return certificate_; }
   // It came around the TLS front and must not be answered.
@@ -71,6 +74,7 @@ class Exchange {
   std::string_view path_;
   std::string_view query_;
   std::string address_;
+  std::uint16_t port_ = 0;
   std::optional<UserIdentity> certificate_;
   bool bypassed_front_ = false;
   std::optional<HttpRefusal> unclear_;

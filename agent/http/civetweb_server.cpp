@@ -46,7 +46,9 @@ class CivetwebServer::Server {
               return handlers_.shortcut(request, std::move(ready));
             },
             [this] { handlers_.begin_shortcuts(); },
-            options_.patience};
+            options_.patience,
+            [this] { return handlers_.crowded(); },
+            [this](std::set<std::uint16_t> ports) { handlers_.abandoned(std::move(ports)); }};
   }
   void published(const std::shared_ptr<const View>& view) { handlers_.published(view); }
   // Once civetweb is told to stop it writes nothing more.

@@ -187,8 +187,11 @@ ApiResponse Handlers::answer(Exchange& exchange, AuditTrail& trail) {
   return response;
 }
 
-Error Handlers::no_answer() {
-  if (waiters_->stopping()) return {Code::Unavailable, "this agent is stopping: ask another"};
+Error Handlers::no_answer(Asking asked) {
+  if (waiters_->stopping()) {
+    if (asked == Asking::Read) return {Code::Unavailable, "this agent is stopping: ask another"};
+    return {Code::Unknown, "this agent is stopping: it may or may not have been done; ask another"};
+  }
   return {Code::Unknown, "no answer in " +
                              std::to_string(static_cast<int>(seconds(options_.patience))) +
                              " s: it may or may not have been done"};
@@ -290,7 +293,8 @@ std::optional<ApiResponse> Handlers::await_news(const OpenRequest& request, Bloc
     const auto now = std::chrono::steady_clock::now();
     const bool news = watches_.wait(held, std::max(until - now, Duration::zero()), *waiters_);
     if (auto refused = authorize_again(request)) return refused;
-    if (news || waiters_->stopping() || std::chrono::steady_clock::now() >= until)
+    if (news || waiters_->stopping() || std::chrono::steady_clock::now() >= until ||
+        is_abandoned(request))
       return std::nullopt;
   }
 }
@@ -309,6 +313,7 @@ std::optional<ApiResponse> Handlers::forwarded_wait(const OpenRequest& request, 
         ask({std::string(request.exchange.path()), std::move(asked), request.caller});
     if (auto refused = authorize_again(request)) return refused;
     if (answer.status != 304) return answer;
+    if (is_abandoned(request)) break;
     held.index = std::max(held.index, decimal(answer.header(kIndexHeader)));
   }
   return std::nullopt;

@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,6 +41,9 @@ class Handlers {
   // of these there are the most, and their answers are small. This outlives what it returns.
   BehindFront::Compose shortcut(const std::string& request, std::function<void()> ready);
   void begin_shortcuts();
+  // Those of BehindFront.
+  [[nodiscard]] bool crowded() const { return 2 * watching_ >= CivetwebServer::kWatchingMax; }
+  void abandoned(std::set<std::uint16_t> ports);
   void published(const std::shared_ptr<const View>& view) { watches_.published(view); }
   // Ends every wait; returns when the requests have their answers, or after `patience`.
   void stop(Duration patience) {
@@ -99,9 +103,10 @@ class Handlers {
   std::optional<ApiResponse> admit(Exchange& exchange, AuditTrail& trail,
                                    std::optional<OpenRequest>& request);
   int finish(Exchange& exchange, const AuditTrail& trail, const std::function<ApiResponse()>& make);
-  Error no_answer();
+  enum class Asking : std::uint8_t { Read, Change };
+  Error no_answer(Asking asked = Asking::Read);
   template <class Value, class Ask>
-  Result<Value> wait_for(Duration patience, Ask ask);
+  Result<Value> wait_for(Asking asking, Duration patience, Ask ask);
 
   // --- who asks: handlers_callers.cpp ---
   [[nodiscard]] bool misdirected(const Exchange& exchange, const Route& route);
@@ -132,6 +137,7 @@ class Handlers {
   ApiResponse change(OpenRequest& request);
 
   // --- server-sent events: handlers_streams.cpp ---
+  [[nodiscard]] bool is_abandoned(const OpenRequest& request);
   ApiResponse stream(OpenRequest& request);
   ApiResponse live(const OpenRequest& request, LiveTopics topics);
   ApiResponse ask_live(const OpenRequest& request, std::string query, bool here);
@@ -151,6 +157,8 @@ class Handlers {
   std::vector<std::pair<ReadRequest, Done<ReadAnswer>>> shortcuts_;  // the front's thread
   std::atomic<int> waiting_{0};                                      // for the control thread
   std::atomic<int> watching_{0};                                     // for news
+  std::mutex abandoned_mutex_;
+  std::set<std::uint16_t> abandoned_;
   std::mutex attempts_mutex_;
   identity::Attempts attempts_;
 };
@@ -158,12 +166,14 @@ class Handlers {
 // What `ask` has somebody put into the slot that it is given; it fails as that fails, or when
 // nothing came in time.
 template <class Value, class Ask>
-Result<Value> Handlers::wait_for(Duration patience, Ask ask) {
+Result<Value> Handlers::wait_for(Asking asking, Duration patience, Ask ask) {
+  Asking asked = Asking::Read;  // what was never passed on has changed nothing
   auto got = waiters_->wait<Result<Value>>(patience, [&](const auto& slot) {
+    asked = asking;
     ask([slot](Result<Value> value) { slot->put(std::move(value)); });
   });
   if (got) return std::move(*got);
-  return tl::unexpected<Error>(no_answer());
+  return tl::unexpected<Error>(no_answer(asked));
 }
 
 }  // namespace muster::agent

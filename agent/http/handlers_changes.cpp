@@ -90,21 +90,23 @@ ApiResponse Handlers::change(OpenRequest& request) {
 }
 
 Result<Outcome> Handlers::OpenRequest::propose(CommandBody command, std::string command_id) {
-  return handlers.wait_for<Outcome>(handlers.options_.patience, [&](Done<Outcome> done) {
-    agent.write({std::move(command), std::move(command_id), caller, asked}, std::move(done));
-  });
+  return handlers.wait_for<Outcome>(
+      Asking::Change, handlers.options_.patience, [&](Done<Outcome> done) {
+        agent.write({std::move(command), std::move(command_id), caller, asked}, std::move(done));
+      });
 }
 
 Result<ReadAnswer> Handlers::OpenRequest::newest_state() {
-  return handlers.wait_for<ReadAnswer>(handlers.options_.patience, [&](Done<ReadAnswer> done) {
-    agent.read({"/v1/status", "", caller}, std::move(done));
-  });
+  return handlers.wait_for<ReadAnswer>(Asking::Read, handlers.options_.patience,
+                                       [&](Done<ReadAnswer> done) {
+                                         agent.read({"/v1/status", "", caller}, std::move(done));
+                                       });
 }
 
 ApiResponse Handlers::OpenRequest::operate(Task task) {
   if (!agent.operate) return problem(Error{Code::Unavailable, "this agent cannot do that"});
   auto done = handlers.wait_for<ApiResponse>(
-      CivetwebServer::kOperationPatience, [&](Done<ApiResponse> then) {
+      Asking::Change, CivetwebServer::kOperationPatience, [&](Done<ApiResponse> then) {
         agent.operate({std::move(task), id, caller}, std::move(then));
       });
   return done ? std::move(*done) : problem(done.error());

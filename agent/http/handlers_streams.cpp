@@ -28,6 +28,20 @@ std::uint64_t number(std::string_view text) {
 
 }  // namespace
 
+void Handlers::abandoned(std::set<std::uint16_t> ports) {
+  const bool any = !ports.empty();
+  {
+    const std::lock_guard lock(abandoned_mutex_);
+    abandoned_ = std::move(ports);
+  }
+  if (any) watches_.wake_all();
+}
+
+bool Handlers::is_abandoned(const OpenRequest& request) {
+  const std::lock_guard lock(abandoned_mutex_);
+  return abandoned_.contains(request.exchange.port());
+}
+
 // What there is to say after `cursor`; with `wait` not before there is something, or kStillHere has
 // passed. On masters from their own state: what they have is committed.
 ApiResponse Handlers::batch(const OpenRequest& request, const std::string& cursor, Blocking& read,
@@ -84,7 +98,7 @@ ApiResponse Handlers::stream(OpenRequest& request) {
   if (part.status != 200) return part;
   bool alive = request.exchange.begin_stream(
       {200, std::string(kEventStreamType), ": muster\n\n" + part.body});
-  while (alive && !waiters_->stopping()) {
+  while (alive && !waiters_->stopping() && !is_abandoned(request)) {
     const std::string_view after = part.header(kCursorHeader);
     if (!after.empty()) cursor = after;
     const auto index = number(part.header(kIndexHeader));
@@ -103,7 +117,7 @@ ApiResponse Handlers::stream(OpenRequest& request) {
 
 ApiResponse Handlers::ask_live(const OpenRequest& request, std::string query, bool here) {
   if (!here) return ask({std::string(kLivePath), std::move(query), request.caller});
-  auto got = wait_for<ApiResponse>(options_.patience, [&](Done<ApiResponse> done) {
+  auto got = wait_for<ApiResponse>(Asking::Read, options_.patience, [&](Done<ApiResponse> done) {
     ports_.live_here(std::move(query), std::move(done));
   });
   return got ? std::move(*got) : problem(got.error());
@@ -117,7 +131,7 @@ ApiResponse Handlers::live(const OpenRequest& request, LiveTopics topics) {
   append_json_string(who, request.caller.actor.name);
   who += R"(,"role":")" + std::string(to_text(request.caller.role)) + "\"}";
   Instant written{};
-  while (alive) {
+  while (alive && !is_abandoned(request)) {
     const LiveBoard::News news = subscription_.next(viewer, [&](std::string query, bool here) {
       return ask_live(request, std::move(query), here);
     });

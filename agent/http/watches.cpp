@@ -36,6 +36,11 @@ void Watches::published(const std::shared_ptr<const View>& view) {
   }
 }
 
+void Watches::wake_all() {
+  const std::lock_guard lock(mutex_);
+  for (Waiter* waiter : waiters_) waiter->wake(false);
+}
+
 bool Watches::wait(Blocking& read, Duration patience, Waiters& server) {
   Waiter waiter(read);
   std::list<Waiter*>::iterator place;

@@ -25,6 +25,7 @@ class Watches {
   // changed who may ask for what; at once when there is news already. `read.index` is then how far
   // there was none. False: no news.
   bool wait(Blocking& read, Duration patience, Waiters& server);
+  void wake_all();  // any thread: each wait() returns
 
  private:
   struct Waiter : Awaited {

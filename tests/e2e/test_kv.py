@@ -1,6 +1,9 @@
 """Keys and values: what is written is there, what is watched is told, what is refused says why."""
+import contextlib
 import http.client
+import itertools
 import json
+import socket
 import threading
 import time
 
@@ -172,6 +175,21 @@ class Keys(ClusterCase):
             self.assertEqual(answer.status, 200)
             self.assertGreater(time.monotonic() - at, 0.9)
             self.assertLess(time.monotonic() - at, 2 * harness.SCALE)
+
+    def test_clients_that_have_gone_keep_no_places_from_others(self):
+        index = self.ask("GET", "/v1/kv").headers["Muster-Index"]
+        for name, path in itertools.product((self.follower, self.worker), (
+                f"/v1/kv?prefix=unheard&index={index}&wait=5m", "/v1/watch?prefix=unheard", "/v1/live")):
+            address = self.cluster.nodes[name].address
+
+            def takes_one_more():
+                return self.ask("GET", "/v1/live?once", node=name).status == 200
+            with contextlib.ExitStack() as clients:
+                for _ in range(64):
+                    client = clients.enter_context(socket.create_connection((address, harness.HTTP)))
+                    client.sendall(f"GET {path} HTTP/1.1\r\nHost: {address}\r\n\r\n".encode())
+                self.cluster.wait_for(lambda: not takes_one_more(), f"{path} to fill the places of {name}")
+            self.cluster.wait_for(takes_one_more, f"a place of {path} at {name}", 6)
 
     def test_a_watch_tells_every_change_in_order_and_goes_on_after_a_break(self):
         for node in (self.coordinator, self.follower, self.worker):

@@ -329,7 +329,8 @@ TEST_F(CivetwebServerTest, RequestsThatWaitLeaveAThreadForHealth) {
   EXPECT_EQ(ask("GET", "/healthz").status, 200);
   EXPECT_EQ(ask("DELETE", "/v1/workloads/b").status, 503);
   close();  // does not wait for the thirty seconds
-  EXPECT_TRUE(waiting.front()->read_until("\r\n").starts_with("HTTP/1.1 503"));
+  // They were passed on: 503 would say that nothing was done.
+  EXPECT_TRUE(waiting.front()->read_until("\r\n").starts_with("HTTP/1.1 504"));
 }
 
 TEST_F(CivetwebServerTest, LogsAreTextAndAskedOfTheNodeThatHasThem) {

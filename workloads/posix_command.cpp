@@ -31,6 +31,7 @@ constexpr int kReadsMax = 64;             // in a row, when there is no end of i
 // What is killed leaves its control group a moment later, unless it hangs in the kernel.
 constexpr int kRemovalsMax = 100;
 constexpr auto kRemovalInterval = std::chrono::milliseconds(10);
+constexpr Duration kDying = kRemovalsMax * kRemovalInterval;
 
 struct Pipe {
   Descriptor out;  // read end, does not block
@@ -148,6 +149,8 @@ Result<CommandEnd> run_command(ProcessStart start, Duration timeout, int stop,
   // What sits in the kernel dies when that lets it go.
   std::array<pollfd, 3> last{{{}, {-1, 0, 0}, {stop, POLLIN, 0}}};
   while (last[0].revents == 0 && last[2].revents == 0) await_any(child, last, 60'000);
+  // Also when nobody wants to know: it would stay a zombie.
+  if (last[0].revents == 0) await_end(child, -1, -1, kDying, tail);
   const std::optional<Exit> exit = reap(process->pid);
   remove_groups(start);
   if (exit) end.exit = *exit;

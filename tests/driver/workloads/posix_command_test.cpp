@@ -176,9 +176,7 @@ TEST_F(RunCommand, EndsAtOnceWhenNobodyWantsToKnow) {
   ::close(ends[0]);
   ASSERT_TRUE(end);
   EXPECT_FALSE(end->in_time);
-  const std::string self = read_file(dir_.file("self"));
-  EXPECT_TRUE(
-      eventually([&] { return reap(std::stoll(self)) || !start_time_of(std::stoll(self)); }));
+  EXPECT_EQ(::waitpid(-1, nullptr, WNOHANG), -1) << "a zombie is left";
 }
 
 }  // namespace

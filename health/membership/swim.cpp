@@ -309,9 +309,10 @@ void Swim::fill(gossip::Packet& packet, const NodeName& to_name) {
 }
 
 void Swim::gossip(Instant now) {
+  // Who leaves says so only a few times: not to the failed.
   const auto listens = [&](const Member& member) {
-    return is_live(member) ||
-           (member.state == MemberState::Failed && now - member.since < kGossipToFailed);
+    return is_live(member) || (!leaving_ && member.state == MemberState::Failed &&
+                               now - member.since < kGossipToFailed);
   };
   const auto fanout = static_cast<std::size_t>(options_.gossip_fanout);
   const std::vector<const Member*> peers = table_.pick(fanout, listens, rng_);

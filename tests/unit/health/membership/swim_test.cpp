@@ -139,6 +139,17 @@ TEST_F(SwimTest, LeavingIsSeenAsLeftAndNotAsFailed) {
   EXPECT_EQ(net.node(1).swim->members().at("n3").gossip().port, 9);
 }
 
+TEST_F(SwimTest, WhoLeavesAfterManyHaveFailedTellsTheLiving) {
+  ASSERT_TRUE(settle(20));
+  for (int i = 3; i <= 20; ++i) net.node(i).dead = true;
+  ASSERT_TRUE(net.run_until([&] { return net.node(2).swim->members().live() == 2; }, 120s));
+  net.node(2).swim->leave(net.now);
+  net.drain(net.node(2));
+  net.node(2).dead = true;
+  net.run(50ms);
+  EXPECT_EQ(net.node(1).swim->members().at("n2").state, MemberState::Left);
+}
+
 TEST_F(SwimTest, TheLastMemberLeavesWithoutWaiting) {
   net.start_cluster(1);
   net.node(1).swim->leave(net.now);

@@ -134,13 +134,17 @@ std::string previous_coordinator(const EventRecord& event) {
 
 void Evaluation::coordinator_changed() {
   std::map<std::pair<std::string, std::string>, WallTime> changes;  // (old, new): the newest wins
-  for (const EventRecord& event : state_.events) {
+  // Nothing happened later than what followed it, whatever a clock that was ahead said.
+  WallTime latest = WallTime::max();
+  for (auto one = state_.events.rbegin(); one != state_.events.rend(); ++one) {
+    const EventRecord& event = *one;
+    latest = std::min(latest, event.at);
+    if (now_ >= after(latest, options_.coordinator_changed_for)) break;
     if (event.kind != "coordinator-elected") continue;
-    if (now_ >= after(event.at, options_.coordinator_changed_for)) continue;
     constexpr std::string_view kNode = "node/";
     std::string before = previous_coordinator(event);
     if (before.empty() || !event.subject.starts_with(kNode)) continue;
-    changes[{std::move(before), event.subject.substr(kNode.size())}] = event.at;
+    changes.try_emplace({std::move(before), event.subject.substr(kNode.size())}, event.at);
   }
   for (const auto& [names, at] : changes) {
     const auto& [before, now] = names;

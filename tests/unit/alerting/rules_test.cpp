@@ -299,6 +299,14 @@ TEST_F(RulesTest, AChangeOfCoordinatorFiresForAMinute) {
   EXPECT_TRUE(at(kNow + seconds(60)).empty());
 }
 
+TEST_F(RulesTest, AChangeToACoordinatorWhoseClockIsAheadEndsByTheClockOfTheNext) {
+  elected("n2", "n2 is coordinator in term 7, after n1", kNow + hours(24));
+  elected("n3", "n3 is coordinator in term 8, after n2", kNow);
+  EXPECT_EQ(now().size(), 2U);
+  EXPECT_TRUE(at(kNow + seconds(60)).empty());
+  EXPECT_TRUE(at(kNow + hours(24)).empty());
+}
+
 TEST_F(RulesTest, TheFirstElectionAndARepeatedOneAreNoChange) {
   elected("n1", "n1 is coordinator in term 1", kNow);
   elected("n1", "n1 is coordinator in term 2 (restarted, after an upgrade)", kNow);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/key_value.h"
+
 namespace muster::identity {
 namespace {
 
@@ -92,7 +94,8 @@ RotationStep next_gossip_step(const ClusterState& state, const InstalledBy& inst
   return step(RotationPhase::Switch, std::move(waits_for), PutGossipKeys{{fresh}, fresh.id});
 }
 
-Result<CommandBody> begin_authority_rotation(const ClusterState& state, AuthorityRecord fresh) {
+Result<CommandBody> begin_authority_rotation(const ClusterState& state, AuthorityRecord fresh,
+                                             WallTime now) {
   const AuthorityRecord* const active = active_of(state);
   if (active == nullptr) {
     return fail(Code::Unavailable,
@@ -103,6 +106,16 @@ Result<CommandBody> begin_authority_rotation(const ClusterState& state, Authorit
         Code::Conflict,
         "a change of the authority is under way, and only one is at a time: `muster ca status` "
         "says who is waited for; a node that is down holds it up until `muster revoke`");
+  }
+  for (const auto& [node, certificate] : state.certificates) {
+    const auto valid = std::count_if(certificate.former.begin(), certificate.former.end(),
+                                     [&](const auto& former) { return former.expires > now; });
+    if (std::cmp_less(valid, kFormerCertificatesMax)) continue;
+    return fail(Code::Conflict,
+                "node " + node + " could not follow: it renews too often, and has " +
+                    std::to_string(kFormerCertificatesMax) +
+                    " older certificates that are still valid; wait until one has ended, or revoke "
+                    "it and let it join again");
   }
   fresh.active = false;
   // Which one is the newer is told by this; clocks of two masters may differ.

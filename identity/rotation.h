@@ -55,10 +55,10 @@ struct RotationStep {
 [[nodiscard]] RotationStep next_gossip_step(const ClusterState& state,
                                             const InstalledBy& installed);
 
-// The command that begins a rotation. Fails with Conflict while one is under way, with Unavailable
-// in a plain cluster.
+// The command that begins a rotation. Fails with Conflict while one is under way or a node could
+// get no further certificate, with Unavailable in a plain cluster.
 [[nodiscard]] Result<CommandBody> begin_authority_rotation(const ClusterState& state,
-                                                           AuthorityRecord fresh);
+                                                           AuthorityRecord fresh, WallTime now);
 [[nodiscard]] Result<CommandBody> begin_gossip_rotation(const ClusterState& state,
                                                         const GossipKey& fresh);
 

@@ -91,7 +91,7 @@ Result<CommandBody> Issuing::begin(const ClusterState& state, rpc::Rotation rota
   if (!options_.new_authority) return plain();
   auto fresh = options_.new_authority(now);
   if (!fresh) return tl::unexpected<Error>(fresh.error());
-  return identity::begin_authority_rotation(state, std::move(*fresh));
+  return identity::begin_authority_rotation(state, std::move(*fresh), now);
 }
 
 Rotations Issuing::rotations(

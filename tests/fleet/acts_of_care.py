@@ -16,6 +16,7 @@ from week import Week
 
 QUIET = 10  # seconds
 WRONG_FILE = 78
+AUTHORITIES_MAX = 8  # changes within a certificate's lifetime
 
 
 def quiet(week: Week) -> str:
@@ -135,7 +136,13 @@ def rotate(week: Week, path: str, file: str, parts: Callable[[str], list[str]]) 
 
 
 def rotate_authority(week: Week) -> str:
-    rotate(week, "/v1/ca/rotate", "ca.pem", lambda text: [one.strip() for one in text.split("-----BEGIN")[1:]])
+    try:
+        rotate(week, "/v1/ca/rotate", "ca.pem", lambda text: [one.strip() for one in text.split("-----BEGIN")[1:]])
+    except Stuck as refusal:
+        if week.authorities < AUTHORITIES_MAX or "could not follow" not in str(refusal):
+            raise
+        return f"refused after {week.authorities} changes"
+    week.authorities += 1
     week.monitoring.copy_authorities()
     week.monitoring.await_scrapes()
     return "all nodes"

@@ -54,6 +54,7 @@ class Week:
         self.samples: list[usage.Sample] = []
         self.versions_met: set[tuple[str, ...]] = set()
         self.drivers: set[str] = set()
+        self.authorities = 0  # how often it was changed
         self.failovers: list[dict[str, object]] = []
         self.threads: list[threading.Thread] = [*self.traffic.clients, self.addresses]
 

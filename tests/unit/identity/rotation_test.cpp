@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/key_value.h"
+
 namespace muster::identity {
 namespace {
 
@@ -108,13 +110,25 @@ TEST(AuthorityRotation, TheOldOneGoesWhenEveryNodeKeepsACertificateOfTheNewOne) 
 
 TEST(AuthorityRotation, OneAtATimeAndOnlyWhereThereIsOne) {
   const AuthorityRecord fresh = authority("new", kNow - hours(200), true);
-  const auto begun = begin_authority_rotation(state(), fresh);
+  const auto begun = begin_authority_rotation(state(), fresh, kNow);
   ASSERT_TRUE(begun);
   const AuthorityRecord& put = std::get<PutAuthority>(*begun).authority;
   EXPECT_FALSE(put.active);
   EXPECT_GT(put.created, kNow - hours(99));  // newer than the old one, whatever the clock said
-  EXPECT_EQ(begin_authority_rotation(spreading(), fresh).error().code, Code::Conflict);
-  EXPECT_EQ(begin_authority_rotation({}, fresh).error().code, Code::Unavailable);
+  EXPECT_EQ(begin_authority_rotation(spreading(), fresh, kNow).error().code, Code::Conflict);
+  EXPECT_EQ(begin_authority_rotation({}, fresh, kNow).error().code, Code::Unavailable);
+}
+
+TEST(AuthorityRotation, NoneBeginsThatANodeCouldNotFollow) {
+  const AuthorityRecord fresh = authority("new", kNow, false);
+  ClusterState worn = state();
+  auto& former = worn.certificates["n2"].former;
+  former.assign(kFormerCertificatesMax, {"20", kNow + hours(2)});
+  former.back().expires = kNow + hours(1);
+  const auto refused = begin_authority_rotation(worn, fresh, kNow);
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().text.find("node n2"), std::string::npos) << refused.error().text;
+  EXPECT_TRUE(begin_authority_rotation(worn, fresh, kNow + hours(1)));
 }
 
 TEST(GossipRotation, ANewKeyIsOpenedByAllThenSealsThenStandsAlone) {

@@ -360,6 +360,7 @@ class Master {
   bool rotation_due_ = false;       // a look at the next step of one
   bool rotating_ = false;           // one is under way
   std::optional<Origin> changing_;  // the masters: who waits for the step that is under way
+  std::optional<std::pair<Origin, NodeName>> removal_;  // waits for a step of its own to end
   struct HandOver {
     Origin origin;
     NodeName to;  // empty: whoever is furthest

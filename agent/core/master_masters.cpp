@@ -205,6 +205,10 @@ void Master::refresh_electorate() {
 }
 
 void Master::step_electorate(Instant now) {
+  if (removal_ && !changing_) {
+    const auto [origin, name] = *std::exchange(removal_, std::nullopt);
+    change_masters(origin, rpc::MasterChange::Remove, name, now);
+  }
   if (!std::exchange(step_due_, false) || changing_ || !active()) return;
   std::set<MasterId> heard;
   std::set<MasterId> caught_up;
@@ -261,6 +265,10 @@ void Master::change_masters(const Origin& origin, rpc::MasterChange change, cons
   }
   if (electorate_.masters().size() == 1) {
     return refuse(Code::InvalidArgument, name + " is the only master: add another one first");
+  }
+  if (changing_ && std::holds_alternative<OwnStep>(*changing_) && !removal_) {
+    removal_.emplace(origin, name);
+    return;
   }
   if (changing_) return refuse(Code::Conflict, "another change of masters is under way: try again");
   const auto candidates = coordinator_.candidates();

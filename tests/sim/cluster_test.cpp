@@ -254,6 +254,21 @@ TEST_F(Cluster, AMasterThatIsCutOffKnowsHowOldItsStateMayBe) {
   expect_calm();
 }
 
+TEST_F(Cluster, AMasterIsTakenAwayAlsoWhileTheCoordinatorPutsTheMastersOnRecord) {
+  for (Duration after = 0ms; after < 40ms; after += 2ms) {
+    world = std::make_unique<World>(WorldOptions{}, 9);
+    world->start_all();
+    ASSERT_TRUE(world->run_until([&] { return !world->coordinator().empty(); }, 15s));
+    world->run_for(after);
+    const NodeName coordinator = world->coordinator();
+    const std::uint64_t request = world->change_masters(coordinator, rpc::MasterChange::Remove,
+                                                        coordinator == "n3" ? "n2" : "n3");
+    ASSERT_TRUE(world->run_until([&] { return world->write_result(request).has_value(); }, 5s));
+    const Result<Outcome> removed = *world->write_result(request);
+    EXPECT_TRUE(removed.has_value()) << removed.error().text;
+  }
+}
+
 TEST_F(Cluster, AMasterThatIsTakenAwayIsAnAgentToEverybody) {
   form(9);
   ASSERT_TRUE(world->run_until([&] { return world->state()->masters.size() == 3; }, 5s));

@@ -69,6 +69,7 @@ void World::begin_batch(HostId id) {
 
 void World::end_batch(HostId id) {
   Host& host = hosts_[id];
+  if (!host.options.info.master) return;  // retired meanwhile, and its log with it
   if (host.disk_full) {
     host.log.put_back();
     if (!std::exchange(host.log_failing, true)) {

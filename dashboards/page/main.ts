@@ -56,16 +56,17 @@ function notices(): Child {
   firstBuild ||= build ?? "";
   const off = Math.abs(Date.now() - now());
   return [
+    // Those with a button first: the others come and go by themselves, and would move it from under the pointer.
+    outcome.value && notice("outcome", `${outcome.value} `, h("button", { type: "button", onclick: () => (outcome.value = "") }, "Dismiss")),
+    build && build !== firstBuild && notice("upgraded", `The agent has been changed, and is version ${self?.version} now. `,
+      h("button", { type: "button", onclick: () => location.reload() }, "Reload the page")),
     broken.value ? notice("broken", broken.value, old)
       : self?.stale && notice("stale", `${self.key} has no news of the cluster (${self.problem}).`, old),
     polled.value && !broken.value &&
       notice("polled", "Something between here and the agent holds the stream back, so the page asks every 2 seconds."),
-    build && build !== firstBuild && notice("upgraded", `The agent has been changed, and is version ${self?.version} now. `,
-      h("button", { type: "button", onclick: () => location.reload() }, "Reload the page")),
     !broken.value && off > CLOCK_OFF_MS && notice("clock",
       `The clock of this machine and the agent's are ${off > 7_200_000 ? count(Math.round(off / 3_600_000), "hour")
         : count(Math.round(off / 60_000), "minute")} apart. Times and ages here are the agent's.`),
-    outcome.value && notice("outcome", `${outcome.value} `, h("button", { type: "button", onclick: () => (outcome.value = "") }, "Dismiss")),
   ];
 }
 

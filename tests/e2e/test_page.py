@@ -392,6 +392,18 @@ class Actions(PageCase):
         self.assertEqual(self.do(f"Hand over to {heir}"), ["masters", "transfer", heir])
         browser.shows(f"Coordinator {heir}")
 
+    def test_no_other_notice_moves_the_button_of_an_outcome(self):
+        self.place(replicas=1)
+        browser = self.open("workloads/web")
+        browser.click('button[aria-label="Stop web"]')
+        browser.click("dialog button[type=submit]")
+        browser.shows("Done: ", "#outcome")
+        top = "return document.querySelector('#outcome button').getBoundingClientRect().top"
+        before = browser.run(top)
+        self.cluster.kill_node("n4")
+        browser.shows("No connection", "#broken")
+        self.assertEqual(browser.run(top), before)
+
     def test_a_page_that_only_reads_offers_nothing(self):
         self.place(replicas=1)
         self.post_alert("Offered")

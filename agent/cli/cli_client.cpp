@@ -43,6 +43,13 @@ Error no_agent(const Target& target, const Asked& asked, const HttpOutcome& outc
                 asked.ca_file + ", or not under this address: copy ca.pem from a node anew if " +
                 "`muster ca rotate` changed it (" + why + ")"};
   }
+  // OpenSSL's words for an answer that is no record of TLS.
+  if (asked.tls && why.find("wrong version number") != std::string::npos) {
+    return {Code::Unavailable, "who answers at " + target.address +
+                                   " does not speak TLS: an insecure agent is asked without --ca, "
+                                   "MUSTER_CA or https:// (" +
+                                   why + ")"};
+  }
   if (!target.address_given && !target.unread.empty()) {
     return {Code::Unavailable, "no agent answers at " + target.address +
                                    ", and where this machine's agent listens cannot be read: ask "

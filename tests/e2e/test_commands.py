@@ -102,6 +102,12 @@ class OwnConfiguration(unittest.TestCase):
         self.assertIn("no agent answers at 127.0.0.1:7948", said)
         self.assertIn("is 4", said)
 
+    def test_who_speaks_tls_to_an_insecure_agent_is_told_so(self):
+        said = self.machine("muster agent --dev 2>/dev/null & up && "
+                            "muster --address https://127.0.0.1:7948 status; echo is $?")
+        self.assertIn("127.0.0.1:7948 does not speak TLS", said)
+        self.assertIn("is 4", said)
+
     def test_root_needs_no_flag_and_others_are_told_which(self):
         said = self.machine(
             "muster init --name n1 --cluster prod --advertise 127.0.5.1 >/dev/null; "

@@ -184,11 +184,14 @@ class Keys(ClusterCase):
 
             def takes_one_more():
                 return self.ask("GET", "/v1/live?once", node=name).status == 200
-            with contextlib.ExitStack() as clients:
-                for _ in range(64):
+
+            def fills_up(clients):  # the question takes a place too, and may so turn one of them away
+                for _ in range(32):
                     client = clients.enter_context(socket.create_connection((address, harness.HTTP)))
                     client.sendall(f"GET {path} HTTP/1.1\r\nHost: {address}\r\n\r\n".encode())
-                self.cluster.wait_for(lambda: not takes_one_more(), f"{path} to fill the places of {name}")
+                return not takes_one_more()
+            with contextlib.ExitStack() as clients:
+                self.cluster.wait_for(lambda: fills_up(clients), f"{path} to fill the places of {name}")
             self.cluster.wait_for(takes_one_more, f"a place of {path} at {name}", 6)
 
     def test_a_watch_tells_every_change_in_order_and_goes_on_after_a_break(self):

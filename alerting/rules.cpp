@@ -138,6 +138,7 @@ void Evaluation::coordinator_changed() {
   WallTime latest = WallTime::max();
   for (auto one = state_.events.rbegin(); one != state_.events.rend(); ++one) {
     const EventRecord& event = *one;
+    if (event.kind.starts_with("instance-")) continue;  // by its node's clock, and may come late
     latest = std::min(latest, event.at);
     if (now_ >= after(latest, options_.coordinator_changed_for)) break;
     if (event.kind != "coordinator-elected") continue;

@@ -307,6 +307,15 @@ TEST_F(RulesTest, AChangeToACoordinatorWhoseClockIsAheadEndsByTheClockOfTheNext)
   EXPECT_TRUE(at(kNow + hours(24)).empty());
 }
 
+TEST_F(RulesTest, ALateReportOfACopyDoesNotEndAChangeOfCoordinator) {
+  elected("n2", "n2 is coordinator in term 7, after n1", kNow - seconds(80));
+  EventRecord late = state.events.back();
+  late.kind = "instance-backoff";
+  elected("n3", "n3 is coordinator in term 8, after n2", kNow);
+  state.events.push_back(late);
+  EXPECT_EQ(now().size(), 1U);
+}
+
 TEST_F(RulesTest, TheFirstElectionAndARepeatedOneAreNoChange) {
   elected("n1", "n1 is coordinator in term 1", kNow);
   elected("n1", "n1 is coordinator in term 2 (restarted, after an upgrade)", kNow);

@@ -291,9 +291,12 @@ class Addresses(Case):
             self.wait(lambda: answer() != first, "the same socket to reach the other")
 
     def test_they_change_while_the_router_of_their_node_hangs(self):
+        def tell(pid, number):
+            with contextlib.suppress(ProcessLookupError):  # a worker from before a reload ends by itself
+                os.kill(pid, number)
         for pid in self.lan.haproxies("n1"):
-            os.kill(pid, signal.SIGSTOP)
-            self.addCleanup(os.kill, pid, signal.SIGCONT)
+            tell(pid, signal.SIGSTOP)
+            self.addCleanup(tell, pid, signal.SIGCONT)
         for name, port in (("first", 8081), ("second", 8082)):  # a route of a new service takes a reload
             self.place(name, 1, {**SHOP, "routes": [{"host": f"{name}.example"}]}, port=port)
             address = self.virtual(name)

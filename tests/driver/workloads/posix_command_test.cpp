@@ -170,8 +170,11 @@ TEST_F(RunCommand, EndsAtOnceWhenNobodyWantsToKnow) {
     EXPECT_TRUE(eventually([&] { return !read_file(dir_.file("self")).empty(); }));
     ::close(ends[1]);
   });
-  const Result<CommandEnd> end =
-      run_command(shell("echo $$ >" + dir_.file("self") + "; sleep 100"), seconds(100), ends[0]);
+  // With so much memory it takes a while to die.
+  const std::string script =
+      "exec awk 'BEGIN { a = 1; for (i = 0; i < 27; ++i) a = a a; system(\"echo $PPID >" +
+      dir_.file("self") + "; sleep 100\") }'";
+  const Result<CommandEnd> end = run_command(shell(script), seconds(100), ends[0]);
   closing.join();
   ::close(ends[0]);
   ASSERT_TRUE(end);

@@ -4,7 +4,6 @@ import concurrent.futures
 import contextlib
 import http.client
 import json
-import os
 import pathlib
 import shutil
 import signal
@@ -17,6 +16,7 @@ import unittest
 import cluster as harness
 import lan
 from services import Clients, backend, dig, external, metric, parts, ready_nodes, wait_listed, within
+from system import send
 
 SETTINGS = ("services: {range: 10.96.0.0/16}\ndns: {listen: '0.0.0.0:8600'}\n"
             "failover: {flaps: 0, brake_percent: 100}\n")
@@ -291,12 +291,9 @@ class Addresses(Case):
             self.wait(lambda: answer() != first, "the same socket to reach the other")
 
     def test_they_change_while_the_router_of_their_node_hangs(self):
-        def tell(pid, number):
-            with contextlib.suppress(ProcessLookupError):  # a worker from before a reload ends by itself
-                os.kill(pid, number)
-        for pid in self.lan.haproxies("n1"):
-            tell(pid, signal.SIGSTOP)
-            self.addCleanup(tell, pid, signal.SIGCONT)
+        for pid in self.lan.haproxies("n1"):  # a worker from before a reload may end meanwhile
+            send(pid, signal.SIGSTOP)
+            self.addCleanup(send, pid, signal.SIGCONT)
         for name, port in (("first", 8081), ("second", 8082)):  # a route of a new service takes a reload
             self.place(name, 1, {**SHOP, "routes": [{"host": f"{name}.example"}]}, port=port)
             address = self.virtual(name)

@@ -82,6 +82,10 @@ bool Evaluator::advance(const NodeRule& rule, Progress& progress, Seen seen, Dur
   progress.unseen = valued ? Duration{0} : progress.unseen + std::max(step, Duration{1});
   if (progress.unseen > rule.missing_max) return false;
   if (!valued && rule.missing == Missing::Keep) return progress.holds || progress.firing;
+  if (!valued && seen.awaited) {
+    if (watched_ && !progress.firing) progress.holds = false;  // a window may fill for hours
+    return true;
+  }
   const bool holds = seen.holds.value_or(rule.missing == Missing::Fire);
   const bool held = std::exchange(progress.holds, holds);
   if (paused) step = Duration{0};
@@ -114,6 +118,7 @@ bool Evaluator::advance(const NodeRule& rule, Progress& progress, Seen seen, Dur
 bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
   const NodeRule& rule = keyed.rule;
   const Condition& first = rule.conditions.front();
+  const std::size_t filling = points.filling();
   std::vector<Point> all = points.of(first);
   std::vector<std::vector<std::optional<bool>>> others;
   for (std::size_t i = 1; i < rule.conditions.size(); ++i)
@@ -130,7 +135,7 @@ bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     const std::uint64_t device = digest_of(all[i]);
     auto known = before.extract(device);
-    Seen seen{std::nullopt, all[i].value.value_or(0)};
+    Seen seen{std::nullopt, all[i].value.value_or(0), !watched_ || points.filling() != filling};
     if (all[i].value) {
       seen.holds =
           is_beyond(first, seen.value, known && known.mapped().firing ? rule.clear : std::nullopt);
@@ -148,7 +153,8 @@ bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
   for (auto& [device, progress] : before) {
     const bool stands_for_all = rule.missing == Missing::Fire && device == digest_of(nothing);
     if (stands_for_all) progress.unseen = Duration{0};  // it is missed for as long as it takes
-    go_on(device, std::move(progress), stands_for_all && !all.empty() ? Seen{false} : Seen{});
+    const Seen unseen{.holds = std::nullopt, .awaited = !watched_};
+    go_on(device, std::move(progress), stands_for_all && !all.empty() ? Seen{false} : unseen);
     if (stands_for_all && !all.empty() && after.contains(device) && !after.at(device).firing)
       after.erase(device);
   }
@@ -165,13 +171,13 @@ bool Evaluator::evaluate(WallTime at, const std::map<std::string, float>& series
   }
   // A measurement may be left out, when one takes long. More than that is time away.
   const auto most = std::chrono::ceil<WallTime::duration>(2 * options_.interval + kEarly);
-  const Duration step =
-      std::exchange(watched_, true) ? std::clamp<WallTime::duration>(away, {}, most) : Duration{0};
+  const Duration step = watched_ ? std::clamp<WallTime::duration>(away, {}, most) : Duration{0};
   Points points(options_, remembered_.windows, at, step > Duration{0} ? step : options_.interval,
                 series, families);
   bool changed = false;
   for (const Keyed& keyed : rules_) changed = evaluate(keyed, points, step) || changed;
   points.forget_unused(kOutageMax);
+  watched_ = true;
   return changed;
 }
 

@@ -87,6 +87,7 @@ class Evaluator {
   struct Seen {                 // of one rule for one device, now
     std::optional<bool> holds;  // nothing: a value is missing
     double value = 0;
+    bool awaited = false;  // there cannot be one yet: NodeRule::missing is not about that
   };
   bool evaluate(const Keyed& keyed, Points& points, Duration step);
   // False: nothing of it is left to remember.
@@ -96,7 +97,8 @@ class Evaluator {
   EvaluatorOptions options_;
   std::vector<Keyed> rules_;
   Remembered remembered_;
-  bool watched_ = false;  // the last measurement was this object's
+  // The last measurement was this object's. An agent's first one lacks what is a difference of two.
+  bool watched_ = false;
 };
 
 }  // namespace muster::alerting

@@ -107,6 +107,7 @@ void Points::add(const Measure& measure, Point point, const std::string& series,
     }
     window.add(measure, at_, *point.value, step_, counter);
     point.value = window.take(measure, at_);
+    if (!point.value) ++filling_;
   }
   out.push_back(std::move(point));
 }

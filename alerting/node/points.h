@@ -38,6 +38,8 @@ class Points {
   // none of them has a value.
   [[nodiscard]] std::vector<std::optional<bool>> holds(const Condition& condition,
                                                        const std::vector<Point>& first);
+  // How many points so far had a value, and a window with too few of them to be taken.
+  [[nodiscard]] std::size_t filling() const { return filling_; }
   // Drops the windows that have had no value for so long.
   void forget_unused(Duration time);
 
@@ -55,6 +57,7 @@ class Points {
   Duration step_;
   const std::map<std::string, float>& series_;
   std::map<std::string_view, const Family*> families_;
+  std::size_t filling_ = 0;
 };
 
 }  // namespace muster::alerting

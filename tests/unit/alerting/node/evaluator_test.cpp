@@ -103,11 +103,39 @@ TEST_F(EvaluatorTest, WhatIsMissedFiresForEachDeviceOrForAll) {
   first().of.series = "disk_busy:*";
   rule.missing = Missing::Fire;
   begin();
-  EXPECT_EQ(after(1, {}), 1U);
+  EXPECT_EQ(after(2, {}), 1U);
   EXPECT_EQ(after(1, {{"disk_busy:a", 1}, {"disk_busy:b", 1}}), 0U);
   ASSERT_EQ(after(1, {{"disk_busy:a", 1}}), 1U);
   EXPECT_EQ(evaluator->firing()[0].labels.at("device"), "b");
   EXPECT_EQ(after(9000, {}), 1U) << "for as long as it takes";
+}
+
+TEST_F(EvaluatorTest, WhatTheFirstMeasurementAfterARestartLacksIsNotMissing) {
+  rule.missing = Missing::End;
+  rule.pending_for = 30s;
+  begin();
+  EXPECT_EQ(after(3, high), 0U);
+  restart(5s);
+  EXPECT_EQ(after(1, {}), 0U);
+  EXPECT_EQ(after(1, high), 1U) << "`for` goes on";
+  restart(5s);
+  EXPECT_EQ(after(1, {}), 1U);
+  EXPECT_EQ(after(1, {}), 0U);
+  rule.missing = Missing::Fire;
+  rule.pending_for = 0s;
+  begin();
+  EXPECT_EQ(after(1, {}) + after(1, low), 0U);
+  restart(5s);
+  EXPECT_EQ(after(1, {}), 0U);
+  EXPECT_EQ(after(1, {}), 1U);
+}
+
+TEST_F(EvaluatorTest, AWindowThatFillsIsNotMissing) {
+  first().of = {.series = "load1", .take = Take::Trend, .over = 1h};
+  rule.missing = Missing::Fire;
+  begin();
+  for (int i = 0; i < 200; ++i) ASSERT_EQ(after(1, low), 0U) << i;
+  EXPECT_EQ(after(1, {}), 1U);
 }
 
 TEST_F(EvaluatorTest, ATrendNeedsHalfOfItsTime) {

@@ -24,7 +24,9 @@ void Forwarding::changed(const std::string& id) {
 void Forwarding::put(const std::string& id, const AlertRecord& alert) {
   const auto [at, fresh] = alerts_.try_emplace(id);
   Entry& entry = at->second;
-  if (fresh || entry.forget_at != kNever || entry.alert.annotations != alert.annotations)
+  // Else it ends there when it would have here. Only a later end: an echo must die away.
+  const bool renewed = alert.ends_at > entry.ends_at;
+  if (fresh || renewed || entry.forget_at != kNever || entry.alert.annotations != alert.annotations)
     changed(id);
   entry = {alert_of(alert), alert.ends_at};
 }

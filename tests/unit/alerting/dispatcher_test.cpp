@@ -228,5 +228,24 @@ TEST_F(DispatcherTest, AnAlertmanagerHearsEachMinuteAndOfAnEndForAQuarterOfAnHou
   EXPECT_EQ(during(2min), "");
 }
 
+TEST_F(DispatcherTest, AnAlertmanagerHearsAtOnceThatAPostedAlertEndsLater) {
+  document = webhooks_to({});
+  document->alertmanagers = {{.channel = Channel::Alertmanager}};
+  elect();
+  const WallTime begun = wall();
+  const auto posted_until = [&](std::chrono::seconds end) {
+    const PostAlerts post{{{.labels = {{"alertname", "A"}},
+                            .annotations = {},
+                            .starts_at = begun,
+                            .ends_at = begun + end}}};
+    EXPECT_TRUE(failover::apply(state, state.index + 1,
+                                Command{.body = post, .at = wall(), .version = version}));
+    return during(1s);
+  };
+  EXPECT_EQ(posted_until(10s), "+A");
+  EXPECT_EQ(posted_until(20s), "+A");
+  for (const auto echo : {20s, 10s}) EXPECT_EQ(posted_until(echo), "");
+}
+
 }  // namespace
 }  // namespace muster::alerting

@@ -122,7 +122,10 @@ class Reader {
     out.matchers = matchers(from, "");
     if (!is_root) out.key += "/" + alerting::matchers_text(out.matchers);
     if (is_root) from.key("receiver").require("the top route takes what no other does");
-    if (const auto own = receiver(from.key("receiver"))) out.receivers = {*own};
+    if (const auto own = receiver(from.key("receiver"))) {
+      out.receivers = {*own};
+      if (out_.receivers[*own].integrations.empty()) out.escalate.clear();  // nobody is to hear
+    }
     out.twins = is_root ? 0 : seen_[{out.key, out.receivers}]++;
     if (const YamlNode group_by = from.key("group_by"); group_by.present()) {
       out.group_by = read_names(group_by, true);

@@ -127,6 +127,16 @@ class Documents(AlertingCase):
                              r'\npager +{}/{severity="critical"} +yes +-\nchat ')
         self.assertEqual(json.loads(self.ask("GET", "/v1/alerts/routes").body)["routes"][0]["receiver"], "hook")
 
+    def test_a_route_to_nobody_inherits_no_escalation_and_may_have_its_own(self):
+        boss = [{"after": "1s", "receiver": "boss"}]
+        self.apply({"escalate": boss, "routes": [
+            {"matchers": ["alertname=Noise"], "receiver": "nobody"},
+            {"matchers": ["alertname=Slow"], "receiver": "nobody", "escalate": [{**boss[0], "after": "2s"}]}]},
+            [self.hook("hook"), self.hook("boss"), {"name": "nobody"}])
+        self.post({"alertname": "Noise"}, {"alertname": "Slow"})
+        self.told("Slow")
+        self.assertEqual(self.receiver.alerts("Noise"), [])
+
     def test_a_route_outside_its_hours_waits(self):
         now = datetime.datetime.now(zoneinfo.ZoneInfo("Asia/Kathmandu"))
         days = [now, now + datetime.timedelta(hours=1)]

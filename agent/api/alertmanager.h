@@ -11,6 +11,7 @@
 namespace muster::agent {
 
 inline constexpr std::string_view kAlertmanagerPath = "/alertmanager/";
+inline constexpr std::size_t kAmValuesMax = 256'000;  // of JSON in one body: some 10,000 alerts
 
 [[nodiscard]] ApiResponse am_status(const ViewRead& read);
 [[nodiscard]] ApiResponse am_receivers(const ViewRead& read);
@@ -22,12 +23,16 @@ inline constexpr std::string_view kAlertmanagerPath = "/alertmanager/";
 // alertmanager_writes.cpp
 [[nodiscard]] ApiResponse am_post_alerts(Request& request);
 [[nodiscard]] ApiResponse am_post_silence(Request& request);
-// Of the body of the first; an alert without an end has ends_at 0. InvalidArgument: it is no list.
-// `problems` names the first alert that is left out, and why.
+// A problem as its clients read one: a string of JSON.
+[[nodiscard]] ApiResponse am_problem(ApiResponse response);
+
+// posted_alerts.cpp
+// An alert without an end has ends_at 0. InvalidArgument: `body` is no list. `problems` names the
+// first alert that is left out, and why.
 [[nodiscard]] Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body,
                                                                    WallTime now,
                                                                    std::string& problems);
-// A problem as its clients read one: a string of JSON.
-[[nodiscard]] ApiResponse am_problem(ApiResponse response);
+// Of RFC 3339. 0: it is not said, for which Go writes the year 1.
+[[nodiscard]] Result<WallTime> am_time(std::string_view text);
 
 }  // namespace muster::agent

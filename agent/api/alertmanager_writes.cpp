@@ -7,7 +7,6 @@
 #include "agent/api/alertmanager.h"
 #include "agent/api/changing.h"
 #include "agent/api/json.h"
-#include "alerting/payload.h"
 #include "base/json_text.h"
 #include "identity/json_fields.h"
 
@@ -15,8 +14,6 @@ namespace muster::agent {
 namespace {
 
 using nlohmann::json;
-
-constexpr std::size_t kValuesMax = 256'000;  // of one body: some 10,000 alerts
 
 tl::unexpected<Error> wrong(std::string text) {
   return fail(Code::InvalidArgument, std::move(text));
@@ -34,54 +31,15 @@ std::string text_at(const json& object, const char* key) {
   return value.is_string() ? value.get<std::string>() : std::string();
 }
 
-// 0: it is not said, for which Go writes the year 1.
 Result<WallTime> time_at(const json& object, const char* key) {
   if (member(object, key).is_null()) return WallTime{};
-  const auto at = alerting::from_rfc3339(text_at(object, key));
-  if (!at) return wrong(std::string(key) + ": expected a time such as 2030-01-31T12:00:00Z");
-  using namespace std::chrono;
-  return std::clamp<WallTime>(*at, {},
-                              sys_days(year(9999) / December / 31));  // what the log can hold
-}
-
-// To Alertmanager a label without a value is no label at all.
-Status read_texts(const json& object, const char* key, AlertTexts& out) {
-  const json& texts = member(object, key);
-  if (!texts.is_object() && !texts.is_null())
-    return wrong(std::string(key) + ": expected an object");
-  std::vector<AlertTexts::value_type> all;
-  all.reserve(texts.size());
-  for (auto one = texts.begin(); one != texts.end(); ++one) {
-    if (!one->is_string())
-      return wrong(std::string(key) + ": " + in_quotes(one.key()) + ": expected a text");
-    if (const auto& value = one->get_ref<const std::string&>(); !value.empty())
-      all.emplace_back(one.key(), value);
-  }
-  out = AlertTexts(all);
-  return {};
-}
-
-Result<AlertRecord> posted_alert(const json& from, WallTime now) {
-  AlertRecord alert;
-  const auto starts = time_at(from, "startsAt");
-  const auto ends = time_at(from, "endsAt");
-  if (!starts || !ends) return tl::unexpected((starts ? ends : starts).error());
-  alert.ends_at = *ends;
-  alert.starts_at = *starts != WallTime{} ? *starts
-                    : *ends != WallTime{} ? std::min(*ends, now)
-                                          : now;
-  if (*ends != WallTime{} && *ends < alert.starts_at) return wrong("it ends before it begins");
-  alert.generator_url = text_at(from, "generatorURL");
-  Status good = read_texts(from, "labels", alert.labels);
-  if (good) good = read_texts(from, "annotations", alert.annotations);
-  if (good) good = check_alert(alert);
-  if (!good) return tl::unexpected(good.error());
-  return alert;
+  const Result<WallTime> at = am_time(text_at(object, key));
+  return at ? at : wrong(std::string(key) + ": " + at.error().text);
 }
 
 Result<json> parsed(std::string_view body) {
   std::string why;
-  json value = identity::parse_json<json>(body, &why, kValuesMax);
+  json value = identity::parse_json<json>(body, &why, kAmValuesMax);
   if (!why.empty()) return wrong("body: " + why);
   return value;
 }
@@ -113,22 +71,6 @@ Result<json> own_silence(const json& from) {
 }
 
 }  // namespace
-
-Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body, WallTime now,
-                                                     std::string& problems) {
-  const Result<json> list = parsed(body);
-  if (!list) return tl::unexpected(list.error());
-  if (!list->is_array()) return wrong("body: expected a list of alerts");
-  std::vector<AlertRecord> alerts;
-  alerts.reserve(std::min(list->size(), kAlertsAtOnceMax));
-  for (std::size_t i = 0; i < list->size(); ++i) {
-    auto alert = posted_alert((*list)[i], now);
-    if (alert) alerts.push_back(std::move(*alert));
-    if (!alert && problems.empty())
-      problems = "alert " + std::to_string(i + 1) + ": " + alert.error().text;
-  }
-  return alerts;
-}
 
 // One that is wrong keeps no other from being taken: Prometheus sends many in one request.
 ApiResponse am_post_alerts(Request& request) {

@@ -25,15 +25,6 @@ List list_of(const std::vector<std::string>& lines) {
   return {list, curl_slist_free_all};
 }
 
-std::string address_text(const std::string& address) {
-  const std::size_t open = address.rfind('<');
-  const bool ascii =
-      std::all_of(address.begin(), address.end(), [](char c) { return (c & 0x80) == 0; });
-  if (open == std::string::npos || open == 0 || ascii) return address;
-  return header_text(address.substr(0, address.find_last_not_of(' ', open - 1) + 1), "\r\n ") +
-         " " + address.substr(open);
-}
-
 std::vector<std::string> head_of(const Mail& mail) {
   const std::time_t at = std::chrono::system_clock::to_time_t(mail.at);
   std::tm parts{};

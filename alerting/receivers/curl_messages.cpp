@@ -259,6 +259,8 @@ Mail Composer::mail() const {
     std::string value = templates_.render(one);
     if (name == "Subject") {
       subject = std::move(value);
+    } else if (lower_case(name) == "reply-to" || lower_case(name) == "cc") {
+      mail.headers.push_back(name + ": " + address_text(value));
     } else {
       mail.headers.push_back(name + ": " + header_text(value, "\r\n "));
     }

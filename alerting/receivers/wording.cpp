@@ -8,6 +8,8 @@
 namespace muster::alerting {
 namespace {
 
+constexpr std::size_t kLineBytesMax = 900;  // of a header: RFC 5322 allows 998
+
 std::string on_one_line(std::string_view text) {
   std::string line(text);
   std::replace_if(
@@ -76,8 +78,7 @@ std::string cut_text(std::string_view text, std::size_t bytes_max) {
 }
 
 std::string header_text(std::string_view text, std::string_view between) {
-  constexpr std::size_t kLineBytesMax = 900;  // RFC 5322 allows 998
-  constexpr std::size_t kWordBytes = 42;      // RFC 2047 allows 75 with its frame
+  constexpr std::size_t kWordBytes = 42;  // RFC 2047 allows 75 with its frame
   const std::string line = cut_text(on_one_line(text), kLineBytesMax);
   const bool plain = std::all_of(line.begin(), line.end(), [](char c) { return (c & 0x80) == 0; });
   if (plain && line.find("=?") == std::string::npos) return line;
@@ -91,6 +92,16 @@ std::string header_text(std::string_view text, std::string_view between) {
     rest.remove_prefix(word.size());
   }
   return words;
+}
+
+std::string address_text(std::string_view text) {
+  const std::string address = cut_text(on_one_line(text), kLineBytesMax);
+  const std::size_t open = address.rfind('<');
+  const bool ascii =
+      std::all_of(address.begin(), address.end(), [](char c) { return (c & 0x80) == 0; });
+  if (open == std::string::npos || open == 0 || ascii) return address;
+  return header_text(address.substr(0, address.find_last_not_of(' ', open - 1) + 1), "\r\n ") +
+         " " + address.substr(open);
 }
 
 }  // namespace muster::alerting

@@ -23,5 +23,7 @@ inline constexpr std::size_t kAlertsShownMax = 20;  // to people; of the others 
 // On one line, for a header of mail or HTTP: as it is if it is ASCII, else in words of RFC 2047
 // with `between` between them.
 [[nodiscard]] std::string header_text(std::string_view text, std::string_view between);
+// `Name <mailbox>` for a header of a mail: only the name may be encoded (RFC 2047, 5).
+[[nodiscard]] std::string address_text(std::string_view text);
 
 }  // namespace muster::alerting

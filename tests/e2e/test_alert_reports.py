@@ -111,6 +111,23 @@ class Posted(ReportCase):
         self.told("B")
         self.assertEqual(self.listed("Backwards"), [])
 
+    def test_a_posted_alert_of_another_shape_is_named_and_unknown_keys_are_passed_over(self):
+        good = '{"x": {"labels": {"a": "b"}, "y": [{}]}, "labels": {"z": "", "alertname": "Good"}, "endsAt": null}'
+        for item, words in (('{"labels": {"a": {"b": "c"}, "d": "e"}}', 'alert 1: labels: "a": expected a text'),
+                            ('{"labels": {"a": "b"}, "annotations": ["c"]}', "annotations: expected an object"),
+                            ('{"labels": {"a": "b"}, "startsAt": 5}', "startsAt: expected a time"),
+                            ('[{"labels": {"a": "b"}}]', "at least one label"), ("null", "at least one label"),
+                            ('{"labels": {"a": "", "a": "b"}}', 'body: "a" stands there twice'),
+                            ('{"labels": {"a": "b"}, "labels": {}}', 'body: "labels" stands there twice'),
+                            ("[" * 16 + "]" * 16, "deeper than 16"), ("0," * 256_000 + "0", "256000 values"),
+                            ("{", "no JSON at byte")):
+            answer = self.ask("POST", API + "/alerts", f"[{item}, {good}]")
+            self.assertEqual(answer.status, 400, item[:80])
+            self.assertIn(words, json.loads(answer.body))
+        self.assertIn("expected a list", json.loads(self.ask("POST", API + "/alerts", good).body))
+        self.assertEqual([one["labels"] for one in self.listed() if one["source"] == "outside"],
+                         [{"alertname": "Good"}])
+
     def test_an_empty_label_is_none_for_alerts_and_for_filters(self):
         self.apply()
         self.post({"alertname": "A", "site": ""}, {"alertname": "A"}, {"alertname": "A", "site": "b"})
@@ -230,7 +247,8 @@ class Texts(ReportCase):
         self.addCleanup(server.stop)
         self.apply(receivers=[{"name": "mail", "email_configs": [
             {"to": "ops@muster.test", "from": "muster@muster.test", "smarthost": f"127.0.0.1:{server.port}",
-             "require_tls": False, "headers": {"Subject": "\n  {{commonAnnotations.summary}}\n"},
+             "require_tls": False, "headers": {"Subject": "\n  {{commonAnnotations.summary}}\n",
+                                               "Reply-To": "Störung <help@muster.test>"},
              "html": "<p>{{commonAnnotations.description}}</p>"}]}])
         subject, line = "磁盘已满🔥 größer " * 20 + "end", "ü=x" * 2000
         self.post({"alertname": "A"}, summary=subject, description=line)
@@ -239,6 +257,8 @@ class Texts(ReportCase):
         self.assertTrue(envelope.content.isascii())
         self.assertLessEqual(max(map(len, envelope.content.split(b"\r\n"))), 998)
         self.assertEqual(mail["Subject"].strip(), subject)
+        self.assertEqual([(one.display_name, one.addr_spec) for one in mail["Reply-To"].addresses],
+                         [("Störung", "help@muster.test")])
         for kind in ("plain", "html"):
             self.assertIn(line, mail.get_body([kind]).get_content())
 

@@ -230,12 +230,11 @@ void Master::on_sighting(const NodeName& node, const Sighting& sighting) {
 }
 
 // What cannot be read back must never get into the log: it would stop every master.
-Result<std::string> Master::encoded(const Command& command) const {
+Result<Master::Proposal> Master::proposal_of(const Origin& origin, const Command& command) const {
   std::string bytes = codec_.encode_command(command);
-  if (const auto back = codec_.decode_command(bytes); !back) {
-    return fail(Code::InvalidArgument, "cannot be kept in the log: " + back.error().text);
-  }
-  return bytes;
+  Result<Command> back = codec_.decode_command(bytes);
+  if (!back) return fail(Code::InvalidArgument, "cannot be kept in the log: " + back.error().text);
+  return Proposal{origin, std::move(bytes), std::move(*back)};
 }
 
 void Master::submit(const Origin& origin, const Command& command, Instant now) {
@@ -277,9 +276,9 @@ void Master::submit(const Origin& origin, const Command& command, Instant now) {
   });
   if (!prepared) return finish(origin, tl::unexpected(prepared.error()));
   stamped.version = version_for(stamped.body, common.version);
-  Result<std::string> bytes = encoded(stamped);
-  if (!bytes) return finish(origin, tl::unexpected(bytes.error()));
-  gathered_.emplace_back(origin, std::move(*bytes));
+  Result<Proposal> proposal = proposal_of(origin, stamped);
+  if (!proposal) return finish(origin, tl::unexpected(proposal.error()));
+  gathered_.push_back(std::move(*proposal));
   if (!options_.gather || gathered_.size() >= kGatheredMax) return propose_gathered(now);
   gathered_at_ = std::min(gathered_at_, now);
 }
@@ -310,15 +309,15 @@ void Master::write_from(StreamId stream, const rpc::Write& write, bool vouched, 
   submit(origin, command, now);
 }
 
-void Master::propose(std::vector<std::pair<Origin, std::string>> commands, Instant now) {
+void Master::propose(std::vector<Proposal> proposals, Instant now) {
   std::vector<std::pair<std::uint64_t, std::string>> numbered;
-  for (auto& command : commands) {
+  for (Proposal& proposal : proposals) {
     const std::uint64_t id = ++last_proposal_;
-    if (const auto* part = std::get_if<InBatch>(&command.first)) {
+    if (const auto* part = std::get_if<InBatch>(&proposal.origin)) {
       ++coordinating_->batches[part->batch];
     }
-    proposals_.emplace(id, command.first);
-    numbered.emplace_back(id, std::move(command.second));
+    numbered.emplace_back(id, std::exchange(proposal.bytes, {}));
+    proposals_.emplace(id, std::move(proposal));
   }
   engine_->propose(std::move(numbered), now);
 }

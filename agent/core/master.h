@@ -281,9 +281,14 @@ class Master {
   [[nodiscard]] static tl::unexpected<Error> not_coordinator() {
     return fail(Code::Unavailable, "this master is not the coordinator now: try again");
   }
-  [[nodiscard]] Result<std::string> encoded(const Command& command) const;
+  struct Proposal {
+    Origin origin;
+    std::string bytes;  // until the engine has them
+    Command command;    // as every master will read them
+  };
+  [[nodiscard]] Result<Proposal> proposal_of(const Origin& origin, const Command& command) const;
   void submit(const Origin& origin, const Command& command, Instant now);
-  void propose(std::vector<std::pair<Origin, std::string>> commands, Instant now);
+  void propose(std::vector<Proposal> proposals, Instant now);
   void propose_gathered(Instant now);
   void propose_batch(const ProposeBatch& batch, Instant now);
   void finish(const Origin& origin, const Result<Outcome>& result);
@@ -351,9 +356,9 @@ class Master {
   std::shared_ptr<ClusterState> state_;
   std::array<std::uint64_t, kCommandKinds> commands_{};  // applied, by kind
   bool state_changed_ = false;
-  std::vector<std::pair<Origin, std::string>> gathered_;  // not proposed yet
-  Instant gathered_at_ = kNever;                          // the first of them
-  std::map<std::uint64_t, Origin> proposals_;
+  std::vector<Proposal> gathered_;  // not proposed yet
+  Instant gathered_at_ = kNever;    // the first of them
+  std::map<std::uint64_t, Proposal> proposals_;
   std::uint64_t last_proposal_ = 0;
   std::map<std::uint64_t, AnswerRead> reads_;  // by their number in the engine
   std::uint64_t last_read_ = 0;

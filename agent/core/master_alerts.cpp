@@ -94,16 +94,16 @@ bool Master::step_alerts(Instant now) {
   std::vector<CommandBody> bodies = role.alerts->take_commands(now);
   if (bodies.empty()) return false;
   role.alerts_written = true;
-  std::vector<std::pair<Origin, std::string>> commands;
+  std::vector<Proposal> proposals;
   for (CommandBody& body : bodies) {
     Command command{std::move(body), wall};
     command.version = version_for(command.body, version);
-    Result<std::string> bytes = encoded(command);
-    if (bytes) commands.emplace_back(OwnAlerting{role.term}, std::move(*bytes));
-    if (!bytes) emit(Notice{Level::Error, "a change of alerts was dropped: " + bytes.error().text});
+    Result<Proposal> made = proposal_of(OwnAlerting{role.term}, command);
+    if (made) proposals.push_back(std::move(*made));
+    if (!made) emit(Notice{Level::Error, "a change of alerts was dropped: " + made.error().text});
   }
-  role.alerts_open = commands.size();
-  if (!commands.empty()) propose(std::move(commands), now);
+  role.alerts_open = proposals.size();
+  if (!proposals.empty()) propose(std::move(proposals), now);
   return true;
 }
 

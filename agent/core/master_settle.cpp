@@ -119,17 +119,17 @@ bool Master::drain_coordinator(Instant now) {
 }
 
 void Master::propose_batch(const ProposeBatch& batch, Instant now) {
-  std::vector<std::pair<Origin, std::string>> commands;
+  std::vector<Proposal> proposals;
   for (const Command& command : batch.commands) {
-    Result<std::string> bytes = encoded(command);
-    if (!bytes) {
-      emit(Notice{Level::Error, "a decision was dropped: " + bytes.error().text});
+    Result<Proposal> proposal = proposal_of(InBatch{batch.batch}, command);
+    if (!proposal) {
+      emit(Notice{Level::Error, "a decision was dropped: " + proposal.error().text});
       continue;
     }
-    commands.emplace_back(InBatch{batch.batch}, std::move(*bytes));
+    proposals.push_back(std::move(*proposal));
   }
-  if (commands.empty()) return coordinator_.on_batch_done(batch.batch);
-  propose(std::move(commands), now);
+  if (proposals.empty()) return coordinator_.on_batch_done(batch.batch);
+  propose(std::move(proposals), now);
 }
 
 // Not a part of the coordinator's batches: a lease that ends changes no plan.
@@ -142,7 +142,9 @@ void Master::expire_leases(Instant now) {
 }
 
 void Master::on(const failover::Applied& applied) {
-  Result<Command> command = codec_.decode_command(*applied.data);
+  const auto own = proposals_.extract(applied.proposal);  // none has the number 0
+  Result<Command> command =
+      own ? std::move(own.mapped().command) : codec_.decode_command(*applied.data);
   if (!command) {
     emit(Halt{78, "log entry " + std::to_string(applied.index) +
                       " cannot be read: " + command.error().text});
@@ -168,11 +170,7 @@ void Master::on(const failover::Applied& applied) {
     facts_due_ = true;
     refresh_electorate();
   }
-  const auto origin = proposals_.find(applied.proposal);
-  if (applied.proposal == 0 || origin == proposals_.end()) return;
-  const Origin whose = origin->second;
-  proposals_.erase(origin);
-  finish(whose, result);
+  if (own) finish(own.mapped().origin, result);
 }
 
 // How long a lost copy was missing: from its node's failure to its replacement being ready.
@@ -297,7 +295,7 @@ void Master::take_over(raft::Term term, Instant now) {
 void Master::on(const failover::ProposalFailed& failed) {
   const auto origin = proposals_.find(failed.proposal);
   if (origin == proposals_.end()) return;
-  const Origin whose = origin->second;
+  const Origin whose = origin->second.origin;
   proposals_.erase(origin);
   if (const auto* part = std::get_if<InBatch>(&whose)) coordinator_.on_batch_failed(part->batch);
   finish(whose, tl::unexpected(failed.error));

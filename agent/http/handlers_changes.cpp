@@ -21,7 +21,7 @@ constexpr std::size_t kIgnoredBodyBytesMax = std::size_t{1} << 20;
 
 std::string random_request_id() {
   constexpr std::string_view kHex = "0123456789abcdef";
-  std::random_device device;
+  thread_local std::random_device device;  // to make one asks CPUID, which a virtual machine traps
   std::string id = "http-";
   for (int word = 0; word < 4; ++word) {
     std::uint32_t bits = device();

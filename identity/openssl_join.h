@@ -25,7 +25,7 @@ struct PinnedPost {
 
 // The body of a 200 answer. Fails with PermissionDenied when the other side is not who the pin
 // says, with Unavailable or Timeout when nobody answers, and as the answer's problem says.
-// `proved`, unless null, is set when the other side is who the pin says.
+// `proved`, unless null, is set when the other side is who the pin says. Pre: SIGPIPE is ignored.
 [[nodiscard]] Result<std::string> post_pinned(const PinnedPost& post, bool* proved = nullptr);
 
 }  // namespace muster::identity

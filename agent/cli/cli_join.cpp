@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <filesystem>
 #include <map>
@@ -120,6 +121,7 @@ Result<std::string> address_towards(const Address& master) {
 // one has said counts for more than that. With an answer, `from` has an address.
 Result<std::string> ask_in_turn(const std::vector<Address>& masters, JoinArguments& from,
                                 const identity::JoinToken& token, const std::string& request) {
+  std::signal(SIGPIPE, SIG_IGN);  // who hangs up must not keep the next from being asked
   Result<std::string> last = fail(Code::Unavailable, "nobody was asked");
   bool heard_one = false;
   for (const Address& master : masters) {

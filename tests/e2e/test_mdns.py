@@ -1,13 +1,15 @@
 """Are masters found on their link, and believed only as far as they prove it? With Avahi on a Lan, as root."""
+import concurrent.futures
 import contextlib
 import json
 import os
+import socket
 import subprocess
 import unittest
 
 import cluster as harness
 import lan
-from services import parts, running
+from services import parts, running, within
 
 DAEMONS = """hostname {name}; mkdir -p /run/dbus /run/avahi-daemon
 mount -t tmpfs none /run/dbus; mount -t tmpfs none /run/avahi-daemon
@@ -91,6 +93,21 @@ class Announced(unittest.TestCase):
         self.wait(lambda: [(one["name"], one["state"])
                            for one in json.loads(self.ask("a", "nodes", "-o", "json"))["nodes"]]
                   == [("a", "alive"), ("b", "alive")], "b to be taken in")
+
+    def test_who_hangs_up_on_a_join_is_named(self):
+        self.on("a", self.lan.binary, "init", "--cluster", "prod", *self.place("a"))
+        self.start("a")
+        token = self.wait(lambda: json.loads(self.ask("a", "token", "create", "--role", "agent", "-o", "json")),
+                          "a token")
+        with within(self.lan.hosts["b"]):
+            rude = self.enterContext(socket.create_server((self.lan.hosts["b"].address, harness.HTTP)))
+        rude.settimeout(30)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for _ in range(10):
+                said = pool.submit(self.on, "b", self.lan.binary, "join", self.lan.hosts["b"].address + ":7948",
+                                   "--token", token["token"], *self.place("b"), status=None)
+                rude.accept()[0].close()
+                self.assertIn("no TLS handshake with", said.result())
 
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")

@@ -10,6 +10,8 @@ namespace muster::discovery {
 namespace {
 
 constexpr int kFamilyFour = 2, kFamilySix = 10;  // AF_INET, AF_INET6
+constexpr const char* kManagerPath = "/org/freedesktop/resolve1";
+constexpr const char* kManager = "org.freedesktop.resolve1.Manager";
 
 int append_server(sd_bus_message* to, int link, const Address& server) {
   const IpAddress ip = parse_ip(reached_here(server.host)).value();
@@ -23,13 +25,28 @@ int append_server(sd_bus_message* to, int link, const Address& server) {
   return done < 0 ? done : sd_bus_message_close_container(to);
 }
 
+// `resolvectl revert` takes it away, as may whoever manages the node's links.
+bool has_server(SdbusDaemon& daemon, int link) {
+  const auto path = daemon.text(kManagerPath, kManager, "GetLink", [&](sd_bus_message* to) {
+    return sd_bus_message_append(to, "i", link);
+  });
+  if (!path) return false;
+  const auto servers =
+      daemon.call(path->c_str(), "org.freedesktop.DBus.Properties", "Get", [](sd_bus_message* to) {
+        return sd_bus_message_append(to, "ss", "org.freedesktop.resolve1.Link", "DNS");
+      });
+  return servers && sd_bus_message_enter_container(servers->get(), 'v', "a(iay)") > 0 &&
+         sd_bus_message_enter_container(servers->get(), 'a', "(iay)") > 0 &&
+         sd_bus_message_at_end(servers->get(), 0) == 0;
+}
+
 }  // namespace
 
 Status SdbusResolved::keep(int link, const Naming& naming) {
   const auto owner = daemon_.owner();
   if (!owner) return tl::unexpected(owner.error());
   const std::string whom = *owner + " " + std::to_string(link);
-  if (whom == told_) return {};
+  if (whom == told_ && has_server(daemon_, link)) return {};
   const auto no = [&](sd_bus_message* to) { return sd_bus_message_append(to, "is", link, "no"); };
   // The server comes last: until then no name goes this way.
   const std::pair<const char*, SdbusDaemon::Fill> calls[]{
@@ -44,8 +61,7 @@ Status SdbusResolved::keep(int link, const Naming& naming) {
       {"SetLinkMulticastDNS", no},
       {"SetLinkDNSEx", [&](auto* to) { return append_server(to, link, naming.dns); }}};
   for (const auto& [member, fill] : calls) {
-    const auto done =
-        daemon_.call("/org/freedesktop/resolve1", "org.freedesktop.resolve1.Manager", member, fill);
+    const auto done = daemon_.call(kManagerPath, kManager, member, fill);
     if (!done) return tl::unexpected(done.error());
   }
   told_ = whom;

@@ -14,7 +14,8 @@ namespace muster::discovery {
 
 class SdbusResolved {
  public:
-  // To be called from time to time: tells it when it, or the link, is another one than before.
+  // To be called from time to time: tells it when it, or the link, is another one than before, and
+  // when it has forgotten.
   [[nodiscard]] Status keep(int link, const Naming& naming);
 
  private:

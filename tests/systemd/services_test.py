@@ -42,10 +42,10 @@ class Services(bed.Bed):
     def routers(self):
         return self.shell("cat /proc/[0-9]*/stat | grep '(haproxy) [^Z]' | cut -d ' ' -f 1 | sort -n").split()
 
-    def test_resolved_asks_muster_for_its_names_alone_also_after_a_restart(self):
+    def test_resolved_asks_muster_for_its_names_alone_also_after_a_restart_or_revert(self):
         self.shell("systemctl unmask systemd-resolved")
-        for _ in range(2):
-            self.shell("systemctl restart systemd-resolved")
+        for command in ["systemctl restart systemd-resolved"] * 2 + ["resolvectl revert muster0; resolvectl flush-caches"]:
+            self.shell(command)
             self.wait_for("a name", lambda: "10.96.0.1" in self.shell("resolvectl query web.service.muster"))
         self.assertIn("n3.node.muster:8080", self.shell("resolvectl service _web._tcp service.muster"))
         self.assertIn("10.77.0.1", self.shell("resolvectl query masters.muster"))

@@ -29,8 +29,11 @@ void check_external(const WorkloadSpec& spec, std::vector<Problem>& out) {
       out.push_back({item_path("external", i), in_quotes(one.text()) + " " + what});
     };
     const auto earlier = spec.external.begin() + static_cast<std::ptrdiff_t>(i);
-    if (!parse_ip(one.host) || is_everywhere(one.host) || one.port == 0) {
+    const auto ip = parse_ip(one.host);
+    if (!ip || is_everywhere(one.host) || one.port == 0) {
       add("is not a numeric address with a port, such as 10.0.0.50:5432");
+    } else if (!ip->six && ip->bytes[0] >= 224) {  // RFC 5771; IPv6's are refused as they are read
+      add("is a multicast or reserved address: write that of one machine");
     } else if (std::find(spec.external.begin(), earlier, one) != earlier) {
       add("is there twice");
     } else if (!spec.auto_port && one.port != service_port(spec)) {
@@ -51,6 +54,8 @@ void check_service(const WorkloadSpec& spec, const ServiceSpec& service,
   if (service_of(spec).empty()) add("service", "needs port, a number or auto, or external");
   if (!service.name.empty() && !valid_name(service.name)) {
     add("service.name", in_quotes(service.name) + " is not a name");
+  } else if (service_of(spec).find("..") != std::string::npos) {
+    add("service.name", in_quotes(service_of(spec)) + " has two dots in a row, as no name in DNS");
   }
   if (service.weight < 1 || service.weight > kWeightMax) {
     add("service.weight",

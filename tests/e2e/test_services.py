@@ -122,6 +122,8 @@ class Lists(Case):
                 (external("b", ["10.0.0.2:80"], routes=[{"host": "shop.example", "path": "/api"}]), "by workload shop"),
                 (external("b", ["10.0.0.2:81"], name="shop"), "port 80 by workload shop"),
                 (external("b", ["db.example:80"]), "not a numeric address"),
+                (external("b", ["224.0.0.1:80"]), "is a multicast or reserved address"),
+                (external("b", ["10.0.0.2:80"], name="a..b"), "two dots in a row"),
                 (external("b", ["10.0.0.2:80"], weight=257), "from 1 to 256"),
                 (external("b", ["10.0.0.2:80"], address="10.96.0.1"), "expected auto or none"),
                 (external("b", ["10.0.0.2:80"], clusterIP="None"), "write address: auto"),

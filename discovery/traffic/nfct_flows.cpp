@@ -1,9 +1,13 @@
 #include "discovery/traffic/nfct_flows.h"
 
+#include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <functional>
 #include <memory>
+#include <thread>
+#include <utility>
 #include <vector>
 
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
@@ -18,6 +22,7 @@ using Tracked = std::unique_ptr<nf_conntrack, decltype(&nfct_destroy)>;
 using Kernel = std::unique_ptr<nfct_handle, decltype(&nfct_close)>;
 
 constexpr std::uint32_t kSynSentSeconds = 120;  // nf_conntrack_tcp_timeout_syn_sent's default
+constexpr auto kAnswerAwaited = std::chrono::milliseconds(50);  // beyond a region's round trip
 
 struct Entry {
   Flow flow;
@@ -62,6 +67,9 @@ struct Dump {
 };
 
 // Has the kernel forget the flows to the range that are wanted; then() follows each at once.
+//
+// A SYN without an answer may just be under way, and a connection that is forgotten as its answer
+// comes hangs. So each is looked at again, after the time that a living copy takes.
 Status take_flows(Dump dump, const std::function<Status(nfct_handle*, const Entry&)>& then) {
   const Kernel kernel(nfct_open(CONNTRACK, 0), nfct_close);
   const std::uint32_t family = dump.range.ip.six ? AF_INET6 : AF_INET;
@@ -69,8 +77,17 @@ Status take_flows(Dump dump, const std::function<Status(nfct_handle*, const Entr
       nfct_query(kernel.get(), NFCT_Q_DUMP, &family) != 0) {
     return netlink_failure("cannot list the connections that the kernel tracks", errno);
   }
-  nfct_callback_unregister(kernel.get());
-  for (const Tracked& one : dump.wanted) {
+  const std::vector<Tracked> found = std::exchange(dump.wanted, {});
+  const auto is_connecting = [&](const Tracked& one) {
+    const Entry entry = entry_of(one.get(), dump.range.ip.six);
+    return entry.tcp && !entry.connected;
+  };
+  if (std::ranges::any_of(found, is_connecting)) std::this_thread::sleep_for(kAnswerAwaited);
+  for (const Tracked& then_seen : found) {
+    if (nfct_query(kernel.get(), NFCT_Q_GET, then_seen.get()) != 0 && errno != ENOENT)
+      return netlink_failure("cannot ask the kernel for a connection", errno);
+    if (dump.wanted.empty()) continue;
+    const Tracked one = std::move(std::exchange(dump.wanted, {}).front());
     if (nfct_query(kernel.get(), NFCT_Q_DESTROY, one.get()) != 0 && errno != ENOENT)
       return netlink_failure("cannot have the kernel forget a connection", errno);
     if (Status done = then(kernel.get(), entry_of(one.get(), dump.range.ip.six)); !done)

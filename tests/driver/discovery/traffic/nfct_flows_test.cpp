@@ -1,0 +1,100 @@
+#include "discovery/traffic/nfct_flows.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <future>
+#include <optional>
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <linux/if_tun.h>
+#include <net/if.h>
+#include <poll.h>
+#include <sched.h>
+#include <sys/ioctl.h>
+
+#include "base/posix_file.h"
+
+namespace muster::discovery {
+namespace {
+
+using namespace std::chrono_literals;
+
+Peer peer(const char* ip, std::uint16_t port) { return {parse_ip(ip).value(), port}; }
+
+template <class Call>
+int at_address(const Call& call, const Descriptor& socket, const char* ip, std::uint16_t port) {
+  const sockaddr_in at{AF_INET, htons(port), {::inet_addr(ip)}, {}};
+  return call(socket.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at);
+}
+
+// NOLINTNEXTLINE(cert-env33-c,concurrency-mt-unsafe)
+bool run(const char* command) { return std::system(command) == 0; }
+
+bool is_ready(const Descriptor& socket, short events, int millis) {
+  pollfd wanted{socket.get(), events, 0};
+  return ::poll(&wanted, 1, millis) == 1;
+}
+
+// The next packet of IPv4 on the wire, turned around: so this node also plays its own neighbours.
+// The checksums stay right.
+std::string turned(const Descriptor& wire) {
+  std::string packet(2000, '\0');
+  while (packet[0] != 0x45 && is_ready(wire, POLLIN, 5000)) {
+    const ssize_t size = ::read(wire.get(), packet.data(), packet.size());
+    if (packet[0] == 0x45) packet.resize(static_cast<std::size_t>(size));
+  }
+  std::swap_ranges(&packet[12], &packet[16], &packet[16]);
+  return packet;
+}
+
+// Whether a connection to a virtual address goes on to its first endpoint, whose answer is under
+// way for 20 ms as `meddle` begins. Nothing: there is no network namespace, TUN or nft.
+std::optional<bool> connects_during(const std::function<bool()>& meddle) {
+  if (::unshare(CLONE_NEWNET) != 0) return std::nullopt;  // for this thread, and those of it
+  const Descriptor wire(::open("/dev/net/tun", O_RDWR | O_CLOEXEC));
+  ifreq link{};
+  link.ifr_name[0] = 'w';
+  link.ifr_flags = IFF_TUN | IFF_NO_PI;
+  const char* const set_up =
+      "ip address add 10.9.0.1/24 dev w && ip link set w up && ip route add 10.96.0.0/16 dev w && "
+      "nft 'table ip t { chain c { type nat hook output priority -100; "
+      "ip daddr 10.96.0.1 tcp dport 80 dnat to 10.9.0.2:8080; }; }'";
+  if (::ioctl(wire.get(), TUNSETIFF, &link) != 0 || !run(set_up)) return std::nullopt;
+  const Descriptor server(::socket(AF_INET, SOCK_STREAM, 0));
+  EXPECT_EQ(at_address(::bind, server, "0.0.0.0", 8080), 0);
+  EXPECT_EQ(::listen(server.get(), 1), 0);
+  const Descriptor client(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0));
+  at_address(::connect, client, "10.96.0.1", 80);
+  EXPECT_TRUE(write_all(wire.get(), turned(wire)));
+  const std::string answer = turned(wire);
+  EXPECT_TRUE(run("nft insert rule t c ip daddr 10.96.0.1 dnat to 10.9.0.3"));
+  auto meddled = std::async(std::launch::async, meddle);
+  meddled.wait_for(20ms);
+  EXPECT_TRUE(write_all(wire.get(), answer));
+  EXPECT_TRUE(meddled.get());
+  if (!is_ready(client, POLLOUT, 100)) return false;
+  EXPECT_TRUE(write_all(wire.get(), turned(wire)));  // the handshake's end
+  EXPECT_TRUE(write_all(client.get(), "?"));
+  return turned(wire).substr(12, 4) == std::string({10, 9, 0, 2});
+}
+
+TEST(Flows, AConnectionWhoseAnswerIsUnderWayStaysWhereItIs) {
+  const IpPrefix range = parse_prefix("10.96.0.0/16").value();
+  const Peer endpoint = peer("10.9.0.2", 8080);
+  const Detours detours{{peer("10.96.0.1", 80), {{endpoint}, {peer("10.9.0.3", 8080)}}}};
+  const std::function<bool()> ways[]{
+      [&] { return divert_flows(range, detours).has_value(); },
+      [&] { return forget_flows(range, {.dead = {}, .unlisted = {endpoint}}).has_value(); }};
+  for (const auto& meddle : ways) {
+    std::optional<bool> connected = false;
+    for (int trial = 0; trial < 5 && connected == false; ++trial)  // on a busy machine it is late
+      connected = std::async(std::launch::async, connects_during, meddle).get();
+    if (!connected) GTEST_SKIP() << "needs a network namespace, TUN and nft";
+    EXPECT_TRUE(*connected);
+  }
+}
+
+}  // namespace
+}  // namespace muster::discovery

@@ -69,11 +69,17 @@ std::string forwarding_text(const RouterOptions& options, const std::string& sch
 // A key is the host and the path with a slash behind it, and the longest beginning wins: so /api/
 // takes /api and /api/x, and not /apix. Most hosts come as their route has them: `allow` spares
 // those the rest.
+//
+// Where a copy's connection breaks under a request that is not the first of its client's, HAProxy
+// closes that one too, and browsers and curl send the request again, a POST as well. Handed on, it
+// is the first of a connection, and gets 502. gRPC's statuses do not pass there, and it repeats
+// none.
 std::string rules_text(const RouterOptions& options, const std::string& scheme) {
   const std::string map = std::string(",map_beg(") + kRoutesFile + ")";
   const std::string find = ",concat(,req.path,/)" + map;
   const std::string otherwise = " unless { var(req.to) -m found }\n";
   return R"(  http-request allow if { stopping } { fc_http_major 1 }
+  http-request allow if { method POST PATCH } !{ http_first_req } !{ req.fhdr(content-type) -i -m reg ^application/grpc([+;]|$) }
   http-request deny deny_status 400 if { path -i -m sub // /./ /.. %2e } || { req.fhdr(host) -m sub / * , }
   http-request disable-l7-retry unless METH_GET
 )" + forwarding_text(options, scheme) +

@@ -169,18 +169,21 @@ def request(figures, trials, _):
             PLAIN.split("listen")[0] + ROUTING.format(cluster.directory / "map") + f"  server one {to}\n")
         routing = stack.enter_context(running(*cluster.hosts["n5"].inside, "haproxy", "-f",
                                               cluster.directory / "routing.cfg"))
+        (cluster.directory / "post.lua").write_text('wrk.method, wrk.body = "POST", "x"\n')
         for _ in range(2 * trials):  # many short turns: the speed of the machine drifts
             took = {}
             for name, node, port, pids in (
                     ("muster", "n1", 80, None), ("bare HAProxy", "n3", 81, [plain.pid]),
                     ("routing HAProxy", "n5", 81, [routing.pid]),
-                    ("nginx", "n3", 80, [peer.pid]), ("muster with trusted", "n2", 80, None)):
+                    ("nginx", "n3", 80, [peer.pid]), ("muster with trusted", "n2", 80, None),
+                    ("muster, a POST", "n1", 80, None)):
                 address = cluster.nodes[node].address
                 cluster.wait_for(lambda address=address, port=port: harness.request(
                     address, "GET", "/", port=port, headers=HOST).status == 200, name)
                 pids = pids or cluster.haproxies(node)
                 before = processor_seconds(*pids)
-                said = subprocess.check_output(["wrk", "-t1", "-c12", "-d1s", "-H", "Host: shop.example",
+                script = ["-s", str(cluster.directory / "post.lua")] if "POST" in name else []
+                said = subprocess.check_output(["wrk", "-t1", "-c12", "-d1s", "-H", "Host: shop.example", *script,
                                                 f"http://{address}:{port}/"], text=True)
                 took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", said)[1])
                 figures.add(f"routed request, {name}", "us", took[name])

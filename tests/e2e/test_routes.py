@@ -18,7 +18,8 @@ from test_traffic import HOST, SHOP, TRUSTED, Case
 
 GRPC_CLIENT = """import grpc, sys
 channel = grpc.insecure_channel(sys.argv[1], [("grpc.enable_http_proxy", 0)])
-print(channel.unary_unary("/grpc.health.v1.Health/Check")(b"", timeout=2).hex())"""
+print(channel.unary_unary("/grpc.health.v1.Health/Check")(b"", timeout=2).hex())
+print(channel.unary_unary("/grpc.health.v1.Health/Other").future(b"", timeout=2).code().name)"""
 
 
 class Routes(Case):
@@ -240,7 +241,7 @@ class Routes(Case):
         self.place("rpc", 1, {"routes": [{"path": "/grpc.health.v1.Health"}], "protocol": "http2", "drain": "0s"},
                    command=command, readiness={"grpc": {}, "periodSeconds": 0.2})
         self.wait(lambda: subprocess.run([*command[:2], "-c", GRPC_CLIENT, f"{self.router}:80"], capture_output=True,
-                                         check=False).stdout == b"0801\n", "SERVING")
+                                         check=False).stdout == b"0801\nUNIMPLEMENTED\n", "SERVING, and a status")
 
     def test_its_exporter_is_found(self):
         found = self.wait(lambda: self.lan.get("/v1/sd/prometheus?service=muster-router", "n4"), "a target")

@@ -252,13 +252,35 @@ class Failures(Case):
 
     def test_a_post_to_a_dying_node_is_502_and_never_sent_twice(self):
         self.shop()
+        kept = self.enterContext(contextlib.closing(http.client.HTTPConnection(self.router, 80, 15)))
+        kept.request("GET", "/", headers=HOST)
+        kept.getresponse().read()
+
+        def post_on_kept():
+            kept.request("POST", "/hang", "x", HOST)
+            return kept.getresponse().status
+        self.assertEqual(self.while_its_node_dies(post_on_kept), 502, "after a close, clients send it again")
+
+    def test_a_post_that_is_the_first_of_its_connection_is_502_too(self):
+        self.shop()
+        self.assertEqual(self.while_its_node_dies(lambda: harness.request(
+            self.router, "POST", "/hang", "x", port=80, headers=HOST, timeout=15).status), 502)
+
+    def test_a_post_over_http2_is_502_too(self):
+        self.shop()
+        command = ["curl", "-s", "--noproxy", "*", "--http2-prior-knowledge", "-m", "15", "-o", "/dev/null", "-w",
+                   "%{http_code}", "-H", "Host: shop.example", "-d", "x", f"http://{self.router}/hang"]
+        self.assertEqual(self.while_its_node_dies(lambda: subprocess.check_output(command)), b"502")
+
+    def while_its_node_dies(self, post):
         notes = self.lan.directory / "notes"
+        notes.write_text("")
         with concurrent.futures.ThreadPoolExecutor(initializer=lan.enter,
                                                    initargs=(self.lan.switch.namespace,)) as pool:
-            answer = pool.submit(harness.request, self.router, "POST", "/hang", "x", port=80, headers=HOST, timeout=15)
+            answer = pool.submit(post)
             self.cut(self.wait(notes.read_text, "it to arrive").strip())
-            self.assertEqual(answer.result().status, 502)
         self.assertEqual(len(notes.read_text().split()), 1)
+        return answer.result()
 
     def test_updates_and_new_services_break_no_kept_connection(self):
         self.shop(port="auto", update=harness.AT_ONCE)

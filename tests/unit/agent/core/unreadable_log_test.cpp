@@ -1,5 +1,7 @@
 // What does a master do whose log has an entry that it cannot read, as after a step back to an
 // older version? A Node that is the only master.
+#include <algorithm>
+#include <iterator>
 #include <optional>
 
 #include <gtest/gtest.h>
@@ -21,31 +23,34 @@ TEST(UnreadableLog, IsLeftToTheOperator) {
   options.info.boot = "boot";
   options.masters = {{"n1", options.info.rpc}};
   Codec codec;
-  bool proposed = false;
-  bool written = false;  // what is read from then on comes out of the log
-  codec.encode_command = [&](const Command&) {
-    proposed = true;
-    return std::string("new");
-  };
+  codec.encode_command = [](const Command&) { return std::string("new"); };
   codec.encode_state = [](const ClusterState&) { return std::string(); };
-  codec.decode_command = [&](std::string_view) -> Result<Command> {
-    if (!written) return Command{};
-    return fail(Code::InvalidArgument, "written by a newer muster");
-  };
-  Instant now{1h};
-  Node node(options, Recovered{}, codec, WallTime{}, now);
-  std::optional<Halt> halt;
-  for (int turn = 0; turn < 1000 && !halt; ++turn) {
-    std::uint64_t ticket = 0;  // what is to be written is on the disk at once
-    for (const Effect& effect : node.take_effects()) {
-      if (const auto* vote = std::get_if<failover::SaveVote>(&effect)) ticket = vote->ticket;
-      if (const auto* log = std::get_if<failover::AppendLog>(&effect)) ticket = log->ticket;
-      if (const auto* one = std::get_if<Halt>(&effect)) halt = *one;
+  Recovered disk;
+  const auto run = [&](const Result<Command>& decoded) {
+    codec.decode_command = [&](std::string_view) { return decoded; };
+    Instant now{1h};
+    Node node(options, disk, codec, WallTime{}, now);
+    std::optional<Halt> halt;
+    for (int turn = 0; turn < 100 && !halt; ++turn) {
+      std::uint64_t ticket = 0;  // what is to be written is on the disk at once
+      for (const Effect& effect : node.take_effects()) {
+        if (const auto* vote = std::get_if<failover::SaveVote>(&effect)) {
+          ticket = vote->ticket;
+          disk.consensus.term = vote->term;
+        }
+        if (const auto* log = std::get_if<failover::AppendLog>(&effect)) {
+          ticket = log->ticket;
+          std::ranges::copy(log->entries, std::back_inserter(disk.consensus.entries));
+        }
+        if (const auto* one = std::get_if<Halt>(&effect)) halt = *one;
+      }
+      if (ticket == 0) now = std::max(now, node.deadline());
+      node.handle(ticket == 0 ? Event(Tick{}) : Event(LogDurable{ticket}), now);
     }
-    written = proposed;
-    if (ticket == 0) now = std::max(now, node.deadline());
-    node.handle(ticket == 0 ? Event(Tick{}) : Event(LogDurable{ticket}), now);
-  }
+    return halt;
+  };
+  ASSERT_FALSE(run(Command{}));
+  const std::optional<Halt> halt = run(fail(Code::InvalidArgument, "written by a newer muster"));
   ASSERT_TRUE(halt);
   EXPECT_EQ(halt->exit_code, 78) << "to start again changes nothing";
   EXPECT_NE(halt->why.find("cannot be read: written by a newer muster"), std::string::npos);

@@ -44,7 +44,8 @@ class Services(bed.Bed):
 
     def test_resolved_asks_muster_for_its_names_alone_also_after_a_restart_or_revert(self):
         self.shell("systemctl unmask systemd-resolved")
-        for command in ["systemctl restart systemd-resolved"] * 2 + ["resolvectl revert muster0; resolvectl flush-caches"]:
+        restart = "systemctl restart systemd-resolved"
+        for command in (restart, restart, "resolvectl revert muster0; resolvectl flush-caches"):
             self.shell(command)
             self.wait_for("a name", lambda: "10.96.0.1" in self.shell("resolvectl query web.service.muster"))
         self.assertIn("n3.node.muster:8080", self.shell("resolvectl service _web._tcp service.muster"))

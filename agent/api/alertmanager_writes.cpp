@@ -21,9 +21,9 @@ tl::unexpected<Error> wrong(std::string text) {
 
 // Null: it is not there, or `object` is none.
 const json& member(const json& object, const char* key) {
-  static const json kNone;
+  static const json nothing;
   const auto found = object.find(key);
-  return found == object.end() ? kNone : *found;
+  return found == object.end() ? nothing : *found;
 }
 
 std::string text_at(const json& object, const char* key) {

@@ -256,8 +256,8 @@ Result<std::shared_ptr<const Document>> read_alert_document(std::string_view tex
   document->shown = root.json();
   document->secrets = alerting::secrets_in(*document);
   if (!reading.stored) {
-    const auto again = read_alert_document(
-        document->for_nodes, {reading.file + ", as nodes get it", reading.over_max, true});
+    auto again = read_alert_document(document->for_nodes,
+                                     {reading.file + ", as nodes get it", reading.over_max, true});
     if (!again) return again;
   }
   return document;

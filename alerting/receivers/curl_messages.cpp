@@ -181,7 +181,7 @@ void Composer::pagerduty(HttpRequest& request) const {
   const std::string severity = text("severity");
   const bool known =
       std::find(kSeverities.begin(), kSeverities.end(), severity) != kSeverities.end();
-  const auto or_else = [](const std::string& some, std::string other) {
+  const auto or_else = [](const std::string& some, const std::string& other) {
     return some.empty() ? other : some;
   };
   json payload{

@@ -79,7 +79,7 @@ std::string cut_text(std::string_view text, std::size_t bytes_max) {
 
 std::string header_text(std::string_view text, std::string_view between) {
   constexpr std::size_t kWordBytes = 42;  // RFC 2047 allows 75 with its frame
-  const std::string line = cut_text(on_one_line(text), kLineBytesMax);
+  std::string line = cut_text(on_one_line(text), kLineBytesMax);
   const bool plain = std::all_of(line.begin(), line.end(), [](char c) { return (c & 0x80) == 0; });
   if (plain && line.find("=?") == std::string::npos) return line;
   std::string words;
@@ -95,7 +95,7 @@ std::string header_text(std::string_view text, std::string_view between) {
 }
 
 std::string address_text(std::string_view text) {
-  const std::string address = cut_text(on_one_line(text), kLineBytesMax);
+  std::string address = cut_text(on_one_line(text), kLineBytesMax);
   const std::size_t open = address.rfind('<');
   const bool ascii =
       std::all_of(address.begin(), address.end(), [](char c) { return (c & 0x80) == 0; });

@@ -92,6 +92,7 @@ std::vector<std::uint64_t> Dispatcher::take_waiting() {
 
 void Dispatcher::go_on_unwritten(WallTime wall, Instant now) {
   noted_ = take_waiting();
+  unwritten_ = true;
   mandate_.led_at(now);
   write_at_ = now + kWriteAgain;
   if (old_ || outbox_.size() >= kUnwrittenMax) return;
@@ -128,6 +129,7 @@ void Dispatcher::on_written(bool written, Instant now) {
   outbox_.erase(outbox_.begin(), behind);
   mandate_.led_at(done.at);
   written_ = true;
+  unwritten_ = false;
 }
 
 bool Dispatcher::take_question(Instant now) {
@@ -274,6 +276,22 @@ void Dispatcher::drain(const ClusterState& state) {
   if (outbox_.empty()) noting_.clear();
 }
 
+// An alert that nobody was told of leaves the state with its end. A note that comes just then finds
+// nothing, and the alert may be back before the note is answered.
+void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant now) {
+  mandate_.on_used();
+  for (const std::uint64_t flow : std::exchange(noted_, {})) {
+    const auto lost = [&](std::string_view id) {
+      const auto kept = state.alerts.find(std::string(id));
+      return kept != state.alerts.end() &&
+             std::none_of(kept->second.told.begin(), kept->second.told.end(),
+                          [&](const AlertTold& one) { return one.flow == flow; });
+    };
+    if (!old_ && !unwritten_) pipeline_.unannounce(flow, lost);
+    pipeline_.on_noted(flow, wall, now);
+  }
+}
+
 // The dead man's switch: it is called only when all that an alert rests on has worked.
 void Dispatcher::beat(const ClusterState& state, Instant now) {
   const std::optional<Integration>& heartbeat = options_.document->heartbeat;
@@ -314,11 +332,7 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   const auto sends = [&] { return !noted_.empty() && mandate_.holds(now); };
   do {
     if (muting_stale_ && (sends() || now >= muted_at_ + kMuteEvery)) mute_anew(state, wall, now);
-    if (sends()) {
-      mandate_.on_used();
-      for (const std::uint64_t flow : std::exchange(noted_, {}))
-        pipeline_.on_noted(flow, wall, now);
-    }
+    if (sends()) send_noted(state, wall, now);
     pipeline_.tick(wall, now);
     drain(state);
   } while (sends());

@@ -66,6 +66,7 @@ class Dispatcher {
   void await_nodes(const ClusterState& state, Instant now);
   [[nodiscard]] bool is_muted(const Alert& alert) const;
   void mute_anew(const ClusterState& state, WallTime wall, Instant now);
+  void send_noted(const ClusterState& state, WallTime wall, Instant now);
   void drain(const ClusterState& state);
   void write_in_parts(Note note);
   void write_in_old_words(const std::string& id);
@@ -98,8 +99,9 @@ class Dispatcher {
   std::optional<Writing> writing_;
   std::vector<std::uint64_t> noted_;  // flows that wait for nothing but mandate_
   Mandate mandate_;
-  bool failing_ = false;  // the last commands were not written
-  Instant write_at_{};    // not before
+  bool failing_ = false;    // the last commands were not written
+  bool unwritten_ = false;  // go_on_unwritten(), until something is written again
+  Instant write_at_{};      // not before
   // Since the last heartbeat:
   bool own_evaluated_ = false;
   bool written_ = false;

@@ -55,6 +55,9 @@ class Pipeline {
   // integration is still there; the next coordinator does not know of that.
   void configure(DeliveryOptions options);
 
+  // Before on_noted(). Of what fires and was announced in `flow`, the note has not reached those
+  // that are `lost`: they are left out, and announced again.
+  void unannounce(std::uint64_t flow, const std::function<bool(std::string_view id)>& lost);
   void on_noted(std::uint64_t flow, WallTime wall, Instant now);
   // How Deliver `id` ended. 2xx: accepted. No answer, 5xx, 408, 425 and 429: tried again with
   // back-off, not before Retry-After. What is_final(): the receiver was told and is asked again

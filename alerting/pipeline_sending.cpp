@@ -49,6 +49,14 @@ void Pipeline::begin_sending(Flow& flow, Instant now) {
   note(flow, Telling::Begins, std::move(unannounced));
 }
 
+void Pipeline::unannounce(std::uint64_t flow, const std::function<bool(std::string_view)>& lost) {
+  const auto found = flows_.find(flow);
+  if (found == flows_.end()) return;
+  for (auto& [id, seat] : found->second.seats) {
+    if (seat.announced && seat.tracked->firing && lost(id.text)) seat.announced = false;
+  }
+}
+
 void Pipeline::on_noted(std::uint64_t flow, WallTime wall, Instant now) {
   const auto found = flows_.find(flow);
   if (found == flows_.end() || !found->second.sending || found->second.sending->id != 0) return;

@@ -47,7 +47,7 @@ struct DispatcherTest : testing::Test {
         if (order.to->channel == Channel::Heartbeat) told += "beat";
         for (const NotifiedAlert& one : order.notification.alerts)
           told.append(one.firing ? "+" : "-").append(one.alert.labels.at("alertname"));
-        dispatcher->on_delivery(order.id, {200, {}, {}}, wall(), now);
+        if (answers) dispatcher->on_delivery(order.id, {200, {}, {}}, wall(), now);
       }
     }
     return told;
@@ -64,6 +64,7 @@ struct DispatcherTest : testing::Test {
   std::uint32_t version = kStateVersion;
   bool full = false;
   bool leads = true;
+  bool answers = true;  // receivers do
   Duration write_takes{0};
   Duration answer_takes{0};
   std::shared_ptr<Document> document = webhooks_to({"ops"});
@@ -101,6 +102,37 @@ TEST_F(DispatcherTest, BesideAnOldMasterWhoWasEscalatedToHearsTheEndFromTheNextC
   cluster.clear();
   elect();
   EXPECT_EQ(during(9s), "-NodeFailed-NodeFailed");
+}
+
+TEST_F(DispatcherTest, WhatEndsAndIsBackAroundItsAnnouncementIsAnnouncedAgain) {
+  const WallTime begun = wall();
+  const auto apply = [&](const CommandBody& body) {
+    EXPECT_TRUE(failover::apply(state, state.index + 1,
+                                Command{.body = body, .at = wall(), .version = version}));
+  };
+  const auto post = [&](WallTime ends_at) {
+    AlertRecord alert{{{"alertname", "A"}}, {}, begun};
+    alert.ends_at = ends_at;
+    apply(PostAlerts{{alert}});
+  };
+  elect();
+  post(begun + 1h);
+  std::vector<CommandBody> announcement;
+  for (const Instant end = now + 9s; announcement.empty() && now < end; now += 10ms) {
+    dispatcher->step(state, version, wall(), now);
+    announcement = dispatcher->take_commands(now);
+  }
+  ASSERT_EQ(announcement.size(), 1U);
+  post(wall());
+  apply(announcement[0]);
+  post(begun + 1h);
+  dispatcher->on_written(true, now);
+  answers = false;
+  EXPECT_EQ(during(2s), "+A");
+  post(wall());
+  answers = true;
+  elect();
+  EXPECT_EQ(during(9s), "-A");
 }
 
 TEST_F(DispatcherTest, WhatMayBeInhibitedWaitsForTheNodesForTenSecondsAtMost) {

@@ -186,7 +186,7 @@ class SeedRun {
     return true;
   }
 
-  // As their operator does, once hooks and disks work again.
+  // As their operator does, once processes live on, and hooks and disks work again.
   void resume_failed_rollouts() {
     const NodeName leader = world_->coordinator();
     if (leader.empty()) return;
@@ -209,7 +209,7 @@ class SeedRun {
       // To compare every table with every other costs the square of their number.
       const auto slices = static_cast<Duration::rep>(1 + report_.nodes / 16);
       if (!go_on(world_->now() + kSlice * slices)) return;
-      if (options_.mode == Mode::Leases) resume_failed_rollouts();
+      if (!in_steps) resume_failed_rollouts();
       if (!apart.empty()) {
         apart = world_->membership_disagreement();
         report_.members_after = seconds(world_->now() - calm);

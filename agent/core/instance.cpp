@@ -29,7 +29,7 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
   if (is_configured(spec())) {
     assignment_.spec = configuration::with_directory(spec(), directory());
     assignment_.files_seen = 0;
-    files_.emplace().gathering.on_change(now);
+    files_.emplace(Files{}).gathering.on_change(now);
     files_->stamp = configuration::stamp_of(context_.stock, pins());
   }
   enter(Saving{false}, Phase::Starting, "", now);

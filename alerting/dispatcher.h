@@ -74,15 +74,15 @@ class Dispatcher {
 
   DeliveryOptions options_;
   NodeName self_;
-  bool old_;             // a master is older than kAlertingSince
-  bool changed_ = true;  // the document
+  bool old_;                // a master is older than kAlertingSince
+  bool changed_ = true;     // the document
+  bool evaluated_ = false;  // of_cluster() has come once: before, nothing is sent
   Intake intake_;
   Pipeline pipeline_;
   std::optional<Forwarding> forwarding_;
   CowMap<std::string, AlertRecord> followed_;  // what pipeline_ knows; not while old_
   std::vector<std::string> ended_;             // by what was written since
   std::optional<std::vector<Alert>> cluster_;  // of_cluster(), not looked at yet
-  bool evaluated_ = false;                     // that has come once: before, nothing is sent
   WallTime expires_{};                         // no posted alert before
   Muting muting_;
   bool muting_stale_ = true;
@@ -106,8 +106,8 @@ class Dispatcher {
   bool own_evaluated_ = false;
   bool written_ = false;
   bool write_asked_ = false;
-  Instant beat_at_{};
   bool beat_due_ = false;
+  Instant beat_at_{};
   std::vector<Deliver> deliveries_;
 };
 

@@ -283,9 +283,7 @@ void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant no
   for (const std::uint64_t flow : std::exchange(noted_, {})) {
     const auto lost = [&](std::string_view id) {
       const auto kept = state.alerts.find(std::string(id));
-      return kept != state.alerts.end() &&
-             std::none_of(kept->second.told.begin(), kept->second.told.end(),
-                          [&](const AlertTold& one) { return one.flow == flow; });
+      return kept != state.alerts.end() && told_in(kept->second, flow) == nullptr;
     };
     if (!old_ && !unwritten_) pipeline_.unannounce(flow, lost);
     pipeline_.on_noted(flow, wall, now);

@@ -41,12 +41,11 @@ void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTim
         wall - record.starts_at, {}, std::chrono::ceil<WallTime::duration>(route.group_wait));
     flow.news_at = std::min(flow.news_at.value_or(kNever), now - waited);
     AlertTold told{number, record.starts_at, record.notified_at};
-    const auto found = std::find_if(record.told.begin(), record.told.end(),
-                                    [&](const AlertTold& one) { return one.flow == number; });
+    const AlertTold* found = told_in(record, number);
     // Such a record does not say who was told: whoever may have been.
     const bool old = record.source == AlertSource::Unsaid &&
                      (flow.way.after == Duration{0} || wall - record.starts_at >= flow.way.after);
-    if (!old && found == record.told.end()) continue;
+    if (!old && found == nullptr) continue;
     if (!old) told = *found;
     const bool accepted = told.accepted_at != WallTime{};
     flow.seats.at(id) = {&alert->second, true, accepted, !accepted, told.since};

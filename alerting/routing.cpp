@@ -79,4 +79,10 @@ const Integration* integration_like(const Document& document, const Integration&
   return nullptr;
 }
 
+const AlertTold* told_in(const AlertRecord& record, std::uint64_t flow) {
+  const auto found = std::find_if(record.told.begin(), record.told.end(),
+                                  [&](const AlertTold& one) { return one.flow == flow; });
+  return found == record.told.end() ? nullptr : &*found;
+}
+
 }  // namespace muster::alerting

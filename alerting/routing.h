@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "alerting/document.h"
+#include "base/alert_record.h"
 
 namespace muster::alerting {
 
@@ -31,6 +32,8 @@ struct Way {
 // Each flow once, escalations behind the others of their route.
 [[nodiscard]] std::vector<Way> ways_of(const Document& document, const Labels& labels,
                                        const WholeMatch& whole_match);
+// What `record` says of Way::flow; it points into `record`. Null: nothing was announced there.
+[[nodiscard]] const AlertTold* told_in(const AlertRecord& record, std::uint64_t flow);
 
 [[nodiscard]] Labels group_of(const Route& route, const Labels& labels);
 

@@ -31,11 +31,9 @@ json ways_json(const ShownAlert& one, const View& view) {
   json ways = json::array();
   for (const alerting::Way& way :
        alerting::ways_of(*master.document, one.alert.labels, master.whole_match)) {
-    AlertTold told;
-    for (const AlertTold& known :
-         one.record != nullptr ? one.record->told : std::vector<AlertTold>()) {
-      if (known.flow == way.flow) told = known;
-    }
+    const AlertTold* known =
+        one.record != nullptr ? alerting::told_in(*one.record, way.flow) : nullptr;
+    const AlertTold told = known != nullptr ? *known : AlertTold{};
     ways.push_back({{"receiver", way.to->receiver},
                     {"way", way.to->name},
                     {"route", way.route->key},

@@ -26,13 +26,14 @@ struct DispatcherTest : testing::Test {
     dispatcher.emplace(DeliveryOptions{document}, "n1", state, version, wall(), now);
     dispatcher->of_cluster(cluster);
   }
+  void apply(const CommandBody& body) {
+    ASSERT_LE(kind_of(body).since, version);
+    ASSERT_TRUE(failover::apply(state, state.index + 1,
+                                Command{.body = body, .at = wall(), .version = version}));
+  }
   void write() {
     const std::vector<CommandBody> bodies = dispatcher->take_commands(now);
-    for (const CommandBody& body : bodies) {
-      ASSERT_LE(kind_of(body).since, version);
-      ASSERT_TRUE(failover::apply(state, state.index + 1,
-                                  Command{.body = body, .at = wall(), .version = version}));
-    }
+    for (const CommandBody& body : bodies) ASSERT_NO_FATAL_FAILURE(apply(body));
     if (!bodies.empty()) dispatcher->on_written(true, now += write_takes);
   }
   // "+A": fires, "-A": is over; "beat". Receivers take everything.
@@ -106,10 +107,6 @@ TEST_F(DispatcherTest, BesideAnOldMasterWhoWasEscalatedToHearsTheEndFromTheNextC
 
 TEST_F(DispatcherTest, WhatEndsAndIsBackAroundItsAnnouncementIsAnnouncedAgain) {
   const WallTime begun = wall();
-  const auto apply = [&](const CommandBody& body) {
-    EXPECT_TRUE(failover::apply(state, state.index + 1,
-                                Command{.body = body, .at = wall(), .version = version}));
-  };
   const auto post = [&](WallTime ends_at) {
     AlertRecord alert{{{"alertname", "A"}}, {}, begun};
     alert.ends_at = ends_at;

@@ -12,6 +12,7 @@
 #include <functional>
 #include <iterator>
 #include <memory>
+#include <span>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -118,32 +119,28 @@ class CowMap {
   // Puts `value` in the place of the one that there is. True: the key is new.
   bool put(Key key, Value value) {
     const std::uint64_t head = head_for(key);
-    Entry entry{std::make_shared<value_type>(std::move(key), std::move(value)), head};
-    if (!root_) root_ = std::make_shared<Node>();
-    bool fresh = false;
-    Split split = put_into(own(root_), std::move(entry), fresh);
-    if (split.right) {
-      auto root = std::make_shared<Node>();
-      root->children.push_back(std::move(root_));
-      root->lows.emplace_back();
-      root->children.push_back(std::move(split.right));
-      root->lows.push_back(std::move(split.low));
-      root_ = std::move(root);
-    }
-    if (fresh) ++size_;
-    return fresh;
+    return place({std::make_shared<value_type>(std::move(key), std::move(value)), head});
+  }
+  // The same; the entry may be changed as after edit().
+  value_type& put_and_edit(Key key, Value value) {
+    const std::uint64_t head = head_for(key);
+    auto entry = std::make_shared<value_type>(std::move(key), std::move(value));
+    value_type& made = *entry;
+    place({std::move(entry), head});
+    return made;
   }
   // The value, to be changed before the map is copied again; null: there is none.
   template <class K>
   [[nodiscard]] Value* edit(const K& key) {
-    if (!contains(key)) return nullptr;  // and nothing is copied for it
+    const const_iterator found = find(key);
+    if (found == end()) return nullptr;  // and nothing is copied for it
     Node* node = &own(root_);
     while (!node->leaf()) node = &own(node->children[child_of(*node, key)]);
-    return &own<value_type>(node->entries[entry_of(*node, key)]).second;
+    return &own<value_type>(node->entries[found.at_]).second;
   }
   Value& operator[](const Key& key) {  // likewise; one that is missing is made
-    if (!contains(key)) put(key, Value{});
-    return *edit(key);
+    Value* const found = edit(key);
+    return found != nullptr ? *found : put_and_edit(key, Value{}).second;
   }
   // Lets `change` have the values of which `concerns` says true. The others stay shared.
   template <class Concerns, class Change>
@@ -188,9 +185,10 @@ class CowMap {
       const value_type* was = old.entry();
       const value_type* is = now.entry();
       if (was != is && was != nullptr && is != nullptr) {
-        if (was->first < is->first) {
+        const bool tie = old.head() == now.head();
+        if (tie ? was->first < is->first : old.head() < now.head()) {
           is = nullptr;
-        } else if (is->first < was->first) {
+        } else if (!tie || is->first < was->first) {
           was = nullptr;
         }
       }
@@ -216,11 +214,38 @@ class CowMap {
   };
   using Entry = Headed<value_type>;
   using Child = std::shared_ptr<Node>;
+  // Without a key where the head alone parts two nodes: there is nothing to count when it is copied
+  // (a shortest separator: Bayer and Unterauer 1977).
   using Low = Headed<const Key>;
   struct Node {
+    Node() = default;
+    Node(const Node& other) {
+      other.fetch_counts();
+      // With room for one more: that is what most copies are made for.
+      if (other.leaf()) entries.reserve(other.entries.size() + 1);
+      entries = other.entries;
+      children = other.children;
+      lows = other.lows;
+    }
+    Node& operator=(const Node&) = delete;
+    ~Node() { fetch_counts(); }
+    // To copy or end a node counts all that it points to up or down, one wait for memory after the
+    // other: here they are asked for all at once. The count lies just before what std::make_shared
+    // has made.
+    void fetch_counts() const {
+      const auto fetch = [](const auto& all) {
+        for (const auto& one : all) {
+          if (one) __builtin_prefetch(reinterpret_cast<const char*>(one.get()) - 8, 1);
+        }
+      };
+      fetch(entries);
+      fetch(children);
+      fetch(lows);
+    }
+
     std::vector<Entry> entries;   // of a leaf; never empty but while it changes
     std::vector<Child> children;  // of any other node
-    std::vector<Low> lows;        // no key below children[i] is less; of the first: null
+    std::vector<Low> lows;        // no key below children[i] is less; the first is not read
     [[nodiscard]] bool leaf() const { return children.empty(); }
     [[nodiscard]] std::size_t count() const { return leaf() ? entries.size() : children.size(); }
   };
@@ -238,19 +263,30 @@ class CowMap {
     [[nodiscard]] const value_type* entry() const {  // null: the end
       return leaf_ == all_.size() ? nullptr : all_[leaf_]->entries[at_].get();
     }
-    void step() {
-      if (++at_ < all_[leaf_]->entries.size()) return;
+    [[nodiscard]] std::uint64_t head() const { return all_[leaf_]->entries[at_].head; }
+    void step(std::size_t entries = 1) {  // Pre: its leaf has so many left
+      at_ += entries;
+      if (at_ < all_[leaf_]->entries.size()) return;
       at_ = 0;
       ++leaf_;
     }
-    // True: both stood at the beginning of the same leaves, and are behind them now.
+    // True: both stood at the same leaves or entries, and are behind some of them now.
     bool skip_shared(Leaves& other) {
-      if (at_ != 0 || other.at_ != 0) return false;
       const std::size_t first = leaf_;
-      for (; leaf_ < all_.size() && other.leaf_ < other.all_.size(); ++leaf_, ++other.leaf_) {
-        if (all_[leaf_] != other.all_[other.leaf_]) break;
+      const auto both = [&] { return leaf_ < all_.size() && other.leaf_ < other.all_.size(); };
+      while (at_ == 0 && other.at_ == 0 && both() && all_[leaf_] == other.all_[other.leaf_]) {
+        ++leaf_;
+        ++other.leaf_;
       }
-      return leaf_ != first;
+      if (!both()) return leaf_ != first;
+      const auto own = std::span(all_[leaf_]->entries).subspan(at_);
+      const auto theirs = std::span(other.all_[other.leaf_]->entries).subspan(other.at_);
+      const auto same = static_cast<std::size_t>(
+          std::mismatch(own.begin(), own.end(), theirs.begin(), theirs.end()).first - own.begin());
+      if (same == 0) return leaf_ != first;
+      step(same);
+      other.step(same);
+      return true;
     }
 
    private:
@@ -276,20 +312,21 @@ class CowMap {
     return *part;
   }
 
-  // To copy a node counts up all that it points to, one wait for memory after the other: here they
-  // are asked for all at once. The count lies just before what std::make_shared has made.
-  static Node& own(Child& node) {
-    if (node.use_count() > 1) {
-      const auto fetch = [](const auto& all) {
-        for (const auto& one : all) {
-          if (one) __builtin_prefetch(reinterpret_cast<const char*>(one.get()) - 8, 1);
-        }
-      };
-      fetch(node->entries);
-      fetch(node->children);
-      fetch(node->lows);
+  // True: its key is new.
+  bool place(Entry entry) {
+    if (!root_) root_ = std::make_shared<Node>();
+    bool fresh = false;
+    Split split = put_into(own(root_), std::move(entry), fresh);
+    if (split.right) {
+      auto root = std::make_shared<Node>();
+      root->children.push_back(std::move(root_));
+      root->lows.emplace_back();
+      root->children.push_back(std::move(split.right));
+      root->lows.push_back(std::move(split.low));
+      root_ = std::move(root);
     }
-    return own<Node>(node);
+    if (fresh) ++size_;
+    return fresh;
   }
 
   template <class K>
@@ -307,13 +344,15 @@ class CowMap {
     const std::uint64_t head = head_for(key);
     const auto above =
         std::partition_point(node.lows.begin() + 1, node.lows.end(), [&](const Low& low) {
-          return low.head != head ? low.head < head : !std::less<>()(key, *low);
+          return low.head != head ? low.head < head : !low || !std::less<>()(key, *low);
         });
     return static_cast<std::size_t>(above - node.lows.begin()) - 1;
   }
   template <class K>
   static std::size_t entry_of(const Node& leaf, const K& key) {
     const std::uint64_t head = head_for(key);
+    // A search would wait for one line of the cache after the other; two entries are less than one.
+    for (std::size_t i = 0; i < leaf.entries.size(); i += 2) __builtin_prefetch(&leaf.entries[i]);
     const auto at =
         std::partition_point(leaf.entries.begin(), leaf.entries.end(), [&](const Entry& entry) {
           return entry.head != head ? entry.head < head : std::less<>()(entry->first, key);
@@ -383,7 +422,8 @@ class CowMap {
     if (node.leaf()) {
       move_tail(node.entries, cut, split.right->entries);
       const Entry& lowest = split.right->entries.front();
-      split.low = {std::make_shared<const Key>(lowest->first), lowest.head};
+      const bool tie = node.entries.back().head == lowest.head;
+      split.low = {tie ? std::make_shared<const Key>(lowest->first) : nullptr, lowest.head};
     } else {
       move_tail(node.children, cut, split.right->children);
       move_tail(node.lows, cut, split.right->lows);

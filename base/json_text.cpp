@@ -1,6 +1,7 @@
 #include "base/json_text.h"
 
 #include <algorithm>
+#include <array>
 
 #include <nlohmann/json.hpp>
 
@@ -15,9 +16,15 @@ std::string write_json(const json& value) {
 }
 
 void append_json_string(std::string& out, std::string_view text) {
-  const auto plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
-  if (std::all_of(text.begin(), text.end(), plain)) {
-    out.append(1, '"').append(text).append(1, '"');
+  static constexpr auto kPlain = [] {
+    std::array<bool, 256> plain{};
+    for (unsigned char c = ' '; c <= '~'; ++c) plain[c] = c != '"' && c != '\\';
+    return plain;
+  }();
+  if (std::all_of(text.begin(), text.end(), [](unsigned char c) { return kPlain[c]; })) {
+    out += '"';
+    out += text;
+    out += '"';
   } else {
     out += write_json(text);
   }

@@ -20,17 +20,4 @@ namespace muster {
   return head;
 }
 
-// A text as the key of a std::map, ordered as texts are. Text: std::string or std::string_view.
-template <class Text>
-struct HeadedText {
-  template <class From>
-  HeadedText(const From& from) : head(head_of(from)), text(from) {}  // NOLINT: it is that text
-  std::uint64_t head;
-  Text text;
-  template <class Other>
-  bool operator<(const HeadedText<Other>& other) const {
-    return head != other.head ? head < other.head : text < other.text;
-  }
-};
-
 }  // namespace muster

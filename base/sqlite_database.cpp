@@ -153,8 +153,8 @@ Result<bool> SqliteStatement::step() {
   const int code = sqlite3_step(statement_.get());
   if (code == SQLITE_ROW) return true;
   if (code == SQLITE_DONE) return false;
-  auto error = sqlite_error(
-      database, code, sqlite3_stmt_readonly(statement_.get()) != 0 ? "read" : "write", *options_);
+  const bool writes = writes_ || sqlite3_stmt_readonly(statement_.get()) == 0;
+  auto error = sqlite_error(database, code, writes ? "write" : "read", *options_);
   sqlite3_reset(statement_.get());
   return error;
 }
@@ -377,11 +377,21 @@ Status SqliteDatabase::execute(const std::string& sql) {
   return {};
 }
 
+Status SqliteDatabase::run_kept(std::optional<SqliteStatement>& kept, std::string_view sql) {
+  if (!kept) {
+    Result<SqliteStatement> made = prepare(sql);
+    if (!made) return tl::unexpected(made.error());
+    kept = std::move(*made);
+    kept->writes_ = true;
+  }
+  return kept->run();
+}
+
 Status SqliteDatabase::transaction(const std::function<Status()>& body) {
   CHECK(sqlite3_get_autocommit(database_.get()) != 0);
-  if (Status begun = execute("BEGIN IMMEDIATE"); !begun) return begun;
+  if (Status begun = run_kept(begin_, "BEGIN IMMEDIATE"); !begun) return begun;
   Status done = body();
-  if (done) done = execute("COMMIT");
+  if (done) done = run_kept(commit_, "COMMIT");
   // SQLite rolls back by itself on some errors; then there is nothing left to roll back. A
   // rollback writes nothing, so it cannot fail for want of a disk.
   if (!done && sqlite3_get_autocommit(database_.get()) == 0) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -77,7 +78,8 @@ class SqliteStatement {
 
   std::unique_ptr<sqlite3_stmt, Finalizer> statement_;
   std::shared_ptr<const SqliteOptions> options_;
-  int bind_error_ = 0;  // SQLite's code of the first failed bind
+  int bind_error_ = 0;   // SQLite's code of the first failed bind
+  bool writes_ = false;  // whatever SQLite says: to it a COMMIT only reads
 };
 
 class SqliteDatabase {
@@ -122,6 +124,8 @@ class SqliteDatabase {
 
   std::shared_ptr<const SqliteOptions> options_;
   std::unique_ptr<sqlite3, Closer> database_;
+  std::optional<SqliteStatement> begin_;  // of a transaction, from the first one on
+  std::optional<SqliteStatement> commit_;
 
   [[nodiscard]] Status connect();
   [[nodiscard]] Result<int> check_identity();  // the file's version; 0: it is still empty
@@ -131,6 +135,7 @@ class SqliteDatabase {
   [[nodiscard]] Status upgrade(int version, const SqliteUpgrade* older);
   [[nodiscard]] Status configure();
   [[nodiscard]] Status create_schema();
+  [[nodiscard]] Status run_kept(std::optional<SqliteStatement>& kept, std::string_view sql);
   [[nodiscard]] Result<std::int64_t> read_number(std::string_view sql);
 };
 

@@ -325,16 +325,20 @@ inline void take_list(Elements elements,
                       const PairOfTexts& rule,
                       Place place,
                       Reader& reader) {
-  std::vector<AlertTexts::value_type> all;
-  all.reserve(count);
+  std::array<AlertTexts::value_type, 16> few;  // most have no more, and need no memory for this
+  std::vector<AlertTexts::value_type> many(count > few.size() ? count : 0);
+  std::span all = many.empty() ? std::span<AlertTexts::value_type>(few) : std::span(many);
+  std::size_t taken = 0;
   std::string_view element;
   while (!reader.failed() && elements.next(element)) {
+    CHECK(taken < count);
     std::array<Slot, PairShape::kExpected.size()> slots;
     find(element, PairShape::kShape, slots.data());
-    auto& [name, value] = all.emplace_back();
+    auto& [name, value] = all[taken++];
     take(slots[1], 1, name, Text{rule.key_bytes_max}, place, reader);
     take(slots[2], 2, value, Text{rule.value_bytes_max}, place, reader);
   }
+  all = all.first(taken);
   out = AlertTexts(all);
   const auto twice = std::adjacent_find(
       all.begin(), all.end(), [](const auto& a, const auto& b) { return a.first == b.first; });

@@ -237,7 +237,7 @@ Result<Master::Proposal> Master::proposal_of(const Origin& origin, const Command
   return Proposal{origin, std::move(bytes), std::move(*back)};
 }
 
-void Master::submit(const Origin& origin, const Command& command, Instant now) {
+void Master::submit(const Origin& origin, Command command, Instant now) {
   if (!coordinating_) return finish(origin, not_coordinator());
   if (now - coordinating_->unwritable_since >= options_.disk_patience) {
     return finish(origin, fail(Code::Unavailable, why_unwritable()));
@@ -260,12 +260,14 @@ void Master::submit(const Origin& origin, const Command& command, Instant now) {
                                                    "`muster masters remove " +
                                                    revoke->node + "` first"));
   }
-  Command stamped = command;  // one clock decides what has expired, and one version what is meant
+  // One clock decides what has expired, and one version what is meant.
+  const WallTime asked_at = command.at;
+  Command stamped = std::move(command);
   stamped.at = wall_.wall_at(now);
   if (auto* put = std::get_if<PutToken>(&stamped.body)) {
     // Whom it was asked reckoned with a clock of his own, and it is the coordinator's that judges.
-    const bool ends = put->token.expires != WallTime{} && command.at != WallTime{};
-    if (ends) put->token.expires += stamped.at - command.at;
+    const bool ends = put->token.expires != WallTime{} && asked_at != WallTime{};
+    if (ends) put->token.expires += stamped.at - asked_at;
   }
   const CommonVersion common = common_version(*state_, electorate_.masters());
   if (const Status ok = check_readable(stamped.body, common); !ok) {
@@ -288,8 +290,8 @@ void Master::propose_gathered(Instant now) {
   if (!gathered_.empty()) propose(std::exchange(gathered_, {}), now);
 }
 
-void Master::write(std::uint64_t request, const Command& command, Instant now) {
-  submit(LocalWrite{request}, command, now);
+void Master::write(std::uint64_t request, Command command, Instant now) {
+  submit(LocalWrite{request}, std::move(command), now);
   settle(now);
 }
 
@@ -306,7 +308,7 @@ void Master::write_from(StreamId stream, const rpc::Write& write, bool vouched, 
   if (!actor) return finish(origin, tl::unexpected(actor.error()));
   Command command = write.command;
   attribute(command, *actor);
-  submit(origin, command, now);
+  submit(origin, std::move(command), now);
 }
 
 void Master::propose(std::vector<Proposal> proposals, Instant now) {

@@ -118,7 +118,7 @@ class Master {
   void on_sighting(const NodeName& node, const Sighting& sighting);
   // Writes and reads of this node's own clients, whom it has checked. Pre: active(). A write and a
   // change end in one WriteDone, a read in one AnswerRead or one ReadDone.
-  void write(std::uint64_t request, const Command& command, Instant now);
+  void write(std::uint64_t request, Command command, Instant now);
   void read(std::uint64_t request, const rpc::Read& read, Instant now);
   void change_masters(std::uint64_t request, rpc::MasterChange change, const NodeName& name,
                       Instant now);
@@ -287,7 +287,7 @@ class Master {
     Command command;    // as every master will read them
   };
   [[nodiscard]] Result<Proposal> proposal_of(const Origin& origin, const Command& command) const;
-  void submit(const Origin& origin, const Command& command, Instant now);
+  void submit(const Origin& origin, Command command, Instant now);
   void propose(std::vector<Proposal> proposals, Instant now);
   void propose_gathered(Instant now);
   void propose_batch(const ProposeBatch& batch, Instant now);

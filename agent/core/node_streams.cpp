@@ -341,12 +341,12 @@ void Node::on(const WriteRequested& event, Instant now) {
   Command command{event.body, wall_.wall_at(now), event.request_id, event.by};
   command.asked = event.asked;
   const std::uint64_t id = questions_.next_id();
-  const rpc::Frame write = rpc::Write{id, std::move(command), event.authorization};
+  rpc::Frame write = rpc::Write{id, std::move(command), event.authorization};
   if (!master_ || !master_->active()) {
     return ask(id, event.request, write, Questions::kPatience, now);
   }
   questions_.taken(id, event.request, write);
-  master_->write(event.request, std::get<rpc::Write>(write).command, now);
+  master_->write(event.request, std::move(std::get<rpc::Write>(write).command), now);
 }
 
 void Node::on(const MastersChangeRequested& event, Instant now) {

@@ -35,7 +35,8 @@ std::string go_quoted(std::string_view text) {
       out += c;
     }
   }
-  return out + '"';
+  out += '"';
+  return out;
 }
 
 Alert alert_of(const AlertRecord& record) {
@@ -67,12 +68,15 @@ Labels group_labels(const Labels& labels, const std::vector<std::string>& group_
 }
 
 std::string group_key(const Labels& group, std::string_view route) {
-  std::string key = std::string(route) + ":{";
+  std::string key;
+  key.reserve(route.size() + group.bytes());
+  key.append(route).append(":{");
   for (const auto& [name, value] : group) {
     if (key.back() != '{') key += ", ";
     key.append(name).append("=").append(go_quoted(value));
   }
-  return key + "}";
+  key += '}';
+  return key;
 }
 
 }  // namespace muster::alerting

@@ -145,7 +145,7 @@ bool Dispatcher::is_muted(const Alert& alert) const {
 
 void Dispatcher::fire(const std::string& id, Alert alert) {
   alert.muted = is_muted(alert);
-  pipeline_.put(id, alert);
+  pipeline_.put(id, std::move(alert));
 }
 
 void Dispatcher::over(const std::string& id, const Labels& labels, WallTime at, Instant now) {
@@ -282,7 +282,7 @@ void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant no
   mandate_.on_used();
   for (const std::uint64_t flow : std::exchange(noted_, {})) {
     const auto lost = [&](std::string_view id) {
-      const auto kept = state.alerts.find(std::string(id));
+      const auto kept = state.alerts.find(id);
       return kept != state.alerts.end() && told_in(kept->second, flow) == nullptr;
     };
     if (!old_ && !unwritten_) pipeline_.unannounce(flow, lost);

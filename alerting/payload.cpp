@@ -11,16 +11,19 @@ namespace {
 
 // JSON is written as it goes: the tree of 10,000 alerts would take ten times the memory of its
 // text.
-void add_text(std::string& out, const char* before, std::string_view text) {
+void add_text(std::string& out, std::string_view before, std::string_view text) {
   out += before;
   append_json_string(out, text);
 }
 
-void add_object(std::string& out, const char* before, const Labels& labels) {  // {} and never null
-  out.append(before).append(1, '{');
+void add_object(std::string& out, std::string_view before,
+                const Labels& labels) {  // {} and never null
+  out.append(before) += '{';
   for (const auto& [name, value] : labels) {
-    add_text(out, out.back() == '{' ? "" : ",", name);
-    add_text(out, ":", value);
+    if (out.back() != '{') out += ',';
+    append_json_string(out, name);
+    out += ':';
+    append_json_string(out, value);
   }
   out += '}';
 }
@@ -29,7 +32,7 @@ void add_object(std::string& out, const char* before, const Labels& labels) {  /
 void begin_alert(std::string& out, const NotifiedAlert& one, const std::string& external_url) {
   add_object(out, out.back() == '[' ? R"({"labels":)" : R"(,{"labels":)", one.alert.labels);
   add_object(out, R"(,"annotations":)", one.alert.annotations);
-  add_text(out, R"(,"startsAt":)", rfc3339(one.alert.starts_at));
+  out.append(R"(,"startsAt":")").append(rfc3339(one.alert.starts_at)) += '"';
   const std::string& own = one.alert.generator_url;
   add_text(out, R"(,"generatorURL":)", own.empty() ? external_url : own);
 }
@@ -67,6 +70,7 @@ Labels common(const Notification& notification, Labels Alert::*of) {
   if (notification.alerts.empty()) return {};
   Labels shared = notification.alerts.front().alert.*of;
   for (const NotifiedAlert& notified : notification.alerts) {
+    if (shared.empty()) break;
     const Labels& own = notified.alert.*of;
     shared.erase_if([&](const auto& entry) {
       const auto found = own.find(entry.first);
@@ -170,8 +174,8 @@ std::string to_json(const Notification& notification) {
   reserve_for(out, notification);
   for (const NotifiedAlert& one : notification.alerts) {
     begin_alert(out, one, notification.external_url);
-    add_text(out, R"(,"status":)", one.firing ? "firing" : "resolved");
-    add_text(out, R"(,"endsAt":)", one.firing ? "0001-01-01T00:00:00Z" : rfc3339(one.ends_at));
+    if (one.firing) out += R"(,"status":"firing","endsAt":"0001-01-01T00:00:00Z")";
+    if (!one.firing) add_text(out, R"(,"status":"resolved","endsAt":)", rfc3339(one.ends_at));
     add_text(out, R"(,"fingerprint":)", one.fingerprint);
     out += '}';
   }

@@ -4,36 +4,48 @@
 
 namespace muster::alerting {
 
+Pipeline::Seat* Pipeline::Tracked::seat_in(std::uint64_t flow) {
+  const auto found = std::ranges::find(seats, flow, &Seat::flow);
+  return found == seats.end() ? nullptr : &*found;
+}
+
+void Pipeline::add_seat(Tracked& tracked, const Seat& seat) {
+  tracked.seats.push_back(seat);
+  Flow& flow = flows_[seat.flow];
+  flow.members.push_back({head_of(tracked.id), &tracked});
+  flow.sorted = false;
+}
+
 // Gives it a seat in each flow that it is routed to and has none in.
-void Pipeline::seat(Alerts::iterator alert) {
-  Tracked& tracked = alert->second;
-  std::erase_if(tracked.flows, [&](std::uint64_t number) {
-    const auto found = flows_.find(number);
-    if (found == flows_.end()) return true;
-    const auto own = found->second.seats.find(alert->first.text);
-    return own == found->second.seats.end() || !own->second.retired;
-  });
+void Pipeline::seat(Tracked& tracked) {
   for (Way& way : ways_of(*options_.document, tracked.alert.labels, options_.whole_match)) {
-    tracked.flows.push_back(way.flow);
-    Flow& flow = flows_[way.flow];
+    if (tracked.seat_in(way.flow) == nullptr) add_seat(tracked, {way.flow});
+    Flow& flow = flows_.at(way.flow);
     flow.way = std::move(way);
-    flow.seats.try_emplace(alert->first.text, Seat{&tracked});
   }
   touch(tracked);
 }
 
+Pipeline::Tracked& Pipeline::track(const std::string& id, Alert alert) {
+  auto& [key, tracked] = alerts_.put_and_edit(id, {std::move(alert)});
+  tracked.id = key;
+  seat(tracked);
+  return tracked;
+}
+
 void Pipeline::touch(const Tracked& tracked) {
-  touched_.insert(tracked.flows.begin(), tracked.flows.end());
-  for (const std::uint64_t number : tracked.flows) flows_.at(number).has_ends |= !tracked.firing;
-  if (!tracked.flows.empty()) deadline_ = Instant::min();
+  for (const Seat& seat : tracked.seats) {
+    touched_.insert(seat.flow);
+    flows_.at(seat.flow).has_ends |= !tracked.firing;
+    deadline_ = Instant::min();
+  }
 }
 
 void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTime wall,
                        Instant now) {
   wall_ = wall;
-  const auto alert = alerts_.emplace(id, Tracked{alert_of(record)}).first;
-  seat(alert);
-  for (const std::uint64_t number : alert->second.flows) {
+  for (Seat& seat : track(id, alert_of(record)).seats) {
+    const std::uint64_t number = seat.flow;
     Flow& flow = flows_.at(number);
     const Route& route = *flow.way.route;
     // It has waited for its group under the last coordinator.
@@ -48,7 +60,7 @@ void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTim
     if (!old && found == nullptr) continue;
     if (!old) told = *found;
     const bool accepted = told.accepted_at != WallTime{};
-    flow.seats.at(id) = {&alert->second, true, accepted, !accepted, told.since};
+    seat = {number, told.since, true, accepted, !accepted};
     if (told.accepted_at <= flow.accepted_at) continue;
     flow.accepted_at = told.accepted_at;
     const Duration ago = std::clamp<WallTime::duration>(
@@ -58,53 +70,62 @@ void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTim
   if (record.over) end(id, record.ends_at, now);
 }
 
-void Pipeline::put(const std::string& id, const Alert& alert) {
-  const auto [at, fresh] = alerts_.try_emplace(id, Tracked{alert});
-  if (fresh) return seat(at);
-  Tracked& tracked = at->second;
+void Pipeline::put(const std::string& id, Alert alert) {
+  Tracked* const known = alerts_.edit(id);
+  if (known == nullptr) return void(track(id, std::move(alert)));
+  Tracked& tracked = *known;
   const bool matters = alert.muted != tracked.alert.muted ||
                        alert.acknowledged_until != tracked.alert.acknowledged_until;
   // One that is back before its end was told cannot have begun before that end; if it could, its
   // notification would look like a repeat of the earlier one.
   const WallTime starts_at =
       tracked.firing ? tracked.alert.starts_at : std::max(alert.starts_at, tracked.ends_at);
-  tracked.alert = alert;
+  tracked.alert = std::move(alert);
   tracked.alert.starts_at = starts_at;
-  if (!std::exchange(tracked.firing, true)) return seat(at);
+  if (!std::exchange(tracked.firing, true)) return seat(tracked);
   if (matters) touch(tracked);
 }
 
 void Pipeline::end(const std::string& id, WallTime at, Instant now) {
-  const auto found = alerts_.find(Id(id));
-  if (found == alerts_.end() || !found->second.firing) return;
-  Tracked& tracked = found->second;
+  Tracked* const known = alerts_.edit(id);
+  if (known == nullptr || !known->firing) return;
+  Tracked& tracked = *known;
   tracked.firing = false;
   tracked.ends_at = std::max(at, tracked.alert.starts_at);
   tracked.resolved_at = now;
-  if (!tracked.flows.empty()) return touch(tracked);
+  if (!tracked.seats.empty()) return touch(tracked);
   effects_.emplace_back(Forgotten{id});
-  alerts_.erase(found);
+  alerts_.erase(id);
 }
 
 void Pipeline::mute(const std::function<bool(const Alert&)>& muted) {
-  for (auto& [id, tracked] : alerts_) {
-    if (!tracked.firing) continue;
-    const bool is = muted(tracked.alert);
-    if (std::exchange(tracked.alert.muted, is) != is) touch(tracked);
+  alerts_.edit_if(
+      [&](const Tracked& one) { return one.firing && muted(one.alert) != one.alert.muted; },
+      [&](Tracked& one) {
+        one.alert.muted = !one.alert.muted;
+        touch(one);
+      });
+}
+
+void Pipeline::carry_over(Tracked& tracked, const std::map<std::uint64_t, Flow>& old) {
+  const std::vector<Seat> before = std::exchange(tracked.seats, {});
+  seat(tracked);
+  for (Seat was : before) {
+    if (!old.contains(was.flow)) continue;
+    Seat* const is = tracked.seat_in(was.flow);
+    was.retired = is == nullptr;
+    if (is != nullptr) *is = was;
+    if (is == nullptr && was.perhaps) add_seat(tracked, was);
   }
 }
 
+// Pre: its integration is still there.
 void Pipeline::carry_over(Flow was) {
   const std::uint64_t number = was.way.flow;
-  const Integration* to = integration_like(*options_.document, *was.way.to);
-  if (to == nullptr) {
-    if (was.sending) stop_sending(was);
-    return;
-  }
   Flow& flow = flows_[number];
   if (flow.way.to == nullptr) {
     flow.way = was.way;
-    flow.way.to = to;
+    flow.way.to = integration_like(*options_.document, *was.way.to);
     flow.way.route = &options_.document->route;
   }
   // What was due by the old intervals is due by the new ones.
@@ -114,14 +135,9 @@ void Pipeline::carry_over(Flow was) {
   if (was.not_before != Instant::min() && was.failures == 0) {
     was.not_before += route.group_interval - was.way.route->group_interval;
   }
-  for (auto& [id, seat] : was.seats) {
-    seat.retired = !flow.seats.contains(id);
-    if (seat.retired && !seat.perhaps) continue;
-    if (seat.retired) seat.tracked->flows.push_back(number);
-    flow.seats[id] = seat;
-  }
   was.way = std::move(flow.way);
-  was.seats = std::move(flow.seats);
+  was.members = std::move(flow.members);
+  was.sorted = false;
   was.has_ends = true;
   flow = std::move(was);
   touched_.insert(number);
@@ -132,52 +148,61 @@ void Pipeline::configure(DeliveryOptions options) {
   for (auto& [number, flow] : flows_) schedule(flow, kNever);
   std::map<std::uint64_t, Flow> old = std::exchange(flows_, {});
   touched_.clear();
-  for (auto alert = alerts_.begin(); alert != alerts_.end(); ++alert) seat(alert);
+  for (auto was = old.begin(); was != old.end();) {
+    const bool gone = integration_like(*options_.document, *was->second.way.to) == nullptr;
+    if (gone && was->second.sending) stop_sending(was->second);
+    was = gone ? old.erase(was) : std::next(was);
+  }
+  std::vector<std::string> done;
+  alerts_.edit_if([](const Tracked& /*each*/) { return true; },
+                  [&](Tracked& tracked) {
+                    carry_over(tracked, old);
+                    if (!tracked.firing && tracked.seats.empty()) done.emplace_back(tracked.id);
+                  });
   for (auto& [number, was] : old) carry_over(std::move(was));
-  std::erase_if(alerts_, [&](const auto& entry) {
-    const bool done = !entry.second.firing && entry.second.flows.empty();
-    if (done) effects_.emplace_back(Forgotten{entry.first.text});
-    return done;
-  });
+  forget(std::move(done));
   deadline_ = Instant::min();
+}
+
+void Pipeline::forget(std::vector<std::string> ids) {
+  for (std::string& id : ids) {
+    alerts_.erase(id);
+    effects_.emplace_back(Forgotten{std::move(id)});
+  }
 }
 
 void Pipeline::release(Flow& flow) {
   if (!std::exchange(flow.has_ends, false)) return;
   std::vector<std::string> unheard;
   std::vector<std::string> forgotten;
-  for (auto at = flow.seats.begin(); at != flow.seats.end();) {
-    Tracked& tracked = *at->second.tracked;
-    if (tracked.firing || (at->second.perhaps && flow.way.to->send_resolved)) {
-      flow.has_ends |= !tracked.firing;
-      ++at;
-      continue;
+  std::erase_if(flow.members, [&](const Member& member) {
+    Tracked& tracked = *member.tracked;
+    if (tracked.firing) return false;
+    const Seat& seat = *tracked.seat_in(flow.way.flow);
+    if (seat.perhaps && flow.way.to->send_resolved) {
+      flow.has_ends = true;
+      return false;
     }
-    if (at->second.perhaps || at->second.announced) unheard.emplace_back(at->first.text);
-    std::erase(tracked.flows, flow.way.flow);
-    if (tracked.flows.empty()) forgotten.emplace_back(at->first.text);
-    at = flow.seats.erase(at);
-  }
+    if (seat.perhaps || seat.announced) unheard.emplace_back(tracked.id);
+    std::erase_if(tracked.seats, [&](const Seat& one) { return one.flow == flow.way.flow; });
+    if (tracked.seats.empty()) forgotten.emplace_back(tracked.id);
+    return true;
+  });
   note(flow, Telling::Over, std::move(unheard));
-  for (std::string& id : forgotten) {
-    alerts_.erase(id);
-    effects_.emplace_back(Forgotten{std::move(id)});
-  }
+  forget(std::move(forgotten));
 }
 
-WallTime Pipeline::told_from(const Flow& flow, const Seat& seat, const Id& id) const {
-  const Alert& alert = seat.tracked->alert;
+WallTime Pipeline::told_from(const Flow& flow, const Tracked& tracked, const Seat& seat) const {
+  const Alert& alert = tracked.alert;
   if (alert.muted || seat.retired) return WallTime::max();
   if (flow.way.after == Duration{0} || seat.perhaps) return WallTime{};
   WallTime first = WallTime::max();
   bool anybody = false;
-  for (const std::uint64_t number : seat.tracked->flows) {
-    const Flow& other = flows_.at(number);
-    if (other.way.route != flow.way.route || other.way.after != Duration{0}) continue;
-    if (other.seats.at(id).retired) continue;
+  for (const Seat& other : tracked.seats) {
+    const Way& way = flows_.at(other.flow).way;
+    if (way.route != flow.way.route || way.after != Duration{0} || other.retired) continue;
     anybody = true;
-    const WallTime since = other.seats.at(id).since;
-    if (since != WallTime{}) first = std::min(first, since);
+    if (other.since != WallTime{}) first = std::min(first, other.since);
   }
   if (!anybody) first = alert.starts_at;
   if (first == WallTime::max()) return first;
@@ -185,9 +210,9 @@ WallTime Pipeline::told_from(const Flow& flow, const Seat& seat, const Id& id) c
                   alert.acknowledged_until);
 }
 
-bool Pipeline::is_news(const Flow& flow, const Seat& seat, const Id& id) const {
-  if (!seat.tracked->firing) return seat.perhaps;  // muted or not: it is over
-  return !seat.accepted && told_from(flow, seat, id) <= wall_;
+bool Pipeline::is_news(const Flow& flow, const Tracked& tracked, const Seat& seat) const {
+  if (!tracked.firing) return seat.perhaps;  // muted or not: it is over
+  return !seat.accepted && told_from(flow, tracked, seat) <= wall_;
 }
 
 Instant Pipeline::due_of(Flow& flow, Instant now) const {
@@ -199,11 +224,12 @@ Instant Pipeline::due_of(Flow& flow, Instant now) const {
   bool news = false;
   WallTime escalates = WallTime::max();
   WallTime reminds = WallTime::max();
-  for (const auto& [id, seat] : flow.seats) {
-    news = is_news(flow, seat, id);
+  for (const auto& [head, tracked] : flow.members) {
+    const Seat& seat = *tracked->seat_in(flow.way.flow);
+    news = is_news(flow, *tracked, seat);
     if (news) break;
-    const Alert& alert = seat.tracked->alert;
-    if (!seat.accepted) escalates = std::min(escalates, told_from(flow, seat, id));
+    const Alert& alert = tracked->alert;
+    if (!seat.accepted) escalates = std::min(escalates, told_from(flow, *tracked, seat));
     if (seat.accepted && !alert.muted && !seat.retired)
       reminds = std::min(reminds, alert.acknowledged_until);
   }
@@ -232,8 +258,8 @@ void Pipeline::conclude(Instant now) {
     Flow& flow = flows_.at(number);
     if (flow.sending) continue;  // its end touches it
     release(flow);
-    schedule(flow, flow.seats.empty() ? kNever : due_of(flow, now));
-    if (flow.seats.empty()) flows_.erase(number);
+    schedule(flow, flow.members.empty() ? kNever : due_of(flow, now));
+    if (flow.members.empty()) flows_.erase(number);
   }
   deadline_ = kNever;
   for (const auto& [name, lane] : lanes_) {
@@ -268,20 +294,18 @@ std::vector<PipelineEffect> Pipeline::take_effects() { return std::exchange(effe
 void Pipeline::each_firing(
     const std::function<void(const std::string&, const Alert&)>& visit) const {
   for (const auto& [id, tracked] : alerts_) {
-    if (tracked.firing) visit(id.text, tracked.alert);
+    if (tracked.firing) visit(id, tracked.alert);
   }
 }
 
 void Pipeline::note_all(const std::function<bool(const std::string&)>& which) {
-  for (const auto& [key, tracked] : alerts_) {
-    const std::string& id = key.text;
+  for (const auto& [id, tracked] : alerts_) {
     if (!which(id)) continue;
-    for (const std::uint64_t number : tracked.flows) {
-      const Flow& flow = flows_.at(number);
-      const Seat& seat = flow.seats.at(id);
+    for (const Seat& seat : tracked.seats) {
+      const Flow& flow = flows_.at(seat.flow);
       if (!seat.perhaps && !seat.announced) continue;
       effects_.emplace_back(Note{.what = seat.accepted ? Telling::Accepted : Telling::Begins,
-                                 .flow = number,
+                                 .flow = seat.flow,
                                  .fingerprints = {id},
                                  .at = seat.accepted ? flow.accepted_at : seat.since});
     }
@@ -289,13 +313,12 @@ void Pipeline::note_all(const std::function<bool(const std::string&)>& which) {
 }
 
 std::optional<AlertRecord> Pipeline::in_old_words(const std::string& id) const {
-  const auto found = alerts_.find(Id(id));
+  const auto found = alerts_.find(id);
   if (found == alerts_.end()) return std::nullopt;
   AlertRecord record = record_of(found->second.alert);
-  for (const std::uint64_t number : found->second.flows) {
-    const Flow& flow = flows_.at(number);
-    if (!flow.seats.at(id).accepted) return record_of(found->second.alert);
-    record.notified_at = std::max(record.notified_at, flow.accepted_at);
+  for (const Seat& seat : found->second.seats) {
+    if (!seat.accepted) return record_of(found->second.alert);
+    record.notified_at = std::max(record.notified_at, flows_.at(seat.flow).accepted_at);
   }
   return record;
 }

@@ -22,7 +22,7 @@
 #include "alerting/delivery.h"
 #include "alerting/routing.h"
 #include "base/command.h"
-#include "base/key_head.h"
+#include "base/cow_map.h"
 
 namespace muster::alerting {
 
@@ -46,7 +46,7 @@ class Pipeline {
   void restore(const std::string& id, const AlertRecord& record, WallTime wall, Instant now);
   // It fires. One that comes and goes within group_wait is never told. One that is muted is told
   // when it is not any more; its end is told to whoever heard of it before.
-  void put(const std::string& id, const Alert& alert);
+  void put(const std::string& id, Alert alert);
   void end(const std::string& id, WallTime at, Instant now);
   // Asks anew of each that fires.
   void mute(const std::function<bool(const Alert&)>& muted);
@@ -72,7 +72,7 @@ class Pipeline {
   [[nodiscard]] Instant deadline() const { return deadline_; }
   [[nodiscard]] std::vector<PipelineEffect> take_effects();  // oldest first; empties the queue
   [[nodiscard]] std::size_t tracked() const { return alerts_.size(); }  // firing or not told over
-  [[nodiscard]] bool tracks(const std::string& id) const { return alerts_.contains(Id(id)); }
+  [[nodiscard]] bool tracks(const std::string& id) const { return alerts_.contains(id); }
   void each_firing(const std::function<void(const std::string&, const Alert&)>& visit) const;
   // Notes who was told of these: the state has them from a coordinator before kAlertingSince.
   void note_all(const std::function<bool(const std::string&)>& which);
@@ -80,21 +80,26 @@ class Pipeline {
   [[nodiscard]] std::optional<AlertRecord> in_old_words(const std::string& id) const;
 
  private:
-  using Id = HeadedText<std::string_view>;
-  struct Tracked {
-    Alert alert;
-    bool firing = true;
-    WallTime ends_at{};
-    Instant resolved_at{};
-    std::vector<std::uint64_t> flows{};  // that have a Seat for it
-  };
   struct Seat {  // of an alert in a flow
-    Tracked* tracked = nullptr;
+    std::uint64_t flow = 0;
+    WallTime since{};        // the first attempt; 0: none yet
     bool perhaps = false;    // it may have been told to fire: the end must follow
     bool accepted = false;   // it was, and is not to be told again; only with `perhaps`
     bool announced = false;  // on record as `perhaps` and not `accepted`
-    WallTime since{};        // the first attempt; 0: none yet
     bool retired = false;    // its route leads elsewhere now: only its end is told here
+  };
+  struct Tracked {
+    Alert alert;
+    std::string_view id{};  // its key in alerts_
+    bool firing = true;
+    WallTime ends_at{};
+    Instant resolved_at{};
+    std::vector<Seat> seats{};
+    [[nodiscard]] Seat* seat_in(std::uint64_t flow);  // null: it has none there
+  };
+  struct Member {
+    std::uint64_t head = 0;  // of its id
+    Tracked* tracked = nullptr;
   };
   struct Sending {
     std::uint64_t id = 0;  // 0: it waits for on_noted()
@@ -105,7 +110,8 @@ class Pipeline {
   };
   struct Flow {
     Way way;
-    std::map<Id, Seat> seats{};        // by the keys of alerts_
+    std::vector<Member> members{};     // who has a seat here
+    bool sorted = true;                // they are, by their ids: only when something is sent
     std::optional<Instant> news_at{};  // since when there is something untold
     Instant not_before = Instant::min();
     Instant reminder_at = kNever;
@@ -121,21 +127,27 @@ class Pipeline {
     Instant paused_until = Instant::min();  // it has asked for that
     Instant complain_at = Instant::min();   // not before: of a failure, as an event
   };
-  using Alerts = std::map<HeadedText<std::string>, Tracked, std::less<>>;
 
   // pipeline.cpp
-  void seat(Alerts::iterator alert);
-  void carry_over(Flow was);  // from the document before
+  Tracked& track(const std::string& id, Alert alert);  // Pre: it is new
+  void seat(Tracked& tracked);
+  void add_seat(Tracked& tracked, const Seat& seat);
+  // From the document before.
+  void carry_over(Tracked& tracked, const std::map<std::uint64_t, Flow>& old);
+  void carry_over(Flow was);
   void touch(const Tracked& tracked);
+  void forget(std::vector<std::string> ids);
   void release(Flow& flow);  // the seats of what is over and needs no word
   // When it may first be told in this flow; WallTime::max(): not as things are.
-  [[nodiscard]] WallTime told_from(const Flow& flow, const Seat& seat, const Id& id) const;
-  [[nodiscard]] bool is_news(const Flow& flow, const Seat& seat, const Id& id) const;
+  [[nodiscard]] WallTime told_from(const Flow& flow, const Tracked& tracked,
+                                   const Seat& seat) const;
+  [[nodiscard]] bool is_news(const Flow& flow, const Tracked& tracked, const Seat& seat) const;
   [[nodiscard]] Instant due_of(Flow& flow, Instant now) const;
   void schedule(Flow& flow, Instant due);
   void conclude(Instant now);
 
   // pipeline_sending.cpp
+  static void sort_members(Flow& flow);
   void begin_sending(Flow& flow, Instant now);
   void send(Flow& flow, Instant now);
   void stop_sending(Flow& flow);
@@ -145,7 +157,7 @@ class Pipeline {
   void note(const Flow& flow, Telling what, std::vector<std::string> ids, std::string why = {});
 
   DeliveryOptions options_;
-  Alerts alerts_;
+  CowMap<std::string, Tracked> alerts_;  // never copied, so that each stays where it is
   std::map<std::uint64_t, Flow> flows_;
   std::map<std::string, Lane> lanes_;  // by Integration::name
   std::set<std::uint64_t> touched_;    // flows whose `due` is to be found anew

@@ -29,22 +29,31 @@ void Pipeline::note(const Flow& flow, Telling what, std::vector<std::string> ids
                              flow.way.after != Duration{0}, std::move(why), wall_});
 }
 
+void Pipeline::sort_members(Flow& flow) {
+  if (std::exchange(flow.sorted, true)) return;
+  std::ranges::sort(flow.members, [](const Member& a, const Member& b) {
+    return a.head != b.head ? a.head < b.head : a.tracked->id < b.tracked->id;
+  });
+}
+
 // An end is announced as a begin is: else the next coordinator would take it for certain that an
 // alert which is back needs no word.
 void Pipeline::begin_sending(Flow& flow, Instant now) {
   flow.sending = Sending{.at = now, .reminder = !flow.news_at};
   ++lanes_[flow.way.to->name].sending;
   std::vector<std::string> unannounced;
-  for (auto& [id, seat] : flow.seats) {
+  sort_members(flow);
+  for (const auto& [head, tracked] : flow.members) {
+    Seat& seat = *tracked->seat_in(flow.way.flow);
     // One that is left out may count as over there: it is news when it is not muted any more.
-    const bool left_out = seat.accepted && seat.tracked->alert.muted;
-    if (seat.announced || (!left_out && !is_news(flow, seat, id))) continue;
-    unannounced.emplace_back(id.text);
+    const bool left_out = seat.accepted && tracked->alert.muted;
+    if (seat.announced || (!left_out && !is_news(flow, *tracked, seat))) continue;
+    unannounced.emplace_back(tracked->id);
     seat.announced = true;
     seat.accepted = false;
     if (seat.since != WallTime{}) continue;
     seat.since = wall_;
-    if (!flow.way.route->escalate.empty()) touch(*seat.tracked);
+    if (!flow.way.route->escalate.empty()) touch(*tracked);
   }
   note(flow, Telling::Begins, std::move(unannounced));
 }
@@ -52,8 +61,9 @@ void Pipeline::begin_sending(Flow& flow, Instant now) {
 void Pipeline::unannounce(std::uint64_t flow, const std::function<bool(std::string_view)>& lost) {
   const auto found = flows_.find(flow);
   if (found == flows_.end()) return;
-  for (auto& [id, seat] : found->second.seats) {
-    if (seat.announced && seat.tracked->firing && lost(id.text)) seat.announced = false;
+  for (const auto& [head, tracked] : found->second.members) {
+    Seat& seat = *tracked->seat_in(flow);
+    if (seat.announced && tracked->firing && lost(tracked->id)) seat.announced = false;
   }
 }
 
@@ -68,21 +78,24 @@ void Pipeline::on_noted(std::uint64_t flow, WallTime wall, Instant now) {
 void Pipeline::send(Flow& flow, Instant now) {
   Sending& sending = flow.sending.value();
   Notification notification;
-  notification.alerts.reserve(flow.seats.size());
+  sort_members(flow);
+  notification.alerts.reserve(flow.members.size());
   bool first = true;
   bool begins = false;
   for (const bool firing : {true, false}) {
-    for (auto& [id, seat] : flow.seats) {
-      const Tracked& tracked = *seat.tracked;
+    for (const Member& member : flow.members) {
+      Tracked& tracked = *member.tracked;
       if (tracked.firing != firing) continue;
+      Seat& seat = *tracked.seat_in(flow.way.flow);
       first = first && !seat.accepted;
-      const bool news = seat.announced && is_news(flow, seat, id);
+      const bool news = seat.announced && is_news(flow, tracked, seat);
       if (!news && (!firing || !seat.accepted || tracked.alert.muted)) continue;
       if (!firing && !flow.way.to->send_resolved) continue;
       begins = begins || (news && firing);
       seat.perhaps = true;
-      notification.alerts.push_back({tracked.alert, std::string(id.text), firing, tracked.ends_at});
-      (firing ? sending.firing : sending.resolved).emplace_back(id.text);
+      notification.alerts.push_back(
+          {tracked.alert, std::string(tracked.id), firing, tracked.ends_at});
+      (firing ? sending.firing : sending.resolved).emplace_back(tracked.id);
     }
   }
   if (sending.reminder ? sending.firing.empty() : !begins && sending.resolved.empty()) {
@@ -145,11 +158,10 @@ void Pipeline::on_told(Flow& flow, Sending told, std::string refusal, Instant no
   flow.reminder_at = now + flow.way.route->repeat_interval;
   for (const bool firing : {true, false}) {
     for (const std::string& id : firing ? told.firing : told.resolved) {
-      const auto seat = flow.seats.find(id);
-      if (seat == flow.seats.end()) continue;  // another document has come
-      seat->second = {
-          seat->second.tracked, firing, firing, false, firing ? seat->second.since : WallTime{},
-          seat->second.retired};
+      Tracked* const tracked = alerts_.edit(id);
+      Seat* const seat = tracked != nullptr ? tracked->seat_in(flow.way.flow) : nullptr;
+      if (seat == nullptr) continue;  // another document has come
+      *seat = {seat->flow, firing ? seat->since : WallTime{}, firing, firing, false, seat->retired};
     }
   }
   note(flow, Telling::Accepted, std::move(told.firing), std::move(refusal));
@@ -164,11 +176,11 @@ void Pipeline::on_failed(Flow& flow, const Sending& told, const DeliveryOutcome&
                         : std::max(told.at + flow.way.route->group_interval, again);
   if (outcome.retry_after) lanes_[flow.way.to->name].paused_until = again;
   for (const std::string& id : told.resolved) {
-    const auto seat = flow.seats.find(id);
-    if (seat == flow.seats.end()) continue;
-    const Tracked& tracked = *seat->second.tracked;
-    if (!tracked.firing && now - tracked.resolved_at >= options_.resolved_kept_for)
-      seat->second.perhaps = false;
+    Tracked* const tracked = alerts_.edit(id);
+    Seat* const seat = tracked != nullptr ? tracked->seat_in(flow.way.flow) : nullptr;
+    if (seat == nullptr) continue;
+    if (!tracked->firing && now - tracked->resolved_at >= options_.resolved_kept_for)
+      seat->perhaps = false;
   }
 }
 

@@ -54,17 +54,41 @@ json silence_json(const std::string& id, const SilenceRecord& silence, WallTime 
           {"comment", silence.comment}};
 }
 
-// As much of the document as amtool needs to show and to try the routes.
+json matchers_json(const alerting::Matchers& matchers) {
+  json list = json::array();
+  for (const Matcher& one : matchers) list.push_back(alerting::matchers_text({one}));
+  return list;
+}
+
+// As much of the document as amtool and Grafana need to show and to try the routes.
 json route_json(const alerting::Document& document, const alerting::Route& route) {
+  const auto text = [](Duration time) {
+    return duration_text(std::chrono::ceil<std::chrono::milliseconds>(time));
+  };
   json out{{"receiver",
             route.receivers.empty() ? "none" : document.receivers[route.receivers.front()].name},
            {"group_by", route.group_by},
+           {"group_wait", text(route.group_wait)},
+           {"group_interval", text(route.group_interval)},
+           {"repeat_interval", text(route.repeat_interval)},
            {"continue", route.continues}};
-  for (const Matcher& one : route.matchers)
-    out["matchers"].push_back(alerting::matchers_text({one}));
+  if (!route.matchers.empty()) out["matchers"] = matchers_json(route.matchers);
   for (const alerting::Route& child : route.routes)
     out["routes"].push_back(route_json(document, child));
+  if (route.receivers.size() <= 1) return out;
+  for (const std::size_t place : route.receivers)  // there a route has one
+    out["routes"].push_back({{"receiver", document.receivers[place].name}, {"continue", true}});
   return out;
+}
+
+json inhibit_rules_json(const alerting::Document& document) {
+  json list = json::array();
+  for (const alerting::InhibitRule& rule : document.inhibit_rules) {
+    list.push_back({{"source_matchers", matchers_json(rule.source)},
+                    {"target_matchers", matchers_json(rule.target)},
+                    {"equal", rule.equal}});
+  }
+  return list;
 }
 
 json receivers_json(const alerting::Document& document) {
@@ -143,6 +167,7 @@ Result<std::vector<Listed>> listed_alerts(const ViewRead& read) {
 ApiResponse am_status(const ViewRead& read) {
   const MasterView& master = read.master();
   const json config{{"route", route_json(*master.document, master.document->route)},
+                    {"inhibit_rules", inhibit_rules_json(*master.document)},
                     {"receivers", receivers_json(*master.document)}};
   json peers = json::array();
   for (const ServerView& server : master.servers)
@@ -160,6 +185,12 @@ ApiResponse am_status(const ViewRead& read) {
          {"buildUser", ""},
          {"buildDate", ""},
          {"goVersion", ""}}}});
+}
+
+ApiResponse am_metrics(const ViewRead& /*read*/) {
+  return {.content_type = std::string(kTextType),
+          .body = "# TYPE alertmanager_build_info gauge\nalertmanager_build_info{version=\"" +
+                  std::string(kApiOfVersion) + "\"} 1\n"};
 }
 
 ApiResponse am_receivers(const ViewRead& read) {

@@ -14,6 +14,8 @@ inline constexpr std::string_view kAlertmanagerPath = "/alertmanager/";
 inline constexpr std::size_t kAmValuesMax = 256'000;  // of JSON in one body: some 10,000 alerts
 
 [[nodiscard]] ApiResponse am_status(const ViewRead& read);
+// Only the version of the API: karma looks for it there.
+[[nodiscard]] ApiResponse am_metrics(const ViewRead& read);
 [[nodiscard]] ApiResponse am_receivers(const ViewRead& read);
 [[nodiscard]] ApiResponse am_alerts(const ViewRead& read);
 [[nodiscard]] ApiResponse am_groups(const ViewRead& read);
@@ -25,13 +27,6 @@ inline constexpr std::size_t kAmValuesMax = 256'000;  // of JSON in one body: so
 [[nodiscard]] ApiResponse am_post_silence(Request& request);
 // A problem as its clients read one: a string of JSON.
 [[nodiscard]] ApiResponse am_problem(ApiResponse response);
-
-// posted_alerts.cpp
-// An alert without an end has ends_at 0. InvalidArgument: `body` is no list. `problems` names the
-// first alert that is left out, and why.
-[[nodiscard]] Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body,
-                                                                   WallTime now,
-                                                                   std::string& problems);
 // Of RFC 3339. 0: it is not said, for which Go writes the year 1.
 [[nodiscard]] Result<WallTime> am_time(std::string_view text);
 

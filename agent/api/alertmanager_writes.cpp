@@ -7,6 +7,7 @@
 #include "agent/api/alertmanager.h"
 #include "agent/api/changing.h"
 #include "agent/api/json.h"
+#include "alerting/payload.h"
 #include "base/json_text.h"
 #include "identity/json_fields.h"
 
@@ -72,10 +73,18 @@ Result<json> own_silence(const json& from) {
 
 }  // namespace
 
+Result<WallTime> am_time(std::string_view text) {
+  const auto at = alerting::from_rfc3339(text);
+  if (!at) return fail(Code::InvalidArgument, "expected a time such as 2030-01-31T12:00:00Z");
+  using namespace std::chrono;
+  return std::clamp<WallTime>(*at, {},
+                              sys_days(year(9999) / December / 31));  // what the log can hold
+}
+
 // One that is wrong keeps no other from being taken: Prometheus sends many in one request.
 ApiResponse am_post_alerts(Request& request) {
   std::string problems;
-  auto alerts = parse_posted_alerts(request.body, request.now, problems);
+  auto alerts = request.posted_alerts(problems);
   if (!alerts) return problem(alerts.error());
   request.subject = std::to_string(alerts->size()) + " alerts";
   for (std::size_t first = 0; first < alerts->size(); first += kAlertsAtOnceMax) {

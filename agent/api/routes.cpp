@@ -238,6 +238,7 @@ constexpr std::array kRoutes{
           kSmall},
     Route{"GET", "/v1/rotations", Source::Cluster, kViewer, "", FromView{rotation_list}},
     Route{"GET", "/v1/snapshot", Source::Operation, kAdmin, "", FromAgent{save_snapshot}},
+    Route{"GET", "/alertmanager/metrics", Source::Agent, kViewer, "", FromView{am_metrics}},
     Route{"GET", "/alertmanager/api/v2/status", Source::Cluster, kViewer, "", FromView{am_status}},
     Route{"GET", "/alertmanager/api/v2/receivers", Source::Cluster, kViewer, "",
           FromView{am_receivers}},

@@ -120,10 +120,14 @@ class Posted(ReportCase):
                             ('{"labels": {"a": "", "a": "b"}}', 'body: "a" stands there twice'),
                             ('{"labels": {"a": "b"}, "labels": {}}', 'body: "labels" stands there twice'),
                             ("[" * 16 + "]" * 16, "deeper than 16"), ("0," * 256_000 + "0", "256000 values"),
-                            ("{", "no JSON at byte")):
+                            *((text, "no JSON") for text in ("{", "[[", '{"x": tru}', '{"x": nul}', '{"x": 1.}',
+                                                             '{"x": "\\q"}', '"', "{}] [{}", "{},"))):
             answer = self.ask("POST", API + "/alerts", f"[{item}, {good}]")
             self.assertEqual(answer.status, 400, item[:80])
             self.assertIn(words, json.loads(answer.body))
+        for body, words in ((f"[{good}", "does not end with ]"), ('[{"a" 1}]', "no JSON at byte 7"), ("", "no JSON")):
+            self.assertIn(words, json.loads(self.ask("POST", API + "/alerts", body).body))
+        self.assertEqual(self.ask("POST", API + "/alerts", "\ufeff[]").status, 200)
         self.assertIn("expected a list", json.loads(self.ask("POST", API + "/alerts", good).body))
         self.assertEqual([one["labels"] for one in self.listed() if one["source"] == "outside"],
                          [{"alertname": "Good"}])

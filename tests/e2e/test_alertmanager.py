@@ -3,11 +3,13 @@ import json
 import random
 import subprocess
 import time
+import unittest
 
 import cluster as harness
 from alerting import API, AlertingCase, stamp
 from alertmanager import Alertmanager
 from prometheus import Prometheus
+from receiver import Receiver
 
 LABELS, VALUES = ("team", "site", "tier"), ("a", "b", "ab", "")
 
@@ -75,6 +77,19 @@ class Beside(AlertingCase):
         self.muster("alerts", "apply", "-f", file)
         self.assertEqual(self.amtool("config", "routes", "test", "team=db"), "ops\U0001f525\n")
 
+    def test_status_has_waits_and_inhibitions_and_metrics_have_the_version(self):
+        rule = {"source_matchers": ['{a="1"}'], "target_matchers": ['{b=~"2|3"}'], "equal": ["node"]}
+        self.apply({"routes": [{"matchers": ["team=db"], "repeat_interval": "1h30m"}]}, inhibit_rules=[rule])
+        status = json.loads(self.ask("GET", API + "/status").body)
+        shown = json.loads(status["config"]["original"])
+        child = shown["route"]["routes"][0]
+        self.assertEqual([child[key] for key in ("group_wait", "group_interval", "repeat_interval")],
+                         ["100ms", "200ms", "90m"])
+        self.assertEqual(shown["inhibit_rules"], [rule])
+        self.assertEqual(self.amtool("config", "routes", "test", "team=db"), "hook\n")  # it reads all of that
+        self.assertIn(f'\nalertmanager_build_info{{version="{status["versionInfo"]["version"]}"}} 1\n',
+                      self.ask("GET", "/alertmanager/metrics").body.decode())
+
     def test_answers_have_what_alertmanagers_have(self):
         def shape(value):
             if isinstance(value, dict):
@@ -127,3 +142,14 @@ class Beside(AlertingCase):
             since = time.time()
             self.apply(receivers=[{"name": "nobody"}], alertmanagers=others)
             self.told("Busy", "resolved", since)
+
+
+class WithoutADocument(unittest.TestCase):
+    def test_amtool_is_led_to_each_receiver_of_the_agents_file(self):
+        with harness.Cluster(masters=1, workers=0, label="receivers") as cluster, Receiver() as hook:
+            node = cluster.nodes["n1"]
+            with open(node.config, "a", encoding="utf-8") as config:
+                config.write(f"alerts: {json.dumps({'receivers': [{'name': n, 'url': hook.url} for n in 'ab']})}\n")
+            cluster.start().wait_whole(30)
+            url = f"--alertmanager.url=http://{node.address}:{harness.HTTP}/alertmanager"
+            self.assertEqual(subprocess.check_output(["amtool", url, "config", "routes", "test", "a=b"]), b"a,b\n")

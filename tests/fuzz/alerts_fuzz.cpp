@@ -5,7 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "agent/api/alertmanager.h"
+#include <nlohmann/json.hpp>
+
+#include "agent/api/simdjson_alerts.h"
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_alerts.h"
 #include "alerting/node/builtin_rules.h"
@@ -69,8 +71,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto file = read_rules_file(text)) evaluate(builtin_rules(), file->remembered);
   std::string problems;
   Notification posted;
-  for (const AlertRecord& alert :
-       agent::parse_posted_alerts(text, kNow, problems).value_or(std::vector<AlertRecord>())) {
+  const auto alerts = agent::parse_posted_alerts(text, kNow, problems);
+  CHECK(!alerts || nlohmann::json::accept(text));  // its reader checks only what it is asked for
+  for (const AlertRecord& alert : alerts.value_or(std::vector<AlertRecord>())) {
     CHECK(check_alert(alert));
     posted.alerts.push_back({alert_of(alert), fingerprint(alert.labels)});
   }

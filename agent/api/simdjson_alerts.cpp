@@ -1,47 +1,41 @@
 // Reads the alerts that somebody posts as the parser meets them: a tree of JSON in between would
 // take twice the time, and ten times the body's room.
+#include "agent/api/simdjson_alerts.h"
+
 #include <algorithm>
 #include <array>
-#include <optional>
 #include <utility>
 
-#include <nlohmann/json.hpp>
+#include <simdjson.h>
 
 #include "agent/api/alertmanager.h"
-#include "alerting/payload.h"
 #include "identity/json_fields.h"
 
 namespace muster::agent {
 namespace {
 
-// What nlohmann::json::sax_parse() calls; false ends it. Its limits are those of
-// identity::JsonGate.
+namespace ondemand = simdjson::ondemand;
+
+// Its limits are those of identity::JsonGate. A function that gives false has refused the body.
 class PostedAlerts {
  public:
-  PostedAlerts(WallTime now, std::string& problems) : now_(now), problems_(problems) {}
+  PostedAlerts(std::string_view body, WallTime now, std::string& problems)
+      : body_(body.starts_with(kByteOrderMark) ? body.substr(kByteOrderMark.size()) : body),
+        now_(now),
+        problems_(problems) {}
 
-  bool null() { return value(Kind::Null); }
-  bool boolean(bool /*value*/) { return value(Kind::Other); }
-  bool number_integer(std::int64_t /*value*/) { return value(Kind::Other); }
-  bool number_unsigned(std::uint64_t /*value*/) { return value(Kind::Other); }
-  bool number_float(double /*value*/, const std::string& /*text*/) { return value(Kind::Other); }
-  bool binary(nlohmann::json::binary_t& /*value*/) { return value(Kind::Other); }
-  bool string(const std::string& text) { return value(Kind::Text, text); }
-  bool start_object(std::size_t /*size*/) { return open(Kind::Object); }
-  bool start_array(std::size_t /*size*/) { return open(Kind::List); }
-  bool end_object() { return close(); }
-  bool end_array() { return close(); }
-  bool parse_error(std::size_t at, const std::string& /*token*/, const std::exception& /*error*/) {
-    return refuse("no JSON at byte " + std::to_string(at));
-  }
-  bool key(const std::string& name) {
-    if (depth_ == kInTexts && in_texts_) {
-      begins_.push_back(bytes_.size());
-      bytes_ += name;
-    }
-    if (depth_ != kInAlert) return true;
-    member_ = static_cast<std::size_t>(std::ranges::find(kMembers, name) - kMembers.begin());
-    return member_ == kMembers.size() || !std::exchange(seen_.at(member_), true) || twice(name);
+  bool read() {
+    ondemand::json_type type{};
+    if (const auto error = parser_.iterate(body_).get(document_))
+      return refuse(std::string("no JSON: ") + simdjson::error_message(error));
+    if (!good(document_.type().get(type))) return false;
+    if (type != ondemand::json_type::array) return refuse("expected a list of alerts");
+    ondemand::array all;
+    const simdjson::error_code begun = document_.get_array().get(all);
+    if (begun == simdjson::INCOMPLETE_ARRAY_OR_OBJECT)
+      return refuse("no JSON: the list does not end with ]");
+    if (!good(begun) || !walk(all)) return false;
+    return document_.current_location().error() == simdjson::OUT_OF_BOUNDS || malformed();
   }
 
   std::vector<AlertRecord> alerts;
@@ -53,6 +47,62 @@ class PostedAlerts {
   static constexpr std::array<std::string_view, 5> kMembers{"labels", "annotations", "startsAt",
                                                             "endsAt", "generatorURL"};
   static constexpr std::size_t kInList = 1, kInAlert = 2, kInTexts = 3;  // depths
+  static constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+
+  bool good(simdjson::error_code error) { return error == simdjson::SUCCESS || malformed(); }
+  bool malformed() {
+    const char* at = nullptr;
+    if (document_.current_location().get(at) != simdjson::SUCCESS) at = body_.data() + body_.size();
+    return refuse("no JSON at byte " + std::to_string(at - body_.data() + 1));
+  }
+
+  // The parser checks only what is asked of it: so each value is read, whether it counts or not.
+  bool walk(ondemand::value one) {
+    ondemand::json_type type{};
+    if (!good(one.type().get(type))) return false;
+    if (type == ondemand::json_type::string) {
+      std::string_view text;
+      return good(one.get_string().get(text)) && value(Kind::Text, text);
+    }
+    if (type == ondemand::json_type::object) {
+      ondemand::object inner;
+      return good(one.get_object().get(inner)) && walk(inner);
+    }
+    if (type == ondemand::json_type::array) {
+      ondemand::array inner;
+      return good(one.get_array().get(inner)) && walk(inner);
+    }
+    if (type == ondemand::json_type::null) {
+      const simdjson::simdjson_result<bool> null = one.is_null();
+      return ((null.error() == simdjson::SUCCESS && null.value_unsafe()) || malformed()) &&
+             value(Kind::Null);
+    }
+    const bool number = type == ondemand::json_type::number;
+    return good(number ? one.get_double().error() : one.get_bool().error()) && value(Kind::Other);
+  }
+  bool walk(ondemand::array list) {
+    if (!open(Kind::List)) return false;
+    for (auto item : list) {
+      if (!good(item.error()) || !walk(item.value_unsafe())) return false;
+    }
+    return close();
+  }
+  bool walk(ondemand::object object) {
+    if (!open(Kind::Object)) return false;
+    for (auto field : object) {
+      std::string_view name;
+      if (!good(field.unescaped_key().get(name)) || !key(name)) return false;
+      if (!walk(field.value_unsafe().value())) return false;
+    }
+    return close();
+  }
+
+  bool key(std::string_view name) {
+    if (depth_ == kInTexts && in_texts_) texts_.emplace_back(name, "");
+    if (depth_ != kInAlert) return true;
+    member_ = static_cast<std::size_t>(std::ranges::find(kMembers, name) - kMembers.begin());
+    return member_ == kMembers.size() || !std::exchange(seen_.at(member_), true) || twice(name);
+  }
 
   bool refuse(std::string why) {
     refusal = std::move(why);
@@ -66,14 +116,11 @@ class PostedAlerts {
   bool value(Kind kind, std::string_view text = {}) {
     if (++values_ > kAmValuesMax)
       return refuse("more than " + std::to_string(kAmValuesMax) + " values");
-    if (depth_ == 0) return kind == Kind::List || refuse("expected a list of alerts");
     if (depth_ == kInList && kind != Kind::Object && kind != Kind::List) end_alert();
     if (depth_ == kInAlert && kind != Kind::Null) read_member(kind, text);
     if (depth_ == kInTexts && in_texts_) {
-      if (kind != Kind::Text)
-        blame(in_quotes(std::string_view(bytes_).substr(begins_.back())) + ": expected a text");
-      begins_.push_back(bytes_.size());
-      bytes_ += text;
+      if (kind != Kind::Text) blame(in_quotes(texts_.back().first) + ": expected a text");
+      texts_.back().second = text;
     }
     return true;
   }
@@ -103,21 +150,13 @@ class PostedAlerts {
   }
 
   bool end_texts() {
-    begins_.push_back(bytes_.size());
-    const auto part = [&](std::size_t i) {
-      return std::string_view(bytes_).substr(begins_[i], begins_[i + 1] - begins_[i]);
-    };
-    texts_.clear();
-    for (std::size_t i = 0; i + 1 < begins_.size(); i += 2)
-      texts_.emplace_back(part(i), part(i + 1));
     std::ranges::sort(texts_);
     const auto same = std::ranges::adjacent_find(texts_, {}, &AlertTexts::value_type::first);
     if (same != texts_.end()) return twice(same->first);
     // To Alertmanager a label without a value is no label at all.
     std::erase_if(texts_, [](const auto& one) { return one.second.empty(); });
     (member_ == Labels ? alert_.labels : alert_.annotations) = AlertTexts(texts_);
-    begins_.clear();
-    bytes_.clear();
+    texts_.clear();
     return true;
   }
 
@@ -138,6 +177,9 @@ class PostedAlerts {
     if (problems_.empty()) problems_ = "alert " + std::to_string(count_) + ": " + problem;
   }
 
+  simdjson::padded_string body_;
+  ondemand::parser parser_;
+  ondemand::document document_;
   WallTime now_;
   std::string& problems_;
   std::size_t depth_ = 0;  // objects and lists that have not ended yet
@@ -150,25 +192,15 @@ class PostedAlerts {
   std::size_t member_ = kMembers.size();  // whose value comes; none of them: it is passed over
 
   bool in_texts_ = false;
-  std::string bytes_;                // their names and values so far, in turn
-  std::vector<std::size_t> begins_;  // of each of these
-  std::vector<AlertTexts::value_type> texts_;
+  std::vector<AlertTexts::value_type> texts_;  // so far; parser_ has their bytes
 };
 
 }  // namespace
 
-Result<WallTime> am_time(std::string_view text) {
-  const auto at = alerting::from_rfc3339(text);
-  if (!at) return fail(Code::InvalidArgument, "expected a time such as 2030-01-31T12:00:00Z");
-  using namespace std::chrono;
-  return std::clamp<WallTime>(*at, {},
-                              sys_days(year(9999) / December / 31));  // what the log can hold
-}
-
 Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body, WallTime now,
                                                      std::string& problems) {
-  PostedAlerts posted(now, problems);
-  if (nlohmann::json::sax_parse(body, &posted)) return std::move(posted.alerts);
+  PostedAlerts posted(body, now, problems);
+  if (posted.read()) return std::move(posted.alerts);
   return fail(Code::InvalidArgument, "body: " + posted.refusal);
 }
 

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import pathlib
+import random
 import re
 import socket
 import statistics
@@ -170,25 +171,26 @@ def request(figures, trials, _):
         routing = stack.enter_context(running(*cluster.hosts["n5"].inside, "haproxy", "-f",
                                               cluster.directory / "routing.cfg"))
         (cluster.directory / "post.lua").write_text('wrk.method, wrk.body = "POST", "x"\n')
-        for _ in range(2 * trials):  # many short turns: the speed of the machine drifts
+        compared = [("muster", "n1", 80, None), ("bare HAProxy", "n3", 81, [plain.pid]),
+                    ("routing HAProxy", "n5", 81, [routing.pid])]
+        others = [("nginx", "n3", 80, [peer.pid]), ("muster with trusted", "n2", 80, None),
+                  ("muster, a POST", "n1", 80, None)]
+        for turn in range(12 * trials):  # many short turns, in each order: the speed of the machine drifts
             took = {}
-            for name, node, port, pids in (
-                    ("muster", "n1", 80, None), ("bare HAProxy", "n3", 81, [plain.pid]),
-                    ("routing HAProxy", "n5", 81, [routing.pid]),
-                    ("nginx", "n3", 80, [peer.pid]), ("muster with trusted", "n2", 80, None),
-                    ("muster, a POST", "n1", 80, None)):
+            for name, node, port, pids in random.sample(compared, 3) + (others if turn % 12 == 0 else []):
                 address = cluster.nodes[node].address
                 cluster.wait_for(lambda address=address, port=port: harness.request(
                     address, "GET", "/", port=port, headers=HOST).status == 200, name)
                 pids = pids or cluster.haproxies(node)
                 before = processor_seconds(*pids)
                 script = ["-s", str(cluster.directory / "post.lua")] if "POST" in name else []
-                said = subprocess.check_output(["wrk", "-t1", "-c12", "-d1s", "-H", "Host: shop.example", *script,
-                                                f"http://{address}:{port}/"], text=True)
+                said = subprocess.check_output(["timeout", "--preserve-status", "-sINT", "0.3", "wrk", "-t1", "-c12",
+                                                "-H", "Host: shop.example", *script, f"http://{address}:{port}/"], text=True)
                 took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", said)[1])
                 figures.add(f"routed request, {name}", "us", took[name])
             for name in ("bare HAProxy", "routing HAProxy"):
                 figures.add(f"against {name}", "ratio", took["muster"] / took[name], median=1.05)
+            figures.add("routing against bare HAProxy", "ratio", took["routing HAProxy"] / took["bare HAProxy"])
 
 
 def reloads(figures, trials, _):

@@ -53,8 +53,8 @@ std::string trust_text(const RouterOptions& options) {
   return text;
 }
 
-// Only a trusted proxy says who the client is; ip-hash goes by req.named. Backends add
-// X-Forwarded-For.
+// Only a trusted proxy says who the client is; ip-hash goes by req.named. The peer's address
+// is made a text once for its connection: `option forwardfor` would do that for each request.
 std::string forwarding_text(const RouterOptions& options, const std::string& scheme) {
   const bool trusts = !options.trusted.empty();
   const std::string unless = trusts ? " unless trusted\n" : "\n";
@@ -63,7 +63,8 @@ std::string forwarding_text(const RouterOptions& options, const std::string& sch
                      "  http-request del-header X-Real-IP" + unless;
   if (trusts) text += "  http-request set-var(req.named) req.hdr_ip(X-Forwarded-For,-1)\n";
   const std::string unsaid = trusts ? " if !{ req.hdr(X-Forwarded-Proto) -m found }\n" : "\n";
-  return text + "  http-request add-header X-Forwarded-Proto " + scheme + unsaid;
+  return text + "  http-request add-header X-Forwarded-Proto " + scheme + unsaid +
+         "  http-request add-header X-Forwarded-For %[var(sess.peer)]\n";
 }
 
 // A key is the host and the path with a slash behind it, and the longest beginning wins: so /api/
@@ -78,7 +79,8 @@ std::string rules_text(const RouterOptions& options, const std::string& scheme) 
   const std::string map = std::string(",map_beg(") + kRoutesFile + ")";
   const std::string find = ",concat(,req.path,/)" + map;
   const std::string otherwise = " unless { var(req.to) -m found }\n";
-  return R"(  http-request allow if { stopping } { fc_http_major 1 }
+  return R"(  tcp-request session set-var(sess.peer) src,concat()
+  http-request allow if { stopping } { fc_http_major 1 }
   http-request allow if { method POST PATCH } !{ http_first_req } !{ req.fhdr(content-type) -i -m reg ^application/grpc([+;]|$) }
   http-request deny deny_status 400 if { path -i -m sub // /./ /.. %2e } || { req.fhdr(host) -m sub / * , }
   http-request disable-l7-retry unless METH_GET

@@ -78,8 +78,7 @@ Routing::Files Routing::load(const ServiceList& list) {
   for (const auto& [name, service] : list.services) {
     if (service.terms.routes.empty()) continue;
     backends_[name] = service.terms;
-    files.backends += "backend " + backend_name(name) + "\n  option forwardfor\n" +
-                      balance_text(service.terms.balance);
+    files.backends += "backend " + backend_name(name) + "\n" + balance_text(service.terms.balance);
     std::set<std::uint64_t> numbers;  // one that is taken is refused at runtime, which leads here
     for (const Backend& one : backends_of(list, service)) {
       std::uint64_t number = number_of(one);

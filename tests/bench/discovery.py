@@ -185,7 +185,8 @@ def request(figures, trials, _):
                 before = processor_seconds(*pids)
                 script = ["-s", str(cluster.directory / "post.lua")] if "POST" in name else []
                 said = subprocess.check_output(["timeout", "--preserve-status", "-sINT", "0.3", "wrk", "-t1", "-c12",
-                                                "-H", "Host: shop.example", *script, f"http://{address}:{port}/"], text=True)
+                                                "-H", "Host: shop.example", *script, f"http://{address}:{port}/"],
+                                               text=True)
                 took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", said)[1])
                 figures.add(f"routed request, {name}", "us", took[name])
             for name in ("bare HAProxy", "routing HAProxy"):

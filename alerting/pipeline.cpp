@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/key_head.h"
+
 namespace muster::alerting {
 
 Pipeline::Seat* Pipeline::Tracked::seat_in(std::uint64_t flow) {
@@ -94,8 +96,7 @@ void Pipeline::end(const std::string& id, WallTime at, Instant now) {
   tracked.ends_at = std::max(at, tracked.alert.starts_at);
   tracked.resolved_at = now;
   if (!tracked.seats.empty()) return touch(tracked);
-  effects_.emplace_back(Forgotten{id});
-  alerts_.erase(id);
+  forget({id});
 }
 
 void Pipeline::mute(const std::function<bool(const Alert&)>& muted) {

@@ -120,8 +120,9 @@ class Posted(ReportCase):
                             ('{"labels": {"a": "", "a": "b"}}', 'body: "a" stands there twice'),
                             ('{"labels": {"a": "b"}, "labels": {}}', 'body: "labels" stands there twice'),
                             ("[" * 16 + "]" * 16, "deeper than 16"), ("0," * 256_000 + "0", "256000 values"),
-                            *((text, "no JSON") for text in ("{", "[[", '{"x": tru}', '{"x": nul}', '{"x": 1.}',
-                                                             '{"x": "\\q"}', '"', "{}] [{}", "{},"))):
+                            ('"', "no JSON"),
+                            *((text, "no JSON at byte") for text in (
+                                "{", "[[", '{"x": tru}', '{"x": nul}', '{"x": 1.}', '{"x": "\\q"}', "{}] [{}", "{},"))):
             answer = self.ask("POST", API + "/alerts", f"[{item}, {good}]")
             self.assertEqual(answer.status, 400, item[:80])
             self.assertIn(words, json.loads(answer.body))

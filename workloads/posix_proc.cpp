@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <limits>
 #include <system_error>
+#include <thread>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -40,21 +41,6 @@ std::vector<std::int64_t> ids_in(const std::string& directory) {
 
 std::string directory_of_process(std::int64_t pid) { return "/proc/" + std::to_string(pid); }
 
-// A first thread that has ended has given its memory back; the others of the process still show it.
-std::optional<std::string> environment_of(std::int64_t pid) {
-  const std::string process = directory_of_process(pid);
-  auto environment = read_proc(process + "/environ");
-  if (environment && !environment->empty()) return environment;
-  const auto stat = read_stat(pid);
-  if (!stat || stat->state != 'Z' || !stat->runs()) return environment;
-  for (const std::int64_t thread : ids_in(process + "/task")) {
-    if (thread == pid) continue;
-    environment = read_proc(process + "/task/" + std::to_string(thread) + "/environ");
-    if (environment && !environment->empty()) break;
-  }
-  return environment;
-}
-
 // At most `count` of proc(5)'s, from its third on. The second is the command's name in parentheses
 // and may hold anything, so what follows its last ')' counts.
 std::vector<std::string_view> stat_fields(std::string_view text, std::size_t count) {
@@ -68,6 +54,41 @@ std::vector<std::string_view> stat_fields(std::string_view text, std::size_t cou
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return fields;
+}
+
+// Within execve(2) a process shows none: the file that was opened is of the memory that it has
+// left, or its new one is not filled in yet. Then it has memory (vsize), but no startcode so far.
+std::optional<std::string> environment_after_exec(const std::string& process) {
+  constexpr std::size_t kVsize = 20;
+  constexpr std::size_t kStartCode = 23;
+  constexpr int kTriesMax = 250;  // 50 ms; one that waits for its disk takes longer
+  constexpr auto kPause = std::chrono::microseconds(200);
+  auto environment = read_proc(process + "/environ");
+  for (int tries = 0, settled = 0;
+       environment && environment->empty() && settled < 2 && tries < kTriesMax; ++tries) {
+    const std::string stat = read_proc(process + "/stat").value_or("");
+    const std::vector<std::string_view> fields = stat_fields(stat, kStartCode + 1);
+    if (fields.size() <= kStartCode || fields[kVsize] == "0") break;
+    settled = fields[kStartCode] == "0" ? 0 : settled + 1;
+    if (settled == 0) std::this_thread::sleep_for(kPause);
+    environment = read_proc(process + "/environ");
+  }
+  return environment;
+}
+
+// A first thread that has ended has given its memory back; the others of the process still show it.
+std::optional<std::string> environment_of(std::int64_t pid) {
+  const std::string process = directory_of_process(pid);
+  auto environment = environment_after_exec(process);
+  if (environment && !environment->empty()) return environment;
+  const auto stat = read_stat(pid);
+  if (!stat || stat->state != 'Z' || !stat->runs()) return environment;
+  for (const std::int64_t thread : ids_in(process + "/task")) {
+    if (thread == pid) continue;
+    environment = read_proc(process + "/task/" + std::to_string(thread) + "/environ");
+    if (environment && !environment->empty()) break;
+  }
+  return environment;
 }
 
 }  // namespace

@@ -127,6 +127,16 @@ TEST_P(Lineages, LeaveOutWhatBelongsToAnotherAgent) {
   EXPECT_TRUE(members_of(ours).empty());
 }
 
+TEST_P(Lineages, HoldAProcessThatIsWithinAnExec) {
+  Lineage lineage = run(shell("export again='exec sh -c \"$again\"'; eval \"$again\""));
+  lineage.leader = {};
+  lineage.control_group.clear();
+  constexpr int kLooks = 200;
+  int missed = 0;
+  for (int look = 0; look < kLooks; ++look) missed += members_of(lineage).empty() ? 1 : 0;
+  EXPECT_LE(missed, 4) << "on a crowded machine an exec may outlast the wait for it";
+}
+
 INSTANTIATE_TEST_SUITE_P(Posix, Lineages, testing::Bool(), [](const auto& with_group) {
   return with_group.param ? "InAControlGroup" : "ByProc";
 });

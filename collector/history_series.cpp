@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "base/ids.h"
+
 namespace muster::collector {
 namespace {
 
@@ -168,9 +170,8 @@ bool passing_disk(std::string_view device) {
 bool stacked_disk(std::string_view device) { return begins_with_any(device, {"dm-", "md"}); }
 
 // Of outside text; a comma would end it in a query.
-std::string series_name(std::string_view kind, std::string_view device) {
-  std::string name(kind);
-  name += ':';
+std::string spelt(std::string_view device) {
+  std::string name;
   for (const char c : device) {
     const bool fine = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                       std::string_view("_./:@+=-").find(c) != std::string_view::npos;
@@ -211,11 +212,11 @@ class Pass {
   std::map<std::string, double> counters;
 
  private:
-  const Family* find(std::string_view name) const {
+  [[nodiscard]] const Family* find(std::string_view name) const {
     const auto found = by_name_.find(name);
     return found == by_name_.end() || found->second->samples.empty() ? nullptr : found->second;
   }
-  std::optional<double> sum(std::string_view name) const {
+  [[nodiscard]] std::optional<double> sum(std::string_view name) const {
     const Family* family = find(name);
     if (family == nullptr) return std::nullopt;
     double sum = 0;
@@ -236,6 +237,15 @@ class Pass {
   }
   void put(std::string_view series, std::optional<double> value) {
     if (value) measured.insert_or_assign(std::string(series), static_cast<float>(*value));
+  }
+
+  // Of devices that are spelt alike the later ones get a digest behind: else one would hide
+  // another.
+  std::string series_name(std::string_view kind, std::string_view device) {
+    const auto first = devices_.try_emplace(spelt(device), device).first;
+    std::string name = std::string(kind) + ':' + first->first;
+    if (first->second != device) name += '@' + std::to_string(fnv1a64(device) % 1'000'000);
+    return name;
   }
 
   // The history keeps the first devices of a kind, unless one is too long to be typed. True: it is
@@ -344,7 +354,7 @@ class Pass {
     for (const Sample& sample : family->samples)
       put(one.kind.name, label(sample, one.label), sample.value, taken);
   }
-  std::map<std::string_view, double> by_mount(std::string_view name) const {
+  [[nodiscard]] std::map<std::string_view, double> by_mount(std::string_view name) const {
     std::map<std::string_view, double> values;
     const Family* family = find(name);
     if (family == nullptr) return values;
@@ -376,6 +386,7 @@ class Pass {
   }
 
   std::map<std::string_view, const Family*> by_name_;
+  std::map<std::string, std::string> devices_;  // the first of each spelling
   const std::map<std::string, double>& before_;
   double elapsed_s_;
 };

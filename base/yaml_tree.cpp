@@ -410,6 +410,11 @@ Status parse_yaml(std::string_view text, YamlTree& tree) {
     const YamlPosition at = position(error.mark);
     const auto first =
         text.substr(std::min(text.size(), static_cast<std::size_t>(error.mark.pos)), 1);
+    if (error.msg.starts_with(YAML::ErrorMsg::INVALID_UNICODE)) {  // as writers of JSON have them
+      return refuse(at,
+                    {builder.path(),
+                     "not YAML: it has no surrogates such as \\ud83d: write the character itself"});
+    }
     // As a crontab's lines begin.
     const std::string why = first == "*" || first == "@"
                                 ? "; text that begins with " + std::string(first) + " needs quotes"

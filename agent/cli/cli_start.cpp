@@ -95,9 +95,9 @@ int run_dev_agent(const AgentArguments& arguments) {
     return static_cast<int>(complain(to_error(problem), Exit::BadConfiguration));
   }
   std::printf(
-      "muster: a cluster of one node at %s; its workloads and its data end with it\n"
+      "muster: a cluster of one node at %s; its workloads%s end with it\n"
       "        try: muster%s status\n",
-      config.advertised_http().text().c_str(),
+      config.advertised_http().text().c_str(), arguments.data_dir.empty() ? " and its data" : "",
       config.advertised_http() == Config{}.advertised_http()
           ? ""
           : (" --address " + config.advertised_http().text()).c_str());

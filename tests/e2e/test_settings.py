@@ -260,7 +260,7 @@ class Settings(unittest.TestCase):
         with tempfile.TemporaryDirectory() as directory, subprocess.Popen(
                 [binary, "agent", "--dev", "--address", address, "--gossip-port", "17946",
                  "--rpc-port", "17947", "--http-port", "17948", "--data-dir", f"{directory}/data"],
-                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                 stderr=subprocess.DEVNULL) as agent:
             try:
                 def led():
@@ -271,6 +271,7 @@ class Settings(unittest.TestCase):
                 member, = json.loads(answer.body)["members"]
                 self.assertEqual(member["name"], name)
                 self.assertTrue(pathlib.Path(directory, "data").exists())
+                self.assertIn(b"; its workloads end with it", agent.stdout.readline())
             finally:
                 agent.terminate()
 

@@ -311,12 +311,14 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   if (std::exchange(changed_, false)) {
     if (options_.document->alertmanagers.empty()) {
       forwarding_.reset();
+    } else if (forwarding_) {
+      forwarding_->configure(options_);
     } else {
       forwarding_.emplace(options_, now);
-    }
-    for (const auto& [id, alert] : followed_) {
-      if (forwarding_) forwarding_->put(id, alert);
-      if (forwarding_ && alert.over) forwarding_->end(id, alert.ends_at, now);
+      for (const auto& [id, alert] : followed_) {
+        forwarding_->put(id, alert);
+        if (alert.over) forwarding_->end(id, alert.ends_at, now);
+      }
     }
   }
   follow_cluster(wall, now);

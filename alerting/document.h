@@ -29,6 +29,7 @@ struct Secret {
   std::string name{};  // of one that the masters keep: with_secrets() puts it into `text`
 
   [[nodiscard]] bool given() const { return !text.empty() || !file.empty() || !name.empty(); }
+  bool operator==(const Secret&) const = default;
 };
 
 enum class Channel {
@@ -69,6 +70,7 @@ struct Integration {
   std::vector<std::string> to{};  // Email: addresses
   std::map<std::string, std::string> texts{};  // by their keys in the document; most are templates
   std::map<std::string, std::string> details{};  // PagerDuty's details, Email's headers: templates
+  bool operator==(const Integration&) const = default;
 };
 
 struct Receiver {

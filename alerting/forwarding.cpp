@@ -17,6 +17,12 @@ Forwarding::Forwarding(DeliveryOptions options, Instant now)
       targets_(options_.document->alertmanagers.size()),
       again_at_(now + kAgainEvery) {}
 
+void Forwarding::configure(DeliveryOptions options) {
+  options_ = std::move(options);
+  targets_.assign(options_.document->alertmanagers.size(), {});
+  for (const auto& [id, entry] : alerts_) changed(id);
+}
+
 void Forwarding::changed(const std::string& id) {
   for (Target& target : targets_) target.unsent.insert(id);
 }

@@ -18,8 +18,10 @@ namespace muster::alerting {
 
 class Forwarding {
  public:
-  // Pre: the document has Alertmanagers. For another one, make another.
+  // Pre, here and below: the document has Alertmanagers.
   Forwarding(DeliveryOptions options, Instant now);
+  // Another document: each of its Alertmanagers is sent everything, the ends too.
+  void configure(DeliveryOptions options);
 
   void put(const std::string& id, const AlertRecord& alert);  // it fires
   void end(const std::string& id, WallTime at, Instant now);

@@ -1,7 +1,6 @@
 #include "alerting/payload.h"
 
 #include <algorithm>
-#include <array>
 
 #include "base/ids.h"
 #include "base/json_text.h"
@@ -48,15 +47,47 @@ void reserve_for(std::string& out, const Notification& notification) {
   out.reserve(bytes);
 }
 
-// The digits at `at`; -1: there are others.
-int number_at(std::string_view text, std::size_t at, std::size_t digits) {
-  int value = 0;
-  if (at + digits > text.size()) return -1;
-  for (const char c : text.substr(at, digits)) {
-    if (c < '0' || c > '9') return -1;
-    value = value * 10 + (c - '0');
+// Takes one of `signs` off the front of `text`.
+bool take_sign(std::string_view& text, std::string_view signs) {
+  if (text.empty() || signs.find(text.front()) == std::string_view::npos) return false;
+  text.remove_prefix(1);
+  return true;
+}
+
+// Likewise so many digits, as a number up to `most`.
+bool take_number(std::string_view& text, std::size_t digits, int most, int& number) {
+  if (text.size() < digits) return false;
+  number = 0;
+  for (const char c : text.substr(0, digits)) {
+    if (c < '0' || c > '9') return false;
+    number = number * 10 + (c - '0');
   }
-  return value;
+  text.remove_prefix(digits);
+  return number <= most;
+}
+
+// From midnight in UTC to 23:59:01.123+08:00.
+std::optional<WallTime::duration> time_of_day(std::string_view text) {
+  using namespace std::chrono;
+  int hour = 0;
+  int minute = 0;
+  if (!take_number(text, 2, 23, hour) || !take_sign(text, ":") || !take_number(text, 2, 59, minute))
+    return std::nullopt;
+  WallTime::duration time = hours(hour) + minutes(minute);
+  if (take_sign(text, ":")) {
+    int number = 0;
+    if (!take_number(text, 2, 60, number)) return std::nullopt;
+    time += std::chrono::seconds(number);
+    const bool fraction = take_sign(text, ".,");
+    for (int worth = 100; fraction && take_number(text, 1, 9, number); worth /= 10)
+      time += milliseconds(worth * number);
+  }
+  if (text.empty() || text == "Z" || text == "z") return time;
+  const int ahead = text.front() == '+' ? 1 : -1;
+  if (!take_sign(text, "+-") || !take_number(text, 2, 24, hour)) return std::nullopt;
+  take_sign(text, ":");
+  if (!take_number(text, 2, 59, minute) || !text.empty()) return std::nullopt;
+  return time - ahead * (hours(hour) + minutes(minute));
 }
 
 }  // namespace
@@ -80,6 +111,39 @@ Labels common(const Notification& notification, Labels Alert::*of) {
   return shared;
 }
 
+void sort_for_reading(std::vector<NotifiedAlert>& alerts) {
+  struct Place {
+    std::string_view job;
+    std::string_view instance;
+    NotifiedAlert* of = nullptr;
+  };
+  std::vector<Place> places;
+  places.reserve(alerts.size());
+  for (NotifiedAlert& one : alerts)
+    places.push_back(
+        {text_in(one.alert.labels, "job"), text_in(one.alert.labels, "instance"), &one});
+  const auto firing = [](const Place& place) { return place.of->firing; };
+  const auto before = [](const Place& a, const Place& b) {
+    for (const auto text : {&Place::job, &Place::instance}) {
+      if ((a.*text).empty() != (b.*text).empty()) return (b.*text).empty();
+      if (const int order = (a.*text).compare(b.*text); order != 0) return order < 0;
+    }
+    const Labels& one = a.of->alert.labels;
+    const Labels& other = b.of->alert.labels;
+    if (one.size() != other.size()) return one.size() < other.size();
+    const auto [its, others] = std::mismatch(one.begin(), one.end(), other.begin());
+    if (its == one.end()) return false;
+    return its->first != others->first ? its->first > others->first : its->second < others->second;
+  };
+  const auto ends = std::partition(places.begin(), places.end(), firing);
+  std::sort(places.begin(), ends, before);
+  std::sort(ends, places.end(), before);
+  std::vector<NotifiedAlert> sorted;
+  sorted.reserve(alerts.size());
+  for (const Place& place : places) sorted.push_back(std::move(*place.of));
+  alerts = std::move(sorted);
+}
+
 Notification cut_to(Notification notification, std::size_t most) {
   std::vector<NotifiedAlert>& alerts = notification.alerts;
   if (alerts.size() <= most) return notification;
@@ -93,34 +157,20 @@ Notification cut_to(Notification notification, std::size_t most) {
   return notification;
 }
 
-std::optional<WallTime> from_rfc3339(std::string_view text) {
-  using namespace std::chrono;
-  constexpr std::size_t kFixed = 19;  // 2026-11-20T23:59:01
-  if (text.size() <= kFixed || text[4] != '-' || text[7] != '-' || (text[10] | 0x20) != 't' ||
-      text[13] != ':' || text[16] != ':') {
+std::optional<WallTime> from_iso8601(std::string_view text) {
+  int year = 0;
+  int month = 0;
+  int day = 0;
+  if (!take_number(text, 4, 9999, year) || !take_sign(text, "-") ||
+      !take_number(text, 2, 12, month) || !take_sign(text, "-") || !take_number(text, 2, 31, day)) {
     return std::nullopt;
   }
-  const std::array parts{number_at(text, 0, 4),  number_at(text, 5, 2),  number_at(text, 8, 2),
-                         number_at(text, 11, 2), number_at(text, 14, 2), number_at(text, 17, 2)};
-  if (std::find(parts.begin(), parts.end(), -1) != parts.end()) return std::nullopt;
-  const year_month_day date{year(parts[0]), month(static_cast<unsigned>(parts[1])),
-                            day(static_cast<unsigned>(parts[2]))};
-  if (!date.ok() || parts[3] > 23 || parts[4] > 59 || parts[5] > 60) return std::nullopt;
-  WallTime at =
-      sys_days(date) + hours(parts[3]) + minutes(parts[4]) + std::chrono::seconds(parts[5]);
-  text.remove_prefix(kFixed);
-  if (text.starts_with('.')) {
-    text.remove_prefix(1);
-    for (int worth = 100; number_at(text, 0, 1) >= 0; worth /= 10, text.remove_prefix(1)) {
-      at += milliseconds(worth * number_at(text, 0, 1));
-    }
-  }
-  if (text == "Z" || text == "z") return at;
-  const int hour = number_at(text, 1, 2);
-  const int minute = number_at(text, 4, 2);
-  if (text.size() != 6 || text[3] != ':' || hour < 0 || minute < 0) return std::nullopt;
-  if (text[0] != '+' && text[0] != '-') return std::nullopt;
-  return at - (text[0] == '+' ? 1 : -1) * (hours(hour) + minutes(minute));
+  const auto date = std::chrono::year(year) / month / day;
+  if (!date.ok()) return std::nullopt;
+  const WallTime midnight = std::chrono::sys_days(date);
+  if (text.empty()) return midnight;
+  const auto time = take_sign(text, "Tt ") ? time_of_day(text) : std::nullopt;
+  return time ? std::optional(midnight + *time) : std::nullopt;
 }
 
 std::string rfc3339(WallTime time) {

@@ -24,7 +24,7 @@ struct Notification {
   std::string receiver;
   Labels group_labels;
   std::string group_key;
-  std::vector<NotifiedAlert> alerts;  // not empty; firing ones first, then by fingerprint
+  std::vector<NotifiedAlert> alerts;  // not empty; firing ones first
   std::size_t truncated = 0;          // alerts of the group that are left out
   std::string external_url;
   // Equal for every attempt at telling the same thing, whichever coordinator makes it. Receivers
@@ -40,6 +40,11 @@ struct Notification {
 // a reminder; the epoch otherwise.
 [[nodiscard]] std::string idempotency_key(const Notification& notification, WallTime repeat_of);
 
+// Firing ones first. Then by the labels job and instance, of which who lacks one comes last; then
+// fewer labels before more, then by the first label that differs, of which who lacks it comes
+// first. Source: Alertmanager's AlertSlice.Less.
+void sort_for_reading(std::vector<NotifiedAlert>& alerts);
+
 // Never fails: bytes that are not UTF-8 are replaced.
 [[nodiscard]] std::string to_json(const Notification& notification);
 
@@ -53,7 +58,8 @@ struct Notification {
 
 // 2026-11-20T23:59:01.123Z
 [[nodiscard]] std::string rfc3339(WallTime time);
-// Of any such time, with or without fractions, in any zone. Nothing: it is none.
-[[nodiscard]] std::optional<WallTime> from_rfc3339(std::string_view text);
+// Of any such time, and of what else Alertmanager takes: with a blank for the T, a zone as +0800 or
+// none for UTC, without seconds, or a day alone. Nothing: it is none.
+[[nodiscard]] std::optional<WallTime> from_iso8601(std::string_view text);
 
 }  // namespace muster::alerting

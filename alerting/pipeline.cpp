@@ -63,6 +63,7 @@ void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTim
     if (!old) told = *found;
     const bool accepted = told.accepted_at != WallTime{};
     seat = {number, told.since, true, accepted, !accepted};
+    seat.refused = accepted && !told.problem.empty();
     if (told.accepted_at <= flow.accepted_at) continue;
     flow.accepted_at = told.accepted_at;
     const Duration ago = std::clamp<WallTime::duration>(
@@ -136,12 +137,27 @@ void Pipeline::carry_over(Flow was) {
   if (was.not_before != Instant::min() && was.failures == 0) {
     was.not_before += route.group_interval - was.way.route->group_interval;
   }
+  const bool changed = *flow.way.to != *was.way.to;
   was.way = std::move(flow.way);
   was.members = std::move(flow.members);
   was.sorted = false;
   was.has_ends = true;
   flow = std::move(was);
+  if (changed) try_anew(flow);
   touched_.insert(number);
+}
+
+// What it has answered so far says nothing of its new settings.
+void Pipeline::try_anew(Flow& flow) {
+  if (flow.sending) flow.sending->outdated = flow.sending->id != 0;
+  bool waits = std::exchange(flow.failures, 0) > 0;
+  for (const Member& member : flow.members) {
+    Seat& seat = *member.tracked->seat_in(flow.way.flow);
+    if (!std::exchange(seat.refused, false)) continue;
+    seat.accepted = false;
+    waits = true;
+  }
+  if (waits) flow.not_before = Instant::min();
 }
 
 void Pipeline::configure(DeliveryOptions options) {
@@ -149,6 +165,14 @@ void Pipeline::configure(DeliveryOptions options) {
   for (auto& [number, flow] : flows_) schedule(flow, kNever);
   std::map<std::uint64_t, Flow> old = std::exchange(flows_, {});
   touched_.clear();
+  for (const Receiver& receiver : before.document->receivers) {
+    for (const Integration& was : receiver.integrations) {
+      const Integration* const is = integration_like(*options_.document, was);
+      const auto lane = lanes_.find(was.name);
+      if (lane != lanes_.end() && (is == nullptr || *is != was))
+        lane->second.paused_until = Instant::min();
+    }
+  }
   for (auto was = old.begin(); was != old.end();) {
     const bool gone = integration_like(*options_.document, *was->second.way.to) == nullptr;
     if (gone && was->second.sending) stop_sending(was->second);
@@ -196,7 +220,8 @@ void Pipeline::release(Flow& flow) {
 WallTime Pipeline::told_from(const Flow& flow, const Tracked& tracked, const Seat& seat) const {
   const Alert& alert = tracked.alert;
   if (alert.muted || seat.retired) return WallTime::max();
-  if (flow.way.after == Duration{0} || seat.perhaps) return WallTime{};
+  if (flow.way.after == Duration{0}) return WallTime{};
+  if (seat.perhaps) return alert.acknowledged_until;
   WallTime first = WallTime::max();
   bool anybody = false;
   for (const Seat& other : tracked.seats) {

@@ -52,7 +52,9 @@ class Pipeline {
   void mute(const std::function<bool(const Alert&)>& muted);
   // Another document. Who gets an alert by the same way as before keeps what it was told; a new way
   // hears of all that fires. A way that an alert takes no more still hears its end, if that
-  // integration is still there; the next coordinator does not know of that.
+  // integration is still there; the next coordinator does not know of that. An integration whose
+  // settings have changed is sent the begins that it had refused, and waits out no back-off of
+  // before.
   void configure(DeliveryOptions options);
 
   // Before on_noted(). Of what fires and was announced in `flow`, the note has not reached those
@@ -87,6 +89,7 @@ class Pipeline {
     bool accepted = false;   // it was, and is not to be told again; only with `perhaps`
     bool announced = false;  // on record as `perhaps` and not `accepted`
     bool retired = false;    // its route leads elsewhere now: only its end is told here
+    bool refused = false;    // `accepted` only in that asking again would change nothing
   };
   struct Tracked {
     Alert alert;
@@ -105,6 +108,7 @@ class Pipeline {
     std::uint64_t id = 0;  // 0: it waits for on_noted()
     Instant at{};
     bool reminder = false;
+    bool outdated = false;              // its integration has other settings by now
     std::vector<std::string> firing{};  // fingerprints
     std::vector<std::string> resolved{};
   };
@@ -135,6 +139,7 @@ class Pipeline {
   // From the document before.
   void carry_over(Tracked& tracked, const std::map<std::uint64_t, Flow>& old);
   void carry_over(Flow was);
+  void try_anew(Flow& flow);
   void touch(const Tracked& tracked);
   void forget(std::vector<std::string> ids);
   void release(Flow& flow);  // the seats of what is over and needs no word
@@ -149,9 +154,12 @@ class Pipeline {
   // pipeline_sending.cpp
   static void sort_members(Flow& flow);
   void begin_sending(Flow& flow, Instant now);
+  [[nodiscard]] bool incident_goes_on(const Flow& flow) const;
   void send(Flow& flow, Instant now);
   void stop_sending(Flow& flow);
   void end_delivery(Flow& flow, const DeliveryOutcome& outcome, Instant now);
+  // Nulls: another document has come, by which it has no seat there.
+  [[nodiscard]] std::pair<Tracked*, Seat*> seated(const std::string& id, const Flow& flow);
   void on_told(Flow& flow, Sending told, std::string refusal, Instant now);
   void on_failed(Flow& flow, const Sending& told, const DeliveryOutcome& outcome, Instant now);
   void note(const Flow& flow, Telling what, std::vector<std::string> ids, std::string why = {});

@@ -75,6 +75,25 @@ void Pipeline::on_noted(std::uint64_t flow, WallTime wall, Instant now) {
   conclude(now);
 }
 
+// PagerDuty has one incident for a group, on however many ways it hears of that. Of those the last
+// with something that fires resolves it.
+bool Pipeline::incident_goes_on(const Flow& flow) const {
+  if (flow.way.to->channel != Channel::PagerDuty) return false;
+  const std::uint64_t first = flow.way.flow - std::min(flow.way.flow, kFlowsAlikeSpan);
+  for (auto at = flows_.lower_bound(first);
+       at != flows_.end() && at->first - first < 2 * kFlowsAlikeSpan; ++at) {
+    const Way& way = at->second.way;
+    if (way.flow == flow.way.flow || way.to != flow.way.to || way.group_key != flow.way.group_key)
+      continue;
+    const auto is_open = [&](const Member& member) {
+      const Seat& seat = *member.tracked->seat_in(way.flow);
+      return member.tracked->firing && seat.perhaps && !seat.retired;
+    };
+    if (std::ranges::any_of(at->second.members, is_open)) return true;
+  }
+  return false;
+}
+
 void Pipeline::send(Flow& flow, Instant now) {
   Sending& sending = flow.sending.value();
   Notification notification;
@@ -101,6 +120,8 @@ void Pipeline::send(Flow& flow, Instant now) {
   if (sending.reminder ? sending.firing.empty() : !begins && sending.resolved.empty()) {
     return stop_sending(flow);  // what was news when it was announced is none any more
   }
+  if (sending.firing.empty() && incident_goes_on(flow))
+    return end_delivery(flow, {.status = 200, .retry_after = {}, .error = {}}, now);
   notification.receiver = flow.way.to->receiver;
   notification.group_labels = flow.way.group;
   notification.group_key = flow.way.group_key;
@@ -112,6 +133,7 @@ void Pipeline::send(Flow& flow, Instant now) {
   if (flow.way.after != Duration{0} || !flow.way.to->name.ends_with("/webhook[0]")) {
     notification.idempotency_key = hex16(fnv1a64(notification.idempotency_key, flow.way.flow));
   }
+  sort_for_reading(notification.alerts);
   Deliver order = options_.order(*flow.way.to, std::move(notification));
   sending.id = order.id;
   under_way_[order.id] = {flow.way.flow, now + flow.way.to->timeout + options_.patience};
@@ -138,6 +160,10 @@ void Pipeline::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, Wal
 void Pipeline::end_delivery(Flow& flow, const DeliveryOutcome& outcome, Instant now) {
   Sending told = std::move(flow.sending.value());
   stop_sending(flow);
+  if (told.outdated && !succeeded(outcome.status)) {
+    flow.not_before = Instant::min();  // it is still due
+    return;
+  }
   const bool refused = is_final(outcome.status);
   Lane& lane = lanes_[flow.way.to->name];
   const bool bad =
@@ -152,16 +178,23 @@ void Pipeline::end_delivery(Flow& flow, const DeliveryOutcome& outcome, Instant 
   on_failed(flow, told, outcome, now);
 }
 
+std::pair<Pipeline::Tracked*, Pipeline::Seat*> Pipeline::seated(const std::string& id,
+                                                                const Flow& flow) {
+  Tracked* const tracked = alerts_.edit(id);
+  Seat* const seat = tracked != nullptr ? tracked->seat_in(flow.way.flow) : nullptr;
+  return {seat != nullptr ? tracked : nullptr, seat};
+}
+
 void Pipeline::on_told(Flow& flow, Sending told, std::string refusal, Instant now) {
   flow.failures = 0;
   flow.accepted_at = wall_;
   flow.reminder_at = now + flow.way.route->repeat_interval;
   for (const bool firing : {true, false}) {
     for (const std::string& id : firing ? told.firing : told.resolved) {
-      Tracked* const tracked = alerts_.edit(id);
-      Seat* const seat = tracked != nullptr ? tracked->seat_in(flow.way.flow) : nullptr;
-      if (seat == nullptr) continue;  // another document has come
+      Seat* const seat = seated(id, flow).second;
+      if (seat == nullptr) continue;
       *seat = {seat->flow, firing ? seat->since : WallTime{}, firing, firing, false, seat->retired};
+      seat->refused = firing && !refusal.empty();
     }
   }
   note(flow, Telling::Accepted, std::move(told.firing), std::move(refusal));
@@ -176,8 +209,7 @@ void Pipeline::on_failed(Flow& flow, const Sending& told, const DeliveryOutcome&
                         : std::max(told.at + flow.way.route->group_interval, again);
   if (outcome.retry_after) lanes_[flow.way.to->name].paused_until = again;
   for (const std::string& id : told.resolved) {
-    Tracked* const tracked = alerts_.edit(id);
-    Seat* const seat = tracked != nullptr ? tracked->seat_in(flow.way.flow) : nullptr;
+    const auto [tracked, seat] = seated(id, flow);
     if (seat == nullptr) continue;
     if (!tracked->firing && now - tracked->resolved_at >= options_.resolved_kept_for)
       seat->perhaps = false;

@@ -1,11 +1,15 @@
 #include "alerting/routing.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/ids.h"
 
 namespace muster::alerting {
 namespace {
+
+// More than a document has routes; a route has fewer than 16 steps.
+constexpr std::uint64_t kStepsApart = kFlowsAlikeSpan / 16;
 
 // Pre: `route` matches.
 void descend(const Route& route, const Labels& labels, const WholeMatch& whole_match,
@@ -47,19 +51,21 @@ std::vector<Way> ways_of(const Document& document, const Labels& labels,
   for (const Route* route : routes_of(document, labels, whole_match)) {
     const Labels group = group_of(*route, labels);
     const std::string key = group_key(group, route->key);
-    const auto add = [&](std::size_t receiver, Duration after) {
+    // `step` counts those towards one receiver, so that another `after` makes no new way.
+    const auto add = [&](std::size_t receiver, Duration after, std::uint64_t step) {
       for (const Integration& to : document.receivers[receiver].integrations) {
         std::uint64_t flow = fnv1a64(to.name, fnv1a64("\xff", fnv1a64(key)));
-        flow += route->twins;
-        if (after != Duration{0}) flow = fnv1a64(std::to_string(after.count()), flow);
+        flow += route->twins + step * kStepsApart;
         const auto same = [&](const Way& way) { return way.flow == flow; };
         if (std::none_of(ways.begin(), ways.end(), same)) {
           ways.push_back({flow, route, &to, after, group, key});
         }
       }
     };
-    for (const std::size_t receiver : route->receivers) add(receiver, Duration{0});
-    for (const Escalation& step : route->escalate) add(step.receiver, step.after);
+    for (const std::size_t receiver : route->receivers) add(receiver, Duration{0}, 0);
+    std::map<std::size_t, std::uint64_t> steps;
+    for (const Escalation& step : route->escalate)
+      add(step.receiver, step.after, ++steps[step.receiver]);
   }
   return ways;
 }

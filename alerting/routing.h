@@ -20,6 +20,10 @@ namespace muster::alerting {
 // Whether its time intervals let it tell anybody then.
 [[nodiscard]] bool is_open(const Document& document, const Route& route, WallTime at);
 
+// The flows of one group key towards one integration differ by less than this: they are those of
+// routes that are twins, and of steps of escalation.
+inline constexpr std::uint64_t kFlowsAlikeSpan = 1 << 16;
+
 // A group of one route towards one integration.
 struct Way {
   std::uint64_t flow = 0;  // the same on every master, and under every document that has this way

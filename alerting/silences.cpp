@@ -16,6 +16,15 @@ bool matches_the_unlabelled(const SilenceRecord& silence, const WholeMatch& whol
   return matches(silence, {}, whole_match);
 }
 
+bool names_no_alert(const SilenceRecord& silence, const WholeMatch& whole_match) {
+  const auto leaves_out = [](const Matcher& one) {
+    return one.kind == MatchKind::NotEqual || one.kind == MatchKind::NotLike ||
+           one.kind == MatchKind::NotRegex;
+  };
+  return std::ranges::none_of(silence.matchers, leaves_out) &&
+         matches_the_unlabelled(silence, whole_match);
+}
+
 std::string doubt_of(const Matcher& matcher, const WholeMatch& whole_match) {
   const auto none_of = [](std::span<const std::string_view> values, const std::string& words) {
     std::string text = "no alert of the cluster itself " + words + ": there are";

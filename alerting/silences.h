@@ -24,5 +24,8 @@ namespace muster::alerting {
 // `workload!~"web.*"` alone keeps all alerts about nodes quiet, too.
 [[nodiscard]] bool matches_the_unlabelled(const SilenceRecord& silence,
                                           const WholeMatch& whole_match = {});
+// Alertmanager refuses such a one: it matches_the_unlabelled(), and no matcher says what is left
+// out.
+[[nodiscard]] bool names_no_alert(const SilenceRecord& silence, const WholeMatch& whole_match);
 
 }  // namespace muster::alerting

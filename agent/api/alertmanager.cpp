@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -52,6 +53,13 @@ json silence_json(const std::string& id, const SilenceRecord& silence, WallTime 
           {"updatedAt", rfc3339(std::min(silence.starts, now))},
           {"createdBy", silence.created_by},
           {"comment", silence.comment}};
+}
+
+// In Alertmanager's list: active, pending, expired; of each first what is nearest to a change.
+std::pair<int, WallTime::duration> place_of(const SilenceRecord& silence, WallTime now) {
+  if (now >= silence.ends) return {2, now - silence.ends};
+  if (now < silence.starts) return {1, silence.starts - now};
+  return {0, silence.ends - now};
 }
 
 json matchers_json(const alerting::Matchers& matchers) {
@@ -126,19 +134,26 @@ json alert_json(const ShownAlert& one, const View& view, json receivers) {
             {"mutedBy", json::array()}}}};
 }
 
+// Unless it is left out, only these words are true to Alertmanager, in any case.
+bool wanted(const Query& query, const char* name) {
+  const std::string word = lower_case(query.text(name));
+  return word.empty() || listed("true,t,1,yes,y,ok,on,selected,checked,enabled", word);
+}
+
 Result<std::vector<Listed>> listed_alerts(const ViewRead& read) {
   const MasterView& master = read.master();
-  const auto filter = filter_of(read);
+  const auto filter = filter_of(read, /*bare_commas=*/true);
   if (!filter) return tl::unexpected(filter.error());
   const Matcher receiver{"", MatchKind::Regex, read.query.text("receiver")};
   if (const Result<bool> tried = master.whole_match("", receiver.value); !tried)
     return tl::unexpected(tried.error());
-  const auto left_out = [&](const char* name) { return read.query.text(name) == "false"; };
+  const bool active = wanted(read.query, "active");
+  const bool silenced = wanted(read.query, "silenced");
+  const bool inhibited = wanted(read.query, "inhibited");
   std::vector<Listed> all;
   for (const ShownAlert& one : alerts_now(read.view)) {
-    if ((!one.muted.any() && left_out("active")) ||
-        (!one.muted.silenced_by.empty() && left_out("silenced")) ||
-        (!one.muted.inhibited_by.empty() && left_out("inhibited")) ||
+    if ((!one.muted.any() && !active) || (!one.muted.silenced_by.empty() && !silenced) ||
+        (!one.muted.inhibited_by.empty() && !inhibited) ||
         !alerting::matches(*filter, one.alert.labels, master.whole_match)) {
       continue;
     }
@@ -208,11 +223,12 @@ ApiResponse am_alerts(const ViewRead& read) {
 ApiResponse am_groups(const ViewRead& read) {
   const auto all = listed_alerts(read);
   if (!all) return problem(all.error());
-  std::map<std::pair<std::string, std::string>, json> groups;  // by key and receiver
+  // By key, receiver and Route::twins.
+  std::map<std::tuple<std::string, std::string, std::size_t>, json> groups;
   for (const Listed& one : *all) {
     for (const auto& [route, name] : one.receivers) {
       const alerting::Labels labels = alerting::group_of(*route, one.labels);
-      json& group = groups[{alerting::group_key(labels, route->key), name}];
+      json& group = groups[{alerting::group_key(labels, route->key), name, route->twins}];
       if (group.is_null()) group = {{"labels", labels}, {"receiver", {{"name", name}}}};
       group["alerts"].push_back(one.alert);
     }
@@ -224,16 +240,19 @@ ApiResponse am_groups(const ViewRead& read) {
 
 // A silence is meant when it has each matcher of the filter, as Alertmanager has it.
 ApiResponse am_silences(const ViewRead& read) {
-  const auto filter = filter_of(read);
+  const auto filter = filter_of(read, /*bare_commas=*/true);
   if (!filter) return problem(filter.error());
-  json list = json::array();
+  const WallTime now = read.view.now;
+  std::multimap<std::pair<int, WallTime::duration>, json> sorted;
   for (const auto& [id, silence] : read.state().silences) {
     const auto has = [&all = silence.matchers](const Matcher& one) {
       return std::find(all.begin(), all.end(), one) != all.end();
     };
     if (std::all_of(filter->begin(), filter->end(), has))
-      list.push_back(silence_json(id, silence, read.view.now));
+      sorted.emplace(place_of(silence, now), silence_json(id, silence, now));
   }
+  json list = json::array();
+  for (auto& [place, silence] : sorted) list.push_back(std::move(silence));
   return ok_json(list);
 }
 

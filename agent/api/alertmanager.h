@@ -11,6 +11,7 @@
 namespace muster::agent {
 
 inline constexpr std::string_view kAlertmanagerPath = "/alertmanager/";
+inline constexpr std::string_view kAmAlertsPath = "/alertmanager/api/v2/alerts";
 inline constexpr std::size_t kAmValuesMax = 256'000;  // of JSON in one body: some 10,000 alerts
 
 [[nodiscard]] ApiResponse am_status(const ViewRead& read);
@@ -27,7 +28,10 @@ inline constexpr std::size_t kAmValuesMax = 256'000;  // of JSON in one body: so
 [[nodiscard]] ApiResponse am_post_silence(Request& request);
 // A problem as its clients read one: a string of JSON.
 [[nodiscard]] ApiResponse am_problem(ApiResponse response);
-// Of RFC 3339. 0: it is not said, for which Go writes the year 1.
+// A body of JSON as Go reads it: with U+FFFD for each byte that is no UTF-8, and for half a
+// surrogate pair. Scripts make both when they cut a text short.
+[[nodiscard]] std::string am_mended(std::string body);
+// As alerting::from_iso8601(). 0: it is not said, by an empty text or by Go's year 1.
 [[nodiscard]] Result<WallTime> am_time(std::string_view text);
 
 }  // namespace muster::agent

@@ -7,8 +7,10 @@
 #include "agent/api/alertmanager.h"
 #include "agent/api/changing.h"
 #include "agent/api/json.h"
+#include "agent/api/writes.h"
 #include "alerting/payload.h"
 #include "base/json_text.h"
+#include "base/problem.h"
 #include "identity/json_fields.h"
 
 namespace muster::agent {
@@ -20,11 +22,15 @@ tl::unexpected<Error> wrong(std::string text) {
   return fail(Code::InvalidArgument, std::move(text));
 }
 
-// Null: it is not there, or `object` is none.
+// In any case, as Go finds it. Null: it is not there, or `object` is none.
 const json& member(const json& object, const char* key) {
   static const json nothing;
-  const auto found = object.find(key);
-  return found == object.end() ? nothing : *found;
+  if (!object.is_object()) return nothing;
+  if (const auto found = object.find(key); found != object.end()) return *found;
+  for (auto one = object.begin(); one != object.end(); ++one) {
+    if (lower_case(one.key()) == lower_case(key)) return *one;
+  }
+  return nothing;
 }
 
 std::string text_at(const json& object, const char* key) {
@@ -32,8 +38,24 @@ std::string text_at(const json& object, const char* key) {
   return value.is_string() ? value.get<std::string>() : std::string();
 }
 
+// What is of another type is refused: taken for nothing, it would silence other alerts.
+Status check_texts(const json& object, std::initializer_list<const char*> keys, bool needed) {
+  for (const char* key : keys) {
+    const json& value = member(object, key);
+    if (!value.is_string() && (needed || !value.is_null()))
+      return wrong(std::string(key) + ": expected a text");
+  }
+  return {};
+}
+
+Result<bool> flag_at(const json& object, const char* key, bool otherwise) {
+  const json& value = member(object, key);
+  if (value.is_null()) return otherwise;
+  if (value.is_boolean()) return value.get<bool>();
+  return wrong(std::string(key) + ": expected true or false");
+}
+
 Result<WallTime> time_at(const json& object, const char* key) {
-  if (member(object, key).is_null()) return WallTime{};
   const Result<WallTime> at = am_time(text_at(object, key));
   return at ? at : wrong(std::string(key) + ": " + at.error().text);
 }
@@ -45,36 +67,87 @@ Result<json> parsed(std::string_view body) {
   return value;
 }
 
-// In the words of POST /v1/silences, which then says what is wrong with it.
-Result<json> own_silence(const json& from) {
+Result<json> own_matcher(const json& from) {
+  if (Status good = check_texts(from, {"name", "value"}, true); !good)
+    return tl::unexpected(good.error());
+  const Result<bool> regex = flag_at(from, "isRegex", false);
+  const Result<bool> equal = flag_at(from, "isEqual", true);
+  if (!regex || !equal) return tl::unexpected((regex ? equal : regex).error());
+  const MatchKind kind = *regex ? (*equal ? MatchKind::Regex : MatchKind::NotRegex)
+                                : (*equal ? MatchKind::Equal : MatchKind::NotEqual);
+  const alerting::WrittenMatcher written =
+      alerting::write_matcher({text_at(from, "name"), kind, text_at(from, "value")});
+  return json{{"label", written.label}, {"op", written.op}, {"value", written.value}};
+}
+
+// In the words of POST /v1/silences, which then says what else is wrong with it.
+Result<json> own_silence(const json& from, WallTime now) {
+  if (Status good = check_texts(from, {"id", "comment", "createdBy", "startsAt", "endsAt"}, false);
+      !good) {
+    return tl::unexpected(good.error());
+  }
   const auto starts = time_at(from, "startsAt");
   const auto ends = time_at(from, "endsAt");
   if (!starts || !ends) return tl::unexpected((starts ? ends : starts).error());
+  if (*ends <= (*starts == WallTime{} ? now : *starts))
+    return wrong("endsAt: expected a time after the start");
+  const json& matchers = member(from, "matchers");
+  if (!matchers.is_array() || matchers.empty() || matchers.size() > kMatchersMax)
+    return wrong("matchers: expected a list of 1 to " + std::to_string(kMatchersMax));
   std::string comment = text_at(from, "comment");
   std::replace_if(
       comment.begin(), comment.end(), [](char c) { return c >= 0 && c < ' '; }, ' ');
   json own{{"id", text_at(from, "id")},
            {"comment", comment},
-           {"matchers", json::array()},
            {"ends_ms", ends->time_since_epoch().count()}};
   if (*starts != WallTime{}) own["starts_ms"] = starts->time_since_epoch().count();
-  for (const json& one : member(from, "matchers")) {
-    const bool equal = member(one, "isEqual") != false;
-    const MatchKind kind = member(one, "isRegex") == true
-                               ? (equal ? MatchKind::Regex : MatchKind::NotRegex)
-                               : (equal ? MatchKind::Equal : MatchKind::NotEqual);
-    const alerting::WrittenMatcher written =
-        alerting::write_matcher({text_at(one, "name"), kind, text_at(one, "value")});
-    own["matchers"].push_back(
-        {{"label", written.label}, {"op", written.op}, {"value", written.value}});
+  for (const json& one : matchers) {
+    Result<json> matcher = own_matcher(one);
+    if (!matcher) return wrong("matchers: " + matcher.error().text);
+    own["matchers"].push_back(std::move(*matcher));
   }
   return own;
 }
 
+constexpr std::size_t kEscapeBytes = 6;  // \ud83d
+
+// Whether the escape of a surrogate stands at `at` whose second digit is one of `digits`.
+bool is_surrogate(std::string_view text, std::size_t at, std::string_view digits) {
+  text = text.substr(std::min(at, text.size()), kEscapeBytes);
+  return text.size() == kEscapeBytes && (text.starts_with("\\ud") || text.starts_with("\\uD")) &&
+         digits.find(text[3]) != std::string_view::npos &&
+         text.find_first_not_of("0123456789abcdefABCDEF", 4) == std::string_view::npos;
+}
+
+std::string as_utf8(std::string_view bytes) {
+  std::string text;
+  for (std::size_t good = utf8_length(bytes); good < bytes.size(); good = utf8_length(bytes)) {
+    text.append(bytes.substr(0, good)).append("\xef\xbf\xbd");
+    bytes.remove_prefix(good + 1);
+  }
+  return text.append(bytes);
+}
+
 }  // namespace
 
+std::string am_mended(std::string body) {
+  constexpr std::string_view kHigh = "89abAB";
+  constexpr std::string_view kLow = "cdefCDEF";
+  for (std::size_t at = body.find('\\'); at != std::string::npos; at = body.find('\\', at + 2)) {
+    const bool high = is_surrogate(body, at, kHigh);
+    if (high && is_surrogate(body, at + kEscapeBytes, kLow)) {
+      at += kEscapeBytes;
+    } else if (high || is_surrogate(body, at, kLow)) {
+      body.replace(at, kEscapeBytes, "\\ufffd");
+    }
+  }
+  if (!valid_utf8(body)) return as_utf8(body);
+  return body;
+}
+
 Result<WallTime> am_time(std::string_view text) {
-  const auto at = alerting::from_rfc3339(text);
+  if (text.empty()) return WallTime{};
+  const auto at = alerting::from_iso8601(text);
   if (!at) return fail(Code::InvalidArgument, "expected a time such as 2030-01-31T12:00:00Z");
   using namespace std::chrono;
   return std::clamp<WallTime>(*at, {},
@@ -83,6 +156,7 @@ Result<WallTime> am_time(std::string_view text) {
 
 // One that is wrong keeps no other from being taken: Prometheus sends many in one request.
 ApiResponse am_post_alerts(Request& request) {
+  request.body = am_mended(std::move(request.body));
   std::string problems;
   auto alerts = request.posted_alerts(problems);
   if (!alerts) return problem(alerts.error());
@@ -103,13 +177,15 @@ ApiResponse am_post_alerts(Request& request) {
 }
 
 ApiResponse am_post_silence(Request& request) {
-  const Result<json> from = parsed(request.body);
-  const Result<json> own = from.and_then(own_silence);
+  const Result<json> from = parsed(am_mended(request.body));
+  const Result<json> own = from ? own_silence(*from, request.now) : from;
   if (!own) return problem(own.error());
   const std::string by = text_at(*from, "createdBy");
   if (by.size() > kIdBytesMax || !one_line_text(by))
     return problem(Error{Code::InvalidArgument, "createdBy: expected a short line"});
-  const auto made = propose_silence(request, write_json(*own), by);
+  Result<PutSilence> put = silence_in(request, write_json(*own));
+  if (put) put = naming_an_alert(std::move(*put), request.whole_match());
+  const auto made = propose_silence(request, std::move(put), by);
   return made ? ok_json({{"silenceID", made->first}}) : problem(made.error());
 }
 

@@ -31,7 +31,8 @@ struct ShownAlert {
 // its own QuorumLost. By name, node and workload. Pre: view.master.
 [[nodiscard]] std::vector<ShownAlert> alerts_now(const View& view);
 // Of all parameters `filter`, in Alertmanager's notation. InvalidArgument: one is none.
-[[nodiscard]] Result<alerting::Matchers> filter_of(const ViewRead& read);
+// `bare_commas`: one that is no list is one matcher with commas in its value, as to Alertmanager.
+[[nodiscard]] Result<alerting::Matchers> filter_of(const ViewRead& read, bool bare_commas = false);
 [[nodiscard]] nlohmann::json alert_json(const ShownAlert& one, WallTime now);
 // With who has been told of it. Null: none that fires has an id that begins so, or several have.
 [[nodiscard]] nlohmann::json alert_details(const View& view, const std::string& id);

@@ -241,9 +241,12 @@ ApiResponse revoke_user(Request& request) {
   return propose_only(request, RevokeUserCertificates{request.name, ""});
 }
 
-Result<std::pair<std::string, Outcome>> propose_silence(Request& request, std::string_view body,
+Result<PutSilence> silence_in(const Request& request, std::string_view body) {
+  return parse_silence(body, made_id(request.id), request.now, request.whole_match());
+}
+
+Result<std::pair<std::string, Outcome>> propose_silence(Request& request, Result<PutSilence> put,
                                                         const std::string& by) {
-  auto put = parse_silence(body, made_id(request.id), request.now, request.whole_match());
   if (!put) return tl::unexpected(put.error());
   const bool proved = request.agent.authenticate != nullptr;
   put->silence.created_by = proved || by.empty() ? request.caller.actor.name : by;
@@ -255,7 +258,7 @@ Result<std::pair<std::string, Outcome>> propose_silence(Request& request, std::s
 }
 
 ApiResponse make_silence(Request& request) {
-  const auto made = propose_silence(request, request.body, "");
+  const auto made = propose_silence(request, silence_in(request, request.body), "");
   return made ? made_response(made->first, made->second) : problem(made.error());
 }
 

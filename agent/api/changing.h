@@ -42,9 +42,11 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse revoke_user(Request& request);         // all of a user
 [[nodiscard]] ApiResponse make_silence(Request& request);
 [[nodiscard]] ApiResponse delete_silence(Request& request);
-// Of such a body; gives its id. `by` counts where nobody proves who asks.
+// Of a body such as that of make_silence().
+[[nodiscard]] Result<PutSilence> silence_in(const Request& request, std::string_view body);
+// Gives its id, or the error of `put`. `by` counts where nobody proves who asks.
 [[nodiscard]] Result<std::pair<std::string, Outcome>> propose_silence(Request& request,
-                                                                      std::string_view body,
+                                                                      Result<PutSilence> put,
                                                                       const std::string& by);
 
 [[nodiscard]] ApiResponse put_alert_document(Request& request);

@@ -129,6 +129,8 @@ struct HttpPorts {
 
   std::function<void(const AuditRecord&)> audit;                    // may be left out
   std::function<void(const std::string& metric, double by)> count;  // may be left out
+  // Not all that `from` has posted was taken: its sender may tell nobody. May be left out.
+  std::function<void(const std::string& from, const std::string& why)> refused_alerts;
 };
 
 }  // namespace muster::agent

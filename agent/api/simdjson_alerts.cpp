@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <simdjson.h>
+#include <strings.h>
 
 #include "agent/api/alertmanager.h"
 #include "identity/json_fields.h"
@@ -17,6 +18,7 @@ namespace {
 namespace ondemand = simdjson::ondemand;
 
 // Its limits are those of identity::JsonGate. A function that gives false has refused the body.
+// `depth`: the objects and lists around a value.
 class PostedAlerts {
  public:
   PostedAlerts(std::string_view body, WallTime now, std::string& problems)
@@ -25,16 +27,19 @@ class PostedAlerts {
         problems_(problems) {}
 
   bool read() {
-    ondemand::json_type type{};
+    Type type{};
     if (const auto error = parser_.iterate(body_).get(document_))
       return refuse(std::string("no JSON: ") + simdjson::error_message(error));
     if (!good(document_.type().get(type))) return false;
-    if (type != ondemand::json_type::array) return refuse("expected a list of alerts");
+    if (type != Type::array) return refuse("expected a list of alerts");
     ondemand::array all;
     const simdjson::error_code begun = document_.get_array().get(all);
     if (begun == simdjson::INCOMPLETE_ARRAY_OR_OBJECT)
       return refuse("no JSON: the list does not end with ]");
-    if (!good(begun) || !walk(all)) return false;
+    if (!good(begun)) return false;
+    for (auto item : all) {
+      if (!good(item.error()) || !read_alert(item.value_unsafe())) return false;
+    }
     return document_.current_location().error() == simdjson::OUT_OF_BOUNDS || malformed();
   }
 
@@ -42,129 +47,139 @@ class PostedAlerts {
   std::string refusal;  // of the whole body
 
  private:
-  enum class Kind { Null, Text, Object, List, Other };
+  using Type = ondemand::json_type;
   enum Member : std::size_t { Labels, Annotations, StartsAt, EndsAt, GeneratorUrl };
   static constexpr std::array<std::string_view, 5> kMembers{"labels", "annotations", "startsAt",
                                                             "endsAt", "generatorURL"};
   static constexpr std::size_t kInList = 1, kInAlert = 2, kInTexts = 3;  // depths
   static constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
-  bool good(simdjson::error_code error) { return error == simdjson::SUCCESS || malformed(); }
-  bool malformed() {
-    const char* at = nullptr;
-    if (document_.current_location().get(at) != simdjson::SUCCESS) at = body_.data() + body_.size();
-    return refuse("no JSON at byte " + std::to_string(at - body_.data() + 1));
-  }
-
-  // The parser checks only what is asked of it: so each value is read, whether it counts or not.
-  bool walk(ondemand::value one) {
-    ondemand::json_type type{};
-    if (!good(one.type().get(type))) return false;
-    if (type == ondemand::json_type::string) {
-      std::string_view text;
-      return good(one.get_string().get(text)) && value(Kind::Text, text);
-    }
-    if (type == ondemand::json_type::object) {
-      ondemand::object inner;
-      return good(one.get_object().get(inner)) && walk(inner);
-    }
-    if (type == ondemand::json_type::array) {
-      ondemand::array inner;
-      return good(one.get_array().get(inner)) && walk(inner);
-    }
-    if (type == ondemand::json_type::null) {
-      const simdjson::simdjson_result<bool> null = one.is_null();
-      return ((null.error() == simdjson::SUCCESS && null.value_unsafe()) || malformed()) &&
-             value(Kind::Null);
-    }
-    const bool number = type == ondemand::json_type::number;
-    return good(number ? one.get_double().error() : one.get_bool().error()) && value(Kind::Other);
-  }
-  bool walk(ondemand::array list) {
-    if (!open(Kind::List)) return false;
-    for (auto item : list) {
-      if (!good(item.error()) || !walk(item.value_unsafe())) return false;
-    }
-    return close();
-  }
-  bool walk(ondemand::object object) {
-    if (!open(Kind::Object)) return false;
-    for (auto field : object) {
-      std::string_view name;
-      if (!good(field.unescaped_key().get(name)) || !key(name)) return false;
-      if (!walk(field.value_unsafe().value())) return false;
-    }
-    return close();
-  }
-
-  bool key(std::string_view name) {
-    if (depth_ == kInTexts && in_texts_) texts_.emplace_back(name, "");
-    if (depth_ != kInAlert) return true;
-    member_ = static_cast<std::size_t>(std::ranges::find(kMembers, name) - kMembers.begin());
-    return member_ == kMembers.size() || !std::exchange(seen_.at(member_), true) || twice(name);
+  // In any case, as Go finds it. None of them: kMembers.size().
+  static std::size_t member_called(std::string_view name) {
+    const auto same = [&](std::string_view one) {
+      return one.size() == name.size() && ::strncasecmp(one.data(), name.data(), one.size()) == 0;
+    };
+    return static_cast<std::size_t>(std::ranges::find_if(kMembers, same) - kMembers.begin());
   }
 
   bool refuse(std::string why) {
     refusal = std::move(why);
     return false;
   }
+  bool good(simdjson::error_code error) { return error == simdjson::SUCCESS || malformed(); }
+  bool malformed() {
+    const char* at = nullptr;
+    if (document_.current_location().get(at) != simdjson::SUCCESS) at = body_.data() + body_.size();
+    return refuse("no JSON at byte " + std::to_string(at - body_.data() + 1));
+  }
   bool twice(std::string_view name) { return refuse(in_quotes(name) + " stands there twice"); }
-  void blame(const std::string& what) {
-    if (problem_.empty()) problem_ = std::string(kMembers.at(member_)) + ": " + what;
+  void blame(Member member, const std::string& what) {
+    if (problem_.empty()) problem_ = std::string(kMembers.at(member)) + ": " + what;
   }
 
-  bool value(Kind kind, std::string_view text = {}) {
+  // Each value comes by here, once.
+  bool meet(ondemand::value& one, Type& type) {
     if (++values_ > kAmValuesMax)
       return refuse("more than " + std::to_string(kAmValuesMax) + " values");
-    if (depth_ == kInList && kind != Kind::Object && kind != Kind::List) end_alert();
-    if (depth_ == kInAlert && kind != Kind::Null) read_member(kind, text);
-    if (depth_ == kInTexts && in_texts_) {
-      if (kind != Kind::Text) blame(in_quotes(texts_.back().first) + ": expected a text");
-      texts_.back().second = text;
+    return good(one.type().get(type));
+  }
+
+  template <class Visit>
+  bool each_member(ondemand::value& one, const Visit& visit) {
+    ondemand::object object;
+    if (!good(one.get_object().get(object))) return false;
+    for (auto field : object) {
+      std::string_view name;
+      Type type{};
+      if (!good(field.unescaped_key().get(name))) return false;
+      ondemand::value& value = field.value_unsafe().value();
+      if (!meet(value, type) || !visit(name, value, type)) return false;
     }
     return true;
   }
-  bool open(Kind kind) {
-    if (depth_ == identity::kJsonDepthMax)
+
+  // The parser checks only what is asked of it: so what does not count is read all the same.
+  bool pass(ondemand::value& one, Type type, std::size_t depth) {
+    if (type == Type::string) return good(one.get_string().error());
+    if (type == Type::number) return good(one.get_double().error());
+    if (type == Type::boolean) return good(one.get_bool().error());
+    if (type == Type::null) {
+      const simdjson::simdjson_result<bool> null = one.is_null();
+      return (null.error() == simdjson::SUCCESS && null.value_unsafe()) || malformed();
+    }
+    if (depth == identity::kJsonDepthMax)
       return refuse("nested deeper than " + std::to_string(identity::kJsonDepthMax) + " levels");
-    if (!value(kind)) return false;
-    ++depth_;
+    if (type == Type::object) {
+      return each_member(one, [&](std::string_view /*name*/, ondemand::value& inner, Type its) {
+        return pass(inner, its, depth + 1);
+      });
+    }
+    ondemand::array list;
+    if (!good(one.get_array().get(list))) return false;
+    for (auto item : list) {
+      if (!good(item.error()) || !meet(item.value_unsafe(), type)) return false;
+      if (!pass(item.value_unsafe(), type, depth + 1)) return false;
+    }
     return true;
   }
-  bool close() {
-    if (--depth_ == kInList) end_alert();
-    return depth_ != kInAlert || !std::exchange(in_texts_, false) || end_texts();
-  }
 
-  void read_member(Kind kind, std::string_view text) {
-    if (member_ == Labels || member_ == Annotations) {
-      in_texts_ = kind == Kind::Object;
-      if (!in_texts_) blame("expected an object");
-    } else if (member_ == StartsAt || member_ == EndsAt) {
-      const Result<WallTime> at = am_time(text);
-      if (!at) return blame(at.error().text);
-      (member_ == StartsAt ? alert_.starts_at : alert_.ends_at) = *at;
-    } else if (member_ == GeneratorUrl) {
-      alert_.generator_url = text;
-    }
-  }
-
-  bool end_texts() {
+  bool read_texts(ondemand::value& one, Member member, AlertTexts& out) {
+    texts_.clear();
+    const auto read_text = [&](std::string_view name, ondemand::value& value, Type type) {
+      std::string_view& text = texts_.emplace_back(name, "").second;
+      if (type == Type::string) return good(value.get_string().get(text));
+      if (type != Type::null) blame(member, in_quotes(name) + ": expected a text");
+      return pass(value, type, kInTexts);
+    };
+    if (!each_member(one, read_text)) return false;
     std::ranges::sort(texts_);
     const auto same = std::ranges::adjacent_find(texts_, {}, &AlertTexts::value_type::first);
     if (same != texts_.end()) return twice(same->first);
     // To Alertmanager a label without a value is no label at all.
-    std::erase_if(texts_, [](const auto& one) { return one.second.empty(); });
-    (member_ == Labels ? alert_.labels : alert_.annotations) = AlertTexts(texts_);
-    texts_.clear();
+    std::erase_if(texts_, [](const auto& text) { return text.second.empty(); });
+    out = AlertTexts(texts_);
     return true;
   }
 
-  void end_alert() {
-    AlertRecord alert = std::exchange(alert_, {});
-    std::string problem = std::exchange(problem_, {});
-    seen_ = {};
-    member_ = kMembers.size();
+  bool read_member(Member member, ondemand::value& value, Type type, AlertRecord& alert) {
+    const bool texts = member == Labels || member == Annotations;
+    if (type != (texts ? Type::object : Type::string)) {
+      const char* const what = texts ? "an object" : member == GeneratorUrl ? "a text" : "a time";
+      if (type != Type::null) blame(member, std::string("expected ") + what);
+      return pass(value, type, kInAlert);
+    }
+    if (texts)
+      return read_texts(value, member, member == Labels ? alert.labels : alert.annotations);
+    std::string_view text;
+    if (!good(value.get_string().get(text))) return false;
+    if (member == GeneratorUrl) {
+      alert.generator_url = text;
+    } else if (const Result<WallTime> at = am_time(text)) {
+      (member == StartsAt ? alert.starts_at : alert.ends_at) = *at;
+    } else {
+      blame(member, at.error().text);
+    }
+    return true;
+  }
+
+  bool read_alert(ondemand::value& one) {
+    AlertRecord alert;
+    std::array<bool, kMembers.size()> seen{};
+    const auto read_any = [&](std::string_view name, ondemand::value& value, Type type) {
+      const std::size_t member = member_called(name);
+      if (member == kMembers.size()) return pass(value, type, kInAlert);
+      if (std::exchange(seen.at(member), true)) return twice(name);
+      return read_member(static_cast<Member>(member), value, type, alert);
+    };
+    Type type{};
+    if (!meet(one, type)) return false;
+    if (!(type == Type::object ? each_member(one, read_any) : pass(one, type, kInList)))
+      return false;
+    take(std::move(alert), std::exchange(problem_, {}));
+    return true;
+  }
+
+  void take(AlertRecord alert, std::string problem) {
     ++count_;
     const bool ends = alert.ends_at != WallTime{};
     if (alert.starts_at == WallTime{})
@@ -182,17 +197,10 @@ class PostedAlerts {
   ondemand::document document_;
   WallTime now_;
   std::string& problems_;
-  std::size_t depth_ = 0;  // objects and lists that have not ended yet
-  std::size_t values_ = 0;
-  std::size_t count_ = 0;  // of alerts, good or not
-
-  AlertRecord alert_;    // that is being read
-  std::string problem_;  // its first
-  std::array<bool, kMembers.size()> seen_{};
-  std::size_t member_ = kMembers.size();  // whose value comes; none of them: it is passed over
-
-  bool in_texts_ = false;
-  std::vector<AlertTexts::value_type> texts_;  // so far; parser_ has their bytes
+  std::size_t values_ = 1;                     // the list is one
+  std::size_t count_ = 0;                      // of alerts, good or not
+  std::string problem_;                        // the first of the alert that is being read
+  std::vector<AlertTexts::value_type> texts_;  // of read_texts(); parser_ has their bytes
 };
 
 }  // namespace

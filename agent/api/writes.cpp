@@ -36,7 +36,7 @@ bool number(std::string_view text, std::uint64_t& out) {
 }
 
 // An object whose keys are looked at one by one; a key that nobody asked for is an error.
-class Fields {
+class Fields {  // NOLINT(bugprone-exception-escape): the destructor of a json allocates
  public:
   [[nodiscard]] static Result<Fields> parse(std::string_view body,
                                             std::initializer_list<const char*> known) {
@@ -143,19 +143,6 @@ Result<Matcher> parse_matcher(const json& from, const alerting::WholeMatch& whol
   }
   return alerting::read_matcher({std::move(*label), std::move(*op), std::move(*value)},
                                 whole_match);
-}
-
-// Alertmanager's rule: all matchers match the empty text, and none says what is left out. Without a
-// regular expression such a silence was always taken.
-bool names_no_alert(const SilenceRecord& silence, const alerting::WholeMatch& whole_match) {
-  const auto has = [&](MatchKind kind) {
-    return std::any_of(silence.matchers.begin(), silence.matchers.end(),
-                       [&](const Matcher& one) { return one.kind == kind; });
-  };
-  const bool leaves_out =
-      has(MatchKind::NotEqual) || has(MatchKind::NotLike) || has(MatchKind::NotRegex);
-  return has(MatchKind::Regex) && !leaves_out &&
-         alerting::matches_the_unlabelled(silence, whole_match);
 }
 
 }  // namespace
@@ -296,7 +283,7 @@ Result<PutSilence> parse_silence(std::string_view body, const std::string& other
   auto comment = fields->text("comment", false, kCommentBytesMax);
   if (!id) return tl::unexpected<Error>(id.error());
   if (!comment) return tl::unexpected<Error>(comment.error());
-  put.id = id->empty() ? otherwise : std::move(*id);
+  put.id = id->empty() ? otherwise : *id;
   put.silence.comment = std::move(*comment);
   constexpr std::uint64_t kMsMax = 253'402'300'799'000;  // the year 9999
   const auto starts =
@@ -323,12 +310,17 @@ Result<PutSilence> parse_silence(std::string_view body, const std::string& other
     if (!matcher) return tl::unexpected<Error>(matcher.error());
     put.silence.matchers.push_back(std::move(*matcher));
   }
-  if (names_no_alert(put.silence, whole_match)) {
-    return fail(Code::InvalidArgument,
-                "body: matchers: they match every alert that has none of their labels as well: add "
-                "one that does not match the empty text; alertname=~\".+\" silences all");
-  }
-  return put;
+  // Without a regular expression every release has taken such a one.
+  const auto is_regex = [](const Matcher& one) { return one.kind == MatchKind::Regex; };
+  if (std::ranges::none_of(put.silence.matchers, is_regex)) return put;
+  return naming_an_alert(std::move(put), whole_match);
+}
+
+Result<PutSilence> naming_an_alert(PutSilence put, const alerting::WholeMatch& whole_match) {
+  if (!alerting::names_no_alert(put.silence, whole_match)) return put;
+  return fail(Code::InvalidArgument,
+              "body: matchers: they match every alert that has none of their labels as well: add "
+              "one that does not match the empty text; alertname=~\".+\" silences all");
 }
 
 Result<AcknowledgeAlert> parse_acknowledgement(const std::string& id, std::string_view body) {

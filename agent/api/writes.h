@@ -46,6 +46,9 @@ namespace muster::agent {
 [[nodiscard]] Result<PutSilence> parse_silence(std::string_view body, const std::string& otherwise,
                                                WallTime now,
                                                const alerting::WholeMatch& whole_match);
+// `put`, unless alerting::names_no_alert().
+[[nodiscard]] Result<PutSilence> naming_an_alert(PutSilence put,
+                                                 const alerting::WholeMatch& whole_match);
 
 // {"duration": "2h", "comment"}; without a duration, or without a body, for an hour.
 [[nodiscard]] Result<AcknowledgeAlert> parse_acknowledgement(const std::string& id,

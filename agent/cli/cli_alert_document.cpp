@@ -85,8 +85,10 @@ Exit apply(const Target& target, const DocumentArguments& from) {
 Exit check(const DocumentArguments& from) {
   const auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
-  std::printf("%s is good: %zu receivers, %zu rules\n", shown(input_name(from.file)).c_str(),
-              file->document->receivers.size(), file->document->nodes.rules.size());
+  const std::size_t receivers = file->document->receivers.size();
+  const std::size_t rules = file->document->nodes.rules.size();
+  std::printf("%s is good: %zu receiver%s, %zu rule%s\n", shown(input_name(from.file)).c_str(),
+              receivers, receivers == 1 ? "" : "s", rules, rules == 1 ? "" : "s");
   return Exit::Done;
 }
 

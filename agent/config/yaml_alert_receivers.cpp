@@ -9,6 +9,7 @@
 #include "alerting/receivers/curl_messages.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "alerting/receivers/openssl_digests.h"
+#include "alerting/receivers/wording.h"
 #include "alerting/routing.h"
 #include "workloads/workload_check.h"
 
@@ -63,6 +64,11 @@ bool read_secret_name(const YamlNode& from, std::string& out) {
   return true;
 }
 
+void refuse_concealed(const YamlNode& from, const std::string& text) {
+  if (text == YamlNode::kConcealed)
+    from.wrong("this is how a secret is shown: write the secret itself");
+}
+
 // KEY or KEY_file. False: it is not there inline.
 bool read_secret(const YamlNode& from, const std::string& key, Secret& out) {
   const YamlNode text = from.key(key);
@@ -71,8 +77,7 @@ bool read_secret(const YamlNode& from, const std::string& key, Secret& out) {
   if (text.present() || file.present()) out = {};
   read_path(file, out.file);
   if (read_secret_name(text, out.name) || !text.read(out.text)) return false;
-  if (out.text == YamlNode::kConcealed)
-    text.wrong("this is how a secret is shown: write the secret itself");
+  refuse_concealed(text, out.text);
   if (out.text.empty() || !one_line_text(out.text)) text.wrong("expected one line of text");
   return true;
 }
@@ -185,17 +190,10 @@ void read_email(const YamlNode& from, Integration& out) {
   }
   std::string all;
   if (from.key("to").require("write who gets it") && from.key("to").read(all)) {
-    bool quoted = false;
-    out.to.emplace_back();
-    for (const char c : all) {
-      quoted = quoted != (c == '"');
-      if (c == ',' && !quoted) out.to.emplace_back();
-      if ((c != ',' || quoted) && (c != ' ' || !out.to.back().empty())) out.to.back() += c;
-    }
+    out.to = alerting::addresses_in(all);
     if (out.to.size() > kRecipientsMax)
       from.key("to").wrong("more than " + std::to_string(kRecipientsMax));
-    for (std::string& one : out.to)
-      read_address(from.key("to"), one.erase(one.find_last_not_of(' ') + 1));
+    for (const std::string& one : out.to) read_address(from.key("to"), one);
   }
   read_tls(from.key("tls_config"), out);
   read_templates(from, {"text", "html"}, out);
@@ -207,6 +205,8 @@ void read_email(const YamlNode& from, Integration& out) {
     if (!workloads::valid_header(name, "")) node.wrong("is no name of a header");
     if (std::find(kOwn.begin(), kOwn.end(), small) != kOwn.end())
       node.wrong("muster writes this header itself");
+    if (small == "bcc")
+      node.wrong("all would see it, and none of them get the mail: add an item to email_configs");
     read_template(node, out.details[small == "subject" ? "Subject" : name]);
   }
 }
@@ -323,7 +323,9 @@ Integration read_target(const YamlNode& from, Channel channel, const std::string
   Integration to{.channel = channel, .receiver = name, .name = name};
   if (from.is_text()) {
     from.conceal();
-    if (from.read(to.url.text)) check_url(from, to.url.text);
+    if (!from.read(to.url.text)) return to;
+    refuse_concealed(from, to.url.text);
+    check_url(from, to.url.text);
     return to;
   }
   read_url(from, "url", to.url);

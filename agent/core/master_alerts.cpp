@@ -38,7 +38,10 @@ Status Master::prepare_alerts(Command& command) const {
   if (auto* posted = std::get_if<PostAlerts>(&command.body)) {
     const auto lasts = std::chrono::ceil<WallTime::duration>(alerting_.document->resolve_timeout);
     for (AlertRecord& alert : posted->alerts) {
-      if (alert.ends_at == WallTime{}) alert.ends_at = command.at + lasts;
+      if (alert.ends_at != WallTime{}) continue;
+      alert.ends_at = command.at + lasts;
+      if (alert.starts_at > alert.ends_at)
+        alert.starts_at = command.at;  // by a clock that is ahead
     }
   }
   const auto* put = std::get_if<PutAlertDocument>(&command.body);

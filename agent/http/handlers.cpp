@@ -110,6 +110,10 @@ int Handlers::finish(Exchange& exchange, const AuditTrail& trail,
     response.with("Retry-After", "1");
   }
   if (response.status >= 400) response.body = without_secrets(std::move(response.body));
+  if ((response.status == 400 || response.status == 413) && exchange.method() == "POST" &&
+      exchange.path() == kAmAlertsPath && ports_.refused_alerts) {
+    ports_.refused_alerts(exchange.address(), problem_says(response.body, "detail"));
+  }
   if (response.status >= 400 && exchange.path().starts_with(kAlertmanagerPath))
     response = am_problem(std::move(response));
   audit(exchange, trail, response.status);

@@ -192,6 +192,14 @@ void AsioHttp::audit(const AuditRecord& record) {
   say(Level::Error, written.error().text);
 }
 
+void AsioHttp::dropped(const char* what, const std::string& reason, const std::string& meaning,
+                       const Address& from) {
+  behind_.instruments.count("muster_http_dropped_total", {{"reason", reason}});
+  asio::post(behind_.io, [this, what, reason, meaning, from] {
+    behind_.network.say_dropped(what, reason, meaning, from);
+  });
+}
+
 void AsioHttp::hand_in(std::function<Event()> request) {
   const std::lock_guard lock(handed_in_mutex_);
   handed_in_.push_back(std::move(request));
@@ -323,6 +331,9 @@ HttpPorts AsioHttp::http_ports() {
   ports.count = [this](const std::string& metric, double by) {
     behind_.instruments.count(metric, {}, by);
   };
+  ports.refused_alerts = [this](const std::string& from, const std::string& why) {
+    dropped("a post", "wrong_alerts", why, {from, 0});
+  };
   if (!behind_.config.secured()) return ports;
   ports.authenticate = [this](const Credentials& shown) { return authenticate(shown); };
   ports.knows_join_token = [this](const std::string& body) {
@@ -379,12 +390,7 @@ Status AsioHttp::open_door() {
         asked);
   };
   ports.dropped = [this](const std::string& reason, const std::string& meaning,
-                         const Address& from) {
-    behind_.instruments.count("muster_http_dropped_total", {{"reason", reason}});
-    asio::post(behind_.io, [this, reason, meaning, from] {
-      behind_.network.say_dropped("metrics", reason, meaning, from);
-    });
-  };
+                         const Address& from) { dropped("metrics", reason, meaning, from); };
   ports.not_proved = [this](const Address& from) {
     behind_.instruments.count("muster_http_auth_failures_total", {});
     asio::post(behind_.io, [this, from] {

@@ -91,6 +91,8 @@ class AsioHttp {
   [[nodiscard]] std::shared_ptr<const ClusterState> who_may_ask() const;
   Result<Caller> authenticate(const Credentials& shown);  // on the threads of HTTP
   void audit(const AuditRecord& record);                  // likewise
+  void dropped(const char* what, const std::string& reason, const std::string& meaning,
+               const Address& from);  // likewise; counted, and said as DropNotices has it
 
   Behind behind_;
   std::unique_ptr<PosixAudit> audit_;

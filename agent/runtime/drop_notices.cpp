@@ -64,7 +64,8 @@ std::string DropNotices::take_line(const What& what, Reason& reason, Instant now
   if (reason.said) {
     line += " in " + std::to_string(static_cast<std::int64_t>(seconds(now - *reason.said))) + " s";
   }
-  line += ", the last from " + reason.last_from.text() + ": ";
+  const Address& from = reason.last_from;
+  line += ", the last from " + (from.port == 0 ? from.host : from.text()) + ": ";
   line += reason.meaning;
   reason.said = now;
   reason.unsaid = 0;

@@ -2,7 +2,7 @@
 //
 // Core, owned by the runtime on the control thread. A stranger can send what is dropped as fast as
 // the network carries it: so each reason has one line at once, and then one a minute at most, with
-// how many there were since. What is said holds nothing of a message but where it came from.
+// how many there were since. Of a message it says where it came from, and what the caller says.
 #pragma once
 
 #include <cstdint>

@@ -107,13 +107,22 @@ void PosixRules::add_certificates(WallTime at, Families& families) {
   if (control_now() >= certificates_due_) {
     certificates_due_ = control_now() + std::min(kCertificatesEvery, 6 * options_.interval);
     certificates_.clear();
+    bool beyond = false;
     for (const std::string& pattern : nodes_.certificates) {
-      for (const std::string& path : collector::glob_paths(files_, pattern, kCertificatesMax)) {
+      const auto paths = collector::glob_paths(files_, pattern, kCertificatesMax + 1);
+      beyond = beyond || paths.size() > kCertificatesMax;
+      for (const std::string& path : paths) {
         // A pattern finds keys too, and not every node has every file: `missing: fire` says so.
         const Result<std::string> text = files_.read(path);
         const auto ends = text ? alerting::first_expiry(*text) : std::nullopt;
-        if (ends && certificates_.size() < kCertificatesMax) certificates_[path] = *ends;
+        if (!ends || certificates_.contains(path)) continue;
+        beyond = beyond || certificates_.size() == kCertificatesMax;
+        if (certificates_.size() < kCertificatesMax) certificates_[path] = *ends;
       }
+    }
+    if (!std::exchange(too_many_files_, beyond) && beyond) {
+      say(Level::Warning, "not all of `certificates` are watched: a node reads " +
+                              std::to_string(kCertificatesMax) + " files at most");
     }
   }
   if (certificates_.empty()) return;

@@ -71,6 +71,7 @@ class PosixRules {
   Instant save_due_{};
   bool unsaved_ = false;   // and that was said
   bool too_many_ = false;  // alerts; likewise
+  bool too_many_files_ = false;
 };
 
 }  // namespace muster::agent

@@ -33,10 +33,9 @@ std::vector<std::string> head_of(const Mail& mail) {
       std::strftime(date.data(), date.size(), "%a, %d %b %Y %H:%M:%S +0000",
                     ::gmtime_r(&at, &parts));
   const std::string_view from = mailbox_of(mail.from);
-  std::string to;
-  for (const std::string& one : mail.to) to += (to.empty() ? "" : ",\r\n ") + address_text(one);
   std::vector<std::string> lines{
-      "Date: " + std::string(date.data(), length), "From: " + address_text(mail.from), "To: " + to,
+      "Date: " + std::string(date.data(), length), "From: " + address_text(mail.from),
+      "To: " + addresses_text(mail.to),
       "Message-ID: <" + mail.id + std::string(from.substr(std::min(from.find('@'), from.size()))) +
           ">",
       "Auto-Submitted: auto-generated"};

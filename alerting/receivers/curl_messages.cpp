@@ -260,7 +260,8 @@ Mail Composer::mail() const {
     if (name == "Subject") {
       subject = std::move(value);
     } else if (lower_case(name) == "reply-to" || lower_case(name) == "cc") {
-      mail.headers.push_back(name + ": " + address_text(value));
+      mail.headers.push_back(name + ": " +
+                             addresses_text(addresses_in(cut_text(value, kTitleBytesMax))));
     } else {
       mail.headers.push_back(name + ": " + header_text(value, "\r\n "));
     }

@@ -94,6 +94,26 @@ std::string header_text(std::string_view text, std::string_view between) {
   return words;
 }
 
+std::vector<std::string> addresses_in(std::string_view list) {
+  std::vector<std::string> all(1);
+  bool quoted = false;
+  for (const char c : list) {
+    quoted = quoted != (c == '"');
+    if (c == ',' && !quoted) all.emplace_back();
+    if ((c != ',' || quoted) && (c != ' ' || !all.back().empty())) all.back() += c;
+  }
+  for (std::string& one : all) one.erase(one.find_last_not_of(' ') + 1);
+  return all;
+}
+
+std::string addresses_text(const std::vector<std::string>& addresses) {
+  std::string text;
+  for (const std::string& one : addresses) {
+    if (!one.empty()) text += (text.empty() ? "" : ",\r\n ") + address_text(one);
+  }
+  return text;
+}
+
 std::string address_text(std::string_view text) {
   std::string address = cut_text(on_one_line(text), kLineBytesMax);
   const std::size_t open = address.rfind('<');

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "alerting/payload.h"
 
@@ -23,6 +24,10 @@ inline constexpr std::size_t kAlertsShownMax = 20;  // to people; of the others 
 // On one line, for a header of mail or HTTP: as it is if it is ASCII, else in words of RFC 2047
 // with `between` between them.
 [[nodiscard]] std::string header_text(std::string_view text, std::string_view between);
+// What stands between the commas that are in no quotes, without blanks around it. Never empty.
+[[nodiscard]] std::vector<std::string> addresses_in(std::string_view list);
+// address_text() of each, with commas and line breaks.
+[[nodiscard]] std::string addresses_text(const std::vector<std::string>& addresses);
 // `Name <mailbox>` for a header of a mail: only the name may be encoded (RFC 2047, 5).
 [[nodiscard]] std::string address_text(std::string_view text);
 

@@ -25,6 +25,10 @@ WRONG = {
     "time_intervals: [{name: a, time_intervals: [{location: /etc/passwd}]}]": "no time zone is called",
     "time_intervals: [{name: a, time_intervals: [{times: [{start_time: '22:00', end_time: '06:00'}]}]}]":
         "over midnight write two",
+    "alertmanagers: ['<secret>']": "this is how a secret is shown",
+    '{"route": {"receiver": "\\ud83d\\ude42"}}': "write the character itself",
+    "{route: {receiver: a}, receivers: [{name: a, email_configs: [{to: a@b.test, from: a@b.test, smarthost: 'b:25', "
+    "headers: {BCC: c@b.test}}]}]}": "all would see it",
     "templates: [/etc/alertmanager/*.tmpl]": "1:1: templates: unknown key: Go's templates are not read",
     "{route: {receiver: a}, receivers: [{name: a, opsgenie_configs: []}]}": "muster has no such receiver",
     "{route: {receiver: a, matchers: [a=b]}, receivers: [{name: a}]}": "the top route takes every alert",
@@ -50,7 +54,7 @@ class Documents(AlertingCase):
                 self.assertIn(why, self.muster("alerts", "check", self.file(text), status=78))
                 self.assertIn(self.ask("PUT", "/v1/alerts/document", text).status, (400, 413))
         long = self.file("rules:\n- {alert: A, series: load1, take: max, over: 3h, above: 1}\n")
-        self.assertIn("is good", self.muster("alerts", "check", "-f", long))
+        self.assertIn("is good: 0 receivers, 1 rule\n", self.muster("alerts", "check", "-f", long))
         for more in (["--dry-run"], []):
             self.assertIn("alerts.yaml:2:46: rules[0].over: 3h is beyond history.keep, 2h",
                           self.muster("alerts", "apply", "-f", long, *more, status=78))

@@ -9,7 +9,7 @@ import urllib.parse
 from aiosmtpd.controller import Controller
 
 import cluster as harness
-from alerting import API, AlertingCase, stamp
+from alerting import API, AlertingCase, certificate, stamp
 from prometheus import free_port
 from test_alert_mail import Mailbox
 from test_alert_rules import RuleCase
@@ -64,6 +64,88 @@ class NewDocuments(ReportCase):
         self.drain()
         self.post({"alertname": "A", "team": "db"}, ends=-1)
         self.wait(lambda: not still_open(), "each incident to be resolved")
+
+
+class Corrections(ReportCase):
+    def test_a_corrected_url_gets_at_once_what_the_wrong_one_refused_or_put_off(self):
+        self.receiver.answers["/404"] = lambda handler: handler.answer(404)
+        self.receiver.answers["/429"] = lambda handler: handler.answer(429, Retry_After=600)
+        for status, outcome in (("404", "rejected"), ("429", "failed")):
+            self.apply(receivers=[self.hook("hook", "/" + status)])
+            self.post({"alertname": "A" + status})
+            self.wait(lambda: self.metric(f'muster_notifications_total{{outcome="{outcome}",receiver="hook"}}'), status)
+            self.apply()
+            self.told("A" + status)
+        self.assertEqual(self.statuses("A404"), ["firing"])
+
+
+class Sent(ReportCase):
+    """By scripts, which write JSON and times as they come."""
+
+    def shown(self, name, path="/alerts"):
+        return json.loads(self.ask("GET", f"{API}{path}?filter=alertname={name}").body)
+
+    def test_a_text_that_was_cut_within_a_character_costs_no_alert(self):
+        self.apply()
+        texts = {rb'"a\ud83d"': "a\ufffd", rb'"\uDE42\ud83d\ud83d\ude42"': "\ufffd\ufffd🙂", b'"caf\xe9"': "caf\ufffd",
+                 b'"\xf0\x9f"': "\ufffd\ufffd", rb'"\\ud83d"': r"\ud83d", b"null": None}
+        body = b",".join(b'{"labels": {"alertname": "A", "i": "%d"}, "annotations": {"s": %s}}' % pair
+                         for pair in enumerate(texts))
+        answer = harness.request(self.cluster.nodes[self.worker].address, "POST", API + "/alerts", b"[%s]" % body)
+        self.assertEqual(answer.status, 200, answer.body)
+        for i, text in enumerate(texts.values()):
+            self.assertEqual(self.told("A", i=str(i))["annotations"].get("s"), text)
+
+    def test_times_without_zone_or_seconds_are_utc_and_an_empty_one_is_none(self):
+        for i, text in enumerate(("2020-11-11 17:25:00", "2020-11-11T17:25Z", "2020-11-12T01:25:00+0800")):
+            answer = self.ask("POST", API + "/alerts", [{"labels": {"alertname": f"A{i}"}, "startsAt": text,
+                                                         "endsAt": ""}])
+            self.assertEqual(answer.status, 200, answer.body)
+            self.assertEqual(self.shown(f"A{i}")[0]["startsAt"], "2020-11-11T17:25:00.000Z")
+
+    def test_a_start_beyond_resolve_timeout_is_now(self):
+        self.ask("POST", API + "/alerts", [{"labels": {"alertname": "A"}, "startsAt": stamp(3600)}])
+        alert = self.shown("A")[0]
+        self.assertTrue(alert["startsAt"] < stamp(1) < alert["endsAt"], alert)
+
+    def test_what_is_refused_is_counted_and_said_in_the_journal(self):
+        series = 'muster_http_dropped_total{reason="wrong_alerts"}'
+        self.post({"alertname": "A"})
+        self.assertEqual(self.metric(series, self.worker), 0)
+        for body in ([{"labels": {"not a name": "x"}}], "{}", " " * (5 << 20)):
+            self.assertIn(self.ask("POST", API + "/alerts", body).status, (400, 413))
+        self.assertEqual(self.metric(series, self.worker), 3)
+        self.wait(lambda: "wrong_alerts" in self.journals(), "a line")
+        self.assertEqual(self.journals().count("wrong_alerts"), 1)
+        self.assertRegex(self.journals(), r'wrong_alerts, 1, the last from [0-9.]+: alert 1: .*"not a name"')
+
+    def test_a_notification_is_sorted_by_job_and_instance(self):
+        self.apply()
+        order = [{"alertname": "A", "job": job, "instance": f"h{i}", "disk": str(9 - i)}
+                 for job in "ab" for i in range(4)]
+        self.post(*reversed(order))
+        self.assertEqual([one["labels"] for one in self.body("/alerts")["alerts"]], order)
+
+    def test_filters_take_commas_without_quotes_and_false_in_any_spelling(self):
+        self.post({"alertname": "A", "port": "80", "list": "a,b"}, {"alertname": "A", "port": "8080"})
+        for query, count in (({"filter": "port=~[0-9]{1,3}"}, 1), ({"filter": "list=a,b"}, 1),
+                             ({"filter": "alertname=A,port=80"}, 1), ({"active": "False"}, 0), ({"active": "0"}, 0),
+                             ({"active": "True", "filter": "alertname=A"}, 2)):
+            answer = self.ask("GET", f"{API}/alerts?{urllib.parse.urlencode(query)}")
+            self.assertEqual((answer.status, len(json.loads(answer.body))), (200, count), query)
+        self.assertEqual(self.ask("GET", "/v1/alerts?filter=list=a,b").status, 400)
+
+    def test_keys_may_have_any_case(self):
+        self.ask("POST", API + "/alerts", [{"Labels": {"alertname": "A", "tag": tag}} for tag in "ab"])
+        self.ask("POST", API + "/silences", {"Matchers": [{"Name": "tag", "Value": "a", "IsEqual": False}],
+                                             "EndsAt": stamp(60)})
+        self.assertEqual({one["labels"]["tag"]: one["status"]["state"] for one in self.shown("A")},
+                         {"a": "active", "b": "suppressed"})
+
+    def test_two_routes_that_are_alike_are_two_groups(self):
+        self.apply({"routes": [{"matchers": ["team=x"], "continue": True}, {"matchers": ["team=x"]}]})
+        self.post({"alertname": "A", "team": "x"})
+        self.assertEqual([len(group["alerts"]) for group in self.shown("A", "/alerts/groups")], [1, 1])
 
 
 class Posted(ReportCase):
@@ -212,6 +294,29 @@ class Silences(ReportCase):
                 self.assertEqual(kept["matchers"][0]["value"], value)
         self.assertEqual(self.silenced(), sorted([*values, "db-1.lan"]))
 
+    def test_a_matcher_that_is_empty_or_of_another_type_silences_nothing(self):
+        self.post({"alertname": "A", "tag": "a"})
+        name = {"name": "alertname", "value": "A"}
+        for matchers, words in (([{"name": "port", "value": ""}], "does not match the empty text"),
+                                ([name, {"name": "port", "value": 80}], "value: expected a text"),
+                                ([name, {"name": "port"}], "value: expected a text"),
+                                ([{**name, "isEqual": "false"}], "isEqual: expected true or false"),
+                                ([{**name, "isRegex": 1}], "isRegex: expected true or false"),
+                                ({"a": name}, "expected a list"), ([name] * 17, "1 to 16")):
+            self.assertIn(words, self.silence("", 400, matchers=matchers))
+        self.assertIn("startsAt: expected a text", self.silence("a", 400, startsAt=5))
+        self.assertIn("endsAt: expected a time after", self.silence("a", 400, endsAt=None))
+        self.assertEqual(self.silenced(), [])
+        self.silence("", matchers=[name, {"name": "port", "value": ""}], comment="cut \ud83d")
+        self.assertEqual(self.silenced(), ["a"])
+        own = {"matchers": [{"label": "port", "op": "==", "value": ""}], "duration": "1h"}
+        self.assertLess(self.ask("POST", "/v1/silences", own).status, 300, "the first release took that")
+
+    def test_silences_are_listed_by_state_and_then_by_what_changes_next(self):
+        order = [self.silence("a", startsAt=stamp(start), endsAt=stamp(end))["silenceID"]
+                 for start, end in ((0, 100), (0, 200), (0, 900), (50, 800), (60, 70), (90, 300))]
+        self.assertEqual([one["id"] for one in json.loads(self.ask("GET", API + "/silences").body)], order)
+
     def test_a_label_of_two_lines_is_silenced_by_a_regular_expression(self):
         self.apply()
         self.post({"alertname": "A", "tag": "two\nlines"})
@@ -253,7 +358,7 @@ class Texts(ReportCase):
         self.apply(receivers=[{"name": "mail", "email_configs": [
             {"to": "ops@muster.test", "from": "muster@muster.test", "smarthost": f"127.0.0.1:{server.port}",
              "require_tls": False, "headers": {"Subject": "\n  {{commonAnnotations.summary}}\n",
-                                               "Reply-To": "Störung <help@muster.test>"},
+                                               "Reply-To": "Störung <help@muster.test>, Ann <ann@muster.test>"},
              "html": "<p>{{commonAnnotations.description}}</p>"}]}])
         subject, line = "磁盘已满🔥 größer " * 20 + "end", "ü=x" * 2000
         self.post({"alertname": "A"}, summary=subject, description=line)
@@ -263,9 +368,50 @@ class Texts(ReportCase):
         self.assertLessEqual(max(map(len, envelope.content.split(b"\r\n"))), 998)
         self.assertEqual(mail["Subject"].strip(), subject)
         self.assertEqual([(one.display_name, one.addr_spec) for one in mail["Reply-To"].addresses],
-                         [("Störung", "help@muster.test")])
+                         [("Störung", "help@muster.test"), ("Ann", "ann@muster.test")])
         for kind in ("plain", "html"):
             self.assertIn(line, mail.get_body([kind]).get_content())
+
+
+class Pagers(ReportCase):
+    def test_an_incident_stays_open_while_an_alert_fires_that_was_not_escalated(self):
+        self.apply({"routes": [{"matchers": ["alertname=A"], "receiver": "pager",
+                                "escalate": [{"after": "1s", "receiver": "pager"}]}]},
+                   [self.hook("hook"), {"name": "pager", "pagerduty_configs": [
+                       {"url": self.receiver.root + "/pd", "routing_key": "R1"}]}])
+        self.post({"alertname": "A", "tag": "a"})
+        self.came("/pd", 2)
+        self.post({"alertname": "A", "tag": "b"})
+        ids = {one["labels"]["tag"]: one["fingerprint"] for one in self.listed("A")}
+        self.muster("alerts", "ack", ids["b"])
+        self.post({"alertname": "A", "tag": "a"}, ends=-1)
+
+        def events():
+            return [json.loads(one.body) for one in self.receiver.at("/pd")]
+        self.wait(lambda: any(one["payload"]["custom_details"]["num_resolved"] == "1" for one in events()), "its end")
+        self.drain()
+        self.assertEqual({one["event_action"] for one in events()}, {"trigger"})
+        self.post({"alertname": "A", "tag": "b"}, ends=-1)
+        self.wait(lambda: events()[-1]["event_action"] == "resolve", "the incident to end")
+
+
+class Certificates(ReportCase):
+    RULES = [{"alert": "Ends", "series": "certificate_left:*", "below": "14d", "nodes": ["node=n2"]}]
+
+    def test_files_whose_names_differ_only_in_odd_characters_are_told_apart(self):
+        soon, late = (certificate(self.files, str(days), days)[0].read_bytes() for days in (5, 90))
+        for name, text in {"1ä": soon, "1ö": late, "2ä": late, "2ö": soon, "3 ": soon, "3_": soon}.items():
+            (self.files / f"{name}.crt").write_bytes(text)
+        self.apply(certificates=[f"{self.files}/*.crt"], rules=self.RULES)
+        self.told("Ends")
+        self.assertEqual(len(self.listed("Ends")), 4)
+
+    def test_more_files_than_a_node_reads_are_a_warning(self):
+        pem = certificate(self.files, "one")[0]
+        for number in range(1001):
+            (self.files / f"{number}.crt").symlink_to(pem)
+        self.apply(certificates=[f"{self.files}/*.crt"], rules=self.RULES)
+        self.wait(lambda: "a node reads 1000 files at most" in self.journals(), "a warning")
 
 
 class Values(RuleCase, ReportCase):

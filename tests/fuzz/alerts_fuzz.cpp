@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "agent/api/alertmanager.h"
 #include "agent/api/simdjson_alerts.h"
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_alerts.h"
@@ -71,8 +72,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto file = read_rules_file(text)) evaluate(builtin_rules(), file->remembered);
   std::string problems;
   Notification posted;
-  const auto alerts = agent::parse_posted_alerts(text, kNow, problems);
-  CHECK(!alerts || nlohmann::json::accept(text));  // its reader checks only what it is asked for
+  const std::string mended = agent::am_mended(std::string(text));
+  CHECK(valid_utf8(mended));
+  // nlohmann stops at a NUL, and does not look at what follows.
+  CHECK(mended == text || text.find('\0') != std::string::npos || !nlohmann::json::accept(text));
+  const auto alerts = agent::parse_posted_alerts(mended, kNow, problems);
+  CHECK(!alerts || nlohmann::json::accept(mended));  // its reader checks only what it is asked for
   for (const AlertRecord& alert : alerts.value_or(std::vector<AlertRecord>())) {
     CHECK(check_alert(alert));
     posted.alerts.push_back({alert_of(alert), fingerprint(alert.labels)});

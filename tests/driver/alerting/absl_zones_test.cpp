@@ -9,7 +9,7 @@ namespace muster::alerting {
 namespace {
 
 bool at(const TimeInterval& interval, const char* time) {
-  return contains({interval}, from_rfc3339(time).value());
+  return contains({interval}, from_iso8601(time).value());
 }
 
 TEST(Zones, OfficeHoursFollowTheChangeToSummerTimeAndBack) {

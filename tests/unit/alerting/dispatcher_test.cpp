@@ -257,6 +257,20 @@ TEST_F(DispatcherTest, AnAlertmanagerHearsEachMinuteAndOfAnEndForAQuarterOfAnHou
   EXPECT_EQ(during(2min), "");
 }
 
+TEST_F(DispatcherTest, AnEndThatAnAlertmanagerHasNotTakenOutlastsAnotherDocument) {
+  document = webhooks_to({});
+  document->alertmanagers = {{.channel = Channel::Alertmanager}};
+  elect();
+  says("n2", {"A"});
+  EXPECT_EQ(during(1s), "+A");
+  answers = false;
+  says("n2", {});
+  EXPECT_EQ(during(1s), "-A");
+  ASSERT_TRUE(state.alerts.empty());
+  dispatcher->configure(DeliveryOptions{std::make_shared<Document>(*document)});
+  EXPECT_EQ(during(1s), "-A");
+}
+
 TEST_F(DispatcherTest, AnAlertmanagerHearsAtOnceThatAPostedAlertEndsLater) {
   document = webhooks_to({});
   document->alertmanagers = {{.channel = Channel::Alertmanager}};

@@ -84,6 +84,48 @@ TEST(PayloadTest, TimesBeforeTheEpochAndLeapDaysAreWrittenRight) {
   EXPECT_EQ(rfc3339(WallTime{std::chrono::seconds(951'782'400)}), "2000-02-29T00:00:00.000Z");
 }
 
+TEST(PayloadTest, TimesAreReadInEachOfAlertmanagersForms) {
+  const auto read = [](const char* text) {
+    const auto at = from_iso8601(text);
+    return at ? rfc3339(*at) : "none";
+  };
+  for (const char* text : {"2020-11-11T17:25:00Z", "2020-11-11t17:25:00z", "2020-11-11T17:25:00",
+                           "2020-11-11 17:25:00", "2020-11-11T17:25Z", "2020-11-11T17:25",
+                           "2020-11-12T01:25:00+0800", "2020-11-11T13:55:00.0009-03:30"}) {
+    EXPECT_EQ(read(text), "2020-11-11T17:25:00.000Z") << text;
+  }
+  EXPECT_EQ(read("2020-11-11"), "2020-11-11T00:00:00.000Z");
+  EXPECT_EQ(read("2020-11-11T17:25:01.172781901Z"), "2020-11-11T17:25:01.172Z");
+  for (const char* text :
+       {"", "2020-11", "2020-02-30", "2020-00-01", "2020-11-11T", "2020-11-11T17",
+        "2020-11-11T24:00:00Z", "2020-11-11T17:25:", "2020-11-11T17:25:00+08",
+        "2020-11-11T17:25:00+08:00x", "2020-11-11T17:25:00 UTC", "1605115500"}) {
+    EXPECT_EQ(read(text), "none") << text;
+  }
+}
+
+TEST(PayloadTest, AlertsAreReadByJobThenInstanceThenTheirOtherLabels) {
+  const std::vector<Labels> order{{{"job", "a"}, {"instance", "h1"}, {"z", "1"}},
+                                  {{"job", "a"}, {"instance", "h2"}},
+                                  {{"job", "a"}},
+                                  {{"job", "b"}, {"instance", "h1"}},
+                                  {{"instance", "h0"}},
+                                  {{"node", "n1"}},
+                                  {{"node", "n2"}},
+                                  {{"device", "sda"}},
+                                  {{"device", "sda"}, {"node", "n1"}}};
+  std::vector<NotifiedAlert> alerts;
+  for (auto labels = order.rbegin(); labels != order.rend(); ++labels) {
+    for (const bool firing : {false, true}) alerts.push_back({{*labels, {}}, "", firing});
+  }
+  sort_for_reading(alerts);
+  ASSERT_EQ(alerts.size(), 2 * order.size());
+  for (std::size_t i = 0; i < alerts.size(); ++i) {
+    EXPECT_EQ(alerts[i].alert.labels, order[i % order.size()]) << i;
+    EXPECT_EQ(alerts[i].firing, i < order.size()) << i;
+  }
+}
+
 TEST(PayloadTest, TheIdempotencyKeyIsOfWhatIsToldAndNotOfHow) {
   const Notification one = notification({alert("n1", true)});
   const std::string key = idempotency_key(one, {});

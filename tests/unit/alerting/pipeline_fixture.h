@@ -77,7 +77,7 @@ struct PipelineTest : testing::Test {
     return true;
   }
   void answer(std::uint64_t id, int status, std::optional<Duration> retry_after = {}) {
-    pipeline->on_delivery(id, {status, retry_after, ""}, wall(), now);
+    pipeline->on_delivery(id, {status, retry_after, succeeded(status) ? "" : "no"}, wall(), now);
     drain();
   }
   // The next notification, which must come within `limit`.
@@ -121,8 +121,9 @@ struct PipelineTest : testing::Test {
       std::vector<AlertTold>& all = replicated[id].told;
       const auto same = [&](const AlertTold& one) { return one.flow == note.flow; };
       if (std::none_of(all.begin(), all.end(), same)) all.push_back({note.flow, note.at});
-      std::find_if(all.begin(), all.end(), same)->accepted_at =
-          note.what == Telling::Accepted ? note.at : WallTime{};
+      AlertTold& told = *std::find_if(all.begin(), all.end(), same);
+      told.accepted_at = note.what == Telling::Accepted ? note.at : WallTime{};
+      told.problem = note.why;
       if (note.what == Telling::Over) std::erase_if(all, same);
     }
     if (note.what == Telling::Begins && writable) pipeline->on_noted(note.flow, wall(), now);

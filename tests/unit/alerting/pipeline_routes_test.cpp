@@ -63,6 +63,54 @@ TEST_F(Escalating, AnAcknowledgementHoldsBackEscalationAndRemindersUntilItsEnd) 
   EXPECT_EQ(now, first + hours(6));
 }
 
+TEST_F(Escalating, AnAcknowledgementHoldsBackAStepThatIsBeingTriedButNotItsEnd) {
+  begun();
+  answer(next().id, 503);
+  acknowledge(hours(1));
+  ASSERT_TRUE(quiet_for(minutes(59)));
+  const Deliver again = next(minutes(2));
+  EXPECT_EQ(again.to->receiver, "boss");
+  answer(again.id, 0);
+  acknowledge(hours(1));
+  active({});
+  EXPECT_NE(next(seconds(2)).to->receiver, next(seconds(2)).to->receiver);
+}
+
+TEST_F(Escalating, ACorrectedReceiverIsNotPagedForWhatIsAcknowledged) {
+  begun();
+  answer(next().id, 404);
+  acknowledge(hours(1));
+  document.receivers[1].integrations[0].url = {"http://right/"};
+  configure();
+  EXPECT_TRUE(quiet_for(minutes(59)));
+}
+
+TEST_F(Escalating, AnotherTimeForAStepPagesNobodyAgain) {
+  begun();
+  answer(next().id, 200);
+  document.route.escalate = {{minutes(5), 1}};
+  configure();
+  EXPECT_TRUE(quiet_for(hours(3)));
+}
+
+TEST_F(Escalating, APagersIncidentIsResolvedByTheLastWayOnWhichSomethingFires) {
+  document.receivers[0].integrations[0].channel = Channel::PagerDuty;
+  document.route.escalate = {{minutes(15), 0}};
+  begin_anew();
+  begun();
+  answer(next().id, 200);  // the step
+  active({node_failed("n1"), node_failed("n2")});
+  answer(next().id, 200);
+  active({node_failed("n2")});
+  const Deliver rest = next();
+  EXPECT_EQ(told(rest), (Told{"+n2", "-n1"}));
+  answer(rest.id, 200);
+  ASSERT_TRUE(quiet_for(minutes(10)));
+  EXPECT_EQ(pipeline->tracked(), 1U);
+  active({});
+  EXPECT_EQ(told(next()), Told{"-n2"});
+}
+
 TEST_F(Escalating, TheEndOfWhatIsAcknowledgedIsTold) {
   begun();
   acknowledge(hours(6));

@@ -52,6 +52,66 @@ TEST_F(PipelineSettings, ADeliveryThatIsUnderWayEndsAtItsReceiver) {
   EXPECT_EQ(next().to->receiver, "dev");
 }
 
+struct Corrected : PipelineTest {
+  Corrected() { active({node_failed("n1")}); }
+  void correct(const std::string& url = "http://right/") {
+    document.receivers[0].integrations[0].url = {url};
+    configure();
+  }
+};
+
+TEST_F(Corrected, AReceiverGetsWhatItHadRefusedOnceAndUnderTheSameKey) {
+  const Deliver refused = next();
+  answer(refused.id, 404);
+  document.route.repeat_interval = hours(3);
+  configure();
+  ASSERT_TRUE(quiet_for(minutes(1))) << "its own settings are the same";
+  correct();
+  const Deliver again = next(seconds(1));
+  EXPECT_EQ(again.notification.idempotency_key, refused.notification.idempotency_key);
+  answer(again.id, 200);
+  correct("http://third/");
+  EXPECT_TRUE(quiet_for(hours(2)));
+}
+
+TEST_F(Corrected, SoItDoesUnderTheNextCoordinator) {
+  answer(next().id, 404);
+  fail_over();
+  ASSERT_TRUE(quiet_for(minutes(1)));
+  correct();
+  EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
+}
+
+TEST_F(Corrected, ALateRefusalOfTheOldUrlDoesNotCount) {
+  const Deliver under_way = next();
+  correct();
+  answer(under_way.id, 404);
+  EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
+}
+
+TEST_F(Corrected, WhatWasRefusedDoesNotWaitForTheGroupsInterval) {
+  answer(next().id, 404);
+  correct();
+  EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
+}
+
+TEST_F(Corrected, ThePauseIsOverAlsoWhenNothingWaitedForItsEnd) {
+  document.receivers[0].integrations[0].send_resolved = false;
+  configure();
+  answer(next().id, 429, minutes(10));
+  active({});
+  ASSERT_EQ(pipeline->tracked(), 0U);
+  correct();
+  active({node_failed("n2")});
+  EXPECT_EQ(told(next(seconds(1))), Told{"+n2"});
+}
+
+TEST_F(Corrected, ThePauseThatTheOldUrlAskedForIsOver) {
+  answer(next().id, 429, minutes(10));
+  correct();
+  EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
+}
+
 TEST_F(PipelineSettings, NewIntervalsCountFromWhatWasToldLast) {
   active({node_failed("n1")});
   answer(next().id, 200);

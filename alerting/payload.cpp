@@ -1,9 +1,13 @@
 #include "alerting/payload.h"
 
 #include <algorithm>
+#include <compare>
+#include <limits>
+#include <utility>
 
 #include "base/ids.h"
 #include "base/json_text.h"
+#include "base/key_head.h"
 
 namespace muster::alerting {
 namespace {
@@ -46,6 +50,30 @@ void reserve_for(std::string& out, const Notification& notification) {
   }
   out.reserve(bytes);
 }
+
+struct Place {  // of an alert in sort_for_reading()
+  struct Label {
+    std::uint64_t head = std::numeric_limits<std::uint64_t>::max();  // missing: behind all UTF-8
+    std::string_view value{};
+    auto operator<=>(const Label&) const = default;
+  };
+  Label job{};
+  Label instance{};
+  NotifiedAlert* of = nullptr;
+
+  bool operator<(const Place& other) const {
+    if (const auto order = job <=> other.job; std::is_neq(order)) return std::is_lt(order);
+    if (const auto order = instance <=> other.instance; std::is_neq(order))
+      return std::is_lt(order);
+    const Labels& own = of->alert.labels;
+    const Labels& others = other.of->alert.labels;
+    if (own.size() != others.size()) return own.size() < others.size();
+    const auto [mine, theirs] = std::mismatch(own.begin(), own.end(), others.begin());
+    if (mine == own.end()) return false;
+    return mine->first != theirs->first ? mine->first > theirs->first
+                                        : mine->second < theirs->second;
+  }
+};
 
 // Takes one of `signs` off the front of `text`.
 bool take_sign(std::string_view& text, std::string_view signs) {
@@ -112,36 +140,31 @@ Labels common(const Notification& notification, Labels Alert::*of) {
 }
 
 void sort_for_reading(std::vector<NotifiedAlert>& alerts) {
-  struct Place {
-    std::string_view job;
-    std::string_view instance;
-    NotifiedAlert* of = nullptr;
-  };
   std::vector<Place> places;
   places.reserve(alerts.size());
-  for (NotifiedAlert& one : alerts)
-    places.push_back(
-        {text_in(one.alert.labels, "job"), text_in(one.alert.labels, "instance"), &one});
-  const auto firing = [](const Place& place) { return place.of->firing; };
-  const auto before = [](const Place& a, const Place& b) {
-    for (const auto text : {&Place::job, &Place::instance}) {
-      if ((a.*text).empty() != (b.*text).empty()) return (b.*text).empty();
-      if (const int order = (a.*text).compare(b.*text); order != 0) return order < 0;
+  for (NotifiedAlert& one : alerts) {
+    Place& place = places.emplace_back(Place{.of = &one});
+    for (const auto& [name, value] : one.alert.labels) {
+      if (name == "job") place.job = {head_of(value), value};
+      if (name == "instance") place.instance = {head_of(value), value};
     }
-    const Labels& one = a.of->alert.labels;
-    const Labels& other = b.of->alert.labels;
-    if (one.size() != other.size()) return one.size() < other.size();
-    const auto [its, others] = std::mismatch(one.begin(), one.end(), other.begin());
-    if (its == one.end()) return false;
-    return its->first != others->first ? its->first > others->first : its->second < others->second;
-  };
-  const auto ends = std::partition(places.begin(), places.end(), firing);
-  std::sort(places.begin(), ends, before);
-  std::sort(ends, places.end(), before);
-  std::vector<NotifiedAlert> sorted;
-  sorted.reserve(alerts.size());
-  for (const Place& place : places) sorted.push_back(std::move(*place.of));
-  alerts = std::move(sorted);
+  }
+  const auto ends = std::partition(places.begin(), places.end(),
+                                   [](const Place& place) { return place.of->firing; });
+  std::sort(places.begin(), ends);
+  std::sort(ends, places.end());
+  // Cycle by cycle, so that thousands are not there twice.
+  for (std::size_t first = 0; first < alerts.size(); ++first) {
+    if (places[first].of == &alerts[first]) continue;
+    NotifiedAlert kept = std::move(alerts[first]);
+    std::size_t at = first;
+    while (true) {
+      NotifiedAlert* const next = std::exchange(places[at].of, &alerts[at]);
+      alerts[at] = std::move(next == &alerts[first] ? kept : *next);
+      if (next == &alerts[first]) break;
+      at = static_cast<std::size_t>(next - alerts.data());
+    }
+  }
 }
 
 Notification cut_to(Notification notification, std::size_t most) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <cstring>
 #include <utility>
 
 namespace muster {
@@ -26,6 +27,15 @@ std::size_t sequence_length(std::string_view bytes) {
     if (byte(i) < 0x80 || byte(i) > 0xbf) return 0;
   }
   return length;
+}
+
+constexpr std::size_t kWordBytes = sizeof(std::uint64_t);
+
+bool begins_with_ascii_word(std::string_view bytes) {
+  if (bytes.size() < kWordBytes) return false;
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes.data(), kWordBytes);
+  return (word & 0x8080'8080'8080'8080) == 0;
 }
 
 // Of a well-formed sequence.
@@ -100,7 +110,7 @@ std::string in_ascii_quotes(std::string_view outside) {
 std::size_t utf8_length(std::string_view bytes) {
   std::string_view rest = bytes;
   while (!rest.empty()) {
-    const std::size_t length = sequence_length(rest);
+    const std::size_t length = begins_with_ascii_word(rest) ? kWordBytes : sequence_length(rest);
     if (length == 0) break;
     rest.remove_prefix(length);
   }

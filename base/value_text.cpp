@@ -36,6 +36,7 @@ std::string value_text(double value, std::string_view unit, int digits) {
   if (unit == "s") {
     const double size = std::fabs(value);
     if (size >= 2 * 86'400) return number(value / 86'400, digits) + " d";
+    if (size >= 2 * 3'600) return number(value / 3'600, digits) + " h";
     if (size == 0 || size >= 1) return number(value, digits) + " s";
     return size >= 1e-3 ? number(value * 1e3, digits) + " ms" : number(value * 1e6, digits) + " us";
   }

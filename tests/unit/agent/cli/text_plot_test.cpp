@@ -36,6 +36,7 @@ TEST(ValueText, ThreeDigitsAndAUnitThatPeopleRead) {
   EXPECT_EQ(value_text(2048, "bytes/s"), "2.00 KiB/s");
   EXPECT_EQ(value_text(12'345, "1/s"), "12.3k/s");
   EXPECT_EQ(value_text(-0.0021, "s"), "-2.10 ms");
+  EXPECT_EQ(value_text(172'799, "s"), "48.0 h");
   EXPECT_EQ(value_text(45.26, "celsius"), "45.3 C");
   EXPECT_EQ(value_text(1.255, ""), "1.25");
   EXPECT_EQ(value_text(static_cast<double>(kNone), ""), "-");

@@ -158,12 +158,13 @@ void sort_for_reading(std::vector<NotifiedAlert>& alerts) {
     if (places[first].of == &alerts[first]) continue;
     NotifiedAlert kept = std::move(alerts[first]);
     std::size_t at = first;
-    while (true) {
+    while (places[at].of != &alerts[first]) {
       NotifiedAlert* const next = std::exchange(places[at].of, &alerts[at]);
-      alerts[at] = std::move(next == &alerts[first] ? kept : *next);
-      if (next == &alerts[first]) break;
+      alerts[at] = std::move(*next);
       at = static_cast<std::size_t>(next - alerts.data());
     }
+    places[at].of = &alerts[at];
+    alerts[at] = std::move(kept);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "agent/api/alertmanager.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -41,10 +42,20 @@ json matcher_json(const Matcher& one) {
                           one.kind == MatchKind::Regex}};
 }
 
+// In the order of Alertmanager's list.
+constexpr std::array kSilenceStates{"active", "pending", "expired"};
+
+// Its state, in kSilenceStates, and how near it is to a change of that.
+std::pair<std::size_t, WallTime::duration> place_of(const SilenceRecord& silence, WallTime now) {
+  if (now >= silence.ends) return {2, now - silence.ends};
+  if (now < silence.starts) return {1, silence.starts - now};
+  return {0, silence.ends - now};
+}
+
 json silence_json(const std::string& id, const SilenceRecord& silence, WallTime now) {
   json matchers = json::array();
   for (const Matcher& one : silence.matchers) matchers.push_back(matcher_json(one));
-  const char* state = now >= silence.ends ? "expired" : now < silence.starts ? "pending" : "active";
+  const char* state = kSilenceStates.at(place_of(silence, now).first);
   return {{"id", id},
           {"status", {{"state", state}}},
           {"matchers", std::move(matchers)},
@@ -53,13 +64,6 @@ json silence_json(const std::string& id, const SilenceRecord& silence, WallTime 
           {"updatedAt", rfc3339(std::min(silence.starts, now))},
           {"createdBy", silence.created_by},
           {"comment", silence.comment}};
-}
-
-// In Alertmanager's list: active, pending, expired; of each first what is nearest to a change.
-std::pair<int, WallTime::duration> place_of(const SilenceRecord& silence, WallTime now) {
-  if (now >= silence.ends) return {2, now - silence.ends};
-  if (now < silence.starts) return {1, silence.starts - now};
-  return {0, silence.ends - now};
 }
 
 json matchers_json(const alerting::Matchers& matchers) {
@@ -243,7 +247,7 @@ ApiResponse am_silences(const ViewRead& read) {
   const auto filter = filter_of(read, /*bare_commas=*/true);
   if (!filter) return problem(filter.error());
   const WallTime now = read.view.now;
-  std::multimap<std::pair<int, WallTime::duration>, json> sorted;
+  std::multimap<std::pair<std::size_t, WallTime::duration>, json> sorted;
   for (const auto& [id, silence] : read.state().silences) {
     const auto has = [&all = silence.matchers](const Matcher& one) {
       return std::find(all.begin(), all.end(), one) != all.end();

@@ -27,8 +27,9 @@ const json& member(const json& object, const char* key) {
   static const json nothing;
   if (!object.is_object()) return nothing;
   if (const auto found = object.find(key); found != object.end()) return *found;
+  const std::string small = lower_case(key);
   for (auto one = object.begin(); one != object.end(); ++one) {
-    if (lower_case(one.key()) == lower_case(key)) return *one;
+    if (lower_case(one.key()) == small) return *one;
   }
   return nothing;
 }

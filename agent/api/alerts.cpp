@@ -126,11 +126,12 @@ Result<alerting::Matchers> filter_of(const ViewRead& read, bool bare_commas) {
   alerting::Matchers all;
   for (const std::string& text : read.query.all("filter")) {
     auto some = alerting::read_matchers(text, read.master().whole_match);
-    const auto one = alerting::take_apart(text);
-    if (!some && bare_commas && one && one->value.find(',') != std::string::npos &&
-        one->value[0] != '"') {
-      some = alerting::read_matchers(one->label + one->op + alerting::go_quoted(one->value),
-                                     read.master().whole_match);
+    if (!some && bare_commas) {
+      const auto one = alerting::take_apart(text);
+      if (one && one->value.find(',') != std::string::npos && one->value[0] != '"') {
+        some = alerting::read_matchers(one->label + one->op + alerting::go_quoted(one->value),
+                                       read.master().whole_match);
+      }
     }
     if (!some) return fail(Code::InvalidArgument, "filter: " + some.error().text);
     all.insert(all.end(), some->begin(), some->end());

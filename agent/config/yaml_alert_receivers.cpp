@@ -11,6 +11,7 @@
 #include "alerting/receivers/openssl_digests.h"
 #include "alerting/receivers/wording.h"
 #include "alerting/routing.h"
+#include "base/problem.h"
 #include "workloads/workload_check.h"
 
 namespace muster::agent {
@@ -200,8 +201,7 @@ void read_email(const YamlNode& from, Integration& out) {
   for (const auto& [name, node] : from.key("headers").entries(kEachMax)) {
     constexpr std::array<std::string_view, 6> kOwn{"to",         "from",         "date",
                                                    "message-id", "content-type", "mime-version"};
-    std::string small = name;
-    for (char& c : small) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
+    const std::string small = lower_case(name);
     if (!workloads::valid_header(name, "")) node.wrong("is no name of a header");
     if (std::find(kOwn.begin(), kOwn.end(), small) != kOwn.end())
       node.wrong("muster writes this header itself");

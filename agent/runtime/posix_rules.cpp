@@ -112,10 +112,11 @@ void PosixRules::add_certificates(WallTime at, Families& families) {
       const auto paths = collector::glob_paths(files_, pattern, kCertificatesMax + 1);
       beyond = beyond || paths.size() > kCertificatesMax;
       for (const std::string& path : paths) {
+        if (certificates_.contains(path)) continue;
         // A pattern finds keys too, and not every node has every file: `missing: fire` says so.
         const Result<std::string> text = files_.read(path);
         const auto ends = text ? alerting::first_expiry(*text) : std::nullopt;
-        if (!ends || certificates_.contains(path)) continue;
+        if (!ends) continue;
         beyond = beyond || certificates_.size() == kCertificatesMax;
         if (certificates_.size() < kCertificatesMax) certificates_[path] = *ends;
       }

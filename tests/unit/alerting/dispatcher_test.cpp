@@ -26,6 +26,11 @@ struct DispatcherTest : testing::Test {
     dispatcher.emplace(DeliveryOptions{document}, "n1", state, version, wall(), now);
     dispatcher->of_cluster(cluster);
   }
+  void elect_beside_an_alertmanager() {
+    document = webhooks_to({});
+    document->alertmanagers = {{.channel = Channel::Alertmanager}};
+    elect();
+  }
   void apply(const CommandBody& body) {
     ASSERT_LE(kind_of(body).since, version);
     ASSERT_TRUE(failover::apply(state, state.index + 1,
@@ -247,9 +252,7 @@ TEST_F(DispatcherTest, TheHeartbeatNeedsAnEvaluationAndAWriteEachTime) {
 }
 
 TEST_F(DispatcherTest, AnAlertmanagerHearsEachMinuteAndOfAnEndForAQuarterOfAnHour) {
-  document = webhooks_to({});
-  document->alertmanagers = {{.channel = Channel::Alertmanager}};
-  elect();
+  elect_beside_an_alertmanager();
   says("n2", {"A"});
   EXPECT_EQ(during(150s), "+A+A+A");
   says("n2", {});
@@ -258,9 +261,7 @@ TEST_F(DispatcherTest, AnAlertmanagerHearsEachMinuteAndOfAnEndForAQuarterOfAnHou
 }
 
 TEST_F(DispatcherTest, AnEndThatAnAlertmanagerHasNotTakenOutlastsAnotherDocument) {
-  document = webhooks_to({});
-  document->alertmanagers = {{.channel = Channel::Alertmanager}};
-  elect();
+  elect_beside_an_alertmanager();
   says("n2", {"A"});
   EXPECT_EQ(during(1s), "+A");
   answers = false;
@@ -272,9 +273,7 @@ TEST_F(DispatcherTest, AnEndThatAnAlertmanagerHasNotTakenOutlastsAnotherDocument
 }
 
 TEST_F(DispatcherTest, AnAlertmanagerHearsAtOnceThatAPostedAlertEndsLater) {
-  document = webhooks_to({});
-  document->alertmanagers = {{.channel = Channel::Alertmanager}};
-  elect();
+  elect_beside_an_alertmanager();
   const WallTime begun = wall();
   const auto posted_until = [&](std::chrono::seconds end) {
     const PostAlerts post{{{.labels = {{"alertname", "A"}},

@@ -7,6 +7,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 option(MUSTER_TESTS "build the tests" ON)
 option(MUSTER_PAGE "embed the page that agents serve at /; needs esbuild" ON)
 option(MUSTER_BATCHES "compile sources in batches: all of them sooner, one that changed later" OFF)
+option(MUSTER_PRECOMPILE "precompile the headers of libraries; needs clang" OFF)
 
 # A compiler cache makes a second clean build cheap; without one nothing else changes.
 find_program(CCACHE_PROGRAM ccache)
@@ -77,6 +78,11 @@ target_include_directories(muster_options INTERFACE ${PROJECT_SOURCE_DIR})
 # what another one allocated otherwise.
 target_compile_definitions(muster_options INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECATED
                                                    ASIO_SEPARATE_COMPILATION ASIO_HAS_STD_ALIGNED_ALLOC)
+# Asio 1.22 does not detect coroutines when clang is used with libstdc++.
+target_compile_definitions(muster_options INTERFACE
+                           $<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT ASIO_HAS_STD_COROUTINE>)
+
+include(cmake/precompile.cmake)
 
 # One library a folder, in two targets. cmake/rooms.json has the folders with their rooms, and says which
 # files are drivers: by the first word of their names, or by their room. Every other file is pure.
@@ -220,3 +226,5 @@ if(MUSTER_TESTS)
   enable_testing()
   add_subdirectory(tests)
 endif()
+
+muster_use_precompiled_headers(${PROJECT_SOURCE_DIR})

@@ -17,7 +17,7 @@ import sys
 from dataclasses import dataclass
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-SOURCES_MAX = 16  # more save little, and a changed source has all of its batch compiled again
+SOURCES_MAX = 40  # each batch costs as much as ten sources, but a changed source recompiles its whole batch
 WORD = r"[A-Za-z_]\w*"
 TYPE = re.compile(rf"(?:struct|class|enum class|enum|union|concept)\s+({WORD})")
 OTHER = re.compile(rf"[^=({{]*?\b({WORD})(?:\[[^\]]*\])*\s*(?:[=({{;]|$)")
@@ -109,6 +109,13 @@ def read(name: str) -> Source | None:
                   libraries=frozenset().union(*(libraries_of(one) for one in known)))
 
 
+def cost_of_joining(source: Source, batch: list[Source]) -> tuple[int, bool]:
+    """The libraries that the batch would have to read as well, then whether the batch is of other folders."""
+    folders = {pathlib.Path(other.name).parent for other in batch}
+    return (len(source.libraries.difference(*(other.libraries for other in batch))),
+            bool(folders) and pathlib.Path(source.name).parent not in folders)
+
+
 def batches(sources: list[Source]) -> list[list[Source]]:
     """Those with the most opponents first; each goes where it brings the fewest new libraries."""
     apart = {one.name: {other.name for other in sources if other is not one
@@ -120,8 +127,7 @@ def batches(sources: list[Source]) -> list[list[Source]]:
         if not rooms:
             rooms = [[]]
             found += rooms
-        min(rooms, key=lambda batch: len(one.libraries.difference(
-            *(other.libraries for other in batch)))).append(one)
+        min(rooms, key=functools.partial(cost_of_joining, one)).append(one)
     return found
 
 

@@ -133,7 +133,12 @@ std::string Planning::roll_nodes(const WorkloadRecord& record, const Copies& all
     const bool broken = copy->revision != roll.stable && going_nowhere(*copy) && roll.like != 0;
     if (is_set_aside(record, *copy, any_good) && !broken) continue;
     if (!may_add(record, fresh) || (costs && down >= budget(record).unavailable)) continue;
-    const NodeRecord& node = before_.nodes.at(copy->node);
+    const auto found = before_.nodes.find(copy->node);
+    if (found == before_.nodes.end()) {  // it had ended before its node was removed
+      stop(*copy, "spec changed");
+      continue;
+    }
+    const NodeRecord& node = found->second;
     const auto why =
         occupancy_.without({copy}, [&] { return occupancy_.why_not(node, record.spec); });
     const bool unwanted =

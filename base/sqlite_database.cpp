@@ -230,6 +230,15 @@ bool SqliteDatabase::moved() const {
 
 std::int64_t SqliteDatabase::changes() const { return sqlite3_total_changes64(database_.get()); }
 
+Status SqliteDatabase::sync_log() {
+  sqlite3_file* log = nullptr;
+  int code = sqlite3_file_control(database_.get(), "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+  if (code == SQLITE_OK && log != nullptr && log->pMethods != nullptr)
+    code = log->pMethods->xSync(log, SQLITE_SYNC_NORMAL);
+  if (code == SQLITE_OK) return {};
+  return fail(Code::Internal, "cannot sync " + path() + "-wal: " + sqlite3_errstr(code));
+}
+
 void SqliteDatabase::fold_when_closed(bool fold) {
   sqlite3_db_config(database_.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, fold ? 0 : 1, nullptr);
 }

@@ -100,6 +100,10 @@ class SqliteDatabase {
   // Pre: not inside another transaction.
   [[nodiscard]] Status transaction(const std::function<Status()>& body);
 
+  // Makes durable what is in the write-ahead log. After a crash SQLite recovers a commit that was
+  // written but never synced from the page cache, and does not sync it.
+  [[nodiscard]] Status sync_log();
+
   // Rows inserted, replaced or deleted since it was opened.
   [[nodiscard]] std::int64_t changes() const;
 

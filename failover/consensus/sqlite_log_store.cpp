@@ -185,6 +185,8 @@ Result<raft::Stored> SqliteLogStore::load() {
   const auto newest = newest_generation(database_);
   if (!newest) return tl::unexpected(newest.error());
   newest_generation_ = std::max(*newest, snapshot_generation_);
+  // Neither the mark nor another master may be told that something is durable before it is.
+  if (Status done = database_.sync_log(); !done) return tl::unexpected(done.error());
   // After a power cut the mark may be an older one.
   if (now_ != mark_.mark()) {
     if (Status done = mark_.write(now_); !done) return tl::unexpected(done.error());

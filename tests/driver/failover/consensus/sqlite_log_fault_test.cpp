@@ -167,5 +167,30 @@ TEST_F(LogFaultTest, APowerCutAtAnyMomentLosesNothingThatWasCalledDurable) {
   EXPECT_GT(cut_short, 15U);
 }
 
+// The next process finds in the page cache a commit that was written and never synced.
+TEST_F(LogFaultTest, APowerCutAfterTheStartThatFollowsACrashLeavesALogThatOpens) {
+  constexpr std::uint64_t kForever = ~std::uint64_t{0} / 2;
+  std::size_t tried = 0;
+  for (std::uint64_t call = 0; call < 60; ++call) {
+    remove_files();
+    {
+      FailingDisk disk;
+      disk.fail(call, kForever, SQLITE_IOERR);
+      play(false);
+      if (acknowledged_ == 0) continue;
+      disk.fail(0, 0, SQLITE_OK);
+      auto log = SqliteLog::open(path_, kCluster);
+      ASSERT_TRUE(log && (*log)->load()) << "call " << call;
+      disk.fail(0, kForever, SQLITE_IOERR);
+      log->reset();
+      disk.cut_power(call);
+    }
+    ++tried;
+    check("a crash at call " + std::to_string(call));
+    if (HasFailure()) return;
+  }
+  EXPECT_GT(tried, 15U);
+}
+
 }  // namespace
 }  // namespace muster::failover

@@ -19,6 +19,7 @@
 #include "base/cow_map.h"
 #include "base/ids.h"
 #include "base/key_value.h"
+#include "base/limits.h"
 #include "base/remembered_requests.h"
 #include "base/revisions.h"
 #include "base/shared_map.h"
@@ -31,8 +32,9 @@ namespace muster {
 // keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
-// kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince.
-inline constexpr std::uint32_t kStateVersion = 10;
+// kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
+// before kLimitsSince.
+inline constexpr std::uint32_t kStateVersion = 11;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.
@@ -73,6 +75,7 @@ struct NodeInfo {  // what an agent says of itself when it registers
   Duration history_keep{0};                      // 0: it keeps no history, and so runs no rules
   Address router_metrics{};                // where its router's exporter listens; empty: nowhere
   std::vector<std::string> secret_keys{};  // ids of those in its secrets.keyring; the first seals
+  std::uint32_t service_ips = 0;  // usable addresses in its services.range; 0: none, or not known
   bool operator==(const NodeInfo&) const = default;
 };
 
@@ -218,6 +221,11 @@ struct Placement {
   std::uint64_t run = 0;              // JobRun::number of which it is an attempt; 0: of none
   WallTime scheduled{};               // JobRun::scheduled of that
   NodeName moves_to{};                // by a rebalance; empty: it stays
+  // These two: since kLimitsSince.
+  std::uint32_t spec_bytes = 0;  // what its spec adds to the assignments of its node
+  // It runs only once, the state was restored, and its agent has not reported it since. If the
+  // agent does not have it, it may have run already and must not be started.
+  bool unconfirmed = false;
   // Restarts here, and moves: each was after one restart or more.
   [[nodiscard]] std::uint32_t setbacks() const {
     return status.restarts + static_cast<std::uint32_t>(given_up_on.size());
@@ -307,6 +315,38 @@ struct CopyIndex {
   bool operator==(const CopyIndex& /*other*/) const { return true; }
 };
 
+// Totals and look-up tables of the workloads; failover/state/workload_index.h maintains it. It is
+// derived, like CopyIndex.
+struct WorkloadIndex {
+  // The maps as they were when the index was last updated.
+  CowMap<std::string, WorkloadRecord> workloads;
+  CowMap<std::string, Revisions> revisions;
+  CowMap<std::string, ConfigSet> sets;
+
+  CowMap<std::string, std::vector<std::string>> claims;  // service, route or IP -> sorted workloads
+  CowMap<std::string, std::uint64_t> spec_bytes_of;      // by workload: its largest kept spec
+  std::uint64_t spec_bytes = 0;
+  std::uint64_t replicas = 0;
+  std::uint64_t service_bytes = 0;           // of the service list, but for the next
+  std::uint64_t service_bytes_per_node = 0;  // of workloads that run on every node
+  std::uint64_t file_list_bytes = 0;
+  bool operator==(const WorkloadIndex& /*other*/) const { return true; }
+};
+
+// The size of ClusterState::decisions. It is derived: the decoder adds it up.
+struct DecisionBytes {
+  std::uint64_t total = 0;
+  [[nodiscard]] static std::uint64_t of(const Decision& decision);
+  bool operator==(const DecisionBytes& /*other*/) const { return true; }
+};
+
+// A service IP that no service has now. It is kept for the service that had it last.
+struct FreedServiceIp {
+  std::uint32_t number = 0;  // ServiceTerms::address_number
+  std::uint64_t index = 0;   // of the command that freed it
+  bool operator==(const FreedServiceIp&) const = default;
+};
+
 // Copying it costs some pointers, whatever is in it.
 struct ClusterState {
   std::uint32_t version = 1;  // the highest of the commands that were applied
@@ -350,7 +390,13 @@ struct ClusterState {
   CowMap<std::string, JobRecord> jobs;       // likewise
   MastersKept masters_kept;
   std::optional<Rebalancing> rebalancing;
+  // These three: since kLimitsSince.
+  CowMap<std::string, FreedServiceIp> freed_service_ips;  // by service
+  std::uint32_t highest_service_ip = 0;                   // ever given out; 0: not counted yet
+  WallTime restored_at{};  // by the last restore or recovery: jobs may have run until then
   CopyIndex copy_index;
+  WorkloadIndex workload_index;
+  DecisionBytes decision_bytes;
   bool operator==(const ClusterState&) const = default;
 };
 // These many are remembered however old they are, and more while they are younger than agents go on

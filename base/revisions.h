@@ -99,6 +99,9 @@ struct RunTask {
 };
 
 inline constexpr std::size_t kFailedOnMax = 8;
+// JobRun::why, and InstanceStatus::why, of what is not run after a restore.
+inline constexpr const char* kOutcomeLostInRestore =
+    "the cluster was restored, and it is not known whether this has run; it is not run again";
 
 enum class RunState { Running, Succeeded, Failed, Replaced, Missed };
 [[nodiscard]] std::string_view to_text(RunState state);  // "running", "succeeded", ...

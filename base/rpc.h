@@ -126,6 +126,9 @@ struct Assignment {
   std::uint32_t turn = 0;  // Placement::turn; as an agent stores it: FilesStatus::turn
   // Only as an agent stores it: the digest of the files that its process has seen; 0: not known.
   std::uint64_t files_seen = 0;
+  // Only in Assignments, to agents of kLimitsSince: `spec` has only what differs from the spec of
+  // this earlier item (failover/assignment_list.h). 0: `spec` is complete.
+  InstanceId spec_of = 0;
   bool operator==(const Assignment&) const = default;
 };
 struct Assignments {  // always the whole list of the node

@@ -36,11 +36,16 @@ std::vector<Backend> backends_of(const ServiceList& list, const Service& service
   return all;
 }
 
+std::uint32_t usable_addresses(const IpPrefix& range) {
+  const std::size_t bits = 8 * range.ip.size() - range.length;
+  if (bits >= 32) return UINT32_MAX;
+  return bits < 2 ? 0 : (std::uint32_t{1} << bits) - 2;
+}
+
 std::optional<IpAddress> virtual_address(const ServiceTerms& terms, const Naming& naming) {
   if (terms.address_number == 0 || !naming.range) return std::nullopt;
   IpAddress ip = naming.range->ip;
-  const std::size_t bits = 8 * ip.size() - naming.range->length;
-  if (bits < 32 && terms.address_number >= (std::uint64_t{1} << bits) - 1) return std::nullopt;
+  if (terms.address_number > usable_addresses(*naming.range)) return std::nullopt;
   for (std::size_t i = 0; i < 4; ++i) {
     ip.bytes[ip.size() - 1 - i] |= static_cast<std::uint8_t>(terms.address_number >> (8 * i));
   }

@@ -59,6 +59,9 @@ struct Backend {
 // Its endpoints that are ready and have a numeric address, sorted, each address and port once.
 [[nodiscard]] std::vector<Backend> backends_of(const ServiceList& list, const Service& service);
 
+// How many service IPs a range has: its first and last address are not used.
+[[nodiscard]] std::uint32_t usable_addresses(const IpPrefix& range);
+
 // Nothing: it has none, there is no range, or the range is too small for its number.
 [[nodiscard]] std::optional<IpAddress> virtual_address(const ServiceTerms& terms,
                                                        const Naming& naming);

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "failover/assignment_list.h"
 #include "failover/feasibility.h"
 #include "failover/reconcile.h"
+#include "failover/state/limits.h"
 #include "workloads/unit_name.h"
 
 namespace muster::failover {
@@ -65,6 +67,7 @@ void Occupancy::follow(const ClusterState& state) {
     if (was != nullptr) note_rules(was->second, false);
     if (is != nullptr) note_rules(is->second, true);
   });
+  next_instance_ = state.next_instance;
   state_.placements = state.placements;
   state_.nodes = state.nodes;
   state_.workloads = state.workloads;
@@ -83,6 +86,7 @@ void Occupancy::take_back() {
   for (const Load* load : std::exchange(silent_, {})) load->silent = false;
   promised_.clear();
   supposed_.clear();
+  added_ = 0;
 }
 
 void Occupancy::follow_node(const NodeName& name, const NodeRecord* record) {
@@ -137,6 +141,7 @@ std::uint64_t Occupancy::reserved(const Load& load) {
 void Occupancy::hold(Load& load, const Placement& copy) {
   load.cpu_millis += copy.resources.cpu_millis;
   load.memory_bytes += copy.resources.memory_bytes;
+  load.assignment_bytes += expanded_assignment_bytes(copy);
   const bool last =
       std::exchange(load.highest, std::max(load.highest, copy.instance)) < copy.instance;
   load.copies.insert(last ? load.copies.end() : place_in(load.copies, copy), &copy);
@@ -146,6 +151,7 @@ void Occupancy::hold(Load& load, const Placement& copy) {
 void Occupancy::release(Load& load, const Placement& copy) {
   load.cpu_millis -= copy.resources.cpu_millis;
   load.memory_bytes -= copy.resources.memory_bytes;
+  load.assignment_bytes -= expanded_assignment_bytes(copy);
   load.copies.erase(place_in(load.copies, copy));
   if (copy.port != 0) load.ports.erase(std::find(load.ports.begin(), load.ports.end(), copy.port));
 }
@@ -177,6 +183,10 @@ void Occupancy::remove(const Placement& copy) {
 
 void Occupancy::suppose(Placement copy) {
   suppose_gone(copy);
+  if (copy.instance >= next_instance_) {
+    ++added_;
+    next_instance_ = copy.instance + 1;
+  }
   const Placement& is = supposed_.emplace_back(std::move(copy));
   add(is);
   swapped_.emplace_back(nullptr, &is);
@@ -254,6 +264,10 @@ Occupancy::Obstacle Occupancy::obstacle(const Load& load, const WorkloadSpec& sp
       load.memory_bytes > capacity.memory_bytes - spec.resources.memory_bytes) {
     return {Kind::Memory};
   }
+  if (load.copies.size() >= kNodeInstancesMax) return {Kind::Instances};
+  if (!assignment_fits(load.node->info, load.copies, load.assignment_bytes, spec, state_))
+    return {Kind::Assignments};
+  if (placement_count() >= placement_records_max(version_)) return {Kind::Cluster};
   return {};
 }
 
@@ -281,6 +295,14 @@ std::optional<std::string> Occupancy::why_no_room(const Load& load,
       return "memory: " + std::to_string(spec.resources.memory_bytes >> 20) + " MiB wanted, " +
              std::to_string(load.memory_bytes >> 20) + " of " +
              std::to_string(capacity.memory_bytes >> 20) + " MiB are reserved";
+    case Obstacle::Kind::Instances:
+      return "it has " + std::to_string(kNodeInstancesMax) + " instances, the limit for one node";
+    case Obstacle::Kind::Assignments:
+      return "the specs of its instances would exceed " +
+             std::to_string(kAssignmentBytesMax >> 20) + " MiB, or " +
+             std::to_string(kExpandedAssignmentBytesMax >> 20) + " MiB with one for each instance";
+    case Obstacle::Kind::Cluster:
+      return check_placement_limit(placement_count(), version_).error().text;
   }
   return std::nullopt;
 }

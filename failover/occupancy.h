@@ -80,6 +80,9 @@ class Occupancy {
   // So do these, of copies that come after a loss: they may have gone with that node.
   void distrust_silent(const std::set<NodeName>& nodes);
 
+  // Of the commands that all masters read: it says how many placements the state may have.
+  void set_version(std::uint32_t version) { version_ = version; }
+
   // What `look` returns while these copies are not there.
   template <class Look>
   [[nodiscard]] auto without(const Placements& copies, const Look& look) {
@@ -144,6 +147,7 @@ class Occupancy {
     std::uint64_t cpu_millis = 0;
     std::uint64_t memory_bytes = 0;
     Placements copies{};
+    std::uint64_t assignment_bytes = 0;  // of its copies, with a spec for each
     InstanceId highest = 0;  // no copy here has had a higher number: a new one need read none
     bool open = false;       // it takes copies at all
     mutable bool silent = false;
@@ -153,14 +157,26 @@ class Occupancy {
   };
   // The first thing that keeps a copy off a node, without words.
   struct Obstacle {
-    enum class Kind { None, Unit, Port, Member, Neighbour, Cpu, Memory };
+    enum class Kind {
+      None,
+      Unit,
+      Port,
+      Member,
+      Neighbour,
+      Cpu,
+      Memory,
+      Instances,
+      Assignments,
+      Cluster
+    };
     Kind kind = Kind::None;
-    const Placement* copy = nullptr;  // but with None, Cpu and Memory
+    const Placement* copy = nullptr;  // with Unit, Port, Member and Neighbour
   };
 
   [[nodiscard]] static std::uint64_t reserved(const Load& load);  // as in Rank
   [[nodiscard]] static bool fulfils(const Load& load, const Constraint& wish);
   [[nodiscard]] static std::ptrdiff_t unmet_wishes(const Load& load, const WorkloadSpec& spec);
+  [[nodiscard]] std::size_t placement_count() const { return state_.placements.size() + added_; }
   [[nodiscard]] bool flaps(const Load& load) const;
   void take_back();  // what was supposed
   void follow_node(const NodeName& name, const NodeRecord* record);
@@ -192,11 +208,14 @@ class Occupancy {
   std::map<std::string, std::uint32_t> priorities_;
   std::map<std::string, std::multiset<std::string>> apart_;  // anti-affinity, both ways
   std::set<std::string> unmanaged_;
+  std::uint32_t version_ = kStateVersion;
   // The first 64 that a choice has asked for. Nodes that they rule out stay the emptiest, so each
   // choice would read their labels again.
   mutable std::vector<Constraint> constraints_;
   // Since follow():
   std::deque<Placement> supposed_;
+  std::size_t added_ = 0;         // of those, the new placements
+  InstanceId next_instance_ = 0;  // after them
   std::vector<std::pair<const Placement*, const Placement*>> swapped_;  // was, is; null: none
   std::deque<Placement> promised_;
   std::optional<Brakes> brakes_;  // by which nodes are distrusted

@@ -7,9 +7,11 @@
 // chooses.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/brakes.h"
@@ -53,6 +55,8 @@ struct Circumstances {
   const ReadingTable* readings = nullptr;  // for gates; null: they pass
   bool clock_doubted = false;              // others do not confirm it: it ends no run
   std::set<NodeName> silent{};  // whose heartbeats are overdue: the last choice for what was lost
+  // Called with the name of each workload before it is planned, and with none afterwards.
+  std::function<void(std::string_view workload)> on_workload{};
 };
 
 // Says what brings a state towards what its workloads want. Rules:

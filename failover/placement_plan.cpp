@@ -29,6 +29,7 @@ Planning::Planning(const ClusterState& state, WallTime at, const Circumstances& 
   }
   occupancy_.distrust_flapping(beside.brakes, at);
   occupancy_.distrust_silent(beside.silent);
+  occupancy_.set_version(beside.version);
 }
 
 Plan Planning::run() {
@@ -49,10 +50,12 @@ Plan Planning::run() {
     in_hand_ = cuts_in ? reopened_.extract(reopened_.begin()).mapped() : *next;
     if (next != listed.end() && *next == in_hand_) ++next;
     unsettled_ = false;
+    if (beside_.on_workload) beside_.on_workload(in_hand_->spec.name);
     plan_for(*in_hand_);
     if (unsettled_) agenda_.keep(in_hand_->spec.name);
   }
   in_hand_ = nullptr;
+  if (beside_.on_workload) beside_.on_workload({});
   if (before_.rebalancing) rebalance();
   return std::move(out_);
 }

@@ -58,9 +58,13 @@ std::optional<TaskNews> Planning::news_of(const WorkloadRecord& record, const Ru
   const auto news = [&](TaskEnd end, std::string why) {
     return TaskNews{task.node, copy.instance, end, std::move(why)};
   };
-  const bool unknown = succeeded(copy) && copy.status.why == kUnwatched;
+  const bool unknown = done(copy) && copy.status.why == kUnwatched;
   if (succeeded(copy) && !unknown) return news(TaskEnd::Succeeded, "");
-  if (going_nowhere(copy))
+  if (copy.unconfirmed && (done(copy) || gone || nodes_.has_lost(copy))) {
+    return news(TaskEnd::Abandoned, instance_text(copy) + ": " +
+                                        (done(copy) ? copy.status.why : kOutcomeLostInRestore));
+  }
+  if (going_nowhere(copy) && !unknown)
     return news(TaskEnd::Failed, instance_text(copy) + ": " + copy.status.why);
   std::string why;
   if (unknown) {

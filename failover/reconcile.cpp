@@ -18,6 +18,14 @@ bool only_adopted(const Placement& placement, const InstanceStatus& status) {
          status.files.stale == known.files.stale;
 }
 
+InstanceStatus outcome_lost(const Placement& placement) {
+  InstanceStatus status = placement.status;
+  status.phase = Phase::Done;
+  status.failed = true;
+  status.why = kOutcomeLostInRestore;
+  return status;
+}
+
 NodeInfo as_said(const NodeRecord& node) {
   NodeInfo info = node.info;
   info.labels = node.own_labels();
@@ -98,6 +106,8 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
     const bool told = found->second.status.phase == Phase::Done && status.phase == Phase::Done;
     if (found->second.status == status || told || only_adopted(found->second, status)) continue;
     fresh.push_back(status);
+    // Older agents report an unknown outcome as a success.
+    if (status.phase == Phase::Done && status.why == kUnwatched) fresh.back().failed = true;
   }
   return fresh;
 }
@@ -110,6 +120,7 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
       as_said(record->second) != registration.info) {
     commands.emplace_back(NodeUp{registration.info});
   }
+  std::vector<InstanceStatus> unknown;
   for (const Placement* copy : placements_on(state, name)) {
     const Placement& placement = *copy;
     const InstanceId id = placement.instance;
@@ -117,14 +128,18 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
         std::any_of(registration.instances.begin(), registration.instances.end(),
                     [&](const auto& s) { return s.instance == id && s.phase != Phase::Stopped; });
     // What has done its work is not to be done again because its node was away.
-    const bool done = placement.status.phase == Phase::Done && placement.wanted == Wanted::Run;
+    const bool ended = placement.status.phase == Phase::Done;
+    const bool may_have_run = placement.unconfirmed && !runs && !ended;
+    const bool done = (ended || may_have_run) && placement.wanted == Wanted::Run;
     if ((runs || done) && placement.lost) commands.emplace_back(KeepInstance{id});
     const bool over = placement.lost || placement.wanted == Wanted::Stop;
     if (!runs && !done && over) {
       commands.emplace_back(ForgetInstance{id, "its node is back and does not run it"});
     }
+    if (may_have_run && done) unknown.push_back(outcome_lost(placement));
   }
   std::vector<InstanceStatus> fresh = news(state, name, registration.instances);
+  fresh.insert(fresh.end(), unknown.begin(), unknown.end());
   if (!fresh.empty()) commands.emplace_back(ReportInstances{std::move(fresh)});
   return commands;
 }

@@ -17,7 +17,7 @@ namespace muster::failover {
 // InstanceStatus::why of a copy that ran when its agent began, until that knows more of it.
 inline constexpr std::string_view kAdopted = "adopted";
 
-// InstanceStatus::why of a copy of which nobody knows how it has ended.
+// InstanceStatus::why of a copy of which nobody knows how it has ended. It counts as failed.
 inline constexpr const char* kUnwatched = "ended while no agent watched";
 
 // What copies of this revision run, as far as that is known.
@@ -32,7 +32,8 @@ inline constexpr const char* kUnwatched = "ended while no agent watched";
 
 // The commands that take an agent's registration into the state, in order: the node is up; lost
 // copies that it still runs are kept, those that it does not run are forgotten unless they had
-// done their work; phases are as it says. Empty when the state says all that already.
+// done their work; phases are as it says; what is Placement::unconfirmed and not there has failed.
+// Empty when the state says all that already.
 [[nodiscard]] std::vector<CommandBody> admit(const ClusterState& state,
                                              const rpc::Register& registration);
 

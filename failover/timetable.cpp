@@ -66,7 +66,7 @@ Result<Zone> Timetable::zone_of(const std::string& name) {
 }
 
 std::optional<KeepSchedule> Timetable::plan_for(const WorkloadRecord& record, const JobRecord& job,
-                                                WallTime at, Plan& out) {
+                                                WallTime restored_at, WallTime at, Plan& out) {
   const std::string& name = record.spec.name;
   const JobSpec& spec = *record.spec.job;
   const Result<Zone> zone = zone_of(spec.time_zone);
@@ -82,7 +82,9 @@ std::optional<KeepSchedule> Timetable::plan_for(const WorkloadRecord& record, co
   if (passed.count != 0) {
     const WallTime too_late =
         passed.latest + std::chrono::ceil<milliseconds>(spec.starting_deadline);
-    const bool late = spec.starting_deadline != Duration{0} && at > too_late;
+    // A restore that is dated far ahead was made by a wrong clock.
+    const bool may_have_run = passed.latest <= restored_at && restored_at <= at + kCorrection;
+    const bool late = may_have_run || (spec.starting_deadline != Duration{0} && at > too_late);
     const std::size_t most = spec.overlap == Overlap::Forbid ? 1 : kRunningMax;
     const bool busy =
         record.unmanaged || (spec.overlap != Overlap::Replace && job.running() >= most);
@@ -92,7 +94,8 @@ std::optional<KeepSchedule> Timetable::plan_for(const WorkloadRecord& record, co
     if (keep.missed != 0) {
       keep.missed_at = late ? passed.latest : passed.before_latest;
       keep.why =
-          late   ? "its startingDeadline of " + duration_text(spec.starting_deadline) + " is over"
+          may_have_run ? kOutcomeLostInRestore
+          : late ? "its startingDeadline of " + duration_text(spec.starting_deadline) + " is over"
           : busy ? why
                  : "only the latest is made up";
     }
@@ -119,7 +122,8 @@ Plan Timetable::plan(const ClusterState& state, WallTime at, const std::string& 
     if (!doubt.empty()) {
       out.waits[name] = doubt;
       out.wake_at(at + kAskAgain);
-    } else if (const auto keep = plan_for(state.workloads.at(name), state.jobs.at(name), at, out)) {
+    } else if (const auto keep = plan_for(state.workloads.at(name), state.jobs.at(name),
+                                          state.restored_at, at, out)) {
       times += 1 + keep->missed / 10;
       out.commands.emplace_back(*keep);
     }

@@ -32,7 +32,8 @@ class Timetable {
   void follow(const ClusterState& state, WallTime at);
   [[nodiscard]] Result<Zone> zone_of(const std::string& name);
   [[nodiscard]] std::optional<KeepSchedule> plan_for(const WorkloadRecord& record,
-                                                     const JobRecord& job, WallTime at, Plan& out);
+                                                     const JobRecord& job, WallTime restored_at,
+                                                     WallTime at, Plan& out);
 
   Zones zones_;
   std::map<std::string, Zone> known_;

@@ -213,7 +213,7 @@ MESSAGE(ManageWorkload,
         field(2, "managed", &T::managed));
 MESSAGE(SetBrake,
         "set_brake",
-        list(1, "nodes", &T::nodes, kNodesMax, Name{}),
+        list(1, "nodes", &T::nodes, kClusterNodesMax, Name{}),
         field(2, "reason", &T::reason, Text{kTextBytesMax}));
 MESSAGE(ReleaseBrake, "release_brake", field(1, "comment", &T::comment, Text{kLabelBytesMax}));
 MESSAGE(Acknowledge,

@@ -43,7 +43,7 @@ MESSAGE(SetVersion,
 MESSAGE(ConfigSet,
         "config_set",
         field(1, "key", kKey, Name{}),
-        list(2, "versions", &T::versions, kTextsMax));
+        list(2, "versions", &T::versions, kAnyCount));
 MESSAGE(Sealed, "sealed", field(1, "key", &T::key, kLabel), field(2, "bytes", &T::bytes, kFile));
 MESSAGE(SecretVersion,
         "secret_version",
@@ -54,7 +54,7 @@ MESSAGE(SecretVersion,
 MESSAGE(SecretRecord,
         "secret_record",
         field(1, "key", kKey, Name{}),
-        list(2, "versions", &T::versions, kTextsMax));
+        list(2, "versions", &T::versions, kAnyCount));
 MESSAGE(Pin,
         "pin",
         field(1, "source", &T::source, Later{}),

@@ -34,6 +34,8 @@ inline constexpr std::size_t kArgumentBytesMax = 131072;  // Linux's own limit f
 inline constexpr std::uint32_t kTextsMax = 100'000;      // of texts or pairs
 inline constexpr std::uint32_t kInstancesMax = 100'000;  // of what has one for each instance
 inline constexpr std::uint32_t kServersMax = 64;
+// For lists of the state that apply() limits, or that earlier releases let grow without a limit.
+inline constexpr std::uint32_t kAnyCount = std::numeric_limits<std::uint32_t>::max();
 // The highest number of a field; a higher one does not compile.
 inline constexpr std::size_t kNumbersMax = 127;
 

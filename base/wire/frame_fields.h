@@ -103,7 +103,8 @@ MESSAGE(rpc::Assignment,
         list(8, "members", &T::members, kTextsMax, Text{kHostBytesMax}),
         list(9, "pins", &T::pins, kTextsMax),
         field(10, "turn", &T::turn),
-        field(11, "files_seen", &T::files_seen, Fixed{}));
+        field(11, "files_seen", &T::files_seen, Fixed{}),
+        field(12, "spec_of", &T::spec_of));
 
 struct StoredAssignment {};  // its key is the version of its format
 MESSAGE(StoredAssignment,
@@ -256,7 +257,7 @@ MESSAGE(Service,
         "service",
         field(1, "key", kKey, Name{}),
         field(2, "terms", &T::terms, Optional{}),
-        entries(3, "endpoints", &T::endpoints, 2 * kInstancesMax));
+        entries(3, "endpoints", &T::endpoints, kPlacementRecordsMax));
 
 MESSAGE(GoneEndpoint,
         "gone_endpoint",
@@ -266,9 +267,9 @@ MESSAGE(GoneEndpoint,
 MESSAGE(ServiceNews,
         "service_news",
         field(1, "whole", &T::whole),
-        entries(2, "changed", &T::changed, 2 * kWorkloadsMax),
-        list(3, "gone", &T::gone, 2 * kInstancesMax),
-        list(4, "ended", &T::ended, 2 * kWorkloadsMax, Name{}));
+        entries(2, "changed", &T::changed, 2 * kClusterWorkloadsMax),
+        list(3, "gone", &T::gone, kPlacementRecordsMax),
+        list(4, "ended", &T::ended, 2 * kClusterWorkloadsMax, Name{}));
 
 MESSAGE(rpc::Dismissal, "dismissal", field(1, "why", &T::why, Text{kTextBytesMax}));
 

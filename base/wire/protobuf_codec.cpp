@@ -9,7 +9,6 @@ namespace protobuf {
 namespace {
 
 constexpr std::size_t kPacketBytesMax = 65535;
-constexpr std::size_t kStateBytesMax = std::size_t{1} << 30;  // libprotobuf ends at 2 GiB
 
 StoredRequests stored(const RememberedRequests& requests) {
   StoredRequests out{.ids = {}, .results = {}, .clock = requests.clock()};
@@ -53,10 +52,22 @@ RememberedRequests remembered(StoredRequests& stored, Reader& reader) {
   return out;
 }
 
+Result<ClusterState> decode_state(std::string_view bytes) {
+  Reader reader(Code::DataLoss, "cluster state");
+  reader.accept_long_texts();
+  Result<ClusterState> state(tl::in_place);
+  StoredRequests requests;
+  decode<ClusterState>(bytes, kStateBytesMax, *state, requests, reader);
+  if (reader.failed()) state = reader.failure();
+  return state;
+}
+
 }  // namespace
 
 void Quirk<ClusterState>::arrive(ClusterState& state, StoredRequests& requests, Reader& reader) {
   state.requests = remembered(requests, reader);
+  for (const Decision& decision : std::as_const(state).decisions)
+    state.decision_bytes.total += DecisionBytes::of(decision);
 }
 
 }  // namespace protobuf
@@ -89,7 +100,6 @@ Result<rpc::Assignment> decode_assignment(std::string_view bytes) {
 }
 
 Codec protobuf_codec() {
-  using protobuf::StoredRequests;
   return {
       .encode_command = [](const Command& command) { return protobuf::bytes_of<Command>(command); },
       .decode_command =
@@ -105,11 +115,7 @@ Codec protobuf_codec() {
                 protobuf::stored(state.requests),
                 state.kv_bytes + state.kv.size() * kBesideTexts);
           },
-      .decode_state =
-          [](std::string_view bytes) {
-            return protobuf::value_of<ClusterState, ClusterState, StoredRequests>(
-                bytes, protobuf::kStateBytesMax, Code::DataLoss, "cluster state");
-          },
+      .decode_state = protobuf::decode_state,
   };
 }
 

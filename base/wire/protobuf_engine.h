@@ -242,7 +242,6 @@ std::string bytes_of(const T& value, const Key& key = {}, std::size_t expected =
   bytes.reserve(expected);
   Writing out(bytes);
   write<M>(value, key, out);
-  CHECK(bytes.size() <= std::numeric_limits<std::int32_t>::max());
   return bytes;
 }
 
@@ -252,7 +251,7 @@ template <class M, class T, class Key>
 void read(std::string_view bytes, T& value, Key& key, Reader& reader);
 
 inline bool accepted(std::string_view text, const Text& rule, Place place, Reader& reader) {
-  return reader.fits(place, text, rule.bytes_max);
+  return reader.accepts_long_texts() || reader.fits(place, text, rule.bytes_max);
 }
 inline bool accepted(std::string_view text, Host /*rule*/, Place place, Reader& reader) {
   return reader.host(place, text, kHostBytesMax);
@@ -353,7 +352,8 @@ void take_list(Elements elements,
                Place place,
                Reader& reader) {
   using V = typename List::value_type;
-  if constexpr (requires { out.reserve(count); }) out.reserve(count);
+  if constexpr (requires { out.reserve(count); })
+    out.reserve(std::min<std::size_t>(count, kTextsMax));
   std::string_view element;
   while (!reader.failed() && elements.next(element)) {
     if constexpr (std::is_same_v<Rule, PairOfTexts>) {

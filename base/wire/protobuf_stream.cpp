@@ -10,8 +10,8 @@ namespace {
 // All lists of one message together: this many elements, and one more for every 16 bytes.
 constexpr std::size_t kElementsFree = 200'000;
 constexpr std::size_t kBytesPerElement = 16;
-// A state is the sum of many commands, each of which was free to have short ones.
-constexpr std::size_t kBytesPerElementOfState = 4;
+// A state is the sum of many commands, each of which was free to have the shortest ones.
+constexpr std::size_t kBytesPerElementOfState = 2;
 
 class Admission {
  public:

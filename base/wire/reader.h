@@ -24,6 +24,10 @@ class Reader {
   // `code` is what a failure will be; `object` names the whole message in its text ("frame").
   Reader(Code code, std::string_view object) : code_(code), object_(object) {}
 
+  // Texts of any length are accepted from now on. For the state, whose texts apply() puts together.
+  void accept_long_texts() { long_texts_ = true; }
+  [[nodiscard]] bool accepts_long_texts() const { return long_texts_; }
+
   // Records a failure unless there is one already.
   void refuse(Place place, std::string_view why);
   [[nodiscard]] bool failed() const { return !text_.empty(); }
@@ -45,6 +49,7 @@ class Reader {
   Code code_;
   std::string_view object_;
   std::string text_;  // of the first failure; empty: none
+  bool long_texts_ = false;
 };
 
 }  // namespace muster::protobuf

@@ -11,9 +11,7 @@
 
 namespace muster::protobuf {
 
-inline constexpr std::uint32_t kNodesMax = 20'000;
-inline constexpr std::uint32_t kWorkloadsMax = 20'000;
-inline constexpr std::uint32_t kAlertsMax = 100'000;
+inline constexpr std::uint32_t kAlertsMax = 100'000;           // in one command
 inline constexpr std::uint32_t kRecordsMost = 100'000;         // of most other things
 inline constexpr std::uint32_t kEventsMost = 16 * kEventsMax;  // what a later version may keep
 inline constexpr std::uint32_t kRequestsMost = 2 * kRequestsInBurst;  // likewise
@@ -65,7 +63,8 @@ MESSAGE(NodeInfo,
         pairs(17, "volumes", &T::volumes),
         field(18, "history_keep_ns", &T::history_keep),
         field(19, "router_metrics", &T::router_metrics, Optional{}),
-        list(20, "secret_keys", &T::secret_keys, kServersMax, kLabel));
+        list(20, "secret_keys", &T::secret_keys, kServersMax, kLabel),
+        field(21, "service_ips", &T::service_ips));
 
 MESSAGE(Setback,
         "setback",
@@ -149,7 +148,9 @@ MESSAGE(Placement,
         field(24, "restarts_before", &T::restarts_before),
         field(25, "run", &T::run),
         field(26, "scheduled_ms", &T::scheduled),
-        field(27, "moves_to", &T::moves_to, NameOrNone{}));
+        field(27, "moves_to", &T::moves_to, NameOrNone{}),
+        field(28, "spec_bytes", &T::spec_bytes),
+        field(29, "unconfirmed", &T::unconfirmed));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,
@@ -174,7 +175,7 @@ MESSAGE(Decision,
 MESSAGE(Brake,
         "brake",
         field(1, "since_ms", &T::since),
-        list(2, "nodes", &T::nodes, kNodesMax, Name{}));
+        list(2, "nodes", &T::nodes, kClusterNodesMax, Name{}));
 
 MESSAGE(AlertTold,
         "alert_told",
@@ -258,6 +259,12 @@ MESSAGE(LeaseRecord,
         field(5, "granted_at_ms", &T::granted_at),
         field(6, "renewed", &T::renewed));
 
+MESSAGE(FreedServiceIp,
+        "freed_service_ip",
+        field(1, "key", kKey, Name{}),
+        field(2, "number", &T::number),
+        field(3, "index", &T::index));
+
 // Remembered requests as a state has them: ids, and apart from them what came of those with a
 // result. Texts lie in what they were taken from.
 struct RequestResult {
@@ -291,11 +298,11 @@ MESSAGE(ClusterState,
         field(2, "index", &T::index),
         field(3, "coordinator", &T::coordinator, NameOrNone{}),
         field(4, "term", &T::term),
-        entries(5, "nodes", &T::nodes, kNodesMax),
-        entries(6, "workloads", &T::workloads, kWorkloadsMax),
-        entries(7, "placements", &T::placements, kInstancesMax),
-        entries<Unplaceable>(8, "unplaceable", &T::unplaceable, kWorkloadsMax),
-        entries<AlertEntry>(9, "alerts", &T::alerts, kAlertsMax),
+        entries(5, "nodes", &T::nodes, kAnyCount),
+        entries(6, "workloads", &T::workloads, kAnyCount),
+        entries(7, "placements", &T::placements, kAnyCount),
+        entries<Unplaceable>(8, "unplaceable", &T::unplaceable, kAnyCount),
+        entries<AlertEntry>(9, "alerts", &T::alerts, kAnyCount),
         list(10, "events", &T::events, kEventsMost),
         field(11, "next_event", &T::next_event),
         field(12, "next_instance", &T::next_instance),
@@ -322,18 +329,23 @@ MESSAGE(ClusterState,
         list(33, "decisions", &T::decisions, 4 * kDecisionsMax),
         field(34, "alerting", &T::alerting, Optional{}),
         entries(35, "sets", &T::sets, kRecordsMost),
-        entries(36, "contents", &T::contents, kKeysMost),
+        entries(36, "contents", &T::contents, kAnyCount),
         entries(37, "secrets", &T::secrets, kRecordsMost),
         field(38, "config_bytes", &T::config_bytes),
         field(39, "rollout", &T::rollout, Optional{}),
-        entries(40, "revisions", &T::revisions, kWorkloadsMax),
-        entries(41, "jobs", &T::jobs, kWorkloadsMax),
+        entries(40, "revisions", &T::revisions, kAnyCount),
+        entries(41, "jobs", &T::jobs, kAnyCount),
         field(42, "masters_kept", &T::masters_kept, Optional{}),
         field(43, "rebalancing", &T::rebalancing),
+        entries(44, "freed_service_ips", &T::freed_service_ips, kAnyCount),
+        field(45, "highest_service_ip", &T::highest_service_ip),
+        field(46, "restored_at_ms", &T::restored_at),
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::requests),
-        no_field(&T::copy_index));
+        no_field(&T::copy_index),
+        no_field(&T::workload_index),
+        no_field(&T::decision_bytes));
 
 template <>
 struct Quirk<ClusterState> {

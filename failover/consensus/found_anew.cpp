@@ -1,11 +1,14 @@
 #include "failover/consensus/found_anew.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "failover/consensus/raft_check.h"
+#include "failover/consensus/state_check.h"
 #include "failover/state/commands.h"
+#include "failover/state/copies.h"
 
 namespace muster::failover {
 namespace {
@@ -14,11 +17,38 @@ bool may_run(Phase phase) {
   return phase != Phase::Done && phase != Phase::Stopped && phase != Phase::Refused;
 }
 
+bool runs_only_once(const ClusterState& state, const Placement& placement) {
+  const auto record = state.workloads.find(placement.workload);
+  return placement.run != 0 || (record != state.workloads.end() &&
+                                record->second.spec.restart.when == RestartWhen::Never);
+}
+
+// A task that had no instance then may have had one since, so it is not started. Its run fails.
+void abandon_unstarted_tasks(ClusterState& state) {
+  const auto jobs = state.jobs;
+  for (const auto& [name, job] : jobs) {
+    if (job.running() == 0) continue;
+    std::set<std::pair<std::uint64_t, NodeName>> started;  // run and RunTask::node
+    for (const Placement* placement : placements_of(state, name)) {
+      if (placement->wanted != Wanted::Run) continue;
+      started.insert({{placement->run, ""}, {placement->run, placement->node}});
+    }
+    for (JobRun& run : state.jobs[name].runs) {
+      const std::size_t abandoned = std::erase_if(run.tasks, [&](const RunTask& task) {
+        return !started.contains({run.number, task.node});
+      });
+      run.failed += static_cast<std::uint32_t>(abandoned);
+      if (abandoned != 0) run.why = kOutcomeLostInRestore;
+    }
+  }
+}
+
 void doubt_placements(ClusterState& state, const Founder& founder) {
   const auto runs = [](const Placement& placement) { return may_run(placement.status.phase); };
   state.placements.edit_if(runs, [&](Placement& placement) {
     placement.status.phase = Phase::Pending;
     placement.status.pid = 0;
+    placement.unconfirmed = runs_only_once(state, placement);
     placement.status.at = founder.now;
     placement.status.why =
         "the cluster began again from " + founder.from + "; its agent has not said yet how it is";
@@ -40,7 +70,10 @@ ClusterState found_anew(ClusterState state, const Founder& founder) {
   state.coordinator.clear();
   state.masters.clear();
   state.masters[founder.name] = {founder.rpc, founder.id};
+  index_placements(state);
   doubt_placements(state, founder);
+  abandon_unstarted_tasks(state);
+  state.restored_at = founder.now;
   state.leases.clear();
   std::vector<std::string> to_join;
   for (const auto& [id, token] : std::as_const(state.tokens)) {
@@ -63,7 +96,7 @@ Result<ClusterState> replay(const raft::Stored& stored, const Codec& codec) {
   if (Status sound = check_stored(stored); !sound) return tl::unexpected(sound.error());
   ClusterState state;
   if (stored.snapshot.index != 0) {
-    auto decoded = codec.decode_state(*stored.snapshot_data);
+    auto decoded = load_state(codec, *stored.snapshot_data);
     if (!decoded) return tl::unexpected(decoded.error());
     state = std::move(*decoded);
   }

@@ -80,7 +80,8 @@ class RaftEngine {
   // A linearizable read: ends in one ReadReady or one ReadFailed with this id. A new leader answers
   // when it has applied what was agreed on before it.
   void read(std::uint64_t id, Instant now);
-  // Answers WantSnapshot; an answer that is not waited for any more is ignored. Pre: data.
+  // Answers WantSnapshot; an answer that is not waited for any more is ignored. Null: no snapshot
+  // could be made. The log then stays whole, and another is wanted a minute later.
   void provide_snapshot(raft::Index index, raft::Blob data, Instant now);
   // Asks another voter to stand for election at once; 0: the one that is furthest of those heard
   // from. Proposals are refused meanwhile; after an election timeout the attempt ends. Ends in one
@@ -223,6 +224,7 @@ class RaftEngine {
   raft::Blob snapshot_data_;
   std::uint64_t snapshot_bytes_ = 0;  // applied_bytes_ at it
   std::optional<NextSnapshot> next_snapshot_;
+  std::uint64_t snapshot_retry_ms_ = 0;  // none is wanted before
   SnapshotReceiver receiver_;
   std::uint64_t received_ms_ = 0;   // the last chunk
   raft::InstallSnapshot incoming_;  // being written

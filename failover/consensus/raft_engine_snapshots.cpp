@@ -20,6 +20,7 @@ constexpr std::uint64_t kThresholdsMax = 64;
 // behind a snapshot at most.
 constexpr std::uint64_t kThresholdBytes = std::uint64_t{16} << 20;
 constexpr std::size_t kTrailingBytesMax = std::size_t{8} << 20;
+constexpr std::uint64_t kSnapshotRetryMs = 60'000;
 
 // The oldest entry that stays when there is a snapshot at `index`; that one always does.
 raft::Index first_kept(const EntryLog& log, raft::Index index, std::uint64_t trailing) {
@@ -58,7 +59,7 @@ void RaftEngine::install_durable(const Write& write) {
 }
 
 void RaftEngine::want_snapshot() {
-  if (next_snapshot_ || library_.installing()) return;
+  if (next_snapshot_ || library_.installing() || now_ms_ < snapshot_retry_ms_) return;
   const raft::Index fresh = applied_ - snapshot_.index;
   const std::uint64_t bytes = applied_bytes_ - snapshot_bytes_;
   if ((fresh < options_.snapshot_threshold && bytes < kThresholdBytes) || holds_for_transfer())
@@ -76,10 +77,14 @@ void RaftEngine::want_snapshot() {
 }
 
 void RaftEngine::provide_snapshot(raft::Index index, raft::Blob data, Instant now) {
-  CHECK(data != nullptr);
   const bool waits = next_snapshot_ && !next_snapshot_->writing;
   if (!running() || !waits || next_snapshot_->meta.index != index) return;
   advance(now);
+  if (data == nullptr) {
+    next_snapshot_.reset();
+    snapshot_retry_ms_ = now_ms_ + kSnapshotRetryMs;
+    return finish();
+  }
   next_snapshot_->writing = true;
   const raft::SnapshotMeta& meta = next_snapshot_->meta;
   const raft::Index keep = first_kept(log_, index, options_.snapshot_trailing);

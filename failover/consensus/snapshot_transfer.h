@@ -12,12 +12,13 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/raft_types.h"
 
 namespace muster::failover {
 
 inline constexpr std::size_t kSnapshotChunkBytes = std::size_t{1} << 20;
-inline constexpr std::uint64_t kSnapshotBytesMax = std::uint64_t{1} << 30;
+inline constexpr std::uint64_t kSnapshotBytesMax = kStateBytesMax;
 
 class SnapshotSender {
  public:

@@ -138,6 +138,7 @@ class Applying {
   Said down(const NodeName& name, NodeState to, const char* kind, const std::string& text);
   // Not by the command's version: a master that is new to the record lowers that for a moment.
   [[nodiscard]] bool keeps_revisions() const { return state_.version >= kRolloutsSince; }
+  [[nodiscard]] bool enforces_limits() const { return state_.version >= kLimitsSince; }
   // revising.cpp
   enum class Cause { Applied, Retried, Files, Restart, Revert };
   struct Change {
@@ -149,6 +150,8 @@ class Applying {
     std::string why{};
   };
   void revise(WorkloadRecord& record, const Change& change);  // its next revision
+  // That revision would be beyond a limit of the cluster: Exhausted.
+  [[nodiscard]] Status check_limits(const Change& change) const;
   [[nodiscard]] Revision as_past(const WorkloadRecord& record, const Change& change) const;
   void remember(const std::string& workload, Revision past, std::uint64_t stable);
   // Makes the copies whose revisions are in `same` copies of its present one, all `but` these and
@@ -191,7 +194,6 @@ class Applying {
   // commands_services.cpp
   // Its service does not go with those of the other workloads: Conflict.
   [[nodiscard]] Status check_service(const WorkloadSpec& spec) const;
-  [[nodiscard]] std::uint32_t address_number_for(const WorkloadSpec& spec) const;
   // commands_config.cpp
   [[nodiscard]] Result<SetVersion> version_of(const PutConfig& c) const;  // that it asks for
   [[nodiscard]] Status check_users(const PutConfig& c, const SetVersion& next) const;

@@ -9,6 +9,7 @@
 #include "failover/state/applying.h"
 #include "failover/state/copies.h"
 #include "failover/state/decisions.h"
+#include "failover/state/workload_index.h"
 
 namespace muster::failover {
 namespace {
@@ -58,6 +59,13 @@ void remember(ClusterState& state, const Command& command, const Result<Outcome>
                           kRequestsInBurst);
 }
 
+// An election is among them so that a decoded state is indexed once, and not by each scratch copy.
+bool needs_workload_index(const CommandBody& body) {
+  const auto is = [&]<class... Kinds>() { return (std::holds_alternative<Kinds>(body) || ...); };
+  return is.operator()<PutWorkload, StopWorkload, ScaleWorkload, StepRollout, SteerRollout,
+                       PutConfig, CoordinatorElected>();
+}
+
 }  // namespace
 
 void Applying::event(const char* kind, std::string about_what, std::string text,
@@ -78,12 +86,19 @@ void Applying::event_at(WallTime at, std::string kind, std::string about_what, s
 void Applying::record(Decision decision) {
   if (version_ < kFailoverSince) return;
   CowList<Decision>& decisions = state_.decisions;
+  std::uint64_t& bytes = state_.decision_bytes.total;
+  const auto drop_oldest = [&] {
+    bytes -= std::min(bytes, DecisionBytes::of(*decisions.begin()));
+    decisions.pop_front();
+  };
   // A few at a time: a clock that is wrong for a moment must not empty the record.
   for (int dropped = 0; dropped < kExpiredAtOnce && !decisions.empty(); ++dropped) {
     if (decisions.size() < kDecisionsMax && decisions.begin()->event.at + kDecisionsKept >= at_)
       break;
-    decisions.pop_front();
+    drop_oldest();
   }
+  bytes += DecisionBytes::of(decision);
+  while (enforces_limits() && bytes > kDecisionBytesMax && !decisions.empty()) drop_oldest();
   decisions.push_back(std::move(decision));
 }
 
@@ -135,6 +150,7 @@ Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& c
     const RequestRecord* done = state.requests.find(command.request);
     if (done != nullptr) return answer_of(*done, command);
   }
+  if (needs_workload_index(command.body)) index_workloads(state);
   Applying applying(state, state.index, command);
   Result<std::string> said = std::visit(applying, command.body);
   index_placements(state);

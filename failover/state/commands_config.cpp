@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "failover/state/applying.h"
+#include "failover/state/limits.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
 
@@ -205,6 +206,9 @@ Applying::Said Applying::operator()(const PutConfig& c) {
   for (const PutFile& file : c.files)
     bytes += state_.contents.contains(file.sha256) ? 0 : file.bytes.size();
   if (Status ok = check_room(bytes, newest == nullptr && state_.sets.size() >= kSetsMax); !ok) {
+    return tl::unexpected(ok.error());
+  }
+  if (Status ok = enforces_limits() ? check_file_list_limit(state_, *next) : Status(); !ok) {
     return tl::unexpected(ok.error());
   }
   const std::uint64_t version = next->version;

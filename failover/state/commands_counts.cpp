@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "failover/state/applying.h"
+#include "failover/state/limits.h"
 
 namespace muster::failover {
 namespace {
@@ -51,6 +52,10 @@ Applying::Said Applying::operator()(const ScaleWorkload& c) {
   if (*c.copies > kCopiesMax) {
     return fail(Code::InvalidArgument,
                 "a workload has at most " + std::to_string(kCopiesMax) + " copies");
+  }
+  if (enforces_limits()) {
+    const Status ok = check_workload_limits(state_, spec, *c.copies);
+    if (!ok) return tl::unexpected(ok.error());
   }
   return set_count(*record, {*c.copies, true},
                    spec.scale ? "so it stays until `muster scale " + c.workload + " auto`"

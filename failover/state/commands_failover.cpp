@@ -6,6 +6,7 @@
 #include "base/quantity.h"
 #include "failover/state/applying.h"
 #include "failover/state/copies.h"
+#include "failover/state/workload_index.h"
 
 namespace muster::failover {
 namespace {
@@ -39,8 +40,8 @@ Status Applying::check_beside_others(const WorkloadSpec& spec) const {
   const std::optional<IpAddress> ip = floating_ip(spec);
   if (!ip) return {};
   const std::string taken = "floatingAddress: " + ip->text() + " is the address of ";
-  for (const auto& [name, record] : state.workloads) {
-    if (name == spec.name || floating_ip(record.spec) != ip) continue;
+  for (const std::string& name : workloads_with_same_claims(state, spec)) {
+    if (floating_ip(state.workloads.at(name).spec) != ip) continue;
     return fail(Code::Conflict, taken + "workload " + name + ": stop that one, or take another");
   }
   for (const auto& [name, node] : state.nodes) {

@@ -2,6 +2,7 @@
 #include "base/quantity.h"
 #include "failover/state/applying.h"
 #include "failover/state/copies.h"
+#include "failover/state/limits.h"
 
 namespace muster::failover {
 
@@ -22,6 +23,9 @@ Applying::Said Applying::operator()(const CoordinatorElected& c) {
 }
 
 Applying::Said Applying::operator()(const NodeUp& c) {
+  if (Status ok = enforces_limits() ? check_node_limit(state_, c.info.name) : Status(); !ok) {
+    return tl::unexpected(ok.error());
+  }
   const auto found = state_.nodes.find(c.info.name);
   const bool known = found != state_.nodes.end();
   const bool back = known && found->second.state != NodeState::Alive;

@@ -5,6 +5,7 @@
 #include "failover/state/copies.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
+#include "failover/state/service_ips.h"
 
 namespace muster::failover {
 namespace {
@@ -107,14 +108,14 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
                : ": " + comment.substr(0, utf8_length(comment.substr(0, kCommentBytesMax - 64)))),
       back->number,
       why};
+  if (Status ok = check_limits(change); !ok) return tl::unexpected(ok.error());
   const std::string text = revision_text(known) + " is reverted: revision " +
                            std::to_string(known.revision + 1) + " is as " + which;
   const std::string& reason = why.empty() ? comment : why;
   event("rollout-reverted", "workload/" + name,
         text + on_behalf() + (reason.empty() ? "" : ": " + reason));
-  const std::uint32_t address_number = address_number_for(change.spec);
   WorkloadRecord& record = state_.workloads[name];
-  record.address_number = address_number;
+  assign_service_ip(state_, record, change.spec);
   revise(record, change);
   return text;
 }

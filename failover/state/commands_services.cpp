@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "failover/state/applying.h"
+#include "failover/state/workload_index.h"
 
 namespace muster::failover {
 namespace {
@@ -31,9 +32,8 @@ std::string disagreement(const WorkloadSpec& spec, const WorkloadSpec& other) {
 Status Applying::check_service(const WorkloadSpec& spec) const {
   const std::string service(service_of(spec));
   if (service.empty() || version_ < kServicesSince) return {};
-  for (const auto& [name, record] : std::as_const(state_).workloads) {
-    const WorkloadSpec& other = record.spec;
-    if (name == spec.name) continue;
+  for (const std::string& name : workloads_with_same_claims(state_, spec)) {
+    const WorkloadSpec& other = std::as_const(state_).workloads.at(name).spec;
     if (service_of(other) == service) {
       const std::string has = disagreement(spec, other);
       if (has.empty()) continue;
@@ -51,19 +51,6 @@ Status Applying::check_service(const WorkloadSpec& spec) const {
                                     ": take it away there first");
   }
   return {};
-}
-
-// That of its service, or the lowest that is free.
-std::uint32_t Applying::address_number_for(const WorkloadSpec& spec) const {
-  if (!spec.service || !spec.service->address) return 0;
-  std::vector<bool> taken(state_.workloads.size() + 2);
-  for (const auto& [name, record] : std::as_const(state_).workloads) {
-    const std::uint32_t number = record.address_number;
-    if (number != 0 && service_of(record.spec) == service_of(spec)) return number;
-    if (number < taken.size()) taken[number] = true;
-  }
-  return static_cast<std::uint32_t>(std::find(taken.begin() + 1, taken.end(), false) -
-                                    taken.begin());
 }
 
 }  // namespace muster::failover

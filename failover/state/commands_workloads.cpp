@@ -2,10 +2,13 @@
 #include <utility>
 
 #include "base/ladder.h"
+#include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
 #include "failover/state/copies.h"
+#include "failover/state/limits.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
+#include "failover/state/service_ips.h"
 
 namespace muster::failover {
 namespace {
@@ -56,7 +59,8 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
   if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
     return tl::unexpected(ok.error());
   }
-  const std::uint32_t address_number = address_number_for(c.spec);
+  if (Status ok = check_limits({Cause::Applied, c.spec, {}}); !ok)
+    return tl::unexpected(ok.error());
   WorkloadRecord& record = state_.workloads[c.spec.name];
   const bool fresh = record.spec.name.empty();
   // Files that it was reverted from do not come back with another number of copies.
@@ -75,7 +79,7 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
     record.count.reset();
     return text;
   }
-  record.address_number = address_number;
+  assign_service_ip(state_, record, c.spec);
   std::string text = "workload " + c.spec.name + (fresh ? " created" : " changed") + ", revision " +
                      std::to_string(fresh ? 1 : record.revision + 1);
   event("workload-applied", "workload/" + c.spec.name,
@@ -104,7 +108,10 @@ Applying::Said Applying::operator()(const RestartWorkload& c) {
 }
 
 Applying::Said Applying::operator()(const StopWorkload& c) {
-  if (state_.workloads.erase(c.name) == 0) return no_workload(c.name);
+  const auto record = std::as_const(state_).workloads.find(c.name);
+  if (record == state_.workloads.end()) return no_workload(c.name);
+  release_service_ip(state_, record->second);
+  state_.workloads.erase(c.name);
   state_.unplaceable.erase(c.name);
   state_.revisions.erase(c.name);
   state_.jobs.erase(c.name);
@@ -132,6 +139,10 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   if (node == state_.nodes.end() || node->second.state != NodeState::Alive) {
     return fail(Code::Conflict, "node " + c.node + " is not alive any more");
   }
+  if (enforces_limits()) {
+    const Status ok = check_placement_limit(state_.placements.size(), kLimitsSince);
+    if (!ok) return tl::unexpected(ok.error());
+  }
   Placement placement;
   placement.instance = state_.next_instance++;
   placement.workload = c.workload;
@@ -149,6 +160,8 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   placement.exclusive = spec.exclusive;
   placement.pins = stable != nullptr ? stable->pins : record.pins;
   placement.run = c.run;
+  if (enforces_limits())
+    placement.spec_bytes = static_cast<std::uint32_t>(encoded_size(spec).frame_bytes());
   if (run != nullptr) placement.scheduled = run->scheduled;
   // Its process can stay when its turn for the new files comes.
   if (stable != nullptr && runs_the_same(spec, record.spec) &&
@@ -215,6 +228,8 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     Placement* known = state_.placements.edit(status.instance);
     if (known == nullptr) continue;  // forgotten meanwhile
     Placement& placement = *known;
+    if (status.phase != Phase::Done && status.phase != Phase::Stopped)
+      placement.unconfirmed = false;
     const bool moved = placement.status.phase != status.phase;
     const bool asked =
         version_ >= kProbesSince && !status.probe.empty() && placement.status.probe != status.probe;

@@ -6,6 +6,7 @@
 #include "base/ladder.h"
 #include "failover/state/applying.h"
 #include "failover/state/copies.h"
+#include "failover/state/limits.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
 
@@ -87,6 +88,18 @@ void Applying::remember(const std::string& workload, Revision past, std::uint64_
   std::vector<Revision>& all = state_.revisions[workload].past;
   all.push_back(std::move(past));
   if (all.size() >= kRevisionsKept) all.erase(all.begin() + (all.front().number == stable ? 1 : 0));
+}
+
+Status Applying::check_limits(const Change& change) const {
+  if (!enforces_limits()) return {};
+  const ClusterState& state = state_;
+  const auto known = state.workloads.find(change.spec.name);
+  WorkloadRecord next;
+  if (known != state.workloads.end())
+    next = {.spec = known->second.spec, .count = known->second.count};
+  recount(next, change);
+  return check_workload_limits(state, change.spec,
+                               next.count ? next.count->copies : change.spec.replicas);
 }
 
 void Applying::revise(WorkloadRecord& record, const Change& change) {

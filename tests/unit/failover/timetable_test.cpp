@@ -1,6 +1,7 @@
 // Does every scheduled time begin one run, or count as missed? What becomes of a run?
 #include "failover/timetable.h"
 
+#include "failover/consensus/found_anew.h"
 #include "tests/unit/failover/plan_fixture.h"
 
 namespace muster::failover {
@@ -165,6 +166,62 @@ TEST_F(JobTest, OnEveryNodeItIsForThoseAliveThenAndSoManyAtATime) {
   for (const InstanceId id : {1U, 2U, 3U}) ends(id);
   EXPECT_EQ(runs(), "succeeded@0 ");
   EXPECT_EQ(job().runs[0].succeeded, 3U);
+}
+
+struct RestoredJobTest : JobTest {
+  void restore_after(Duration time) {
+    wall += std::chrono::duration_cast<std::chrono::milliseconds>(time);
+    state = found_anew(state, {"n1", 1, {"10.0.0.1", 7947}, wall, "a snapshot"});
+    index = state.index;
+    timetable = Timetable(Zones());
+  }
+  void registers(const NodeName& node, std::vector<InstanceStatus> instances = {}) {
+    for (const CommandBody& body : admit(state, {info(node), std::move(instances)})) now(body);
+  }
+};
+
+TEST_F(RestoredJobTest, TimesBeforeTheRestoreAreMissedAndLaterOnesRun) {
+  begin();
+  restore_after(3min + 10s);
+  after(0s);
+  EXPECT_EQ(runs(), "missed3@3 ");
+  after(1min);
+  EXPECT_EQ(runs(), "missed3@3 running@4 ");
+}
+
+TEST_F(RestoredJobTest, ARunWhoseAgentNoLongerHasItIsNotStartedAgain) {
+  begin();
+  after(1min);
+  const NodeName node = node_of(1);
+  restore_after(20s);
+  registers(node);
+  EXPECT_TRUE(assignments_for(state, node).empty());
+  after(30s);
+  EXPECT_EQ(runs(), "failed@1 ");
+}
+
+TEST_F(RestoredJobTest, ARunThatStillRunsGoesOn) {
+  begin();
+  after(1min);
+  const InstanceStatus running = placement(1).status;
+  restore_after(20s);
+  registers(node_of(1), {running});
+  after(0s);
+  ends(1);
+  EXPECT_EQ(runs(), "succeeded@1 ");
+}
+
+TEST_F(RestoredJobTest, ARunThatHadNoInstanceYetOrWhoseNodeIsGoneIsNotStarted) {
+  backup.job->overlap = Overlap::Allow;
+  begin();
+  after(1min);
+  wall += 1min;
+  now(timetable.plan(state, wall).commands.at(0));
+  restore_after(20s);
+  fails(node_of(1));
+  EXPECT_TRUE(decided<PlaceInstance>().empty());
+  EXPECT_TRUE(decided<PlaceInstance>().empty());
+  EXPECT_EQ(job().running(), 0U);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "tests/driver/failover/state/golden_alerts.h"
 #include "tests/driver/failover/state/golden_configuration.h"
 #include "tests/driver/failover/state/golden_failover.h"
+#include "tests/driver/failover/state/golden_limits.h"
 #include "tests/driver/failover/state/golden_rollouts.h"
 #include "tests/driver/failover/state/golden_services.h"
 
@@ -41,6 +42,7 @@ class Examples {
       add(std::move(body), {}, ann_, 0, 9);
     for (CommandBody& body : rollout_examples(13)) add(std::move(body), {}, ann_, 0, 10);
     for (CommandBody& body : job_examples(16, at_)) add(std::move(body), {}, ann_, 0, 10);
+    for (CommandBody& body : limit_examples()) add(std::move(body), {}, ann_, 0, 11);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 

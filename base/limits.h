@@ -1,0 +1,44 @@
+// Size limits of a cluster: what the masters accept.
+//
+// Plain values. failover/state/limits.h enforces them when a command is applied, and the planner
+// when it places an instance. The decoder of a snapshot enforces none of them, so every stored
+// state opens. docs/REFERENCE.md lists them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace muster {
+
+inline constexpr std::uint32_t kLimitsSince = 11;  // kStateVersion
+
+inline constexpr std::size_t kClusterNodesMax = 20'000;
+inline constexpr std::size_t kClusterWorkloadsMax = 100'000;
+inline constexpr std::uint64_t kClusterReplicasMax = 1'000'000;  // of all workloads together
+// Lost and stopping instances stay on record beside their replacements.
+inline constexpr std::size_t kPlacementRecordsMax = 2 * kClusterReplicasMax;
+
+// What a master older than kLimitsSince can load.
+inline constexpr std::size_t kWorkloadsMaxOfOlderMasters = 20'000;
+inline constexpr std::size_t kPlacementsMaxOfOlderMasters = 100'000;
+
+// Of all workloads together. Each counts with the largest of its kept revisions.
+inline constexpr std::uint64_t kSpecBytesMax = std::uint64_t{128} << 20;
+// The names of the files in all kept versions of all config sets.
+inline constexpr std::uint64_t kFileListBytesMax = std::uint64_t{64} << 20;
+// The list of services and endpoints, which every agent gets in one frame.
+inline constexpr std::uint64_t kServiceListBytesMax = std::uint64_t{48} << 20;
+// Beyond this, the oldest decisions are dropped.
+inline constexpr std::uint64_t kDecisionBytesMax = std::uint64_t{128} << 20;
+// Beyond this, the oldest freed service IP is reused although its range has unused ones.
+inline constexpr std::size_t kFreedServiceIpsMax = 65'536;
+
+inline constexpr std::size_t kNodeInstancesMax = 10'000;
+// A node's assignments as they are sent, with each spec once, and with a spec for each instance.
+inline constexpr std::uint64_t kAssignmentBytesMax = std::uint64_t{32} << 20;
+inline constexpr std::uint64_t kExpandedAssignmentBytesMax = std::uint64_t{256} << 20;
+
+// An encoded state. The limits above keep a state well below it.
+inline constexpr std::uint64_t kStateBytesMax = (std::uint64_t{4} << 30) - (1 << 20);
+
+}  // namespace muster

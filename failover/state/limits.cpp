@@ -1,0 +1,98 @@
+#include "failover/state/limits.h"
+
+#include <string>
+
+#include "base/wire/spec_size.h"
+#include "failover/state/workload_index.h"
+
+namespace muster::failover {
+namespace {
+
+tl::unexpected<Error> over_limit(const std::string& limit, const std::string& remedy) {
+  return fail(Code::Exhausted, limit + ": " + remedy + "; nothing was changed");
+}
+
+std::string in_mebibytes(std::uint64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; }
+
+// A part of `total` changes from `before` to `after`.
+bool grows_beyond(std::uint64_t limit, std::uint64_t total, std::uint64_t before,
+                  std::uint64_t after) {
+  return after > before && total + (after - before) > limit;
+}
+
+}  // namespace
+
+Status check_workload_limits(const ClusterState& state, const WorkloadSpec& spec,
+                             std::uint32_t replicas) {
+  const WorkloadIndex& index = state.workload_index;
+  const auto known = state.workloads.find(spec.name);
+  const bool is_new = known == state.workloads.end();
+  if (is_new && state.workloads.size() >= kClusterWorkloadsMax) {
+    return over_limit(
+        "a cluster has at most " + std::to_string(kClusterWorkloadsMax) + " workloads",
+        "stop one first");
+  }
+  const WorkloadShare before =
+      is_new ? WorkloadShare{} : share_of(known->second.spec, known->second.replicas());
+  const WorkloadShare after = share_of(spec, replicas);
+  if (grows_beyond(kClusterReplicasMax, index.replicas, before.replicas, after.replicas)) {
+    return over_limit("all workloads together have at most " + std::to_string(kClusterReplicasMax) +
+                          " instances, and have " + std::to_string(index.replicas) + " now",
+                      "scale another workload down first");
+  }
+  if (grows_beyond(kSpecBytesMax, index.spec_bytes, is_new ? 0 : index.spec_bytes_of.at(spec.name),
+                   encoded_size(spec).stored_bytes())) {
+    return over_limit(
+        "the specs of all workloads together have at most " + in_mebibytes(kSpecBytesMax),
+        "stop a large workload, or move long values into a config set");
+  }
+  const auto listed = [&](const auto& sizes) {
+    return sizes.service_bytes + sizes.service_bytes_per_node * state.nodes.size();
+  };
+  if (grows_beyond(kServiceListBytesMax, listed(index), listed(before), listed(after))) {
+    return over_limit("the list of all services, routes and endpoints has at most " +
+                          in_mebibytes(kServiceListBytesMax),
+                      "remove routes, or instances that have a port");
+  }
+  return {};
+}
+
+Status check_file_list_limit(const ClusterState& state, const SetVersion& version) {
+  if (state.workload_index.file_list_bytes + file_list_bytes(version) <= kFileListBytesMax)
+    return {};
+  return over_limit("the file lists of all versions of all config sets have at most " +
+                        in_mebibytes(kFileListBytesMax),
+                    "delete a config set first");
+}
+
+Status check_node_limit(const ClusterState& state, const NodeName& node) {
+  if (state.nodes.size() < kClusterNodesMax || state.nodes.contains(node)) return {};
+  return over_limit("a cluster has at most " + std::to_string(kClusterNodesMax) + " nodes",
+                    "`muster node forget` removes dead ones");
+}
+
+std::size_t placement_records_max(std::uint32_t version) {
+  return version >= kLimitsSince ? kPlacementRecordsMax : kPlacementsMaxOfOlderMasters;
+}
+
+Status check_placement_limit(std::size_t placements, std::uint32_t version) {
+  if (placements < placement_records_max(version)) return {};
+  return fail(Code::Exhausted,
+              "the cluster has " + std::to_string(placement_records_max(version)) +
+                  " instances on record, which is the limit" +
+                  (version >= kLimitsSince ? "" : " until every master is upgraded"));
+}
+
+Status check_limits_of_older_masters(const ClusterState& state, const CommandBody& body,
+                                     std::size_t pending) {
+  const auto* put = std::get_if<PutWorkload>(&body);
+  if (put == nullptr || state.workloads.contains(put->spec.name) ||
+      state.workloads.size() + pending < kWorkloadsMaxOfOlderMasters) {
+    return {};
+  }
+  return over_limit("a master runs an older muster, which can load at most " +
+                        std::to_string(kWorkloadsMaxOfOlderMasters) + " workloads",
+                    "upgrade every master first");
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,108 @@
+#include "failover/state/service_ips.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "failover/state/workload_index.h"
+
+namespace muster::failover {
+namespace {
+
+// The address that a workload other than `except` holds for the service; 0: none does.
+std::uint32_t ip_held_for(const ClusterState& state, std::string_view service,
+                          std::string_view except = {}) {
+  for (const std::string& name : workloads_of_service(state, service)) {
+    const std::uint32_t number = state.workloads.at(name).address_number;
+    if (number != 0 && name != except) return number;
+  }
+  return 0;
+}
+
+// The lowest address that is neither held nor kept for a service.
+std::uint32_t lowest_unknown_ip(const ClusterState& state) {
+  std::vector<bool> known(state.workloads.size() + state.freed_service_ips.size() + 2);
+  const auto mark = [&](std::uint32_t number) {
+    if (number < known.size()) known[number] = true;
+  };
+  for (const auto& [name, record] : state.workloads) mark(record.address_number);
+  for (const auto& [service, freed] : state.freed_service_ips) mark(freed.number);
+  return static_cast<std::uint32_t>(std::find(known.begin() + 1, known.end(), false) -
+                                    known.begin());
+}
+
+// Each node has its own services.range, and an address must exist in all of them.
+std::uint32_t ips_in_range(const ClusterState& state) {
+  std::uint32_t fewest = std::numeric_limits<std::uint32_t>::max();
+  for (const auto& [name, node] : state.nodes) {
+    if (node.info.service_ips != 0 && node.state != NodeState::Left)
+      fewest = std::min(fewest, node.info.service_ips);
+  }
+  return fewest;
+}
+
+// Earlier versions did not record it.
+void count_highest_ip(ClusterState& state) {
+  if (state.highest_service_ip != 0) return;
+  for (const auto& [name, record] : std::as_const(state).workloads)
+    state.highest_service_ip = std::max(state.highest_service_ip, record.address_number);
+}
+
+// 0: none of the freed addresses is within the range.
+std::uint32_t take_oldest_freed_ip(ClusterState& state, std::uint32_t in_range) {
+  const std::pair<const std::string, FreedServiceIp>* oldest = nullptr;
+  for (const auto& entry : std::as_const(state).freed_service_ips) {
+    if (entry.second.number > in_range) continue;
+    if (oldest == nullptr || entry.second.index < oldest->second.index) oldest = &entry;
+  }
+  if (oldest == nullptr) return 0;
+  const auto [service, freed] = *oldest;
+  state.freed_service_ips.erase(service);
+  return freed.number;
+}
+
+std::uint32_t allocate_ip(ClusterState& state, const std::string& service) {
+  const std::uint32_t in_range = ips_in_range(state);
+  const auto& freed = std::as_const(state).freed_service_ips;
+  if (const auto own = freed.find(service); own != freed.end()) {
+    const std::uint32_t number = own->second.number;
+    state.freed_service_ips.erase(service);
+    if (number <= in_range) return number;
+  }
+  count_highest_ip(state);
+  if (state.highest_service_ip < in_range && freed.size() < kFreedServiceIpsMax)
+    return ++state.highest_service_ip;
+  // A gap was freed by an earlier version, so it is older than every address on record.
+  const std::uint32_t unknown = lowest_unknown_ip(state);
+  if (unknown <= std::min(state.highest_service_ip, in_range)) return unknown;
+  if (const std::uint32_t oldest = take_oldest_freed_ip(state, in_range)) return oldest;
+  // The range is full. Agents report that it is too small for this service.
+  state.highest_service_ip = std::max(state.highest_service_ip, unknown);
+  return unknown;
+}
+
+}  // namespace
+
+void release_service_ip(ClusterState& state, const WorkloadRecord& record) {
+  if (state.version < kLimitsSince || record.address_number == 0) return;
+  const std::string service(service_of(record.spec));
+  if (service.empty() || ip_held_for(state, service, record.spec.name) != 0) return;
+  count_highest_ip(state);
+  state.freed_service_ips.put(service, {record.address_number, state.index});
+}
+
+void assign_service_ip(ClusterState& state, WorkloadRecord& record, const WorkloadSpec& next) {
+  const std::string service(service_of(next));
+  std::uint32_t number = 0;
+  if (next.service && next.service->address) {
+    number = ip_held_for(state, service);
+    if (number == 0)
+      number =
+          state.version < kLimitsSince ? lowest_unknown_ip(state) : allocate_ip(state, service);
+  }
+  if (number != record.address_number) release_service_ip(state, record);
+  record.address_number = number;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,45 @@
+// A state opens whatever its size: earlier releases accepted more than they could load.
+#include <gtest/gtest.h>
+
+#include "base/wire/protobuf_codec.h"
+
+namespace muster {
+namespace {
+
+testing::AssertionResult opens_whole(const ClusterState& state) {
+  const Codec codec = protobuf_codec();
+  const Result<ClusterState> loaded = codec.decode_state(codec.encode_state(state));
+  if (!loaded) return testing::AssertionFailure() << loaded.error().text;
+  return *loaded == state ? testing::AssertionSuccess()
+                          : testing::AssertionFailure() << "it differs";
+}
+
+TEST(LargeState, OpensWithMoreWorkloadsAndInstancesThanEarlierReleasesRead) {
+  ClusterState state;
+  for (std::size_t i = 0; i <= kWorkloadsMaxOfOlderMasters; ++i) {
+    const std::string name = "w" + std::to_string(i);
+    state.workloads[name].spec.name = name;
+    state.revisions[name];
+    state.jobs[name];
+  }
+  for (InstanceId id = 1; id <= kPlacementsMaxOfOlderMasters + 1; ++id) {
+    Placement& placement = state.placements[id];
+    placement.workload = placement.node = "w1";
+  }
+  EXPECT_TRUE(opens_whole(state));
+}
+
+TEST(LargeState, OpensWithManyShortElementsAndWithLongTexts) {
+  ClusterState state;
+  for (int i = 0; i < 2000; ++i) {
+    WorkloadSpec& spec = state.workloads["w" + std::to_string(i)].spec;
+    spec.name = "w";
+    spec.command.resize(256);
+  }
+  EXPECT_TRUE(opens_whole(state));
+  state.workloads["w1"].roll.why = std::string(100'000, 'x');
+  EXPECT_TRUE(opens_whole(state));
+}
+
+}  // namespace
+}  // namespace muster

@@ -18,15 +18,15 @@
 namespace muster::alerting {
 
 // Every alert, its severities, and every label that an alert may have.
-inline constexpr std::array<std::string_view, 15> kAlertNames{
+inline constexpr std::array<std::string_view, 16> kAlertNames{
     "BrakeEngaged",       "ConfigurationReverted",
     "CoordinatorChanged", "GroupFailedOver",
     "JobFailed",          "JobLate",
     "NoActiveCopy",       "NodeFailed",
-    "NodeFlapping",       "QuorumLost",
-    "RolloutFailed",      "WorkloadFailing",
-    "WorkloadFlapping",   "WorkloadGivenUp",
-    "WorkloadUnplaceable"};
+    "NodeFlapping",       "PlannerSuspended",
+    "QuorumLost",         "RolloutFailed",
+    "WorkloadFailing",    "WorkloadFlapping",
+    "WorkloadGivenUp",    "WorkloadUnplaceable"};
 inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warning"};
 inline constexpr std::array<std::string_view, 8> kAlertLabels{
     "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
@@ -69,6 +69,11 @@ struct RuleOptions {
 [[nodiscard]] std::string_view muted_by(const ClusterState& state, const Labels& labels);
 
 [[nodiscard]] Labels node_failed_labels(const std::string& cluster, const NodeInfo& node);
+
+// What a coordinator reports when it runs without its planner. `workload`: the one that was being
+// planned; may be empty.
+[[nodiscard]] Alert planner_suspended(const std::string& cluster, const std::string& workload,
+                                      std::string description, WallTime since);
 
 // What a master says of itself when it cannot reach a quorum; there is no ClusterState to trust.
 // `master` is the node's name.

@@ -26,7 +26,7 @@ std::string lines_of_guard(const GuardedCopy& copy) {
         copy.group, copy.agent, copy.cluster, copy.node, copy.address.ip, copy.address.interface}) {
     text.append(line).append("\n");
   }
-  if (copy.promoting) text.append("1\n");
+  text.append(copy.promoting ? "1\n" : "0\n").append(copy.hook_group).append("\n");
   return text;
 }
 
@@ -52,6 +52,7 @@ GuardedCopy guard_of_lines(std::string_view text) {
     *next = line();
   }
   copy.promoting = number(0) != 0;
+  copy.hook_group = line();
   return copy;
 }
 

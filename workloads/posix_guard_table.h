@@ -35,6 +35,7 @@ struct GuardedCopy {
   std::string node{};
   FloatingAddress address{};  // without ip: none
   bool promoting = false;     // a program that has kPromotingVariable runs beside it
+  std::string hook_group{};   // the name of the control group of a hook that may run; empty: none
 };
 
 // Of a promote hook: the number of its copy.

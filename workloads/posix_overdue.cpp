@@ -30,10 +30,10 @@ MembersByGroup::iterator group_around(std::string_view path, MembersByGroup& wan
 }
 
 // Where their directories are, only who started them knows.
-MembersByGroup members_by_group(const OverdueCopies::Due& due) {
+MembersByGroup members_by_group(const OverdueCopies::Due& due, std::string GuardedCopy::*group_of) {
   MembersByGroup wanted;
   for (const auto& [slot, entry] : due) {
-    if (!entry.copy.group.empty()) wanted.try_emplace(entry.copy.group);
+    if (!(entry.copy.*group_of).empty()) wanted.try_emplace(entry.copy.*group_of);
   }
   if (wanted.empty()) return wanted;
   for (const std::int64_t pid : process_ids()) {
@@ -49,9 +49,19 @@ MembersByGroup members_by_group(const OverdueCopies::Due& due) {
   return wanted;
 }
 
-// Those that were found.
-std::vector<ProcStat> kill_promotion(const GuardedCopy& copy) {
+// `members`: of its control group. Returns those that were found.
+std::vector<ProcStat> kill_hook(const GuardedCopy& copy, std::vector<ProcStat> members) {
   Lineage hook;
+  for (const ProcStat& one : members) {
+    const std::vector<std::string> groups = control_groups_of(one.pid, copy.hook_group);
+    if (groups.empty()) continue;  // it has ended since
+    hook.control_group = groups.front();
+    kill_all(hook);
+    break;
+  }
+  signal_each(members, SIGKILL);
+  if (!members.empty() || !copy.promoting) return members;
+  // Where there are no control groups, its variables are all that a hook is known by.
   hook.marks = {{"MUSTER_AGENT_ID", copy.agent},
                 {kPromotingVariable, std::to_string(copy.instance)}};
   std::vector<ProcStat> found = members_of(hook);
@@ -102,15 +112,16 @@ OverdueCopies::Outcome OverdueCopies::end(const Due& due) {
     if (!copy.driver.empty()) (void)signal_group(copy.leader.pid, copy.leader.start_time, SIGSTOP);
   }
   chases_ = std::move(chases);
+  MembersByGroup hooks = members_by_group(due, &GuardedCopy::hook_group);
   for (const auto& [slot, entry] : due) {  // before its unit is stopped, which it may start again
-    if (!entry.copy.promoting) continue;
-    for (const ProcStat& one : kill_promotion(entry.copy)) {
+    if (entry.copy.driver.empty()) continue;
+    for (const ProcStat& one : kill_hook(entry.copy, hooks[entry.copy.hook_group])) {
       chases_[entry.sum].killed.insert({one.pid, one.start_time});
     }
   }
   units_.pursue(units);
 
-  MembersByGroup members = members_by_group(due);
+  MembersByGroup members = members_by_group(due, &GuardedCopy::group);
   Outcome outcome;
   for (const auto& [slot, entry] : due) {
     const GuardedCopy& copy = entry.copy;

@@ -20,6 +20,7 @@ CREATE TABLE cluster(one INTEGER PRIMARY KEY, id TEXT NOT NULL))";
 // that agents of the first release read of it: so one can go back to them.
 constexpr std::uint64_t kPostStartDue = std::uint64_t{1} << 32;
 constexpr std::uint64_t kStarted = std::uint64_t{1} << 33;
+constexpr std::uint64_t kMayBeActive = std::uint64_t{1} << 34;
 
 // A flipped bit in a process id would have a stranger adopted, so every column is covered.
 std::uint64_t checksum(std::uint64_t id, std::int64_t pid, std::uint64_t start_time,
@@ -76,6 +77,7 @@ Result<std::vector<StoredInstance>> SqliteInstances::load() {
     instance.restarts = static_cast<std::uint32_t>(read->uint64(3));
     instance.post_start_due = (read->uint64(3) & kPostStartDue) != 0;
     instance.started = (read->uint64(3) & kStarted) != 0;
+    instance.may_be_active = (read->uint64(3) & kMayBeActive) != 0;
     const std::string boot = read->bytes(4);
     const std::string bytes = read->bytes(6);
     const bool sound = read->uint64(5) == checksum(id, instance.pid, instance.start_time,
@@ -96,6 +98,7 @@ Result<std::vector<StoredInstance>> SqliteInstances::load() {
       instance.pid = 0;
       instance.start_time = 0;
       instance.post_start_due = false;
+      instance.may_be_active = false;
     }
     instances.push_back(std::move(instance));
   }
@@ -109,7 +112,8 @@ Status SqliteInstances::save(const StoredInstance& instance) {
   const std::string bytes = encode(instance.assignment);
   const std::uint64_t restarts = instance.restarts |
                                  (instance.post_start_due ? kPostStartDue : std::uint64_t{0}) |
-                                 (instance.started ? kStarted : std::uint64_t{0});
+                                 (instance.started ? kStarted : std::uint64_t{0}) |
+                                 (instance.may_be_active ? kMayBeActive : std::uint64_t{0});
   return save_.bind(1, id)
       .bind(2, instance.pid)
       .bind(3, instance.start_time)

@@ -15,6 +15,8 @@ struct StoredInstance {
   std::uint32_t restarts = 0;
   bool post_start_due = false;  // it runs, and its postStart has not ended well yet
   bool started = false;         // it has passed its startup probe
+  // A member of a group: from before its promote hook starts until its demote hook has succeeded.
+  bool may_be_active = false;
   bool operator==(const StoredInstance&) const = default;
 };
 

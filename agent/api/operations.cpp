@@ -62,7 +62,9 @@ ApiResponse save_snapshot(Request& request) {
   if (!got) return problem(got.error());
   const auto* view = std::get_if<std::shared_ptr<const View>>(&*got);
   if (view == nullptr || (*view)->master == nullptr) return elsewhere(*request.agent.view());
-  return ApiResponse{200, std::string(kBytesType), request.snapshot(**view)}.with(
+  Result<std::string> bytes = request.snapshot(**view);
+  if (!bytes) return problem(bytes.error());
+  return ApiResponse{200, std::string(kBytesType), std::move(*bytes)}.with(
       kIndexHeader, std::to_string((*view)->master->state->index));
 }
 

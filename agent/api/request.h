@@ -76,8 +76,9 @@ struct Request {
   [[nodiscard]] virtual Result<std::vector<AlertRecord>> posted_alerts(
       std::string& problems) const = 0;
   [[nodiscard]] virtual alerting::WholeMatch whole_match() const = 0;
-  // All that the masters keep, as `muster snapshot` saves it. Pre: view.master.
-  [[nodiscard]] virtual std::string snapshot(const View& view) const = 0;
+  // All that the masters keep, as `muster snapshot` saves it. DataLoss: it could not be loaded
+  // again. Pre: view.master.
+  [[nodiscard]] virtual Result<std::string> snapshot(const View& view) const = 0;
 };
 
 }  // namespace muster::agent

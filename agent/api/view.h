@@ -81,7 +81,8 @@ struct MasterView {  // only on masters
   bool quorum_lost = false;                  // for as long as QuorumLost waits for
   bool coordinating = false;
   bool disk_failing = false;
-  raft::Index last = 0;  // in this one's log, durable or not
+  std::string planner_suspended{};  // why it does not plan when it coordinates; empty: it does
+  raft::Index last = 0;             // in this one's log, durable or not
   std::vector<ServerView> servers;
   std::string election;    // why the last election that this master saw began; empty: none yet
   std::size_t agents = 0;  // registered here

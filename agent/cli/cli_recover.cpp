@@ -10,6 +10,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "agent/cli/asio_master_probe.h"
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_client.h"
 #include "agent/cli/cli_found_identity.h"
@@ -17,7 +18,6 @@
 #include "agent/cli/cli_snapshot.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/posix_lock.h"
-#include "base/curl_transfers.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"
 #include "failover/consensus/posix_snapshots.h"
@@ -27,13 +27,11 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kPatience = std::chrono::seconds(2);
-
 struct Other {
   std::string name;
   std::string address;
   bool voter = false;
-  bool answers = false;
+  MasterPresence presence = MasterPresence::Absent;
 };
 
 struct Survivor {
@@ -49,21 +47,19 @@ struct Survivor {
   }
   // With this one.
   [[nodiscard]] std::size_t reachable() const {
-    return static_cast<std::size_t>(
-               std::count_if(others.begin(), others.end(),
-                             [](const Other& one) { return one.voter && one.answers; })) +
+    return static_cast<std::size_t>(std::count_if(others.begin(), others.end(),
+                                                  [](const Other& one) {
+                                                    return one.voter &&
+                                                           one.presence == MasterPresence::Present;
+                                                  })) +
            (voter ? 1 : 0);
   }
   [[nodiscard]] raft::Index last() const { return stored.first + stored.entries.size() - 1; }
 };
 
-// Whoever takes the connection is there, whatever it says then.
-bool answers(const std::string& address) {
-  HttpRequest request;
-  request.url = "http://" + address + "/";
-  request.timeout = kPatience;
-  request.connect_only = true;
-  return run(std::move(request)).reached;
+const char* presence_text(MasterPresence presence) {
+  if (presence == MasterPresence::Emptied) return "answers, but has lost its data";
+  return presence == MasterPresence::Present ? "answers" : "does not answer";
 }
 
 std::string name_of(const ClusterState& state, const raft::Server& server) {
@@ -98,8 +94,10 @@ Result<Survivor> read_survivor(const Config& config) {
     if (server.id == self) {
       survivor.voter = server.voter;
     } else {
-      survivor.others.push_back(
-          {name_of(survivor.state, server), server.address, server.voter, answers(server.address)});
+      const Result<Address> rpc = parse_address(server.address);
+      if (!rpc) return fail(Code::DataLoss, path + " cannot be used: " + rpc.error().text);
+      survivor.others.push_back({name_of(survivor.state, server), server.address, server.voter,
+                                 probe_master(config, survivor.state.id, self, *rpc)});
     }
   }
   return survivor;
@@ -113,7 +111,7 @@ void explain(const Config& config, const Survivor& survivor) {
   std::printf("The other masters, by the last list that it knows:\n");
   for (const Other& other : survivor.others) {
     std::printf("  %s at %s: %s\n", other.name.c_str(), other.address.c_str(),
-                other.answers ? "answers" : "does not answer");
+                presence_text(other.presence));
   }
   if (survivor.others.empty()) std::printf("  none\n");
   std::printf(
@@ -143,9 +141,7 @@ Status check_survivor(const Config& config, const Survivor& survivor) {
                                   std::to_string(survivor.reachable()) + " of " +
                                   std::to_string(survivor.voters()) +
                                   " with this one: nothing was changed; start this agent, and "
-                                  "they go on by themselves without losing anything. A master that "
-                                  "has lost its data is of no help: stop its agent, and run this "
-                                  "again");
+                                  "they go on by themselves without losing anything");
 }
 
 // What there was, in case that this was the wrong master.

@@ -25,6 +25,7 @@
 #include "failover/consensus/openssl_seal.h"
 #include "failover/consensus/posix_snapshots.h"
 #include "failover/consensus/sqlite_log_store.h"
+#include "failover/consensus/state_check.h"
 #include "identity/openssl_authority.h"
 
 namespace muster::agent {
@@ -81,7 +82,7 @@ Result<std::pair<SnapshotFile, bool>> load(const SnapshotArguments& arguments) {
 }
 
 Result<ClusterState> state_of(const SnapshotFile& snapshot, const std::string& file) {
-  auto state = protobuf_codec().decode_state(snapshot.state);
+  auto state = failover::load_state(protobuf_codec(), snapshot.state);
   if (!state) return about(file, state.error());
   return state;
 }
@@ -96,6 +97,11 @@ Status save(const Target& target, const SnapshotArguments& arguments) {
   if (!bytes) return tl::unexpected(bytes.error());
   const auto snapshot = failover::decode_snapshot(*bytes);
   if (!snapshot) return about("what " + target.address + " answered", snapshot.error());
+  // Older agents do not check what they send. A newer one does, and its state cannot be read here.
+  if (snapshot->info.state_version <= kStateVersion) {
+    const auto state = state_of(*snapshot, "what " + target.address + " answered");
+    if (!state) return tl::unexpected(state.error());
+  }
   const bool sealed = !arguments.passphrase_file.empty();
   if (sealed) {
     bytes = with_passphrase(arguments.passphrase_file, [&](const std::string& passphrase) {
@@ -261,10 +267,12 @@ Result<failover::SnapshotInfo> begin_anew(const Config& config, ClusterState sta
       failover::found_anew(std::move(state), {self, id, rpc, now, beginning.from});
   const raft::Term term = failover::kTermsAhead.of(std::max(beginning.term, begun.term), now);
   const raft::SnapshotMeta meta{begun.index, term, begun.index, {{id, rpc.text()}}};
+  const auto bytes = failover::encode_loadable_state(protobuf_codec(), begun);
+  if (!bytes) return tl::unexpected(bytes.error());
   auto store = failover::SqliteLogStore::open({consensus_path(config), config.cluster});
   if (!store) return tl::unexpected(store.error());
   if (const auto loaded = (*store)->load(); !loaded) return tl::unexpected(loaded.error());
-  const Status done = (*store)->begin_anew(term, id, meta, protobuf_codec().encode_state(begun));
+  const Status done = (*store)->begin_anew(term, id, meta, *bytes);
   if (!done) return tl::unexpected(done.error());
   store->reset();
   for (const char* name : {"/consensus.db", "/consensus.db-mark", "/lock"}) {
@@ -278,6 +286,7 @@ Result<failover::SnapshotInfo> begin_anew(const Config& config, ClusterState sta
 void say_what_next(const Config& config) {
   std::printf(
       "next: start the agent here; it finds by itself which workloads still run.\n"
+      "Jobs do not run for scheduled times up to now: `muster job runs` shows those as missed.\n"
       "Never start another former master with what it still has: it would lead a second cluster.\n"
       "On each of them stop the agent, delete DATA_DIR/consensus.db*, and add it again: it gets "
       "everything from %s.\n",

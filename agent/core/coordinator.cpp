@@ -5,6 +5,7 @@
 
 #include "agent/api/command_kinds.h"
 #include "agent/core/common_version.h"
+#include "failover/assignment_list.h"
 #include "failover/prefetch.h"
 #include "failover/reconcile.h"
 #include "failover/state/commands.h"
@@ -21,6 +22,7 @@ constexpr Duration kSilentAfter = std::chrono::seconds(1);
 // Making a batch looks at every node, and N nodes have news N times as often. So a millisecond lies
 // between two batches for so many nodes, and that work keeps its share of the time at any size.
 constexpr std::size_t kNodesPerPause = 50;
+constexpr std::size_t kStatusesPerCommand = 2'000;  // so that each command fits into the log
 
 }  // namespace
 
@@ -147,6 +149,11 @@ void Coordinator::set_brakes(const Brakes& brakes) {
   dirty_ = true;
 }
 
+void Coordinator::suspend_planner(bool suspended) {
+  planner_suspended_ = suspended;
+  dirty_ = true;
+}
+
 void Coordinator::note(CommandBody body) {
   notes_.push_back(std::move(body));
   dirty_ = true;
@@ -191,7 +198,9 @@ void Coordinator::push_assignments(const ClusterState& state, StreamId stream, A
   std::erase_if(agent.said, [&](const auto& one) { return !state.placements.contains(one.first); });
   configuration::Supplier::Parcel parcel = supplier_->assign(stream, items, state);
   supply(stream, std::move(parcel.before));
-  effects_.emplace_back(SendFrame{stream, rpc::Assignments{term_, items, images}});
+  effects_.emplace_back(SendFrame{
+      stream, rpc::Assignments{term_, failover::pack_assignments(items, agent.info.state_version),
+                               images}});
   supply(stream, std::move(parcel.after));
   agent.images = images;
   agent.sent = std::move(items);
@@ -269,6 +278,8 @@ void Coordinator::add_reports(Batch& batch) {
     for (const auto& [id, status] : reports) said.push_back(status);
     for (InstanceStatus& status : failover::news(batch.scratch(), node, said)) {
       statuses.push_back(std::move(status));
+      if (statuses.size() == kStatusesPerCommand)
+        batch.add(ReportInstances{std::exchange(statuses, {})});
     }
   }
   if (!statuses.empty()) batch.add(ReportInstances{std::move(statuses)});
@@ -331,6 +342,7 @@ void Coordinator::add_plan(Batch& batch, Instant now) {
   failover::Circumstances beside{options_.brakes, {}, written_for_,          steady_.wall,
                                  clock_set_,      {}, &sampling_->readings()};
   beside.clock_doubted = doubted;
+  beside.on_workload = options_.abort_recorder.set_workload;
   for (const auto& [node, since] : unheard_) beside.unheard.insert(node);
   if (now - began_ >= kSilentAfter)
     beside.silent = beside.unheard;  // all have had time to register
@@ -385,8 +397,10 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   add_cut_offs(batch, now);
   add_reports(batch);
   batch.add_all(notes_);
-  if (auto next = config_step(batch.scratch(), wall)) batch.add(std::move(*next));
-  add_plan(batch, now);
+  if (!planner_suspended_) {
+    if (auto next = config_step(batch.scratch(), wall)) batch.add(std::move(*next));
+    add_plan(batch, now);
+  }
   const std::uint64_t id = ++last_batch_;
   proposed_ = Proposed{id, now, announcement_.has_value(), std::exchange(notes_, {})};
   std::vector<Command> commands = batch.take();

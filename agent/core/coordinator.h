@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "agent/api/view.h"
+#include "agent/core/abort_breaker.h"
 #include "agent/core/clock_watch.h"
 #include "agent/core/electorate.h"
 #include "agent/core/granting.h"
@@ -64,6 +65,7 @@ struct CoordinatorOptions {
   bool sends_secrets = true;                // false: streams are plain, and others may listen
   configuration::ReadLayers read_layers{};  // none: no version of kAgentsSet is taken
   Zones zones{};                            // none: jobs know only UTC
+  AbortRecorder abort_recorder{};
 };
 
 struct ProposeBatch {  // answered by on_batch_done() once every command is applied or has failed
@@ -122,6 +124,8 @@ class Coordinator {
   void forget_after(Duration time, Instant now);
   void set_brakes(const Brakes& brakes);
   [[nodiscard]] const Brakes& brakes() const { return options_.brakes; }
+  // Without its planner it places, moves and stops nothing, and starts no runs.
+  void suspend_planner(bool suspended);
   void on_confirmed(bool leads);
   // What agents must know from now on: sent to all that are registered. On every master: the reply
   // to a Hello has its cluster and its masters.
@@ -273,6 +277,7 @@ class Coordinator {
   std::uint32_t state_version_ = 1;  // of the state that agents were last told of
   bool active_ = false;
   bool dirty_ = false;
+  bool planner_suspended_ = false;
   Instant began_{};
   Instant silence_check_ = kNever;
   Instant unseen_check_ = kNever;

@@ -8,8 +8,8 @@
 namespace muster::agent {
 namespace {
 
-// Far more than a node can run. An agent that names more is broken or means ill.
-constexpr std::size_t kInstancesOfNodeMax = 10'000;
+// An agent also names instances that are lost or have ended. One that names more is broken.
+constexpr std::size_t kInstancesOfNodeMax = 2 * kNodeInstancesMax;
 
 }  // namespace
 

@@ -88,7 +88,7 @@ struct LogHealth {
 };
 struct SnapshotEncoded {
   raft::Index index = 0;
-  raft::Blob data;  // never null
+  raft::Blob data;  // null: it could not be loaded again, so the log must stay whole
 };
 struct FactsStored {  // of an InstallFacts
   std::uint64_t revision = 0;

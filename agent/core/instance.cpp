@@ -65,7 +65,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
     enter(Up{}, phase_up(), std::string(failover::kAdopted), now);
     listed_ = true;  // the masters keep to that until its probe says otherwise
   }
-  adopt_lease(guarded_until, now);
+  adopt_lease(guarded_until, running.may_be_active, now);
 }
 
 Instance::Instance(InstanceContext& context, const workloads::StoredInstance& stored,
@@ -73,6 +73,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& st
     : context_(context), assignment_(stored.assignment), policy_(assignment_.spec.restart) {
   status_.instance = assignment_.instance;
   status_.restarts = stored.restarts;
+  status_.failed = true;
   enter(Over{}, Phase::Done, kUnwatched, now);
 }
 
@@ -129,7 +130,8 @@ void Instance::save() {
                                    post_start_due_};
   stored.started = started_;
   stored.assignment.turn = status_.files.turn;
-  if (files_) ++files_->saves;
+  stored.may_be_active = promoted_ && spec().group;
+  ++saves_;
   stored.assignment.active =
       status_.standing ==
       Standing::Active;  // what the next agent must know of a process that it finds
@@ -138,7 +140,9 @@ void Instance::save() {
 
 void Instance::on(const InstanceSaved& event, Instant now) {
   if (over()) return;
-  if (files_ && --files_->saves == 0 && std::exchange(files_->storing, false)) {
+  saves_ = std::max(saves_ - 1, 0);
+  if (saves_ == 0) start_promote_hook(event.saved, now);
+  if (files_ && saves_ == 0 && std::exchange(files_->storing, false)) {
     // Also where the disk fails: it has run, or was stored, before.
     if (std::holds_alternative<Awaiting>(stage_)) launch(now);
   }
@@ -202,8 +206,9 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   const bool again = event.progress != Progress::Ending && (anew || progress_ == Progress::Ending);
   const bool amid =
       again && event.progress != Progress::Restarting && hook_ && hook_->hook == Hook::Promote;
-  if (again && !amid) step_back();
-  if (!same) save();
+  const bool steps_back = again && !amid && promoted_;
+  if (steps_back) step_back();
+  if (!same || steps_back) save();
   if (std::holds_alternative<Ending>(stage_)) return;
   if (amid) return unfit("it was started anew amid its promotion", now);
   if (same && event.progress == progress_ && event.restarts == 0) {
@@ -324,7 +329,7 @@ void Instance::ended(bool failed, const std::string& how, Instant now) {
   const std::string why = how.empty() ? std::string(kUnwatched) : how;
   const auto next = policy_.on_exit(failed || how.empty(), now - started_at_, now);
   if (next.next != workloads::AfterExit::Next::Done) return go_on(next, why, now);
-  status_.failed = failed && !how.empty();  // of what nobody saw end, nobody knows
+  status_.failed = failed || how.empty();  // an unknown outcome is not a success
   enter(Over{}, Phase::Done, why, now);
 }
 

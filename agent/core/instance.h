@@ -275,8 +275,7 @@ class Instance {
     bool written = false;   // by this agent
     bool complete = false;  // all are there
     bool touched = false;   // a process has had them, and may have changed them
-    int saves = 0;          // that are not answered
-    bool storing = false;   // a start waits for those
+    bool storing = false;   // a start waits for the saves that are not answered
     std::uint64_t digest = 0;
     Instant retry_at = kNever;
     Instant look_at = kNever;  // time alone lets it go on
@@ -304,10 +303,11 @@ class Instance {
   [[nodiscard]] Tenure::Needs needs() const;
   void align(Instant now);
   void align(const Tenure::Needs& wanted, Instant now);
-  void adopt_lease(std::optional<Instant> guarded_until, Instant now);
+  void adopt_lease(std::optional<Instant> guarded_until, bool may_be_active, Instant now);
   void fence(Instant now);
   void heed_turn(Instant now);  // whether it shall be the active one
   void promote(Instant now);
+  void start_promote_hook(const Status& saved, Instant now);  // if one waits for that save
   void demote(Instant now);
   void on_group_hook(Hook hook, const std::string& failure, Instant now);
   void unfit(const std::string& why, Instant now);
@@ -325,6 +325,7 @@ class Instance {
   std::string remark_;                // on one that is up
   Instant started_at_{};
   Instant save_retry_at_ = kNever;
+  int saves_ = 0;                 // that are not answered
   std::optional<Check> startup_;  // the other two are made when it has passed
   std::optional<Check> liveness_;
   std::optional<Check> readiness_;
@@ -332,6 +333,8 @@ class Instance {
     Hook hook;
     std::uint64_t id;
     Instant overdue_at;  // its driver should have answered by now
+    bool started =
+        true;  // false: a promote that waits until StoredInstance::may_be_active is stored
   };
   std::optional<RunningHook> hook_;
   std::uint64_t last_hook_ = 0;

@@ -56,7 +56,7 @@ void Instance::begin_hook(Hook hook, Instant by, Instant now) {
 
 void Instance::drop_hook() {
   if (!hook_) return;
-  context_.effects.emplace_back(EndHook{status_.instance, hook_->id});
+  if (hook_->started) context_.effects.emplace_back(EndHook{status_.instance, hook_->id});
   hook_.reset();
 }
 
@@ -78,6 +78,8 @@ void Instance::on(const HookEnded& event, Instant now) {
 
 void Instance::tick_hook(Instant now) {
   if (!hook_ || now < hook_->overdue_at) return;
+  if (!hook_->started)
+    return start_promote_hook(fail(Code::Timeout, "its state was not stored in time"), now);
   const HookEnded silent{status_.instance, hook_->id, false, "it did not end in time"};
   context_.effects.emplace_back(EndHook{status_.instance, hook_->id});
   on(silent, now);

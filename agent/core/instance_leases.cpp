@@ -44,11 +44,11 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   if (!ready && !assignment_.unmanaged) enter(Up{}, phase_up(), "", now);
 }
 
-void Instance::adopt_lease(std::optional<Instant> guarded_until, Instant now) {
+void Instance::adopt_lease(std::optional<Instant> guarded_until, bool may_be_active, Instant now) {
   if (lease_of(spec()) == Duration{0}) return;
   tenure_.emplace(status_.instance, lease_of(spec()));
   if (guarded_until) tenure_->resume(*guarded_until);
-  if (spec().exclusive || !(guarded_until || assignment_.active)) return;
+  if (spec().exclusive || !(guarded_until || assignment_.active || may_be_active)) return;
   promoted_ = true;
   if (spec().group && !assignment_.active) {
     stand(Standing::Demoting, "");
@@ -177,12 +177,23 @@ void Instance::promote(Instant now) {
   Tenure::Needs first = needs();
   first.address = false;
   align(first, now);
+  // The next agent must know of it too, even if this one and the fencer die together.
+  hook_ = RunningHook{Hook::Promote, ++last_hook_, now + spec().group->timeout, false};
+  save();
+}
+
+void Instance::start_promote_hook(const Status& saved, Instant now) {
+  if (!hook_ || hook_->started) return;
+  hook_.reset();
+  if (!saved) return unfit("it is not promoted: " + saved.error().text, now);
   begin_hook(Hook::Promote, now + spec().group->timeout, now);
 }
 
 void Instance::demote(Instant now) {
   const bool half = hook_.has_value();  // its promotion is broken off
+  const bool untouched = half && !hook_->started;
   drop_hook();
+  if (untouched) return on_group_hook(Hook::Demote, "", now);
   stand(Standing::Demoting, "");
   align(now);  // its address goes first
   save();
@@ -204,6 +215,7 @@ void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now)
   if (!failure.empty()) return doom(member_grace(spec()), failure, now);
   promoted_ = false;
   stand(Standing::Standby, "");
+  if (spec().group) save();
 }
 
 void Instance::unfit(const std::string& why, Instant now) {

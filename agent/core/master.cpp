@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "agent/api/command_kinds.h"
+#include "agent/core/command_admission.h"
 #include "agent/core/common_version.h"
 #include "base/overloaded.h"
 #include "base/problem.h"
-#include "failover/state/commands.h"
 #include "identity/joining.h"
 #include "workloads/workload_check.h"
 
@@ -17,6 +17,7 @@ namespace {
 // Writes make thousands of ticks a second.
 constexpr Duration kDisksEvery = std::chrono::milliseconds(100);
 constexpr std::size_t kGatheredMax = 256;
+constexpr std::size_t kCommandBytesMax = rpc::kFrameBytesMax / 2;  // it travels with others
 constexpr Duration kKnockEvery = std::chrono::milliseconds(10);
 constexpr Duration kKnockFor = std::chrono::milliseconds(200);  // then silence alone counts
 
@@ -79,6 +80,7 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
       hello_(std::move(hello)),
       links_(hello_, electorate_.others(), ids),
       coordinator_(options_.coordinator, self_),
+      breaker_(options_.aborts, options_.coordinator.abort_recorder),
       alerting_(alerting_of(options_)),
       state_(std::make_shared<ClusterState>()),
       leaderless_since_(now - (options_.leaderless ? options_.leaderless->watched : Duration{})),
@@ -87,6 +89,7 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
                          : std::chrono::floor<std::chrono::seconds>(wall_.wall_at(now))),
       disk_(options_.disk_patience) {
   name_log(id_);
+  coordinator_.suspend_planner(breaker_.suspension() != nullptr);
 }
 
 void Master::start(Instant now) {
@@ -232,6 +235,10 @@ void Master::on_sighting(const NodeName& node, const Sighting& sighting) {
 // What cannot be read back must never get into the log: it would stop every master.
 Result<Master::Proposal> Master::proposal_of(const Origin& origin, const Command& command) const {
   std::string bytes = codec_.encode_command(command);
+  if (bytes.size() > kCommandBytesMax) {
+    return fail(Code::InvalidArgument, "cannot be kept in the log: it has more than " +
+                                           std::to_string(kCommandBytesMax >> 20) + " MiB");
+  }
   Result<Command> back = codec_.decode_command(bytes);
   if (!back) return fail(Code::InvalidArgument, "cannot be kept in the log: " + back.error().text);
   return Proposal{origin, std::move(bytes), std::move(*back)};
@@ -280,6 +287,9 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   stamped.version = version_for(stamped.body, common.version);
   Result<Proposal> proposal = proposal_of(origin, stamped);
   if (!proposal) return finish(origin, tl::unexpected(proposal.error()));
+  const std::size_t pending = gathered_.size() + proposals_.size();
+  if (Status ok = admit_command(*state_, proposal->command, common.version, pending); !ok)
+    return finish(origin, tl::unexpected(ok.error()));
   gathered_.push_back(std::move(*proposal));
   if (!options_.gather || gathered_.size() >= kGatheredMax) return propose_gathered(now);
   gathered_at_ = std::min(gathered_at_, now);
@@ -335,6 +345,8 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                    reply.ok = result.has_value();
                    if (result) reply.outcome = *result;
                    if (!result) reply.error = result.error();
+                   for (std::string* text : {&reply.outcome.text, &reply.error.text})
+                     text->resize(std::min(text->size(), kEventTextBytesMax));  // as a frame takes
                    emit(SendFrame{remote.stream, std::move(reply)});
                  },
                  [&](const InBatch& part) {
@@ -374,6 +386,7 @@ void Master::tick(Instant now) {
   if (now >= knock_at_) knock(now);
   if (forming_ && now >= forming_->greet_at) form(now);
   watch_disk(now);
+  breaker_.tick(now);
   if (coordinating_ && now >= coordinating_->disks_due) watch_disks(now);
   watch_leader(now);
   if (now >= next_evaluation_) evaluate_alerts(now);
@@ -435,9 +448,9 @@ void Master::watch_leader(Instant now) {
 }
 
 Instant Master::deadline() const {
-  Instant next =
-      std::min({engine_->deadline(), coordinator_.deadline(), disk_.deadline(), next_evaluation_,
-                own_alert_.deadline(), gathered_at_, knock_at_, relays_.deadline()});
+  Instant next = std::min({engine_->deadline(), coordinator_.deadline(), disk_.deadline(),
+                           next_evaluation_, own_alert_.deadline(), gathered_at_, knock_at_,
+                           relays_.deadline(), breaker_.deadline()});
   if (forming_) next = std::min(next, forming_->greet_at);
   if (coordinating_) {
     next = std::min({next, coordinating_->leases.deadline(), coordinating_->alerts->deadline()});
@@ -462,6 +475,8 @@ MasterView Master::view() const {
   view.quorum_lost = quorum_lost_;
   view.coordinating = active();
   view.disk_failing = disk_.failing();
+  if (const AbortHistory* aborts = breaker_.suspension())
+    view.planner_suspended = suspension_text(self_, *aborts);
   view.last = engine_->last_index();
   view.election = engine_->election_reason();
   view.servers = servers_view();

@@ -65,6 +65,7 @@ struct MasterOptions {
   std::optional<Leaderless> leaderless{};
   Duration lease_min{};  // membership needs as long to notice a death: shorter leases are refused
   std::optional<IpAddress> own_address{};  // that the coordinator has: no workload gets it
+  AbortHistory aborts{};
 };
 
 struct LeaderKnown {  // empty: unknown
@@ -198,11 +199,12 @@ class Master {
     failover::NamedLeases leases;
     std::unique_ptr<alerting::Dispatcher> alerts;  // never null
     raft::Term term = 0;
-    std::uint32_t version = 0;               // in which alerts are written down; it never falls
-    std::size_t alerts_open = 0;             // of its commands that are proposed
-    std::optional<bool> alerts_written{};    // all of those that are done
-    std::uint64_t alerts_asked = 0;          // the read that answers its question
-    std::optional<bool> alerts_confirmed{};  // by that
+    std::uint32_t version = 0;  // in which alerts are written down; it never falls
+    WallTime since{};
+    std::size_t alerts_open = 0;                     // of its commands that are proposed
+    std::optional<bool> alerts_written{};            // all of those that are done
+    std::uint64_t alerts_asked = 0;                  // the read that answers its question
+    std::optional<bool> alerts_confirmed{};          // by that
     std::map<std::uint64_t, std::size_t> batches{};  // proposals still open
     ClockWatch clocks{};
     Instant clocks_due{};
@@ -229,8 +231,9 @@ class Master {
   bool drain_coordinator(Instant now);
   void expire_leases(Instant now);
 
-  void on(const failover::Applied& applied);
-  void on(const failover::Restore& restore);
+  void on(const failover::Applied& applied, Instant now);
+  void on(const failover::Restore& restore, Instant now);
+  void resume_planner();
   void on(const failover::WantSnapshot& want);
   void on(const failover::RoleChanged& role, Instant now);
   void on(const failover::ProposalFailed& failed);
@@ -295,7 +298,7 @@ class Master {
   void measure(const Command& command);
   void write_from(StreamId stream, const rpc::Write& write, bool vouched, Instant now);
   void take_over(raft::Term term, Instant now);
-  void step_down();
+  void step_down(Instant now);
   void watch_disk(Instant now);
   void watch_disks(Instant now);
   [[nodiscard]] std::string why_unwritable() const;
@@ -346,6 +349,7 @@ class Master {
   rpc::Hello hello_;
   MasterLinks links_;
   Coordinator coordinator_;
+  AbortBreaker breaker_;
   std::optional<Coordinating> coordinating_;
   std::optional<Forming> forming_;
   alerting::DeliveryOptions alerting_;  // in force

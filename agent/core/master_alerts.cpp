@@ -65,8 +65,14 @@ void Master::evaluate_alerts(Instant now) {
   if (now >= coordinating_->clocks_due) look_at_clocks(now);
   yield_lead(now);
   options_.rules.brakes = coordinator_.brakes();
-  coordinating_->alerts->of_cluster(
-      alerting::evaluate(*state_, wall, options_.rules, &coordinating_->notables));
+  std::vector<alerting::Alert> alerts =
+      alerting::evaluate(*state_, wall, options_.rules, &coordinating_->notables);
+  if (const AbortHistory* aborts = breaker_.suspension()) {
+    alerts.push_back(alerting::planner_suspended(options_.rules.cluster, aborts->workload,
+                                                 suspension_text(self_, *aborts),
+                                                 coordinating_->since));
+  }
+  coordinating_->alerts->of_cluster(std::move(alerts));
 }
 
 // A master that is new to the record counts as an old one for a moment. But none that is too old

@@ -7,6 +7,7 @@
 #include "agent/core/common_version.h"
 #include "agent/core/master.h"
 #include "base/overloaded.h"
+#include "failover/consensus/state_check.h"
 #include "failover/state/commands.h"
 #include "failover/state/decisions.h"
 
@@ -72,6 +73,8 @@ bool Master::drain_engine(Instant now) {
                    [&](failover::SendRaft& message) {
                      links_.send(electorate_.name_of(message.to), std::move(message.message), now);
                    },
+                   [&](failover::Applied& applied) { on(applied, now); },
+                   [&](failover::Restore& restore) { on(restore, now); },
                    [&](failover::RoleChanged& role) { on(role, now); },
                    [&](failover::ConfigurationChanged&) { refresh_electorate(); },
                    [&](auto& other) { on(other); },
@@ -141,7 +144,7 @@ void Master::expire_leases(Instant now) {
   }
 }
 
-void Master::on(const failover::Applied& applied) {
+void Master::on(const failover::Applied& applied, Instant now) {
   const auto own = proposals_.extract(applied.proposal);  // none has the number 0
   Result<Command> command =
       own ? std::move(own.mapped().command) : codec_.decode_command(*applied.data);
@@ -161,7 +164,9 @@ void Master::on(const failover::Applied& applied) {
     keys_due_ = keys_due_ || up->info.master;
   if (is.operator()<PutSecret>() && !alerting_.document->secrets.empty()) document_.reset();
   const std::size_t events_before = state_->next_event;
+  breaker_.before_apply(applied.index);
   const Result<Outcome> result = failover::apply(writable(), applied.index, *command);
+  if (result && breaker_.on_accepted(*command, applied.index, now)) resume_planner();
   if (coordinating_ && state_->next_event != events_before) {
     measure(*command);
     if (const auto notice = notice_of_decision(*command, *state_)) emit(*notice);
@@ -188,19 +193,25 @@ void Master::measure(const Command& command) {
   }
 }
 
-void Master::on(const failover::Restore& restore) {
-  Result<ClusterState> state = codec_.decode_state(*restore.data);
+void Master::on(const failover::Restore& restore, Instant now) {
+  Result<ClusterState> state = failover::load_state(codec_, *restore.data);
   if (!state) {
     emit(Halt{78, "the snapshot at " + std::to_string(restore.index) +
                       " cannot be read: " + state.error().text});
     return;
   }
   writable() = std::move(*state);
+  if (breaker_.on_snapshot(restore.index, now)) resume_planner();
   keys_due_ = true;
   if (!alerting_.document->secrets.empty()) document_.reset();
   state_changed_ = true;
   facts_due_ = true;
   refresh_electorate();
+}
+
+void Master::resume_planner() {
+  coordinator_.suspend_planner(false);
+  emit(Notice{Level::Info, "the state has changed since this master aborted: it may plan again"});
 }
 
 void Master::on(const failover::WantSnapshot& want) {
@@ -223,7 +234,7 @@ void Master::on(const failover::RoleChanged& role, Instant now) {
   watch_leader(now);
   const bool serves = role.role == raft::Role::Leader && role.ready;
   if (serves && !coordinating_) take_over(role.term, now);
-  if (!serves && coordinating_) step_down();
+  if (!serves && coordinating_) step_down(now);
   if (!leader.empty()) {
     // The election is over only when somebody serves.
     if (leader != self_ || role.ready) leader_lost_at_.reset();
@@ -254,7 +265,8 @@ void Master::on(const SettingsChanged& event, Instant now) {
   settle(now);
 }
 
-void Master::step_down() {
+void Master::step_down(Instant now) {
+  breaker_.set_coordinating(false, now);
   emit(Notice{Level::Warning, "this node is not the coordinator any more"});
   coordinator_.end();
   coordinating_.reset();
@@ -265,6 +277,9 @@ void Master::take_over(raft::Term term, Instant now) {
     emit(Measured{"muster_election_seconds", seconds(now - *leader_lost_at_)});
   }
   emit(Notice{Level::Info, "this node is the coordinator, term " + std::to_string(term)});
+  breaker_.set_coordinating(true, now);
+  if (const AbortHistory* aborts = breaker_.suspension())
+    emit(Notice{Level::Error, suspension_text(self_, *aborts), {.workload = aborts->workload}});
   // What it tells first must be what it knows now.
   refresh_electorate();
   facts_due_ = true;
@@ -277,7 +292,7 @@ void Master::take_over(raft::Term term, Instant now) {
       Coordinating{failover::NamedLeases(*state_, now),
                    std::make_unique<alerting::Dispatcher>(alerting_, self_, *state_, version,
                                                           wall_.wall_at(now), now),
-                   term, version});
+                   term, version, wall_.wall_at(now)});
   if (state_->id.empty()) {
     char id[33];
     std::snprintf(id, sizeof id, "%016llx%016llx", static_cast<unsigned long long>(rng_.next()),

@@ -5,6 +5,7 @@
 #include "agent/api/routes.h"
 #include "agent/core/common_version.h"
 #include "agent/core/node.h"
+#include "failover/assignment_list.h"
 
 namespace muster::agent {
 namespace {
@@ -288,7 +289,9 @@ void Node::on_facts(const rpc::Facts& facts, Instant now) {
 void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
   if (const auto* assignments = std::get_if<rpc::Assignments>(&frame)) {
     images_ = assignments->images;
-    if (!leaving_) supervisor_.on_assignments(*assignments, now);
+    const Result<rpc::Assignments> unpacked = failover::unpack_assignments(*assignments);
+    if (!unpacked) emit(Notice{Level::Error, "assignments are ignored: " + unpacked.error().text});
+    if (unpacked && !leaving_) supervisor_.on_assignments(*unpacked, now);
   } else if (const auto* parting = std::get_if<Parting>(&frame)) {
     on_parting_known(*parting, now);
   } else if (const auto* facts = std::get_if<rpc::Facts>(&frame)) {

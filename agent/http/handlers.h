@@ -83,7 +83,7 @@ class Handlers {
     [[nodiscard]] Result<std::vector<AlertRecord>> posted_alerts(
         std::string& problems) const override;
     [[nodiscard]] alerting::WholeMatch whole_match() const override;
-    [[nodiscard]] std::string snapshot(const View& view) const override;
+    [[nodiscard]] Result<std::string> snapshot(const View& view) const override;
 
     Handlers& handlers;
     Exchange& exchange;

@@ -13,6 +13,7 @@
 #include "base/problem.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"
+#include "failover/consensus/state_check.h"
 
 namespace muster::agent {
 namespace {
@@ -123,11 +124,12 @@ Result<std::vector<AlertRecord>> Handlers::OpenRequest::posted_alerts(std::strin
 
 alerting::WholeMatch Handlers::OpenRequest::whole_match() const { return make_whole_match(); }
 
-std::string Handlers::OpenRequest::snapshot(const View& view) const {
+Result<std::string> Handlers::OpenRequest::snapshot(const View& view) const {
   const ClusterState& state = *view.master->state;
   const auto info =
       failover::info_of(state, view.cluster, view.master->term, view.self.name, view.now);
-  return failover::encode_snapshot(info, protobuf_codec().encode_state(state));
+  return failover::encode_loadable_state(protobuf_codec(), state)
+      .map([&](const std::string& bytes) { return failover::encode_snapshot(info, bytes); });
 }
 
 }  // namespace muster::agent

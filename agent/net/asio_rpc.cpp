@@ -112,7 +112,12 @@ class AsioRpc::Impl {
     if (found == streams_.end()) return;
     const StreamPtr stream = found->second;
     if (stream->overfull) return;
-    std::string bytes = with_length(encode(frame));
+    std::string bytes = encode(frame);
+    if (bytes.size() > rpc::kFrameBytesMax) {
+      return drop(stream, "unsent_frame",
+                  "a frame of " + std::to_string(bytes.size()) + " bytes is not sent to it");
+    }
+    bytes = with_length(bytes);
     if (stream->queued + bytes.size() > kQueueBytesMax) {
       stream->overfull = true;
       drop(stream, "queue_full", "it does not read what is sent to it");
@@ -473,6 +478,13 @@ Result<std::unique_ptr<AsioRpc>> AsioRpc::open(asio::io_context& io, const Addre
   auto impl = std::make_unique<Impl>(io, std::move(tls), std::move(handlers));
   if (Status status = impl->listen(listen); !status) return tl::unexpected(status.error());
   return std::unique_ptr<AsioRpc>(new AsioRpc(std::move(impl)));
+}
+
+std::unique_ptr<AsioRpc> AsioRpc::client(asio::io_context& io,
+                                         std::shared_ptr<const identity::OpensslTls> tls,
+                                         Handlers handlers) {
+  return std::unique_ptr<AsioRpc>(
+      new AsioRpc(std::make_unique<Impl>(io, std::move(tls), std::move(handlers))));
 }
 
 void AsioRpc::connect(StreamId stream, const Address& to) { impl_->connect(stream, to); }

@@ -55,11 +55,16 @@ class AsioRpc {
   static Result<std::unique_ptr<AsioRpc>> open(asio::io_context& io, const Address& listen,
                                                std::shared_ptr<const identity::OpensslTls> tls,
                                                Handlers handlers);
+  // One that only connects.
+  static std::unique_ptr<AsioRpc> client(asio::io_context& io,
+                                         std::shared_ptr<const identity::OpensslTls> tls,
+                                         Handlers handlers);
   ~AsioRpc();  // NOLINT(bugprone-exception-escape): see the definition
 
   void connect(StreamId stream, const Address& to);
   // Queued frames leave in order. A stream whose peer does not read them is closed when
-  // kQueueBytesMax are waiting.
+  // kQueueBytesMax are waiting. A frame that the peer would refuse for its size is dropped: it
+  // would end this stream and each one after it, and with them the leases of that node.
   void send(StreamId stream, const rpc::Frame& frame);
   // Writes what send() has queued, for each stream as one piece. To be called when a batch of
   // effects is through: until then nothing leaves.
@@ -72,7 +77,7 @@ class AsioRpc {
 
   // Of frames that have come in part, on all streams: whoever goes beyond is cut off.
   static constexpr std::size_t kWaitingBytesMax = std::size_t{256} << 20;
-  static constexpr std::size_t kQueueBytesMax = std::size_t{64} << 20;
+  static constexpr std::size_t kQueueBytesMax = 2 * rpc::kFrameBytesMax;
   static constexpr std::size_t kStreamsMax = 16384;
 
  private:

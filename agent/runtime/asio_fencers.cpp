@@ -78,6 +78,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     if (fresh) own.slot = vacant_slot();
     if (order.processes && order.pid == 0) copy.leader = own.copy.leader;
     copy.promoting = own.copy.promoting;
+    copy.hook_group = own.copy.hook_group;
     const bool news = fresh || copy.until < own.copy.until || own.copy.driver != copy.driver ||
                       own.copy.until <= control_now();
     const failover::LeaseTimes times{lease_of(order.spec)};
@@ -96,11 +97,18 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     write(found->second);
   }
 
-  void guard_promotion(InstanceId instance, bool runs) {
+  void guard_hook(InstanceId instance, const std::string& group, bool promotes) {
     const auto found = own_.find(instance);
     if (found == own_.end()) return;
-    found->second.copy.promoting = runs;
+    found->second.copy.promoting = promotes;
+    found->second.copy.hook_group = group;
     write(found->second);
+  }
+
+  void unguard_hook(InstanceId instance, const std::string& group) {
+    const auto found = own_.find(instance);
+    if (found != own_.end() && found->second.copy.hook_group == group)
+      guard_hook(instance, "", false);
   }
 
   void unguard(InstanceId instance) {
@@ -362,8 +370,11 @@ void AsioFencers::unguard(const Unguard& order) { impl_->unguard(order.instance)
 void AsioFencers::guard_process(InstanceId instance, const workloads::Process& process) {
   impl_->guard_process(instance, process);
 }
-void AsioFencers::guard_promotion(InstanceId instance, bool runs) {
-  impl_->guard_promotion(instance, runs);
+void AsioFencers::guard_hook(InstanceId instance, const std::string& group, bool promotes) {
+  impl_->guard_hook(instance, group, promotes);
+}
+void AsioFencers::unguard_hook(InstanceId instance, const std::string& group) {
+  impl_->unguard_hook(instance, group);
 }
 void AsioFencers::when_kept(std::function<void()> then) { impl_->when_kept(std::move(then)); }
 Instant AsioFencers::lease_ends(InstanceId instance) const { return impl_->lease_ends(instance); }

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "agent/core/events.h"
 #include "agent/core/tenure.h"
@@ -29,8 +30,10 @@ class AsioFencers {
   void unguard(const Unguard& order);
   // Its process is made and waits for its start: no Guard has that pid yet.
   void guard_process(InstanceId instance, const workloads::Process& process);
-  // Its promote hook is about to begin, or has ended.
-  void guard_promotion(InstanceId instance, bool runs);
+  // A hook is about to begin in the control group with this name.
+  void guard_hook(InstanceId instance, const std::string& group, bool promotes);
+  // That hook has ended. Does nothing if another has begun since.
+  void unguard_hook(InstanceId instance, const std::string& group);
 
   // At once; while a keeper is being begun, when that is over, and in the order of the calls.
   void when_kept(std::function<void()> then);

@@ -40,6 +40,9 @@ ApiResponse work_out(std::string_view query, const View& view, const failover::P
 void AsioPlans::answer(std::string query, std::shared_ptr<const View> view,
                        std::function<void(ApiResponse)> done) {
   if (!view->master) return done(no_coordinator(*view));
+  // A forecast runs the planner, which has aborted this master.
+  if (const std::string& why = view->master->planner_suspended; !why.empty())
+    return done(problem(Error{Code::Conflict, why}));
   if (aside_.full()) return done(busy_with_plans());
   const health::SwimOptions& swim = config_.membership.swim;
   failover::Premises premises;

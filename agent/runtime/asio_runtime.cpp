@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
+#include <exception>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -12,6 +14,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_left_behind.h"
 #include "agent/runtime/asio_wiring.h"
+#include "agent/runtime/posix_abort_record.h"
 #include "agent/runtime/posix_held_signals.h"
 #include "agent/runtime/posix_urgency.h"
 #include "agent/runtime/sd_notify.h"
@@ -35,6 +38,17 @@ constexpr auto kLeapMin = std::chrono::milliseconds(250);
 constexpr auto kSettleMax = std::chrono::seconds(3);
 // By this word ExecStopPost= of systemd/muster.service knows that nothing remains to be ended.
 constexpr const char* kLeftStatus = "left";
+
+// An exception in the control loop is a bug, like a failed CHECK. It must abort as well: the exit
+// status of main() for exceptions would keep systemd from starting the agent again.
+void run_or_abort(asio::io_context& io) {
+  try {
+    io.run();
+  } catch (const std::exception& error) {
+    std::fprintf(stderr, "invariant broken: exception in the control loop: %s\n", error.what());
+    std::abort();
+  }
+}
 
 }  // namespace
 
@@ -102,7 +116,7 @@ int Runtime::run() {
   metrics_.start();
   carry_out(control_now());
   notify_.begin(kSettleMax);
-  io_.run();
+  run_or_abort(io_);
   notify_.stopping();
   http_.stop();  // its threads may still hand in requests: before what serves them
   metrics_.stop();
@@ -282,6 +296,13 @@ Result<Layered> first_settings(const Config& own, configuration::KeepTrial& kept
   return layered(own, {});
 }
 
+void record_aborts(const Config& config, MasterOptions& master) {
+  Result<AbortRecord> record = open_abort_record(config.data_dir);
+  if (!record) return say(Level::Warning, "aborts are not counted: " + record.error().text);
+  master.aborts = std::move(record->history);
+  master.coordinator.abort_recorder = std::move(record->recorder);
+}
+
 int start_and_run(const Config& own, ConfigSource source) {
   configuration::KeepTrial kept;
   const Result<Layered> first = first_settings(own, kept);
@@ -310,6 +331,7 @@ int start_and_run(const Config& own, ConfigSource source) {
   prepared->options.master.coordinator.read_layers = read_layers;
   prepared->options.master.coordinator.zones = load_zone;
   prepared->recovered.trial = std::move(kept);
+  if (prepared->log != nullptr) record_aborts(config, prepared->options.master);
   const std::shared_ptr<void> lock = prepared->lock;
   Runtime runtime(own, *first, std::move(*prepared), *sealer, std::move(source));
   if (const Status opened = runtime.open(); !opened) {

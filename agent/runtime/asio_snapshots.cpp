@@ -12,6 +12,7 @@
 #include "failover/consensus/found_anew.h"
 #include "failover/consensus/openssl_seal.h"
 #include "failover/consensus/posix_snapshots.h"
+#include "failover/consensus/state_check.h"
 
 namespace muster::agent {
 namespace {
@@ -41,7 +42,9 @@ Duration age_of_newest(const SnapshotsConfig& options, const std::string& cluste
 Result<std::string> keep_snapshot(const SnapshotsConfig& options, const ClusterState& state,
                                   const failover::SnapshotInfo& info) {
   if (Status made = make_private_directory(options.dir); !made) return tl::unexpected(made.error());
-  std::string bytes = failover::encode_snapshot(info, protobuf_codec().encode_state(state));
+  Result<std::string> encoded = failover::encode_loadable_state(protobuf_codec(), state);
+  if (!encoded) return encoded;
+  std::string bytes = failover::encode_snapshot(info, std::exchange(*encoded, {}));
   if (!options.passphrase_file.empty()) {
     auto passphrase = failover::read_passphrase(options.passphrase_file);
     if (!passphrase) return passphrase;

@@ -13,6 +13,7 @@
 #include "base/wire/protobuf_codec.h"
 #include "configuration/posix_files.h"
 #include "failover/consensus/sqlite_log_store.h"
+#include "failover/consensus/state_check.h"
 #include "workloads/posix_logs.h"
 
 namespace muster::agent {
@@ -94,7 +95,9 @@ void AsioStorage::act(failover::PutSnapshot& effect) {
 
 void AsioStorage::act(EncodeSnapshot& effect) {
   asio::post(encoder_, [this, index = effect.index, state = std::move(effect.state)]() mutable {
-    auto data = std::make_shared<const std::string>(protobuf_codec().encode_state(*state));
+    Result<std::string> bytes = failover::encode_loadable_state(protobuf_codec(), *state);
+    if (!bytes) say(Level::Error, "the consensus log is not compacted: " + bytes.error().text);
+    raft::Blob data = bytes ? std::make_shared<const std::string>(std::move(*bytes)) : nullptr;
     state.reset();  // what it alone still holds goes here, and not on the control thread
     asio::post(io_, [this, index, data = std::move(data)] {
       happened_(SnapshotEncoded{index, data});

@@ -99,9 +99,10 @@ void AsioWorkloads::act(WatchProcess& effect) {
 
 AsioWorkloads::EndProgram AsioWorkloads::run_beside(const RunCheck& order, PosixExecProber& host,
                                                     AsioContainerCommands& inside,
-                                                    const PosixExecProber::Done& done) {
+                                                    const PosixExecProber::Done& done,
+                                                    const PosixExecProber::BeforeStart& before) {
   if (order.spec.driver != "podman") {
-    return [&host, id = host.check(order, done)] { host.cancel(id); };
+    return [&host, id = host.check(order, done, before)] { host.cancel(id); };
   }
   const std::string container = containers_.name_of(order.instance, order.spec.name);
   const std::string group = containers_.group_of(order.instance);
@@ -144,22 +145,24 @@ void AsioWorkloads::run_hook(RunHook effect) {
   order.env = std::move(effect.env);
   add_volumes(order.spec, order.env);
   const std::pair key{effect.instance, effect.id};
-  // In a container it ends with that.
-  const bool guarded = effect.hook == Hook::Promote && order.spec.driver != "podman";
-  if (guarded) {
-    order.env[workloads::kPromotingVariable] = std::to_string(order.instance);
-    fencers_.guard_promotion(order.instance, true);
-  }
-  const auto tell = [this, key, guarded](health::CheckResult result, std::string text) {
-    const bool passed = result == health::CheckResult::Passed;
-    asio::post(io_, [this, key, guarded,
-                     event = HookEnded{key.first, key.second, passed, std::move(text)}] {
-      if (guarded) fencers_.guard_promotion(key.first, false);
-      running_hooks_.erase(key);
-      happened_(event);
-    });
+  const bool promotes = effect.hook == Hook::Promote && order.spec.driver != "podman";
+  if (promotes) order.env[workloads::kPromotingVariable] = std::to_string(order.instance);
+  // A hook in a container ends with the container, and has no group of its own.
+  const auto group = std::make_shared<std::string>();
+  const auto guard = [&](const std::string& name) {
+    *group = name;
+    fencers_.guard_hook(order.instance, name, promotes);
   };
-  running_hooks_[key] = run_beside(order, hooks_, container_hooks_, tell);
+  const auto tell = [this, key, group](health::CheckResult result, std::string text) {
+    const bool passed = result == health::CheckResult::Passed;
+    asio::post(
+        io_, [this, key, group, event = HookEnded{key.first, key.second, passed, std::move(text)}] {
+          if (!group->empty()) fencers_.unguard_hook(key.first, *group);
+          running_hooks_.erase(key);
+          happened_(event);
+        });
+  };
+  running_hooks_[key] = run_beside(order, hooks_, container_hooks_, tell, guard);
 }
 
 void AsioWorkloads::act(EndHook& effect) {

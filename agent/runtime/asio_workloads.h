@@ -55,7 +55,8 @@ class AsioWorkloads {
   using EndProgram = std::function<void()>;
   // Runs a program beside its copy: in its container, where it is one. Returns what ends it.
   EndProgram run_beside(const RunCheck& order, PosixExecProber& host, AsioContainerCommands& inside,
-                        const PosixExecProber::Done& done);
+                        const PosixExecProber::Done& done,
+                        const PosixExecProber::BeforeStart& before = {});
   void look_for_podman(const NodeInfo& self);
   // Adds MUSTER_VOLUME_*. Returns a volume that this node does not have; null: none.
   const std::string* add_volumes(const WorkloadSpec& spec,

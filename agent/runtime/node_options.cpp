@@ -35,6 +35,7 @@ NodeInfo node_info(const Config& config, const Circumstances& here) {
   info.drivers = here.drivers;
   info.volumes = config.node.volumes;
   info.history_keep = history_keep(config);
+  if (config.services.range) info.service_ips = discovery::usable_addresses(*config.services.range);
   info.router_metrics = config.services.router.metrics;
   if (is_everywhere(info.router_metrics.host)) info.router_metrics.host = config.advertised_host();
   return info;

@@ -73,8 +73,10 @@ PosixExecProber::~PosixExecProber() {
   for (auto& [id, wanted] : wanted_) wanted.reset();
 }
 
-std::uint64_t PosixExecProber::check(const RunCheck& order, const Done& done) {
+std::uint64_t PosixExecProber::check(const RunCheck& order, const Done& done,
+                                     const BeforeStart& before) {
   const std::uint64_t id = ++last_id;
+  if (before) before(group_of(id, around_));
   const Status begun = begin(id, order, done);
   if (!begun) done(CheckResult::NotMade, begun.error().text);
   return id;

@@ -25,6 +25,8 @@ class PosixExecProber {
  public:
   // `text` is for people: how it ended and the last line of what it wrote, or why it did not run.
   using Done = std::function<void(health::CheckResult, std::string text)>;
+  // Called within check(), with the name of the control group in which the program will run.
+  using BeforeStart = std::function<void(const std::string& group)>;
   static constexpr std::size_t kChecksMax = 64;
   // `at_once`: so many run, each with a thread; more are not made.
   explicit PosixExecProber(Surroundings around = {}, std::size_t at_once = kChecksMax);
@@ -36,7 +38,7 @@ class PosixExecProber {
   // its exit status it passed or failed; it failed also when it took longer than order.timeout.
   // NotMade: it could not be started, or there was no room for it, which is said within check().
   // Returns what cancel() takes.
-  std::uint64_t check(const RunCheck& order, const Done& done);
+  std::uint64_t check(const RunCheck& order, const Done& done, const BeforeStart& before = {});
   // Nobody wants to know any more: kills the program, and waits for nothing. `done` may have begun.
   void cancel(std::uint64_t check);
 

@@ -278,12 +278,9 @@ class Disaster(OnThePage, unittest.TestCase):
         for name in ("n2", "n3"):
             log = self.cluster.nodes[name].log
             self.cluster.wait_for(lambda: told in log.read_text(), f"{name} to say so", 15)
-        self.shell(self.cluster.nodes["n1"], "muster recover --from-surviving-master "
-                   "-c /etc/muster/muster.yaml --yes", 1)  # they answer
-        for name in ("n2", "n3"):
-            self.cluster.stop(name)
-        self.shell(self.cluster.nodes["n1"], "muster recover --from-surviving-master "
-                   "-c /etc/muster/muster.yaml --yes")
+        said = self.shell(self.cluster.nodes["n1"], "muster recover --from-surviving-master "
+                          "-c /etc/muster/muster.yaml --yes")
+        self.assertEqual(said.count("answers, but has lost its data"), 2)
         self.cluster.start("n1", "n2", "n3")
         self.wait_masters("n1", "n2", "n3")
         self.assertEqual(self.key("n2", "colour"), "green")
@@ -394,6 +391,9 @@ class SecuredDisaster(OnThePage, test_secured.SecuredCase):
         look = "muster recover --from-surviving-master -c /etc/muster/muster.yaml"
         self.lose("n2", "n3")
         self.run_section("Most masters are gone", {look: 1}, only=(0,))
+        self.agent_starts(self.node("n3"))
+        self.wait(lambda: "has lost its data" in self.shell(self.node("n1"), look, 1), "n3 to say that it is empty", 15)
+        self.agent_stops(self.node("n3"))
         self.run_section("Most masters are gone", only=(1,))
         self.wait_agent()
         self.run_section("Most masters are gone", only=(2,))

@@ -3,6 +3,7 @@ import json
 import pathlib
 import shutil
 import signal
+import subprocess
 import tempfile
 
 import cluster as harness
@@ -154,6 +155,45 @@ class Groups(ClusterCase):
         harness.send(agent, signal.SIGSTOP)
         self.wait_active("n4")
         self.assertNotIn(["twice"], self.told())
+
+    def test_a_promotion_that_drops_its_environment_ends_with_the_lease_too(self):
+        cluster = self.cluster
+        pid = self.shared / "pid"
+        pid.touch()
+        (self.shared / "n5.promote").write_text(f"exec env -i /bin/sh -c 'echo $$ >{pid}; exec sleep 60'\n")
+        self.apply(timeout="60s")
+        hook = cluster.wait_for(pid.read_text, "the promotion on n5", 30, 0.02).strip()
+        if "muster-probe-" not in pathlib.Path(f"/proc/{hook}/cgroup").read_text():
+            self.skipTest("the agent can make no control groups here")
+        agent = cluster.nodes["n5"].agent.pid
+        self.addCleanup(harness.send, agent, signal.SIGCONT)
+        harness.send(agent, signal.SIGSTOP)
+        self.wait_active("n4")
+        self.assertRegex(pathlib.Path(f"/proc/{hook}/status").read_text(), r"State:.Z")
+
+    def test_a_member_is_ended_when_its_agent_and_keeper_die_amid_its_promotion_or_demotion(self):
+        cluster = self.cluster
+        for hook in ("promote", "demote"):
+            with self.subTest(hook):
+                hangs = self.shared / f"n5.{hook}"
+                hangs.write_text("exec sleep 60\n")
+                (self.shared / "told").write_text("")
+                self.apply(timeout="60s")
+                if hook == "demote":
+                    self.wait_active("n5")
+                    self.wait_standby("n4")
+                    cluster.muster("group", "switch", "db", "n4", check=True)
+                cluster.wait_for(lambda: [hook, "n5"] in [line[:2] for line in self.told()], hook, 30, 0.02)
+                member, = cluster.processes("db", node="n5")
+                agent = cluster.nodes["n5"].agent.pid
+                harness.send(agent, signal.SIGSTOP)  # or it would begin another keeper
+                for keeper in subprocess.check_output(["pgrep", "-x", "-P", str(agent), "muster-lease"]).split():
+                    harness.send(int(keeper), signal.SIGKILL)
+                cluster.kill_agent("n5")
+                hangs.unlink()
+                cluster.start("n5")
+                cluster.wait_for(lambda: member not in cluster.processes("db"), "the member to be ended", 10, 0.02)
+                cluster.restore()
 
     def test_a_member_that_cannot_be_demoted_is_ended_before_the_next_is_promoted(self):
         cluster = self.cluster

@@ -107,6 +107,19 @@ class Keys(OwnCase):
         self.start(reader(self.notes, replicas=1, conf={"secret": "db"}))
         self.assertEqual(self.contents(), [VALUE])
 
+    @unittest.skipUnless(os.geteuid() == 0, "other users take root")
+    def test_the_page_on_security_says_who_reads_the_secrets_of_an_instance(self):
+        self.begin(1, 0)
+        self.secret("db", VALUE)
+        self.start(json.dumps({"name": "api", "user": "nobody", "command": ["/bin/sleep", "1h"],
+                               "files": {"pw": {"secret": "db"}}}))
+        path = f"/proc/{self.cluster.processes('api')[0].pid}/root{self.directories('api')['n1']}/pw"
+        read = {user: VALUE in self.run_muster("run", "--wait", "--user", user, "--", "/bin/cat", path).stdout
+                for user in ("nobody", "daemon")}
+        self.assertEqual(read, {"nobody": True, "daemon": False})
+        self.assertIn("**every process of the same user on such a node**",
+                      (harness.ROOT / "docs" / "SECURITY.md").read_text())
+
     def test_a_plain_cluster_beyond_loopback_takes_none(self):
         self.prepare()
         cluster = self.cluster = self.enterContext(harness.Cluster(masters=1, workers=0, label="config"))
@@ -182,6 +195,22 @@ class Secured(test_secured.SecuredCase):
         self.assertEqual([may(token, "secret", "put", "db", "-f", file) for token in (viewer, operator)], [False, True])
         self.assertTrue(may(viewer, "config", "get", "web") and may(viewer, "secret", "list"))
         self.assertNotIn("level", (self.directory / "n2" / "audit.log").read_text())
+
+    def test_only_admins_change_a_secret_that_the_alerting_configuration_uses(self):
+        url, document = self.directory / "url", self.directory / "alerts.yaml"
+        url.write_text("http://127.0.0.1:9/pager")
+        document.write_text("{route: {receiver: r}, receivers: [{name: r, webhook_configs: [{url: {secret: hook}}]}]}")
+        operator = self.token("operator")
+        self.assertEqual(self.ask("secret", "put", "hook", "-f", url).returncode, 0)
+        self.assertEqual(self.ask("alerts", "apply", "-f", document).returncode, 0)
+        url.write_text("http://127.0.0.1:9/elsewhere")
+        for node in ("n1", "n2"):
+            self.wait(lambda: self.ask("status", token=operator, node=node).returncode == 0, "the token")
+            self.assertIn("only admins change it",
+                          self.ask("secret", "put", "hook", "-f", url, token=operator, node=node).stderr)
+        self.assertIn("at version 2", self.ask("secret", "put", "hook", "-f", url, node="n2").stdout)
+        self.assertEqual(self.ask("alerts", "withdraw").returncode, 0)
+        self.assertEqual(self.ask("secret", "delete", "hook", token=operator).returncode, 0)
 
     def test_the_key_of_the_authority_is_sealed_and_a_snapshot_needs_the_keyring(self):
         self.ask("ca", "rotate", status=0)

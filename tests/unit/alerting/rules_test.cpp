@@ -244,6 +244,7 @@ TEST_F(RulesTest, EveryAlertAndLabelIsAmongThoseThatAreListed) {
   state.jobs["nightly"].runs.emplace_back().state = RunState::Failed;
   std::vector<Alert> all = now();
   all.push_back(quorum_lost("lab", "n1", kNow));
+  all.push_back(planner_suspended("lab", "web", "", kNow));
   std::set<std::string_view> names;
   std::set<std::string_view> labels;
   std::set<std::string_view> severities;

@@ -136,5 +136,17 @@ TEST_F(AsioSnapshotsTest, RemovesTheOldest) {
   EXPECT_EQ(files, 2U);
 }
 
+TEST_F(AsioSnapshotsTest, KeepsNoneThatCouldNotBeLoaded) {
+  ClusterState state;
+  state.next_instance = 0;
+  config_.snapshots.dir = dir_.path() + "/snapshots";
+  failover::SnapshotInfo info;
+  info.cluster = "prod";
+  const auto kept = keep_snapshot(config_.snapshots, state, info);
+  ASSERT_FALSE(kept);
+  EXPECT_EQ(kept.error().code, Code::DataLoss);
+  EXPECT_TRUE(fs::is_empty(dir_.path() + "/snapshots"));
+}
+
 }  // namespace
 }  // namespace muster::agent

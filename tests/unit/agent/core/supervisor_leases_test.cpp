@@ -32,15 +32,21 @@ struct SupervisorLeases : SupervisorTest {
     grant();
     started(1, 1, 100);
   }
-  void member_is_active() {
+  void promotion_runs() {
     running(member(true));
+    saved(1);
     grant();
+    saved(1);
+  }
+  void member_is_active() {
+    promotion_runs();
     EXPECT_TRUE(only<HoldAddress>().empty()) << "before it is promoted";
     hook_ended(only<RunHook>().at(0), true);
     EXPECT_EQ(only<HoldAddress>().size(), 1U);
     supervisor->on(AddressChanged{1}, now);
     take();
     EXPECT_EQ(status().standing, Standing::Active);
+    saved(1);
   }
   template <class First, class Second>
   bool in_order() {
@@ -112,7 +118,9 @@ TEST_F(SupervisorLeases, AMachineThatStoodStillAsksAgainAndHeedsTheAnswer) {
 
 TEST_F(SupervisorLeases, AGrantThatOvertakesItsAssignmentBringsItsToken) {
   running(member(true));
+  saved(1);
   answer({1, "", false, 900});
+  saved(1);
   EXPECT_EQ(only<RunHook>().at(0).env.at("MUSTER_FENCING_TOKEN"), "900");
 }
 
@@ -131,8 +139,7 @@ TEST_F(SupervisorLeases, AMemberLosesItsAddressThenIsDemotedThenGivesTheLeaseBac
 }
 
 TEST_F(SupervisorLeases, AMemberWhosePromotionFailsIsEndedBeforeTheLeaseIsGivenBack) {
-  running(member(true));
-  grant();
+  promotion_runs();
   hook_ended(only<RunHook>().at(0), false);
   EXPECT_EQ(status().standing, Standing::Unfit);
   EXPECT_EQ(only<SignalProcess>().size(), 1U);
@@ -155,7 +162,8 @@ TEST_F(SupervisorLeases, AnActiveUnitThatIsRestartedByHandIsPromotedAgain) {
   member_is_active();
   supervisor->on(ProcessChanged{1, 100, 5, Progress::Ending}, now);
   supervisor->on(ProcessChanged{1, 101, 6, Progress::Up}, now);
-  take();
+  saved(1);
+  saved(1);
   EXPECT_EQ(only<RunHook>().at(0).hook, Hook::Promote);
 }
 
@@ -172,8 +180,7 @@ TEST_F(SupervisorLeases, ADemoteThatRestartsItsUnitGivesTheLeaseBack) {
 }
 
 TEST_F(SupervisorLeases, AUnitThatIsRestartedAmidItsPromotionIsEndedUnderItsLease) {
-  running(member(true));
-  grant();
+  promotion_runs();
   supervisor->on(ProcessChanged{1, 101, 6, Progress::Up, 1}, now);
   take();
   EXPECT_TRUE((in_order<EndHook, SignalProcess>()));
@@ -182,11 +189,58 @@ TEST_F(SupervisorLeases, AUnitThatIsRestartedAmidItsPromotionIsEndedUnderItsLeas
 }
 
 TEST_F(SupervisorLeases, AMemberThatIsStoppedAmidItsPromotionGetsNoAddress) {
-  running(member(true));
-  grant();
+  promotion_runs();
   assign({});
   EXPECT_EQ(only<EndHook>().size(), 1U);
   EXPECT_TRUE(only<HoldAddress>().empty());
+}
+
+TEST_F(SupervisorLeases, MayBeActiveIsStoredBeforePromoteRuns) {
+  running(member(true));
+  grant();
+  EXPECT_TRUE(only<SaveInstance>().at(0).stored.may_be_active);
+  saved(1);
+  EXPECT_TRUE(only<RunHook>().empty()) << "that was the answer to the save of its start";
+  saved(1);
+  EXPECT_EQ(only<RunHook>().at(0).hook, Hook::Promote);
+}
+
+TEST_F(SupervisorLeases, MayBeActiveIsClearedOnlyAfterDemoteHasEnded) {
+  member_is_active();
+  assign({member(false)});
+  EXPECT_TRUE(only<SaveInstance>().at(0).stored.may_be_active);
+  hook_ended(only<RunHook>().at(0), true);
+  EXPECT_FALSE(only<SaveInstance>().at(0).stored.may_be_active);
+}
+
+TEST_F(SupervisorLeases, AMemberThatMayBeActiveIsEndedByTheNextAgentWithoutAGuard) {
+  running(member(true));
+  grant();
+  begin({{.stored = only<SaveInstance>().at(0).stored, .running = true}});
+  EXPECT_EQ(status().standing, Standing::Demoting);
+  EXPECT_EQ(only<SignalProcess>().back().signal, Signal::Kill);
+}
+
+TEST_F(SupervisorLeases, AMemberThatCannotBeStoredIsNotPromoted) {
+  running(member(true));
+  saved(1);
+  grant();
+  saved(1, fail(Code::Exhausted, "the disk is full"));
+  EXPECT_TRUE(only<RunHook>().empty());
+  EXPECT_EQ(status().standing, Standing::Unfit);
+  EXPECT_EQ(status().why, "it is not promoted: the disk is full");
+}
+
+TEST_F(SupervisorLeases, AMemberWhoseTurnPassesBeforePromoteRunsKeepsRunning) {
+  running(member(true));
+  saved(1);
+  grant();
+  assign({member(false)});
+  EXPECT_TRUE(only<SignalProcess>().empty());
+  EXPECT_EQ(status().standing, Standing::Standby);
+  saved(1);
+  saved(1);
+  EXPECT_TRUE(only<RunHook>().empty());
 }
 
 }  // namespace

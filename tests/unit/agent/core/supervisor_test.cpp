@@ -186,13 +186,13 @@ TEST_F(SupervisorTest, AFailedJobThatIsNotTriedAgainIsDoneAndSaysThatItFailed) {
   EXPECT_EQ(status().why, "exit 3");
 }
 
-TEST_F(SupervisorTest, AJobWhoseEndNobodySawIsNotCalledFailed) {
+TEST_F(SupervisorTest, AJobWithAnUnknownOutcomeHasFailed) {
   rpc::Assignment job = run(1);
   job.spec.restart.when = RestartWhen::Never;
   running(job);
   exited(100, true, "");
   EXPECT_EQ(phase(), Phase::Done);
-  EXPECT_FALSE(status().failed);
+  EXPECT_TRUE(status().failed);
 }
 
 // --- stopping ---

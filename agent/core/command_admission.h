@@ -1,0 +1,22 @@
+// The coordinator's last checks of a client's command, against the state, before it is proposed.
+//
+// Pure. These are the checks that apply() cannot make: they must also hold while an older master
+// replays the same log by its own rules.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/cluster_state.h"
+#include "base/command.h"
+#include "base/error.h"
+
+namespace muster::agent {
+
+// `version`: of the commands that all masters read. `pending`: proposed, and not applied yet.
+// PermissionDenied: somebody who is not an admin changes a secret that the alerting configuration
+// uses. Exhausted: an older master could not load the resulting state.
+[[nodiscard]] Status admit_command(const ClusterState& state, const Command& command,
+                                   std::uint32_t version, std::size_t pending);
+
+}  // namespace muster::agent

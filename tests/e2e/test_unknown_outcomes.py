@@ -1,0 +1,57 @@
+"""What may or may not have happened is no success, and is not done a second time."""
+import json
+
+import harness
+from configured import OwnCase
+
+
+class UnknownOutcomes(OwnCase):
+    def test_a_migration_that_ended_with_its_node_releases_nothing(self):
+        cluster = self.begin(1, 1)
+        self.start(json.dumps({"name": "migrate", "command": ["/bin/sleep", "1h"], "constraints": ["node == n2"],
+                               "restart": {"policy": "never"}}))
+        cluster.apply(json.dumps({"name": "app", "command": ["/bin/sleep", "1h"], "after": ["migrate"]}))
+        cluster.stop("n2")  # so that it has stored the process
+        cluster.kill_node("n2")
+        cluster.start("n2")
+        self.wait(lambda: "migrate" in [one["labels"].get("workload") for one in cluster.get("/v1/alerts")["alerts"]],
+                  "an alert for the migration", 20)
+        self.assertIn("migrate, which has not succeeded", self.muster("workloads", "app"))
+        self.assertEqual(cluster.workload("app")["instances"], [])
+
+    def restore(self, snapshot):
+        node = self.cluster.nodes["n1"]
+        self.cluster.stop("n1")
+        for file in node.data.glob("consensus.db*"):
+            file.unlink()
+        self.cluster.muster("snapshot", "restore", snapshot, "-c", node.config, node=None, check=True)
+
+    def test_a_restore_does_not_repeat_a_run_that_was_under_way(self):
+        cluster = self.begin(1, 0)
+        go_on = self.here / "go-on"
+        cluster.apply(json.dumps({"name": "bill", "job": {}, "command": [
+            "/bin/sh", "-c", f"echo ran >>{self.notes}; until [ -e {go_on} ]; do sleep 0.05; done"]}))
+        self.wait(self.notes.read_text, "the run to begin")
+        self.muster("snapshot", "save", self.here / "running.snap")
+        go_on.touch()
+        self.wait(lambda: not cluster.workload("bill")["instances"], "the run to end")
+        self.restore(self.here / "running.snap")
+        cluster.start("n1")
+        self.wait(lambda: cluster.get("/v1/jobs/bill")["runs"][0]["state"] != "running", "the run to be settled")
+        self.assertIn("it is not run again", self.muster("job", "runs", "bill"))
+        self.assertEqual(self.notes.read_text(), "ran\n")
+
+    def test_a_restore_does_not_make_up_a_scheduled_time(self):
+        if harness.SCALE > 1:
+            self.skipTest("a sanitizer's binaries take no preloaded library")
+        cluster = self.begin(1, 0)
+        cluster.apply(json.dumps({"name": "bill", "job": {"schedule": "0 0 * * *"},
+                                  "command": ["/bin/sh", "-c", f"echo ran >>{self.notes}"]}))
+        self.muster("snapshot", "save", self.here / "old.snap")
+        usual = cluster.environment()
+        next_day = {"LD_PRELOAD": str(cluster.binary.parent / "libother-clock.so"), "OTHER_CLOCK_SECONDS": "86400"}
+        cluster.environment = lambda: {**usual, **next_day}
+        self.restore(self.here / "old.snap")
+        cluster.start("n1")
+        run, = self.wait(lambda: cluster.get("/v1/jobs/bill")["runs"], "the time that has passed")
+        self.assertEqual((run["state"], self.notes.read_text()), ("missed", ""))

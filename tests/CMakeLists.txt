@@ -4,6 +4,9 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # Tests run once for each time that they are compiled: a quarter less of that is worth more than their speed.
 set(MUSTER_TEST_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O1>)
+if(MUSTER_PRECOMPILE)  # GoogleTest's target defines a macro that its precompiled header has already
+  list(APPEND MUSTER_TEST_OPTIONS -Wno-macro-redefined)
+endif()
 
 # tests/unit/<room>/<file>_test.cpp: virtual time, no IO, links the pure half of the folder.
 foreach(folder IN LISTS MUSTER_FOLDERS)
@@ -67,6 +70,7 @@ list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 add_library(sim_world STATIC ${sources})
 muster_batches(sim_world)
 target_link_libraries(sim_world PUBLIC agent_core base)
+target_compile_options(sim_world PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-string-conversion>)  # CHECK(!"why")
 target_include_directories(sim_world PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/sim)
 add_executable(muster-sim sim/main.cpp)
 target_link_libraries(muster-sim PRIVATE sim_world)
@@ -141,6 +145,16 @@ set_tests_properties(sim.alerts sim.services sim.config sim.config.4740 sim.roll
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 add_test(NAME sim.consensus.one COMMAND muster-sim --mode consensus --masters 1 --seeds 1..100)
 set_tests_properties(sim.consensus.one PROPERTIES LABELS sim TIMEOUT ${patience})
+
+# tests/property: random commands, and everything that reads the state; `./run property` runs more.
+file(GLOB sources CONFIGURE_DEPENDS property/*.cpp)
+add_executable(muster-property ${sources})
+muster_batches(muster-property)
+target_compile_options(muster-property PRIVATE ${MUSTER_TEST_OPTIONS})
+target_link_libraries(muster-property PRIVATE agent_core base)
+set_target_properties(muster-property PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+add_test(NAME property COMMAND muster-property 1 20000)
+set_tests_properties(property PROPERTIES LABELS sim TIMEOUT ${patience})
 
 add_test(NAME layers COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.py
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})

@@ -1,0 +1,162 @@
+// muster-property: no sequence of commands aborts a master, and every state survives its snapshot.
+//
+//   muster-property FIRST_SEED COMMANDS [--verbose]
+//
+// Plays one sequence of commands for each seed from FIRST_SEED on, until COMMANDS were applied.
+// After each command it runs the planner and every other reader of the state, and writes and reads
+// a snapshot. What the planner decides is applied too, often after an operator's command has come
+// between. Exit status 1: a property is violated. An abort prints its seed as well.
+#include <array>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <deque>
+#include <string_view>
+
+#include <unistd.h>
+
+#include "base/wire/protobuf_codec.h"
+#include "failover/consensus/found_anew.h"
+#include "failover/consensus/state_check.h"
+#include "failover/state/commands.h"
+#include "tests/property/random_commands.h"
+#include "tests/property/state_readers.h"
+
+namespace muster::property {
+namespace {
+
+constexpr std::uint64_t kCommandsPerSeed = 100;
+// In so many commands, every kind must have been accepted at least once.
+constexpr std::uint64_t kCommandsForAllKinds = 100'000;
+
+struct Totals {
+  std::uint64_t commands = 0;
+  std::array<std::uint64_t, kCommandTable.size()> accepted{};
+};
+
+class Sequence {
+ public:
+  Sequence(std::uint64_t seed, bool verbose) : rng_(~seed), commands_(seed), verbose_(verbose) {
+    if (rng_.chance(10)) version_ = kStateVersion - 1;  // the masters are upgraded on the way
+    elect();
+  }
+
+  Status step(Totals& totals) {
+    now_ += std::chrono::milliseconds(rng_.chance(90) ? rng_.below(4000) : rng_.below(400'000));
+    if (rng_.below(500) == 0) now_ -= std::chrono::hours(4);
+    if (rng_.below(100) == 0) fail_over();
+    const Command command = next_command();
+    const Result<Outcome> outcome = failover::apply(state_, state_.index + 1, command);
+    ++totals.commands;
+    if (outcome) ++totals.accepted[command.body.index()];
+    if (verbose_) {
+      std::printf("%s: %.200s\n", std::string(kind_of(command.body).name).c_str(),
+                  outcome ? outcome->text.c_str() : ("refused: " + outcome.error().text).c_str());
+      std::fflush(stdout);
+    }
+    std::vector<CommandBody> plan = readers_->plan(state_, now_, rng_);
+    if (batch_.empty()) batch_.assign(plan.begin(), plan.end());
+    return readers_->read(state_, now_, rng_).and_then([&] { return check_snapshot(); });
+  }
+
+ private:
+  void elect() {
+    batch_.clear();
+    readers_ = std::make_unique<StateReaders>(version_);
+  }
+
+  // Another master goes on from its snapshot, perhaps after an upgrade or a restore.
+  void fail_over() {
+    state_ = codec_.decode_state(codec_.encode_state(state_)).value();
+    if (rng_.chance(70)) version_ = kStateVersion;
+    if (rng_.chance(30))
+      state_ = failover::found_anew(state_, {"n0", 1, {"10.0.0.10", 7947}, now_, "a snapshot"});
+    elect();
+  }
+
+  // As the coordinator does, it proposes only what it can decode again.
+  Command next_command() {
+    for (;;) {
+      Command command{.body = {}, .at = now_, .version = version_};
+      if (!batch_.empty() && rng_.chance(85)) {
+        command.body = std::move(batch_.front());
+        batch_.pop_front();
+      } else {
+        command.body = commands_.next(state_, now_);
+        if (kind_of(command.body).role) command.by = {"ann", "admin", "10.0.0.9"};
+        if (rng_.chance(10)) command.request = "r" + std::to_string(rng_.below(1000));
+      }
+      Result<Command> logged = codec_.decode_command(codec_.encode_command(command));
+      if (logged) return std::move(*logged);
+    }
+  }
+
+  Status check_snapshot() {
+    const Result<ClusterState> loaded = failover::load_state(codec_, codec_.encode_state(state_));
+    if (!loaded) return tl::unexpected(loaded.error());
+    if (*loaded != state_ || loaded->decision_bytes.total != state_.decision_bytes.total)
+      return fail(Code::DataLoss, "the state differs after its snapshot");
+    return {};
+  }
+
+  const Codec codec_ = protobuf_codec();
+  Rng rng_;
+  RandomCommands commands_;
+  bool verbose_;
+  std::uint32_t version_ = kStateVersion;
+  WallTime now_{std::chrono::hours(500'000)};
+  ClusterState state_;
+  std::unique_ptr<StateReaders> readers_;
+  std::deque<CommandBody> batch_;  // decided, and not applied yet
+};
+
+std::array<char, 128> how_to_repeat{};
+std::size_t how_to_repeat_bytes = 0;
+
+void say_how_to_repeat() {
+  if (::write(STDERR_FILENO, how_to_repeat.data(), how_to_repeat_bytes) < 0) std::_Exit(1);
+}
+
+int run(std::uint64_t seed, std::uint64_t commands, bool verbose) {
+  std::signal(SIGABRT, [](int /*signal*/) { say_how_to_repeat(); });  // abort() goes on after it
+  Totals totals;
+  for (; totals.commands < commands; ++seed) {
+    how_to_repeat_bytes = static_cast<std::size_t>(
+        std::snprintf(how_to_repeat.data(), how_to_repeat.size(),
+                      "FAILED; to repeat it: muster-property %llu 1 --verbose\n",
+                      static_cast<unsigned long long>(seed)));
+    Sequence sequence(seed, verbose);
+    for (std::uint64_t i = 0; i < kCommandsPerSeed; ++i) {
+      const Status held = sequence.step(totals);
+      if (held) continue;
+      std::fprintf(stderr, "%s\n", held.error().text.c_str());
+      say_how_to_repeat();
+      return 1;
+    }
+  }
+  std::size_t kinds = 0;
+  std::uint64_t accepted = 0;
+  for (std::size_t kind = 0; kind < kCommandTable.size(); ++kind) {
+    accepted += totals.accepted[kind];
+    kinds += totals.accepted[kind] != 0 ? 1U : 0U;
+    if (totals.accepted[kind] == 0 && commands >= kCommandsForAllKinds)
+      std::fprintf(stderr, "never accepted: %s\n", std::string(kCommandTable[kind].name).c_str());
+  }
+  std::printf("%llu commands, %llu accepted, of %zu of %zu kinds: no abort, every snapshot loads\n",
+              static_cast<unsigned long long>(totals.commands),
+              static_cast<unsigned long long>(accepted), kinds, kCommandTable.size());
+  return commands >= kCommandsForAllKinds && kinds != kCommandTable.size() ? 1 : 0;
+}
+
+}  // namespace
+}  // namespace muster::property
+
+int main(int argc, char** argv) {
+  const bool verbose = argc == 4 && std::string_view(argv[3]) == "--verbose";
+  const std::uint64_t commands = argc >= 3 ? std::strtoull(argv[2], nullptr, 10) : 0;
+  if (commands == 0 || (argc != 3 && !verbose)) {
+    std::fputs("usage: muster-property FIRST_SEED COMMANDS [--verbose]\n", stderr);
+    return 2;
+  }
+  return muster::property::run(std::strtoull(argv[1], nullptr, 10), commands, verbose);
+}

@@ -1,0 +1,138 @@
+#include "tests/property/state_readers.h"
+
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "agent/api/request.h"
+#include "alerting/rules.h"
+#include "base/wire/protobuf_codec.h"
+#include "failover/assignment_list.h"
+#include "failover/prefetch.h"
+#include "failover/removal.h"
+#include "failover/what_if.h"
+
+namespace muster::property {
+namespace {
+
+template <class Map>
+std::string any_key(const Map& map, Rng& rng) {
+  if (map.empty() || rng.chance(5)) return "w0";
+  return std::next(map.begin(), static_cast<long>(rng.below(map.size())))->first;
+}
+
+// Something that the braces in this path can stand for.
+std::string name_for(std::string_view path, const ClusterState& state, Rng& rng) {
+  const auto has = [&](std::string_view word) { return path.find(word) != path.npos; };
+  if (!has("{")) return "";
+  if (has("{instance}")) return std::to_string(1 + rng.below(state.next_instance));
+  if (has("/node")) return any_key(state.nodes, rng);
+  if (has("/config/")) return any_key(state.sets, rng);
+  if (has("/secrets/")) return any_key(state.secrets, rng);
+  if (has("/silence")) return any_key(state.silences, rng);
+  if (has("/leases/")) return any_key(state.leases, rng);
+  if (has("/kv/")) return any_key(state.kv, rng);
+  if (has("/why/alert/")) return rng.chance(50) ? "Disk" : "NodeFailed";
+  return has("/alerts/") ? any_key(state.alerts, rng) : any_key(state.workloads, rng);
+}
+
+}  // namespace
+
+std::vector<CommandBody> StateReaders::plan(const ClusterState& state, WallTime now, Rng& rng) {
+  std::vector<CommandBody> commands;
+  const auto add = [&](std::vector<CommandBody>& more) {
+    std::move(more.begin(), more.end(), std::back_inserter(commands));
+  };
+  sampling_.on_change();
+  if (auto look = sampling_.look(state, Instant(now.time_since_epoch()))) add(look->commands);
+  failover::Plan timed = timetable_.plan(state, now);
+  add(timed.commands);
+  failover::Removals removals = failover::removals(state, now);
+  add(removals.commands);
+  failover::Circumstances beside;
+  beside.version = version_;
+  if (rng.chance(50)) beside.readings = &sampling_.readings();
+  if (rng.chance(10)) beside.silent = beside.unheard = {any_key(state.nodes, rng)};
+  if (rng.chance(10)) beside.suspected = {any_key(state.nodes, rng)};
+  failover::Plan plan = planner_.plan(state, now, beside);
+  add(plan.commands);
+  waits_ = std::make_shared<const agent::Waits>(std::move(plan.waits));
+  if (rng.chance(1)) {  // `muster plan`
+    failover::Supposition supposed;
+    (rng.chance(50) ? supposed.drain : supposed.zone) = rng.chance(50) ? "a" : "n1";
+    static_cast<void>(
+        failover::what_if(state, now, supposed, {.beside = beside, .rounds_max = 30}));
+  }
+  return commands;
+}
+
+// Each node's agent must get from its frame exactly what the coordinator means.
+Status StateReaders::check_assignments(const ClusterState& state) {
+  const std::set<NodeName> changed = assigning_.follow(state);
+  if (!changed.empty()) static_cast<void>(failover::images_ahead(state));
+  for (const NodeName& node : changed) {
+    const std::vector<rpc::Assignment> items = assigning_.of(node);
+    const auto frame = decode_frame(
+        encode(rpc::Frame(rpc::Assignments{1, failover::pack_assignments(items, kStateVersion)})));
+    if (!frame) return tl::unexpected(frame.error());
+    const auto got = failover::unpack_assignments(std::get<rpc::Assignments>(*frame));
+    if (!got) return tl::unexpected(got.error());
+    if (got->items != items) return fail(Code::Internal, "the assignments of " + node + " differ");
+  }
+  return {};
+}
+
+Status StateReaders::check_service_ips(const ClusterState& state) {
+  std::map<std::uint32_t, std::string> owners;
+  const auto claim = [&](std::uint32_t number, const std::string& service) {
+    return number == 0 || owners.emplace(number, service).second;
+  };
+  for (const auto& [name, service] : listing_.services()) {
+    if (!claim(service.terms.address_number, name))
+      return fail(Code::Internal, "service " + name + " has the IP of another service");
+  }
+  for (const auto& [name, freed] : state.freed_service_ips) {
+    if (!claim(freed.number, name))
+      return fail(Code::Internal, "the IP that is kept for " + name + " is in use");
+  }
+  return {};
+}
+
+Status StateReaders::check_views(const ClusterState& state, WallTime now, Rng& rng) {
+  const auto master = std::make_shared<agent::MasterView>();
+  master->state = std::make_shared<const ClusterState>(state);
+  master->waits = waits_;
+  master->scalings = sampling_.scalings();
+  master->whole_match = [](std::string_view text, const std::string& pattern) -> Result<bool> {
+    return text == pattern;  // in place of RE2
+  };
+  master->coordinating = master->has_leader = true;
+  agent::View view;
+  view.now = now;
+  view.master = master;
+  view.services.services = listing_.services();
+  live_.follow(view);
+  const agent::Query query;
+  // Events only ever grow at their end, and would take most of the time if all were shown.
+  static const agent::Query kNewest = agent::Query::parse("limit=3").value();
+  for (const agent::Route& route : agent::routes()) {
+    const auto* reader = std::get_if<agent::FromView>(&route.answer);
+    if (reader == nullptr || route.source == agent::Source::Stream) continue;
+    const std::string name = name_for(route.path, state, rng);
+    const agent::ApiResponse answer =
+        reader->answer({view, name, route.path == "/v1/events" ? kNewest : query});
+    if (answer.status == 500)
+      return fail(Code::Internal, std::string(route.path) + ": " + answer.body);
+  }
+  return {};
+}
+
+Status StateReaders::read(const ClusterState& state, WallTime now, Rng& rng) {
+  static_cast<void>(alerting::evaluate(state, now, {}, &notables_));
+  listing_.follow(state);
+  return check_service_ips(state).and_then([&] { return check_assignments(state); }).and_then([&] {
+    return check_views(state, now, rng);
+  });
+}
+
+}  // namespace muster::property

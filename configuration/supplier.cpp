@@ -126,7 +126,9 @@ void Supplier::note_changes(const ClusterState& state, WallTime wall, Instant no
 std::vector<std::pair<StreamId, SupplyNews>> Supplier::take_keys(const ClusterState& state,
                                                                  WallTime wall, Instant now) {
   note_changes(state, wall, now);
+  std::vector<std::pair<StreamId, SupplyNews>> parcels;
   std::map<StreamId, SupplyNews> news;
+  std::map<StreamId, std::size_t> bytes;  // of `news`
   std::erase_if(changed_, [&](const std::string& key) {
     Watch& one = watches_.at(key);
     if (now < one.gathering.due()) return false;
@@ -137,6 +139,11 @@ std::vector<std::pair<StreamId, SupplyNews>> Supplier::take_keys(const ClusterSt
       std::map<std::string, std::uint64_t>& held = clients_.at(stream).held;
       if (one.value.bytes) {
         if (std::exchange(held[name], one.value.stamp) == one.value.stamp) continue;
+        if (bytes[stream] >= kParcelBytesMax) {  // all together may not fit into one frame
+          parcels.emplace_back(stream, std::exchange(news[stream], {}));
+          bytes[stream] = 0;
+        }
+        bytes[stream] += one.value.bytes->size();
         news[stream].changed.put(name, one.value);
       } else {
         if (held.erase(name) == 0) continue;
@@ -146,7 +153,8 @@ std::vector<std::pair<StreamId, SupplyNews>> Supplier::take_keys(const ClusterSt
     }
     return true;
   });
-  return {news.begin(), news.end()};
+  parcels.insert(parcels.end(), news.begin(), news.end());
+  return parcels;
 }
 
 Instant Supplier::deadline() const {

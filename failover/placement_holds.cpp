@@ -33,6 +33,8 @@ Planning::Held Planning::held_back(const WorkloadRecord& record, const Copies& c
 // `copy` has failed, or is lost.
 std::string Planning::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
   if (nodes_.has_lost(copy) && !done(copy) && braking_.holds(copy.node)) return braking_.why;
+  if (copy.unconfirmed && !record.spec.job)
+    return instance_text(copy) + ": " + kOutcomeLostInRestore;
   const Brakes& brakes = beside_.brakes;
   const WallTime until = flapping_until(record.setbacks, brakes, at_);
   if (until <= at_) return "";

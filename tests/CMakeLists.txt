@@ -4,8 +4,8 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # Tests run once for each time that they are compiled: a quarter less of that is worth more than their speed.
 set(MUSTER_TEST_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O1>)
-if(MUSTER_PRECOMPILE)  # GoogleTest's target defines a macro that its precompiled header has already
-  list(APPEND MUSTER_TEST_OPTIONS -Wno-macro-redefined)
+if(MUSTER_PRECOMPILE)  # the warnings that count for tests are those of g++, in the other presets
+  add_compile_options(-w)
 endif()
 
 # tests/unit/<room>/<file>_test.cpp: virtual time, no IO, links the pure half of the folder.
@@ -70,7 +70,6 @@ list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 add_library(sim_world STATIC ${sources})
 muster_batches(sim_world)
 target_link_libraries(sim_world PUBLIC agent_core base)
-target_compile_options(sim_world PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-string-conversion>)  # CHECK(!"why")
 target_include_directories(sim_world PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/sim)
 add_executable(muster-sim sim/main.cpp)
 target_link_libraries(muster-sim PRIVATE sim_world)

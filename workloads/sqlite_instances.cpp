@@ -95,6 +95,7 @@ Result<std::vector<StoredInstance>> SqliteInstances::load() {
     }
     instance.assignment = std::move(*assignment);
     if (boot != kernel_boot_) {
+      instance.ran_before_reboot = instance.pid != 0;
       instance.pid = 0;
       instance.start_time = 0;
       instance.post_start_due = false;

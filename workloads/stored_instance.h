@@ -17,6 +17,7 @@ struct StoredInstance {
   bool started = false;         // it has passed its startup probe
   // A member of a group: from before its promote hook starts until its demote hook has succeeded.
   bool may_be_active = false;
+  bool ran_before_reboot = false;  // set when it is loaded: it had a pid in an earlier boot
   bool operator==(const StoredInstance&) const = default;
 };
 

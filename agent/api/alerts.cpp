@@ -100,7 +100,10 @@ std::vector<ShownAlert> alerts_now(const View& view) {
     one.alert.acknowledged_until = alerting::alert_of(kept->second).acknowledged_until;
   }
   for (const auto& [id, record] : state.alerts) {
-    const bool fires = record.source == AlertSource::Node ||
+    const bool suspension =  // it does not follow from the state, so its record counts
+        record.source == AlertSource::Cluster &&
+        text_in(record.labels, "alertname") == "PlannerSuspended";
+    const bool fires = suspension || record.source == AlertSource::Node ||
                        (record.source == AlertSource::Outside && view.now < record.ends_at);
     if (fires && !record.over) all.push_back({id, alerting::alert_of(record), &record});
   }

@@ -31,6 +31,10 @@ Users users_of(const ClusterState& state, bool secrets) {
   };
   for (const auto& [name, record] : state.workloads) note(name, record.pins);
   for (const auto& [id, copy] : state.placements) note(copy.workload, copy.pins);
+  if (const auto alerts = state.sets.find(kAlertsSet); secrets && alerts != state.sets.end()) {
+    for (const std::string& name : alerts->second.versions.back().secrets)
+      users.of_name[name].insert(std::string(kAlertsSet));
+  }
   const Rollout& rollout = state.rollout;
   const std::string agents(kAgentsSet);
   if (secrets || rollout.stage == Stage::None) return users;

@@ -47,7 +47,8 @@ MasterPresence probe_master(const Config& config, const std::string& cluster_id,
     if (const auto* reply = std::get_if<rpc::HelloReply>(&frame)) {
       const bool other_cluster =
           !cluster_id.empty() && !reply->cluster_id.empty() && reply->cluster_id != cluster_id;
-      if (reply->blank || other_cluster) presence = MasterPresence::Emptied;
+      if (reply->blank) presence = MasterPresence::Emptied;
+      if (other_cluster) presence = MasterPresence::Foreign;
     }
     io.stop();
   };

@@ -13,6 +13,7 @@ namespace muster::agent {
 enum class MasterPresence {
   Absent,   // nobody accepts the connection
   Emptied,  // an agent answers that it has no log of this cluster, so it cannot vote
+  Foreign,  // a master of another cluster answers
   Present,  // anything else: when in doubt, it may hold the cluster's state
 };
 

@@ -59,6 +59,8 @@ struct Survivor {
 
 const char* presence_text(MasterPresence presence) {
   if (presence == MasterPresence::Emptied) return "answers, but has lost its data";
+  if (presence == MasterPresence::Foreign)
+    return "is a master of another cluster now: stop its agent, and empty its whole data directory";
   return presence == MasterPresence::Present ? "answers" : "does not answer";
 }
 
@@ -141,7 +143,8 @@ Status check_survivor(const Config& config, const Survivor& survivor) {
                                   std::to_string(survivor.reachable()) + " of " +
                                   std::to_string(survivor.voters()) +
                                   " with this one: nothing was changed; start this agent, and "
-                                  "they go on by themselves without losing anything");
+                                  "they go on by themselves without losing anything. If one of "
+                                  "them has lost its data, stop its agent and run this again");
 }
 
 // What there was, in case that this was the wrong master.

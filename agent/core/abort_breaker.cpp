@@ -35,14 +35,14 @@ bool AbortBreaker::on_accepted(const Command& command, std::uint64_t index, Inst
 }
 
 bool AbortBreaker::on_snapshot(std::uint64_t index, Instant now) {
-  before_apply(index);
   return suspended_ && resume_after(index, now);
 }
 
-// The count stays, so that one more abort suspends the planner again.
+// One more abort suspends the planner again, and a mere restart does not.
 bool AbortBreaker::resume_after(std::uint64_t index, Instant now) {
   if (index <= history_.index) return false;  // the log is being replayed
   suspended_ = false;
+  if (recorder_.set_count) recorder_.set_count(kAbortsUntilSuspended - 1);
   planning_since_ = now;
   return true;
 }
@@ -50,7 +50,7 @@ bool AbortBreaker::resume_after(std::uint64_t index, Instant now) {
 void AbortBreaker::tick(Instant now) {
   if (now < deadline()) return;
   history_ = {};
-  if (recorder_.forget) recorder_.forget();
+  if (recorder_.set_count) recorder_.set_count(0);
 }
 
 Instant AbortBreaker::deadline() const {

@@ -35,7 +35,7 @@ struct AbortRecorder {
   std::function<void(bool coordinates)> set_coordinating{};
   std::function<void(std::uint64_t index)> set_index{};
   std::function<void(std::string_view workload)> set_workload{};  // empty: none is being planned
-  std::function<void()> forget{};                                 // the history is empty now
+  std::function<void(std::uint32_t count)> set_count{};           // 0: the history is empty now
 };
 
 class AbortBreaker {
@@ -47,9 +47,9 @@ class AbortBreaker {
 
   void set_coordinating(bool coordinates, Instant now);
   void before_apply(std::uint64_t index) const;
-  // `command` was accepted. True: it has ended the suspension.
+  // `command` was accepted and changed something. True: it has ended the suspension.
   bool on_accepted(const Command& command, std::uint64_t index, Instant now);
-  // The state was replaced by a snapshot, which may hold an operator's change. True: likewise.
+  // Another master's snapshot was installed, which may hold an operator's change. True: likewise.
   bool on_snapshot(std::uint64_t index, Instant now);
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;

@@ -253,6 +253,13 @@ bool Coordinator::add_registrations(Batch& batch) {
     const auto record = batch.scratch().nodes.find(agent.node);
     const bool down =
         record != batch.scratch().nodes.end() && record->second.state != NodeState::Alive;
+    // apply() reads the size of a node's services.range, and an older master would not store it.
+    const bool stored = std::max(written_for_, batch.scratch().version) >= kLimitsSince;
+    const std::uint32_t service_ips = stored ? agent.info.service_ips : 0;
+    if (agent.admitted && !down && record != batch.scratch().nodes.end() &&
+        !record->second.parting && record->second.info.service_ips < service_ips) {
+      agent.admitting = 0;  // the last master was upgraded since it was admitted
+    }
     // What a stream has said before its node lost its power is not what runs there.
     if ((agent.admitting != 0 && !down) || (down && agent.given_up)) continue;
     // Who is back from a restart stays expected until it has refuted: a verdict may be on its way.
@@ -265,6 +272,7 @@ bool Coordinator::add_registrations(Batch& batch) {
     agent.admitted = false;
     agent.sent.reset();
     rpc::Register registration{agent.info, {}};
+    registration.info.service_ips = service_ips;
     for (const auto& [instance, status] : agent.said) registration.instances.push_back(status);
     batch.add_all(failover::admit(batch.scratch(), registration));
   }

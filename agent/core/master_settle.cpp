@@ -166,7 +166,8 @@ void Master::on(const failover::Applied& applied, Instant now) {
   const std::size_t events_before = state_->next_event;
   breaker_.before_apply(applied.index);
   const Result<Outcome> result = failover::apply(writable(), applied.index, *command);
-  if (result && breaker_.on_accepted(*command, applied.index, now)) resume_planner();
+  const bool changed = result && state_->next_event != events_before;
+  if (changed && breaker_.on_accepted(*command, applied.index, now)) resume_planner();
   if (coordinating_ && state_->next_event != events_before) {
     measure(*command);
     if (const auto notice = notice_of_decision(*command, *state_)) emit(*notice);
@@ -200,8 +201,10 @@ void Master::on(const failover::Restore& restore, Instant now) {
                       " cannot be read: " + state.error().text});
     return;
   }
+  const bool from_own_disk = state_->index == 0;
   writable() = std::move(*state);
-  if (breaker_.on_snapshot(restore.index, now)) resume_planner();
+  breaker_.before_apply(restore.index);
+  if (!from_own_disk && breaker_.on_snapshot(restore.index, now)) resume_planner();
   keys_due_ = true;
   if (!alerting_.document->secrets.empty()) document_.reset();
   state_changed_ = true;

@@ -21,7 +21,7 @@ Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
     const InstanceId id = found.stored.assignment.instance;
     if (found.running) {
       instances_.try_emplace(id, context_, found.stored, found.age, found.guarded_until, now);
-    } else if (found.stored.pid != 0 &&
+    } else if ((found.stored.pid != 0 || found.stored.ran_before_reboot) &&
                found.stored.assignment.spec.restart.when == RestartWhen::Never) {
       instances_.try_emplace(id, context_, found.stored, Instance::Ended{}, now);
     } else {

@@ -24,6 +24,8 @@
 namespace muster::agent {
 namespace {
 
+constexpr std::size_t kRelayedBytesMax = rpc::kFrameBytesMax - 1024;
+
 constexpr int kReadsForOthersMax = 16;
 
 // Of a cluster with this state. A join token names the authority that its node will meet.
@@ -67,6 +69,12 @@ AsioHttp::AsioHttp(Behind behind)
       for_others_(std::in_place, behind_.io, kReadsForOthersMax) {}
 
 void AsioHttp::reply(StreamId stream, rpc::ReadReply answer) {
+  if (answer.body.size() > kRelayedBytesMax) {
+    ApiResponse refusal = problem(507, "too large",
+                                  "this answer is too large to be relayed by another agent: ask "
+                                  "the coordinator directly");
+    answer = {answer.id, refusal.status, std::move(refusal.body)};
+  }
   SendFrame frame{stream, std::move(answer)};
   behind_.network.act(frame);
   behind_.network.flush();

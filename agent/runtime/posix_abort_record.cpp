@@ -98,10 +98,10 @@ AbortHistory read_abort_line() {
   return history;
 }
 
-void forget_aborts() {
-  abort_state.count = 0;
-  abort_state.last_planned.set({});
-  if (write_abort_line(0)) return;
+void set_abort_count(std::uint32_t count) {
+  abort_state.count = count;
+  if (count == 0) abort_state.last_planned.set({});
+  if (write_abort_line(count)) return;
   say(Level::Warning,
       "the count of aborts is not reset: " + std::generic_category().message(errno));
 }
@@ -121,12 +121,13 @@ Result<AbortRecord> open_abort_record(const std::string& data_dir) {
   abort_state.count = record.history.count;
   abort_state.index = record.history.index;
   abort_state.last_planned.set(record.history.workload);
-  if (!write_abort_line(record.history.count)) return failure();
+  // This reserves the space. What was read counts even if the disk takes nothing now.
+  if (!write_abort_line(record.history.count)) say(Level::Warning, failure().value().text);
   install_abort_handlers();
   record.recorder = {[](bool coordinates) { abort_state.coordinates = coordinates; },
                      [](std::uint64_t index) { abort_state.index = index; },
                      [](std::string_view workload) { abort_state.planned.set(workload); },
-                     forget_aborts};
+                     set_abort_count};
   return record;
 }
 

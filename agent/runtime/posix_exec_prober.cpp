@@ -27,8 +27,9 @@ std::string group_prefix(const Surroundings& around) {
   return "muster-probe-" + around.agent_id + "-";
 }
 
+// With the agent's pid, because a lease keeper may still know the groups of the agent before.
 std::string group_of(std::uint64_t id, const Surroundings& around) {
-  return group_prefix(around) + std::to_string(id);
+  return group_prefix(around) + std::to_string(::getpid()) + "-" + std::to_string(id);
 }
 
 std::atomic<std::uint64_t> last_id = 0;  // of all probers: control groups are named by it

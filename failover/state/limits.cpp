@@ -90,9 +90,9 @@ Status check_limits_of_older_masters(const ClusterState& state, const CommandBod
       state.workloads.size() + pending < kWorkloadsMaxOfOlderMasters) {
     return {};
   }
-  return over_limit("a master runs an older muster, which can load at most " +
+  return over_limit("a node runs an older muster, which can load at most " +
                         std::to_string(kWorkloadsMaxOfOlderMasters) + " workloads",
-                    "upgrade every master first");
+                    "upgrade every node first");
 }
 
 }  // namespace muster::failover

@@ -82,6 +82,23 @@ std::uint32_t allocate_ip(ClusterState& state, const std::string& service) {
   return unknown;
 }
 
+// Gives a freed address to the service that has waited longest because the range was full.
+bool pass_to_waiting_service(ClusterState& state, std::uint32_t number) {
+  const std::uint32_t in_range = ips_in_range(state);
+  if (state.highest_service_ip <= in_range || number > in_range) return false;
+  const WorkloadRecord* first = nullptr;
+  for (const auto& [name, record] : std::as_const(state).workloads) {
+    if (record.address_number <= in_range) continue;
+    if (first == nullptr || record.address_number < first->address_number) first = &record;
+  }
+  if (first == nullptr) return false;
+  for (const std::string& name : workloads_of_service(state, service_of(first->spec))) {
+    WorkloadRecord& record = state.workloads[name];
+    if (record.address_number != 0) record.address_number = number;
+  }
+  return true;
+}
+
 }  // namespace
 
 void release_service_ip(ClusterState& state, const WorkloadRecord& record) {
@@ -89,19 +106,21 @@ void release_service_ip(ClusterState& state, const WorkloadRecord& record) {
   const std::string service(service_of(record.spec));
   if (service.empty() || ip_held_for(state, service, record.spec.name) != 0) return;
   count_highest_ip(state);
-  state.freed_service_ips.put(service, {record.address_number, state.index});
+  const std::uint32_t number = record.address_number;
+  if (!pass_to_waiting_service(state, number))
+    state.freed_service_ips.put(service, {number, state.index});
 }
 
 void assign_service_ip(ClusterState& state, WorkloadRecord& record, const WorkloadSpec& next) {
   const std::string service(service_of(next));
-  std::uint32_t number = 0;
-  if (next.service && next.service->address) {
-    number = ip_held_for(state, service);
-    if (number == 0)
-      number =
-          state.version < kLimitsSince ? lowest_unknown_ip(state) : allocate_ip(state, service);
+  const bool wants = next.service && next.service->address;
+  std::uint32_t number = wants ? ip_held_for(state, service) : 0;
+  if (number != record.address_number) {
+    release_service_ip(state, record);  // first, since the range may have no other address
+    number = wants ? ip_held_for(state, service) : 0;
   }
-  if (number != record.address_number) release_service_ip(state, record);
+  if (wants && number == 0)
+    number = state.version < kLimitsSince ? lowest_unknown_ip(state) : allocate_ip(state, service);
   record.address_number = number;
 }
 

@@ -13,7 +13,7 @@ namespace {
 // In the service list. A service or a route counts as more than it has, because a frame holds only
 // so many short elements. An endpoint has a node's name and an address besides its workload's name.
 constexpr std::uint64_t kListEntryBytes = 256;
-constexpr std::uint64_t kEndpointBytes = 64;
+constexpr std::uint64_t kEndpointBytes = 136;
 
 std::string service_claim(std::string_view service) { return "service " + std::string(service); }
 

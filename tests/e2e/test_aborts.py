@@ -15,8 +15,8 @@ def sleeper(name, **keys):
 class Aborts(OwnCase):
     def test_a_rollback_after_the_node_of_a_failed_canary_was_removed(self):
         cluster = self.begin(1, 2)
-        keys = {"on": "every node", "constraints": ["role == worker"], "restart": {"attempts": 1, "initialDelay": "100ms"},
-                "update": {"onFailure": "pause", "minReady": "1s"}}
+        keys = {"on": "every node", "constraints": ["role == worker"],
+                "restart": {"attempts": 1, "initialDelay": "100ms"}, "update": {"onFailure": "pause", "minReady": "1s"}}
         self.start(sleeper("shipper", **keys))
         since = cluster.last_event()
         cluster.apply(sleeper("shipper", **keys, command=["/bin/false"]))
@@ -59,13 +59,16 @@ class Aborts(OwnCase):
         record.write_text(f"{count} {index} bad\n")
         cluster.start("n1")
 
-        self.wait(lambda: receiver.alerts("PlannerSuspended", "firing", severity="critical", workload="bad"), "the alert")
+        self.wait(lambda: receiver.alerts("PlannerSuspended", "firing", severity="critical", workload="bad"),
+                  "the alert")
+        self.wait(lambda: "PlannerSuspended" in self.muster("alerts"), "the alert to be listed")
         self.wait(lambda: cluster.settled("single"), "the exclusive instance to have its lease")
         single, = cluster.processes("single")
         since = cluster.last_event()
         cluster.kill_node(cluster.processes("web")[0].node)
         cluster.wait_event("node-failed", since, timeout=20)
         self.muster("kv", "put", "still", "replicated")
+        cluster.apply(sleeper("web", constraints=["role == worker"]))  # unchanged
         self.muster("snapshot", "save", self.here / "snapshot")
         self.assertIn("aborted 3 times", self.muster("plan", "--drain", "n1", status=1))
         self.assertEqual(self.kinds(since, "placed"), [])

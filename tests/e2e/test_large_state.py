@@ -28,11 +28,12 @@ class LargeState(OwnCase):
     def test_more_than_20000_workloads_are_loaded_again_from_the_log_and_from_a_snapshot(self):
         cluster = self.begin(1, 0)
         for thousand in range(21):
-            answer = self.post({"name": f"w{thousand}-{i}", "replicas": 0, "command": ["/bin/true"]} for i in range(1000))
+            answer = self.post({"name": f"w{thousand}-{i}", "replicas": 0, "command": ["/bin/true"]}
+                               for i in range(1000))
             self.assertEqual(answer.status, 200, answer.body[:300])
         self.muster("snapshot", "save", self.here / "all.snap")
-        self.assertEqual(json.loads(self.muster("snapshot", "inspect", self.here / "all.snap", "-o", "json"))["workloads"],
-                         21000)
+        inspected = json.loads(self.muster("snapshot", "inspect", self.here / "all.snap", "-o", "json"))
+        self.assertEqual(inspected["workloads"], 21000)
         cluster.stop("n1")
         cluster.start("n1")
         self.wait(lambda: cluster.status()["workloads_total"] == 21000, "the master to load its state", 60)
@@ -49,7 +50,8 @@ class LargeState(OwnCase):
         # They wait on their node for a service that does not exist, so that 80 programs need not start.
         cluster.apply(json.dumps({"name": "big", "replicas": 80, "constraints": ["node == n2"], "uses": ["absent"],
                                   "command": ["/bin/true", *["x" * 30000] * 30]}))
-        self.wait(lambda: [one["phase"] for one in cluster.instances("big")] == ["starting"] * 80, "n2 to have them", 60)
+        self.wait(lambda: [one["phase"] for one in cluster.instances("big")] == ["starting"] * 80,
+                  "n2 to have them", 60)
         self.assertNotIn("queue_full", cluster.nodes["n1"].log.read_text())
 
     def test_a_snapshot_with_a_wrong_next_instance_is_refused(self):

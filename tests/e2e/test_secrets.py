@@ -203,6 +203,7 @@ class Secured(test_secured.SecuredCase):
         operator = self.token("operator")
         self.assertEqual(self.ask("secret", "put", "hook", "-f", url).returncode, 0)
         self.assertEqual(self.ask("alerts", "apply", "-f", document).returncode, 0)
+        self.assertRegex(self.ask("secret", "list").stdout, r"hook .* alerts")
         url.write_text("http://127.0.0.1:9/elsewhere")
         for node in ("n1", "n2"):
             self.wait(lambda: self.ask("status", token=operator, node=node).returncode == 0, "the token")
@@ -211,6 +212,8 @@ class Secured(test_secured.SecuredCase):
         self.assertIn("at version 2", self.ask("secret", "put", "hook", "-f", url, node="n2").stdout)
         self.assertEqual(self.ask("alerts", "withdraw").returncode, 0)
         self.assertEqual(self.ask("secret", "delete", "hook", token=operator).returncode, 0)
+        self.assertIn("only admins change it",  # the admin could revert to the version that uses it
+                      self.ask("secret", "put", "hook", "-f", url, token=operator).stderr)
 
     def test_the_key_of_the_authority_is_sealed_and_a_snapshot_needs_the_keyring(self):
         self.ask("ca", "rotate", status=0)

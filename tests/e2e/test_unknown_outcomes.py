@@ -1,18 +1,34 @@
 """What may or may not have happened is no success, and is not done a second time."""
 import json
+import os
+import unittest
+import uuid
 
 import harness
 from configured import OwnCase
 
 
 class UnknownOutcomes(OwnCase):
-    def test_a_migration_that_ended_with_its_node_releases_nothing(self):
+    def test_a_migration_that_ended_with_its_agent_releases_nothing(self):
+        self.check_interrupted_migration(lambda cluster: None)
+
+    @unittest.skipUnless(os.geteuid() == 0, "a mount namespace takes root")
+    def test_a_migration_that_ended_in_a_power_cut_releases_nothing(self):
+        def change_boot_id(cluster):
+            boot_id, usual = self.here / "boot_id", cluster.command
+            boot_id.write_text(f"{uuid.uuid4()}\n")
+            script = f'mount --bind {boot_id} /proc/sys/kernel/random/boot_id && exec "$@"'
+            cluster.command = lambda node: ["unshare", "--mount", "sh", "-c", script, "sh", *usual(node)]
+        self.check_interrupted_migration(change_boot_id)
+
+    def check_interrupted_migration(self, while_down):
         cluster = self.begin(1, 1)
         self.start(json.dumps({"name": "migrate", "command": ["/bin/sleep", "1h"], "constraints": ["node == n2"],
                                "restart": {"policy": "never"}}))
         cluster.apply(json.dumps({"name": "app", "command": ["/bin/sleep", "1h"], "after": ["migrate"]}))
         cluster.stop("n2")  # so that it has stored the process
         cluster.kill_node("n2")
+        while_down(cluster)
         cluster.start("n2")
         self.wait(lambda: "migrate" in [one["labels"].get("workload") for one in cluster.get("/v1/alerts")["alerts"]],
                   "an alert for the migration", 20)

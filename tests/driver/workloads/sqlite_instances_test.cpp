@@ -85,6 +85,7 @@ TEST_F(Instances, HaveNoProcessAfterTheKernelHasBootedAgain) {
   ASSERT_EQ(found->size(), 1U);
   EXPECT_EQ(found->front().pid, 0);
   EXPECT_EQ(found->front().start_time, 0U);
+  EXPECT_TRUE(found->front().ran_before_reboot);
   EXPECT_EQ(found->front().restarts, 3U);
   EXPECT_EQ(found->front().assignment.spec.name, "web");
 }

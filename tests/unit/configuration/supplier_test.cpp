@@ -68,6 +68,20 @@ TEST_F(Supplying, TheFirstChangeGoesAtOnceAndFurtherOnesAfterACalm) {
   EXPECT_EQ(sent, (decltype(sent){{began, "1"}, {began + 100ms + kCalm, "3"}, {now, "gone"}}));
 }
 
+TEST_F(Supplying, ManyLargeKeysThatChangeTogetherGoInSeveralFrames) {
+  std::vector<std::string> keys;
+  for (int i = 0; i < 20; ++i) keys.push_back("large" + std::to_string(i));
+  ASSERT_TRUE(set("app", "other text", {keys, {}}));
+  settle();
+  static_cast<void>(supplier.assign(1, failover::assignments_for(state, node_of(1)), state));
+  for (const std::string& name : keys)
+    ASSERT_TRUE(put(PutKey{name, blob(std::string(512 << 10, 'x')), {}}));
+  std::vector<std::size_t> counts;
+  for (const auto& [stream, news] : supplier.take_keys(state, wall, now))
+    counts.push_back(news.changed.size());
+  EXPECT_EQ(counts, (std::vector<std::size_t>{16, 4}));
+}
+
 TEST_F(Supplying, SteadyChangeGoesEveryTwoSeconds) {
   const Instant began = now;
   for (int i = 1; i <= 50; ++i) {

@@ -200,6 +200,17 @@ TEST_F(RestoredJobTest, ARunWhoseAgentNoLongerHasItIsNotStartedAgain) {
   EXPECT_EQ(runs(), "failed@1 ");
 }
 
+TEST_F(RestoredJobTest, AnInstanceThatRunsOnceIsNotReplacedWhenItsNodeIsGone) {
+  nodes(2);
+  WorkloadSpec migrate = spec("migrate", 1);
+  migrate.restart.when = RestartWhen::Never;
+  run(migrate);
+  restore_after(20s);
+  fails(node_of(1));
+  EXPECT_TRUE(decided<PlaceInstance>().empty());
+  EXPECT_TRUE(waits("migrate", "it is not run again"));
+}
+
 TEST_F(RestoredJobTest, ARunThatStillRunsGoesOn) {
   begin();
   after(1min);

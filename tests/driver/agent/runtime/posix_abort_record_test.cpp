@@ -50,7 +50,7 @@ TEST_F(AbortRecordDeathTest, AbortsOfACoordinatorAreCountedWithTheWorkloadThatWa
   expect_history({2, 41, "web"});
   EXPECT_DEATH((coordinate().set_coordinating(false), std::abort()), "");
   expect_history({2, 41, "web"});
-  EXPECT_EXIT((coordinate().forget(), std::_Exit(0)), testing::ExitedWithCode(0), "");
+  EXPECT_EXIT((coordinate().set_count(0), std::_Exit(0)), testing::ExitedWithCode(0), "");
   expect_history({0, 41, ""});
 }
 

@@ -7,12 +7,14 @@ namespace {
 
 struct AbortBreakerTest : testing::Test {
   AbortBreaker after(std::uint32_t aborts) {
-    return {{aborts, 100, "web"}, {.forget = [this] { ++forgotten; }}};
+    return {{aborts, 100, "web"},
+            {.set_count = [this](std::uint32_t count) { stored.push_back(count); }}};
   }
   static Command by_ann(CommandBody body) {
     return {.body = std::move(body), .by = {"ann", "operator", ""}};
   }
-  int forgotten = 0;
+  using Counts = std::vector<std::uint32_t>;
+  Counts stored;
   const Instant now{std::chrono::seconds(5)};
 };
 
@@ -31,6 +33,7 @@ TEST_F(AbortBreakerTest, OnlyAnOperatorsLaterChangeResumesIt) {
   EXPECT_NE(breaker.suspension(), nullptr);
   EXPECT_TRUE(breaker.on_accepted(by_ann(StopWorkload{"web"}), 104, now));
   EXPECT_EQ(breaker.suspension(), nullptr);
+  EXPECT_EQ(stored, Counts{2}) << "a restart does not suspend it again, and one abort does";
   EXPECT_TRUE(after(3).on_snapshot(101, now));
 }
 
@@ -39,9 +42,9 @@ TEST_F(AbortBreakerTest, AMinuteOfPlanningEndsTheSeries) {
   EXPECT_EQ(breaker.deadline(), kNever) << "a follower proves nothing";
   breaker.set_coordinating(true, now);
   breaker.tick(now + kAbortsForgottenAfter / 2);
-  EXPECT_EQ(forgotten, 0);
+  EXPECT_EQ(stored, Counts{});
   breaker.tick(breaker.deadline());
-  EXPECT_EQ(forgotten, 1);
+  EXPECT_EQ(stored, Counts{0});
   EXPECT_EQ(breaker.deadline(), kNever);
 
   AbortBreaker suspended = after(3);

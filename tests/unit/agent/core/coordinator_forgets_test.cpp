@@ -74,6 +74,22 @@ TEST_F(CoordinatorForgets, OneThatCannotReadTheStateIsNoCandidateForAMaster) {
   EXPECT_TRUE(coordinator.candidates().empty());
 }
 
+TEST_F(CoordinatorForgets, TheSizeOfAServiceRangeIsStoredOnceAllMastersReadIt) {
+  state.version = kLimitsSince - 1;
+  coordinator.write_for(kLimitsSince - 1);
+  see("n3");
+  coordinator.on_agent(3, "n3", now);
+  rpc::Register made = registration("n3");
+  made.info.service_ips = 14;
+  coordinator.on_register(3, made, now);
+  settle();
+  EXPECT_EQ(state.nodes.at("n3").info.service_ips, 0U);
+  coordinator.write_for(kLimitsSince);
+  coordinator.on_state(state);
+  settle();
+  EXPECT_EQ(state.nodes.at("n3").info.service_ips, 14U);
+}
+
 TEST_F(CoordinatorForgets, CommandsAreWrittenInTheVersionThatAllMastersRead) {
   for (const std::uint32_t reads : {kStateVersionUnsaid, kStateVersion}) {
     coordinator.write_for(reads);

@@ -58,6 +58,16 @@ TEST_F(ServiceIpsTest, FreedAddressesAreReusedLastAndOldestFirst) {
   EXPECT_EQ(serve("b"), 3U);
 }
 
+TEST_F(ServiceIpsTest, InAFullRangeARenameKeepsItsAddressAndAWaitingServiceGetsTheNextFreed) {
+  range_has(2);
+  for (const char* name : {"a", "b"}) serve(name);
+  EXPECT_EQ(serve("b", "renamed"), 2U);
+  for (const char* name : {"c", "d"}) EXPECT_GT(serve(name), 2U);
+  stop("a");
+  EXPECT_EQ(state.workloads.at("c").address_number, 1U);
+  EXPECT_GT(state.workloads.at("d").address_number, 2U);
+}
+
 TEST_F(ServiceIpsTest, WhatAnEarlierVersionFreedComesAfterUnusedAddresses) {
   rules = kLimitsSince - 1;
   for (const char* name : {"a", "b", "c"}) serve(name);

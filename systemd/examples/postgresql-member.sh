@@ -1,107 +1,497 @@
 #!/bin/sh
 # One member of a group of three PostgreSQL servers: the command and the hooks of postgresql-group.yaml.
 #
-#   postgresql-member.sh init NETWORK   once, as postgres, on one node: makes the data, and trusts NETWORK
+#   postgresql-member.sh init NETWORK   once, as postgres, on one node: creates the data, and trusts NETWORK
 #   postgresql-member.sh run | promote | demote | check | follows | stop
 #
-# A commit waits for one standby, so it is on two of the three. Who is promoted first sees one other member, and
-# takes from it what it lacks: any two members have every commit.
+# A commit waits for one standby, so two of the three members have it. A member is promoted only when its log is at
+# least as recent as that of one other member. POSTGRESQL.md has the complete argument.
+#
+# State that a base backup must not pass on is kept next to the data directory:
+#   $PGDATA.first      no other member has the data yet, so this one may be promoted alone
+#   $PGDATA.term       the term of the last promotion that this member took part in
+#   $PGDATA.rebuild    how the next start repairs the data: rewind or clone
+#   $PGDATA.rewinding  pg_rewind has made the data unusable; holds the state of the rewind's source
+#   $PGDATA.complete   a finished base backup that replaces the data
+#   $PGDATA.starts     one line for each start since the server last accepted connections
 set -eu
 PATH=${PGBIN:-/usr/lib/postgresql/15/bin}:$PATH
 export PGDATA="${PGDATA:-/var/lib/postgresql/group}" PGCONNECT_TIMEOUT=2 PGDATABASE=postgres
 ACTIVE=${MUSTER_FLOATING_ADDRESS:-}
 HERE=${MUSTER_ADDRESS:-}
+MEMBERS=${MUSTER_MEMBERS:-}
+KEEPALIVE='keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000'
+# Not the empty string: earlier versions of this script ignore a standby that has not tried to connect.
+DETACHED='host=/no-verified-primary'
 
-ask() { psql -XAtq -h "$1" -c "$2"; }
-is_primary() { [ "$(ask "$1" 'select pg_is_in_recovery()' 2>/dev/null)" = f ]; }
-# Without the last setting a standby stays with a dead primary for seconds, and commits of the next one wait for it.
-source_at() { echo "host=$1 application_name=member connect_timeout=2 tcp_user_timeout=1500"; }
+fail() { echo "$*" >&2 && exit 1; }
+now() { cut -d . -f 1 /proc/uptime; }
+lsn() { echo $((0x${1%/*} << 32 | 0x${1#*/})); }
+control() { LC_ALL=C pg_controldata "${2:-$PGDATA}" | sed -n "s/^$1: *//p"; }
+save() { cat >"$1.tmp" && sync "$1.tmp" && mv "$1.tmp" "$1" && sync "${1%/*}"; }
+forget() { rm -f "$1" && sync "${1%/*}"; }
 
-# How far a server is, as a text that sorts so: its timeline and its place in the log. A standby knows that
-# only when it has read all of the log on its own disk, and asks for more.
-position() {
-  [ "$(ask "$1" 'select not pg_is_in_recovery() or pg_last_wal_receive_lsn() is not null' 2>/dev/null)" = t ] || return 1
-  psql -XAtq -F ' ' -d "host=$1 replication=1" -c IDENTIFY_SYSTEM 2>/dev/null | tr / ' ' | {
-    read -r _ timeline high low _ && printf '%08x%08x%08x\n' "$timeline" "0x$high" "0x$low"
+# ask HOST -c SQL...: a replication connection also works when clients have taken all ordinary ones.
+ask() {
+  ask_host=$1 && shift
+  PGOPTIONS='-c idle_session_timeout=10s' timeout --foreground 5 \
+    psql -XAtq -F ' ' -v ON_ERROR_STOP=1 -d "host=$ask_host replication=database" "$@"
+}
+holds() { [ "$(ask "$1" -c "select $2" 2>/dev/null)" = t ]; }
+checkpoint() { psql -Xq -d "host=$1 $KEEPALIVE" -c checkpoint; }
+
+# --- The state of a member -----------------------------------------------------------------------------------------
+# One line: HOST ROLE SYSTEM TERM TIMELINE END REPLAYED FINGERPRINT HISTORY
+#   ROLE         standby, primary, or unconfirmed: a primary from which no standby has streamed yet
+#   TERM         of the promotion that began TIMELINE, or - if it recorded none
+#   END          the end of the log, which may be in the middle of a record
+#   FINGERPRINT  of the timeline's first record, or -. It distinguishes timelines that have no term
+#   HISTORY      ,PARENT:FORK:TERM,... for the latest promotions; short enough for one atomic write to a pipe
+#
+# A standby knows its position only after it has replayed all of the log on its disk.
+STATE="
+select case when pg_is_in_recovery() then 'standby'
+            when (pg_stat_file('muster.unconfirmed', true)).size is null then 'primary' else 'unconfirmed' end,
+       coalesce(pg_last_wal_replay_lsn(), '0/0'),
+       case when pg_is_in_recovery() then coalesce(pg_last_wal_receive_lsn(), '0/0') else '0/0' end,
+       coalesce(md5(pg_read_binary_file('pg_wal/' || left(file, 8) || upper(lpad(to_hex(fork >> 32), 8, '0') ||
+         lpad(to_hex(fork >> 24 & 255), 8, '0')), fork % 16777216, 42, true)), '-'),
+       E'\n' || coalesce(history, '')
+from (select max(name) from pg_ls_dir('pg_wal') name where name like '%.history') newest(file),
+     pg_read_file('pg_wal/' || file) history,
+     cast(substring(history from '.*\t(\S+)\t')::pg_lsn - '0/0' as bigint) fork
+where not pg_is_in_recovery() or exists (select from pg_stat_activity where backend_type = 'startup'
+                                         and wait_event in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))"
+
+# Reads a timeline history file, and prints HISTORY.
+history_of() {
+  awk -F '\t' 'BEGIN { entry[0] = "0:0/0:-"; term = "-" }
+    /^# term / { split($0, word, " "); term = word[3] }
+    /^[0-9]+\t/ { entry[++count] = $1 ":" $2 ":" term; term = "-" }
+    END { for (i = count > 60 ? count - 60 : 0; i <= count; i++) printf ",%s", entry[i]; print "," }'
+}
+last_entry() { set -- "${1%,}" && echo "${1##*,}"; }
+fork_from() { set -- "${2#*,"$1":}" && lsn "${1%%:*}"; } # TIMELINE HISTORY
+has() { case $1 in *"$2"*) ;; *) return 1 ;; esac; }
+
+state() (
+  answer=$(ask "$1" -c "$STATE" -c IDENTIFY_SYSTEM 2>/dev/null) || exit 1
+  read -r role replayed received fingerprint _ <<END
+$answer
+END
+  read -r system timeline end _ <<END
+$(echo "$answer" | tail -n 1)
+END
+  case $role in standby) ;; primary | unconfirmed) replayed=$end ;; *) exit 2 ;; esac
+  [ "$(lsn "$received")" -le "$(lsn "$end")" ] || exit 2
+  history=$(echo "$answer" | history_of)
+  # A standby receives the history of a new timeline before the log that leads to it.
+  reached=${history%%,"$timeline":*}
+  [ "$reached" = "$history" ] || fingerprint=-
+  reached=$(last_entry "$reached")
+  echo "$1 $role $system ${reached##*:} $timeline $(lsn "$end") $(lsn "$replayed") $fingerprint $history"
+)
+
+# Asks again while the server answers but is replaying.
+settled_state() {
+  for _ in 1 2 3 4 5; do
+    state "$1" && return 0 || [ $? = 2 ] || return 1
+    sleep 0.05
+  done
+  return 1
+}
+
+newest_history() { find "$PGDATA/pg_wal/" -maxdepth 1 -name '*.history' | LC_ALL=C sort | tail -n 1; }
+
+# The state of this member while its server is not running, without positions.
+stored_state() (
+  file=$(newest_history)
+  history=$(history_of <"${file:-/dev/null}")
+  entry=$(last_entry "$history")
+  system=$(control 'Database system identifier')
+  echo "$HERE stopped ${system:--} ${entry##*:} $((0x$(basename "${file:-1}" .history))) 0 0 - $history"
+)
+
+# The states of these hosts, in the order in which they answer.
+survey() { for surveyed in "$@"; do settled_state "$surveyed" & done; }
+
+# The predicates below compare two states, A and B.
+load() {
+  read -r _ _ a_system a_term a_timeline a_end a_replayed a_fingerprint a_history <<END
+$1
+END
+  read -r _ _ b_system b_term b_timeline b_end _ b_fingerprint b_history <<END
+$2
+END
+}
+host_of() { echo "${1%% *}"; }
+is_a() { set -- "$1" "${2#* }" && [ "${2%% *}" = "$1" ]; } # ROLE STATE
+same_system() { load "$1" "$2" && [ "$a_system" = "$b_system" ]; }
+same_fingerprint() { [ "$a_fingerprint" = "$b_fingerprint" ] || has "$a_fingerprint$b_fingerprint" -; }
+is_ancestor() { load "$1" "$2" && has "$b_history" ",$(last_entry "$a_history"),"; }
+
+has_later_term() { load "$1" "$2" && ! has "$a_term$b_term" - && [ "$a_term" -gt "$b_term" ]; }
+
+# A has every acknowledged commit that B has. Timelines without a term are comparable only along one line of descent.
+covers() {
+  same_system "$1" "$2" || return 1
+  if has "$a_term$b_term" -; then
+    is_ancestor "$1" "$2" || is_ancestor "$2" "$1" || return 1
+    load "$1" "$2"
+  elif [ "$a_term" != "$b_term" ]; then
+    has_later_term "$1" "$2"
+    return
+  fi
+  [ "$a_timeline" -gt "$b_timeline" ] ||
+    { [ "$a_timeline" = "$b_timeline" ] && same_fingerprint && [ "$a_end" -ge "$b_end" ]; }
+}
+
+# The log of A is a prefix of the log of B. Read A first: B's log may grow.
+can_follow() {
+  same_system "$1" "$2" && is_ancestor "$1" "$2" || return 1
+  if has "$b_history" ",$a_timeline:"; then
+    [ "$a_replayed" -le "$(fork_from "$a_timeline" "$b_history")" ]
+  else
+    [ "$a_timeline" = "$b_timeline" ] && same_fingerprint && [ "$a_replayed" -le "$b_end" ]
+  fi
+}
+
+# The state of the primary, unless this member (state $1, may be empty) knows a later term.
+find_primary() {
+  # shellcheck disable=SC2086 # a list of addresses
+  survey $ACTIVE $MEMBERS | {
+    while read -r found; do
+      if ! is_a standby "$found" && ! { same_system "$1" "$found" && has_later_term "$1" "$found"; }; then
+        echo "$found" && exit 0
+      fi
+    done
+    exit 1
   }
 }
-is_behind() { [ "$1" != "$2" ] && [ "$(printf '%s\n' "$1" "$2" | LC_ALL=C sort | head -n 1)" = "$1" ]; }
 
+# --- Replication ---------------------------------------------------------------------------------------------------
+# Only verified standbys may connect: PostgreSQL would count the position of a diverged one as an acknowledgement.
+# Without tcp_user_timeout a standby stays connected to a dead primary for many seconds.
+source_at() {
+  echo "host=$1 application_name=member target_session_attrs=${2:-primary} connect_timeout=2 tcp_user_timeout=1500"
+}
+set_source() { ask "$1" -c "alter system set primary_conninfo = '$2'" -c 'select pg_reload_conf()' >/dev/null; }
+
+# A receiver that the primary turns away also shows as streaming, but only for a moment.
+is_streaming() {
+  holds "$HERE" "exists (select from pg_stat_wal_receiver join pg_stat_activity using (pid)
+                         where status = 'streaming' and abs(extract(epoch from now() - backend_start)) > 0.5)"
+}
+
+# Succeeds once a standby has stored the beginning of this primary's timeline.
+confirm() {
+  [ -e "$PGDATA/muster.unconfirmed" ] || return 0
+  [ -s "$PGDATA/muster.unconfirmed" ] || return 1
+  holds "$HERE" "exists (select from pg_stat_replication where application_name = 'member' and state = 'streaming'
+                         and flush_lsn >= '$(cat "$PGDATA/muster.unconfirmed")')" || return 1
+  forget "$PGDATA.first" && rm -f "$PGDATA/muster.unconfirmed"
+}
+
+# --- Start and repair ----------------------------------------------------------------------------------------------
 init() {
   initdb --data-checksums --auth-local=peer --auth-host=trust >/dev/null
   printf 'host %s postgres %s trust\n' all "$1" replication "$1" >>"$PGDATA/pg_hba.conf"
   echo 'wal_keep_size = 1GB' >>"$PGDATA/postgresql.conf" # also while pg_rewind recovers a primary that crashed
-  rm -f "$PGDATA.rewinding"
+  rm -rf "$PGDATA.rewinding" "$PGDATA.complete" "$PGDATA.rebuild" "$PGDATA.starts"
   touch "$PGDATA/first"
 }
 
+configure_standby() {
+  rm -f "$PGDATA/postmaster.pid" "$PGDATA"/muster.* # muster has ended all processes of the previous start
+  save "$PGDATA/standby.signal" </dev/null
+  settings=$(sed '/^primary_conninfo/d' "$PGDATA/postgresql.auto.conf")
+  printf "%s\nprimary_conninfo = '%s'\n" "$settings" "$1" | save "$PGDATA/postgresql.auto.conf"
+}
+
+# A standby would wait for ever for a timeline of which it has only the history file.
+drop_unreached_timelines() {
+  while file=$(newest_history) && [ -n "$file" ]; do
+    [ -z "$(find "$PGDATA/pg_wal/" -maxdepth 1 -name "$(basename "$file" .history)????????????????")" ] || break
+    rm "$file"
+  done
+}
+
+install_clone() {
+  rm -rf "$PGDATA.old"
+  if [ -e "$PGDATA/PG_VERSION" ] || [ -e "$PGDATA/global" ]; then mv -T "$PGDATA" "$PGDATA.old"; fi
+  rm -f "$PGDATA.rewinding" "$PGDATA.first" "$PGDATA.rebuild" "$PGDATA.starts"
+  mv -T "$PGDATA.complete" "$PGDATA"
+  sync "${PGDATA%/*}"
+}
+
+# Replaces the data with that of the member in state $1. The old data stays until the new data is complete.
 clone() {
-  until is_primary "$ACTIVE"; do sleep 0.2; done
+  source=$1 from=$(host_of "$1")
+  echo "cloning the data from $from"
   rm -rf "$PGDATA.new"
-  pg_basebackup --checkpoint=fast -h "$ACTIVE" -D "$PGDATA.new"
-  [ ! -e "$PGDATA.rewinding" ] || rm -rf "$PGDATA"
-  mv -T "$PGDATA.new" "$PGDATA"
-  rm -f "$PGDATA.rewinding"
+  ! is_a standby "$1" || checkpoint "$from"
+  pg_basebackup --checkpoint=fast -d "host=$from $KEEPALIVE" -D "$PGDATA.new"
+  load "$1" "$1"
+  [ "$(control "Latest checkpoint's TimeLineID" "$PGDATA.new")" -ge "$a_timeline" ] ||
+    [ "$(control "Min recovery ending loc's timeline" "$PGDATA.new")" -ge "$a_timeline" ] ||
+    fail "the base backup ends before timeline $a_timeline"
+  # From here on the source is not the only member with data.
+  ask "$from" -c "copy (select where false) to program 'rm -f \"\$PGDATA.first\" && sync \"\${PGDATA%/*}\"'"
+  mv -T "$PGDATA.new" "$PGDATA.complete"
+  sync "${PGDATA%/*}"
+  install_clone
 }
 
-# Takes back what it wrote that the active member does not have. Not of a standby that crashed: that has to
-# recover first, and `follows` then has it ended in order.
+# Whether pg_rewind is safe and reliable from state $1 to state $2. It overwrites the data in place, so two other
+# members must have the commits. It compares timelines only by number, and takes the number from the last checkpoint.
+can_rewind() {
+  is_a primary "$2" && is_ancestor "$1" "$2" && has "$b_history" ",$a_timeline:" || return 1
+  case $(control 'Database cluster state') in
+    'in production') [ ! -e "$PGDATA/standby.signal" ] ;;
+    'shut down' | 'shut down in recovery') [ "$(control "Latest checkpoint's TimeLineID")" = "$a_timeline" ] ;;
+    *) return 1 ;;
+  esac
+}
+
+# Removes what the primary in state $1 does not have. After a failure the next start clones.
 rewind() {
-  is_primary "$ACTIVE" || return 0
-  [ ! -e "$PGDATA/standby.signal" ] || LC_ALL=C pg_controldata | grep -q 'state: *shut down' || return 0
-  ask "$ACTIVE" checkpoint # until then pg_rewind does not see the new timeline
-  touch "$PGDATA.rewinding" # what a pg_rewind leaves that does not end well must not be started
-  pg_rewind --target-pgdata="$PGDATA" --source-server="host=$ACTIVE"
-  rm "$PGDATA.rewinding"
+  source=$1 from=$(host_of "$1")
+  checkpoint "$from" # until then pg_rewind does not see the new timeline
+  echo "$1" | save "$PGDATA.rewinding"
+  pg_rewind --target-pgdata="$PGDATA" --source-server="host=$from $KEEPALIVE"
+  [ -e "$PGDATA/backup_label" ] || fail "pg_rewind has changed nothing"
+  # The data is usable only after a replay up to the source's present position, which this commit flushes.
+  ask "$from" -c 'set synchronous_commit = local' -c 'select pg_current_xact_id()' >/dev/null
+  configure_standby "$(source_at "$from") application_name=rewind"
+  postgres -c listen_addresses='' -c unix_socket_directories="$PGDATA" -c wal_retrieve_retry_interval=100ms &
+  until grep -qs '^ready' "$PGDATA/postmaster.pid"; do
+    kill -0 $! || fail "the rewound server does not start"
+    { source=$(state "$from") && is_a primary "$source" && is_ancestor "$source" "$1"; } || fail "$from was demoted"
+    sleep 0.1
+  done
+  kill -INT $! && wait $!
+  forget "$PGDATA.rewinding"
 }
 
-# Whatever it was, it begins as a standby.
+# A member without usable data may have acknowledged any commit, so it needs the primary. After an interrupted rewind
+# a standby is enough if it has reached the timeline of the rewind's source.
+find_source() {
+  floor=
+  [ ! -s "$PGDATA.rewinding" ] || floor=$(awk '{ $6 = 0; print }' "$PGDATA.rewinding")
+  find_primary "$floor" && return 0
+  [ -n "$floor" ] || return 1
+  for member in $MEMBERS; do
+    found=$(settled_state "$member") && covers "$found" "$floor" && echo "$found" && return 0
+  done
+  return 1
+}
+
+refuse_other_system() {
+  load "$1" "$2"
+  [ "$a_system" = - ] || [ "$a_system" = "$b_system" ] ||
+    fail "$(host_of "$2") has a different database. Remove the data directory of the member that is wrong."
+}
+
+# Sets `source` to the state of the member that the data was taken from, if it was.
+repair() {
+  source=
+  if [ ! -e "$PGDATA/PG_VERSION" ] || [ -e "$PGDATA.rewinding" ]; then
+    echo "waiting for a member to clone"
+    deadline=$(($(now) + 60)) # the next start gets the current list of members
+    until source=$(find_source); do
+      [ "$(now)" -lt "$deadline" ] || fail "there is no primary to clone"
+      sleep 0.3
+    done
+    [ ! -e "$PGDATA/PG_VERSION" ] || refuse_other_system "$(stored_state)" "$source"
+    clone "$source"
+    return
+  fi
+  drop_unreached_timelines
+  method=
+  [ ! -e "$PGDATA.rebuild" ] || method=$(cat "$PGDATA.rebuild")
+  [ ! -e "$PGDATA.starts" ] || [ "$(wc -l <"$PGDATA.starts")" -lt 3 ] || method=clone
+  rm -f "$PGDATA.rebuild"
+  [ -n "$method" ] || [ ! -e "$PGDATA/standby.signal" ] || return 0
+  mine=$(stored_state)
+  primary=$(find_primary "$mine") || return 0
+  refuse_other_system "$mine" "$primary"
+  rm -f "$PGDATA.starts"
+  if [ "$method" != clone ] && can_rewind "$mine" "$primary"; then
+    rewind "$primary"
+  elif [ -n "$method" ]; then
+    clone "$primary"
+  fi
+}
+
+# Every start makes a standby.
 run() {
-  rm -f "$PGDATA/postmaster.pid" # muster has ended all of the one before
-  if [ -e "$PGDATA/PG_VERSION" ] && [ ! -e "$PGDATA.rewinding" ]; then rewind; else clone; fi
-  touch "$PGDATA/standby.signal"
-  sed -i '/^primary_conninfo/d' "$PGDATA/postgresql.auto.conf"
-  echo "primary_conninfo = '$(source_at "$ACTIVE")'" >>"$PGDATA/postgresql.auto.conf"
+  [ ! -e "$PGDATA.complete" ] || install_clone
+  [ ! -e "$PGDATA/first" ] || mv "$PGDATA/first" "$PGDATA.first"
+  rm -f "$PGDATA/postmaster.pid"
+  repair
+  rm -rf "$PGDATA.old" "$PGDATA.new"
+  conninfo=$DETACHED
+  [ -z "$source" ] || is_a standby "$source" || conninfo=$(source_at "$(host_of "$source")")
+  echo >>"$PGDATA.starts"
+  configure_standby "$conninfo"
   exec postgres -c listen_addresses='*' -c unix_socket_directories='' -c synchronous_standby_names='ANY 1 (member)' \
     -c wal_retrieve_retry_interval=100ms -c wal_receiver_status_interval=1s
 }
 
+# --- Promotion -----------------------------------------------------------------------------------------------------
+# Streams from standby $1 until this member covers it. Fails if that makes no progress for 5 s.
 catch_up() {
-  until position "$HERE" >/dev/null; do sleep 0.05; done
+  echo "$1 is ahead"
+  set_source "$HERE" "$(source_at "$1" any)"
+  progress=
+  while theirs=$(settled_state "$1"); do
+    mine=$(settled_state "$HERE") || continue
+    if covers "$mine" "$theirs" || ! can_follow "$mine" "$theirs"; then break; fi
+    [ "$mine" = "$progress" ] || progress=$mine deadline=$(($(now) + 5))
+    [ "$(now)" -le "$deadline" ] || fail "cannot get the missing log from $1"
+    sleep 0.05
+  done
+  set_source "$HERE" "$DETACHED"
+}
+
+# Returns when this member (state `mine`) covers one other member (state `theirs`). Both are then detached.
+elect() {
+  set_source "$HERE" "$DETACHED"
   while true; do
-    for member in $MUSTER_MEMBERS; do
-      theirs=$(position "$member") || continue
-      is_behind "$(position "$HERE")" "$theirs" || return 0
-      echo "$member is ahead"
-      ask "$HERE" "alter system set primary_conninfo = '$(source_at "$member")'"
-      pg_ctl reload
-      while is_behind "$(position "$HERE")" "$theirs"; do sleep 0.05; done
-      return 0
+    obstacle='' answered=''
+    for member in $MEMBERS; do
+      set_source "$member" "$DETACHED" 2>/dev/null || continue
+      answered=yes
+      { theirs=$(settled_state "$member") && mine=$(settled_state "$HERE"); } || continue
+      is_a standby "$theirs" || fail "$member is still a primary"
+      if covers "$mine" "$theirs"; then return 0; fi
+      can_follow "$mine" "$theirs" || { obstacle="cannot follow the newer or unrelated log of $member" && continue; }
+      catch_up "$member"
+      continue 2
     done
-    echo "no other member answers"
+    [ -z "$obstacle" ] || fail "$obstacle"
+    if [ -z "$answered" ] && [ -e "$PGDATA.first" ] && mine=$(settled_state "$HERE"); then theirs= && return 0; fi
     sleep 0.2
   done
 }
 
-promote() {
-  if is_primary "$HERE"; then return; fi
-  [ -e "$PGDATA/first" ] || catch_up
-  rm -f "$PGDATA/first"
-  pg_ctl promote --wait
+# The term is the fencing token. Two members store it first, so terms also grow when a new muster cluster reuses tokens.
+# PostgreSQL copies the parent's history file, with its comments, into that of the new timeline. So the term is stored
+# atomically with the timeline, and reaches every member that follows it.
+record_term() {
+  load "$mine" "$mine"
+  entry=$(last_entry "$a_history")
+  [ "$a_replayed" -ge "$(fork_from "${entry%%:*}" "$a_history")" ] || fail "has not reached its newest timeline"
+  term=${MUSTER_FENCING_TOKEN:?} known=${a_term#-} voters="$HERE $(host_of "$theirs")"
+  for voter in $voters; do
+    known="$known $(ask "$voter" -c "select pg_read_file(current_setting('data_directory') || '.term', 0, 32, true)")"
+  done
+  for earlier in $known; do [ "$term" -gt "$earlier" ] || term=$((earlier + 1)); done
+  for voter in $voters; do
+    ask "$voter" -c "copy (select $term) to program
+      'f=\$PGDATA.term; cat >\"\$f.tmp\" && sync \"\$f.tmp\" && mv \"\$f.tmp\" \"\$f\" && sync \"\${f%/*}\"'"
+  done
+  file=$(newest_history)
+  text=$(cat "${file:-/dev/null}")
+  printf '%s\n# term %s\n' "$text" "$term" | save "${file:-$PGDATA/pg_wal/00000001.history}"
 }
 
+# Points member $1 at this primary as soon as it can follow. The floating IP comes only after the promotion.
+attach() {
+  until theirs=$(settled_state "$1") && mine=$(state "$HERE") && can_follow "$theirs" "$mine" &&
+    set_source "$1" "$(source_at "$HERE")"; do
+    sleep 0.5
+  done
+}
+
+promote() {
+  wait_until=$(($(now) + 15))
+  [ -e "$PGDATA/standby.signal" ] || { confirm && return; } || fail "an earlier promotion is not confirmed"
+  elect
+  record_term
+  : >"$PGDATA/muster.unconfirmed"
+  pg_ctl promote --wait
+  ask "$HERE" -c 'select pg_current_wal_flush_lsn()' >"$PGDATA/muster.unconfirmed"
+  [ -n "$theirs" ] || return 0 # the first promotion: no other member has data
+  mine=$(state "$HERE")
+  for member in $MEMBERS; do attach "$member" >/dev/null 2>&1 & done # muster ends these with the hook
+  until confirm; do
+    # A repair can take longer than group.timeout, which would end its source. Commits wait for it in any case.
+    if [ "$(now)" -ge "$wait_until" ] && { [ -e "$PGDATA/muster.repairing" ] || ! can_follow "$theirs" "$mine" ||
+      holds "$HERE" "exists (select from pg_stat_replication where state in ('backup', 'catchup'))"; }; then
+      return 0
+    fi
+    sleep 0.05
+  done
+}
+
+# --- Probes --------------------------------------------------------------------------------------------------------
+# A standby is ready while it streams. Without a primary it is ready if it could be promoted.
+check() {
+  pg_isready -h "$HERE"
+  pg_controldata >/dev/null # pg_isready also passes when the data is gone
+  [ ! -e "$PGDATA.starts" ] || rm -f "$PGDATA.starts"
+  if [ ! -e "$PGDATA/standby.signal" ]; then confirm || echo "no standby streams yet" && return 0; fi
+  if is_streaming; then : >>"$PGDATA/muster.verified" && return 0; fi
+  mine=$(settled_state "$HERE") || fail "is replaying its log"
+  is_a standby "$mine" || return 0
+  # shellcheck disable=SC2086 # a list of addresses
+  others=$(survey $MEMBERS)
+  if [ -z "$others" ]; then
+    [ -e "$PGDATA/muster.verified" ] || [ -e "$PGDATA.first" ] || fail "no other member answers"
+    return 0
+  fi
+  verdict="no other member has a related log"
+  while read -r theirs; do
+    if ! is_a standby "$theirs" && same_system "$mine" "$theirs"; then
+      verdict="does not stream from the primary at $(host_of "$theirs")" && break
+    elif covers "$mine" "$theirs" || can_follow "$mine" "$theirs"; then
+      verdict=
+    elif covers "$theirs" "$mine"; then
+      verdict="has diverged from $(host_of "$theirs")" && break
+    fi
+  done <<END
+$others
+END
+  [ -z "$verdict" ] || { rm -f "$PGDATA/muster.verified" && fail "$verdict"; }
+}
+
+restart_to() {
+  ask "$(host_of "$primary")" -c "copy (select where false) to program 'touch muster.repairing'" # for its promote
+  echo "$1" >"$PGDATA.rebuild" && pg_ctl stop --mode=fast --no-wait && fail "$2"
+}
+
+# The title of the process that replays the log. It names the current segment.
+replay_title() {
+  pid=$(head -n 1 "$PGDATA/postmaster.pid")
+  grep -ls "^PPid:.$pid\$" /proc/[0-9]*/status | sed 's/status$/cmdline/' | xargs -r grep -ahos 'startup [[:print:]]*'
+}
+
+# Attaches a standby to the primary, or stops it so that its next start repairs it.
 follows() {
-  if is_primary "$HERE" || ! is_primary "$ACTIVE" || ! pg_isready --quiet -h "$HERE"; then return; fi
-  [ "$(ask "$HERE" 'select status from pg_stat_wal_receiver')" = streaming ]
+  if [ ! -e "$PGDATA/standby.signal" ] || is_streaming; then rm -f "$PGDATA/muster.stalled" && return 0; fi
+  mine=$(settled_state "$HERE") || mine=
+  primary=$(find_primary "$mine") && [ -e "$PGDATA/standby.signal" ] || return 0
+  if [ -n "$mine" ]; then
+    refuse_other_system "$mine" "$primary"
+    can_follow "$mine" "$primary" || restart_to rewind "has diverged from the primary"
+    set_source "$HERE" "$(source_at "$(host_of "$primary")")"
+    progress=$mine probes=6
+  else
+    probes=15
+    progress=$(replay_title 2>/dev/null | grep '[0-9A-F]\{24\}') || return 0
+  fi
+  # Without progress in so many probes, log that this member needs is missing here or on the primary.
+  grep -qsxF "$progress" "$PGDATA/muster.stalled" || : >"$PGDATA/muster.stalled"
+  echo "$progress" >>"$PGDATA/muster.stalled"
+  [ "$(wc -l <"$PGDATA/muster.stalled")" -lt "$probes" ] || restart_to clone "cannot stream from the primary"
 }
 
 case ${1:-} in
   init) init "${2:?which network may connect? For example 10.0.0.0/24}" ;;
-  run | promote | follows) "$1" ;;
-  # A primary is made a standby by its next start. Not `fast`, which waits for standbys that its address left.
+  run | promote | check | follows) "$1" ;;
+  # The next start makes it a standby. Not `fast`, which waits for standbys that can no longer reach the floating IP.
   demote) pg_ctl stop --mode=immediate ;;
   stop) pg_ctl stop --mode=fast ;;
-  # pg_isready alone is content with a server whose data is gone. No query: that fails when all connections are taken.
-  check) pg_isready -h "$HERE" && pg_controldata >/dev/null ;;
   *) echo "usage: $0 init NETWORK | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;
 esac

@@ -15,6 +15,7 @@ import cluster as harness
 import lan
 
 EXAMPLES = harness.ROOT / "systemd/examples"
+SCRIPT = EXAMPLES / "postgresql-member.sh"
 ADDRESS = f"{lan.NETWORK}50"
 PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"), default=pathlib.Path()).parent
 
@@ -32,24 +33,33 @@ def ask(host, question, timeout=10.0):
 class Database:
     """Applies the example, with `keys` besides. All nodes share one disk, so each gets a directory."""
 
-    def __init__(self, cluster, **keys):
-        self.cluster = cluster
+    def __init__(self, cluster, script=SCRIPT, **keys):
+        self.cluster, self.script = cluster, script
+        self.members = [name for name, node in cluster.nodes.items() if not node.master]
         text = (EXAMPLES / "postgresql-group.yaml").read_text()
         text = text.replace("/usr/local/bin/postgresql-member.sh", str(self.prepare())).replace("10.0.0.50", ADDRESS)
         cluster.apply(json.dumps({**yaml.safe_load(text.replace("database", "worker")), **keys}))
 
     def prepare(self):
-        """Makes the data on n4. Returns the command of a member."""
+        """Makes the data on the first worker. Returns the command of a member."""
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-postgresql-"))
         shutil.chown(self.directory, "postgres")
-        shutil.copy(EXAMPLES / "postgresql-member.sh", self.directory)
+        for name in self.members:
+            self.install(name, self.script)
         member = self.directory / "member"
         member.write_text(f'#!/bin/sh\nPGBIN={PROGRAMS} PGDATA={self.directory}/$MUSTER_NODE '
-                          f'exec {self.directory}/postgresql-member.sh "$@"\n')
+                          f'exec {self.directory}/member-$MUSTER_NODE.sh "$@"\n')
         member.chmod(0o755)
         subprocess.run([member, "init", f"{lan.NETWORK}0/24"], user="postgres", cwd=self.directory, check=True,
-                       env={"PATH": os.environ["PATH"], "MUSTER_NODE": "n4"})
+                       env={"PATH": os.environ["PATH"], "MUSTER_NODE": self.members[0]})
         return member
+
+    def install(self, name, script):
+        """Replaces the script of one node. A server that runs there keeps running."""
+        staged = self.directory / "staged"
+        shutil.copyfile(script, staged)
+        staged.chmod(0o755)
+        staged.rename(self.directory / f"member-{name}.sh")
 
     def close(self):
         """After the cluster."""

@@ -30,7 +30,7 @@ def enter():
                  "link set bed0 up", f"addr add {NETWORK}254/24 dev bed0"]
         run(["ip", "-batch", "-"], "\n".join(setup))
         return True
-    command = ["unshare", "--net", "--mount", *(() if os.geteuid() == 0 else ("--map-root-user",))]
+    command = ["unshare", "--net", "--mount", "--ipc", *(() if os.geteuid() == 0 else ("--map-root-user",))]
     trial = "ip link add bed0 type bridge && nft list tables && mount -t tmpfs tmpfs /tmp"
     try:
         tried = subprocess.run([*command, "sh", "-c", trial], capture_output=True, text=True,

@@ -1,9 +1,11 @@
 #!/usr/bin/python3
-"""Tortures real masters and judges what their clients saw. Exit status 1: something was wrong.
+"""Tortures real agents and judges what their clients saw. Exit status 1: something was wrong.
 
-registers  kill -9, SIGSTOP, cuts (one-way too) and full disks, while clients read, write and swap a
-           few registers on all masters: every history must be linearizable
-writer     kill -9 of a random master every 2 s: every acknowledged write is there at the end
+registers   kill -9, SIGSTOP, cuts (one-way too) and full disks, while clients read, write and swap a
+            few registers on all masters: every history must be linearizable
+writer      kill -9 of a random master every 2 s: every acknowledged write is there at the end
+postgresql  kills, cuts, switches and drains of the PostgreSQL example while clients write: every
+            acknowledged commit is kept, and the group becomes whole again. Needs root
 """
 import argparse
 import json
@@ -15,12 +17,14 @@ import time
 
 import bed
 import cluster as harness
+import database
+import database_faults
 import registers
 import writer
 from nemesis import Nemesis
 from store import Store
 
-PARTS = ("registers", "writer")
+PARTS = ("registers", "writer", "postgresql")
 SKIPPED = 77
 KEPT = harness.ROOT / "build/torture"
 
@@ -36,6 +40,12 @@ def parse_options():
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10 ** 6))
     parser.add_argument("--json", metavar="FILE", help="also write the figures there")
     parser.add_argument("--quiet", action="store_true", help="print the figures only")
+    group = parser.add_argument_group("postgresql")
+    group.add_argument("--failovers", type=int, metavar="N", help="end after N failovers instead of --minutes")
+    group.add_argument("--faults", nargs="+", choices=database_faults.NAMES, default=database_faults.NAMES,
+                       metavar="NAME", help=f"only these of: {', '.join(database_faults.NAMES)}")
+    group.add_argument("--member-script", type=pathlib.Path, default=database.SCRIPT, metavar="FILE",
+                       help="instead of the example's postgresql-member.sh")
     return parser.parse_args()
 
 
@@ -69,7 +79,19 @@ def torture_writer(cluster, store, options, say):
     return writer.run(cluster, store, options.minutes * 60, options.seed, say)
 
 
+def torture_postgresql(options, say):
+    bed.run(["mount", "-t", "tmpfs", "tmpfs", "/dev/shm"])  # killed servers leave shared memory behind
+    with database.Group.started(options.masters, options.member_script) as group:
+        figures, problems = database_faults.run(group, options, say)
+        if problems:
+            keep_logs(group.cluster)
+            group.keep_logs(KEPT)
+    return figures, problems + group.cluster.findings
+
+
 def torture(part, options, say):
+    if part == "postgresql":
+        return torture_postgresql(options, say)
     do = {"registers": torture_registers, "writer": torture_writer}[part]
     with bed.BedCluster(options.masters) as cluster:
         store = Store({name: node.address for name, node in cluster.nodes.items()})
@@ -90,17 +112,32 @@ def keep_logs(cluster):
         (KEPT / f"{node}.log").write_bytes(node.log.read_bytes())
 
 
+def repeat_command(part, options):
+    words = f"./run torture --only {part} --minutes {options.minutes:g} --masters {options.masters}"
+    if part == "postgresql":
+        words += f" --failovers {options.failovers}" if options.failovers else ""
+        words += f" --faults {' '.join(options.faults)}" if options.faults != database_faults.NAMES else ""
+        words += f" --member-script {options.member_script}" if options.member_script != database.SCRIPT else ""
+    return f"{words} --seed {options.seed}"
+
+
 def main():
     options = parse_options()
     if options.binaries:
         harness.use_binaries(options.binaries)
     if not bed.enter():
         return SKIPPED
+    parts = [options.only] if options.only else list(PARTS)
+    if "postgresql" in parts and (obstacle := database.obstacle()):
+        print(f"postgresql: skipped: {obstacle}", file=sys.stderr)
+        parts.remove("postgresql")
+    if not parts:
+        return SKIPPED
     began = time.monotonic()
     say = (lambda _: None) if options.quiet else (
         lambda text: print(f"{time.monotonic() - began:7.2f} {text}", flush=True))
     results, failed = {"seed": options.seed}, False
-    for part in [options.only] if options.only else PARTS:
+    for part in parts:
         figures, problems = torture(part, options, say)
         results[part] = {**figures, "problems": len(problems)}
         print(f"{part}: {json.dumps(figures)}")
@@ -108,9 +145,7 @@ def main():
             print(f"{part}: {problem}")
         if problems:
             failed = True
-            print(f"{part}: {len(problems)} problems; logs are in {KEPT}; again: ./run torture "
-                  f"--only {part} --minutes {options.minutes:g} --masters {options.masters} "
-                  f"--seed {options.seed}")
+            print(f"{part}: {len(problems)} problems; logs are in {KEPT}; again: {repeat_command(part, options)}")
     if options.json:
         pathlib.Path(options.json).write_text(json.dumps(results, indent=1) + "\n")
     return 1 if failed else 0

@@ -1,0 +1,338 @@
+"""Faults for the PostgreSQL example. Each begins with a whole group and is healed before the next."""
+import collections
+import contextlib
+import itertools
+import random
+import shutil
+import signal
+import statistics
+import time
+
+import bed
+import cluster as harness
+from database import ADDRESS, Violation, query
+
+NAMES = ["kill_primary", "cut_primary", "freeze_primary", "kill_server", "switch", "drain", "switch_twice",
+         "fail_twice", "kill_in_promote", "cut_in_promote", "switch_in_promote", "drain_in_promote",
+         "lagging_standby", "reuse_timeline", "two_diverged", "kill_all", "empty_directory", "interrupt_rewind",
+         "interrupt_clone", "missing_log", "stale_standby", "corrupt_standby"]
+SLOW = {"missing_log", "stale_standby", "corrupt_standby"}  # these come up only in every third round
+REFUSE = """table inet refuse {{
+  chain input {{ type filter hook input priority 0; ip saddr {{ {} }} tcp dport 5432 reject with tcp reset; }}
+}}
+"""
+UNREPLICATED = "set synchronous_commit = local; create table {} as select repeat('x', 1000) from generate_series(1, {})"
+
+
+class Faults:
+    """Each method in NAMES takes the node of the primary."""
+
+    def __init__(self, group, dice):
+        self.group, self.cluster, self.dice = group, group.cluster, dice
+        self.cuts, self.drained, self.refusing = set(), set(), set()
+        self.tables = 0
+
+    # --- steps -----------------------------------------------------------------------------------------------
+    def command(self, *words):
+        def accepted():
+            done = self.cluster.muster(*words)
+            if done.returncode:
+                raise harness.Failure(done.stderr)
+            return True
+        self.group.wait(accepted, f"muster {' '.join(words)}", 0.3)
+
+    def kill(self, *names):
+        self.cluster.kill_node(*names)
+
+    def cut(self, name):
+        self.cluster.cut(name)
+        self.cuts.add(name)
+
+    def kill_or_cut(self, name):
+        self.dice.choice((self.kill, self.cut))(name)
+
+    def start_drain(self, name):
+        self.command("node", "drain", name, "--deadline", "2s")
+        self.drained.add(name)
+
+    def nft(self, name, rules):
+        bed.run([*self.cluster.hosts[name].inside, "nft", "-f", "-"], rules)
+
+    def refuse(self, name, *clients):
+        """These members can no longer reach the server of `name`. muster's own traffic is not affected."""
+        self.nft(name, REFUSE.format(", ".join(map(self.group.address, clients))))
+        self.refusing.add(name)
+
+    def heal(self, *names):
+        for name in names or self.group.members:
+            if name in self.refusing:
+                self.nft(name, "delete table inet refuse")
+            if name in self.cuts:
+                self.cluster.plug(name)
+            self.cluster.start(name)
+            if name in self.drained:
+                self.command("node", "uncordon", name)
+            for faulty in (self.refusing, self.cuts, self.drained):
+                faulty.discard(name)
+
+    def standby(self, primary):
+        return self.dice.choice(self.group.others(primary))
+
+    def successor(self, primary):
+        """Waits until another member is active and acknowledges commits."""
+        name = self.group.wait(lambda: (now := self.group.primary()) != primary and now, f"a successor of {primary}")
+        self.group.wait_writes()
+        return name
+
+    def switch_to(self, name):
+        self.command("group", "switch", "db", name)
+
+    def in_promote(self, primary):
+        """Starts a failover. Returns the next member at a random moment of its promotion."""
+        delay = self.dice.uniform(0, 0.4)
+        if self.dice.random() < 0.5:
+            self.kill(primary)
+        else:
+            self.switch_to(self.standby(primary))
+
+        def promoting():
+            return next((one["node"] for one in self.cluster.instances("db")
+                         if one["node"] != primary and one["standing"] in ("promoting", "active")), None)
+        name = self.group.wait(promoting, "a promotion to begin", 0.03)
+        harness.pause(delay)
+        return name
+
+    def write_unreplicated(self, name, rows):
+        """Returns the name of a table that only this member has."""
+        self.tables += 1
+        query(self.group.address(name), UNREPLICATED.format(f"alone{self.tables}", rows))
+        return f"alone{self.tables}"
+
+    def diverge(self, primary):
+        """Kills the primary when it is ahead of both standbys. Returns its successor."""
+        self.refuse(primary, *self.group.others(primary))
+        self.write_unreplicated(primary, self.dice.choice((1, 2000)))
+        self.kill(primary)
+        return self.successor(primary)
+
+    def promote_alone(self, name):
+        """Promotes a member that no standby can reach, lets it write, and kills it. Returns its table."""
+        self.refuse(name, *self.group.others(name))
+        self.switch_to(name)
+        self.group.wait(lambda: self.group.is_primary(name), f"{name} to leave recovery")
+        table = self.write_unreplicated(name, 20000)
+        self.kill(name)
+        return table
+
+    def data(self, name, suffix=""):
+        return self.group.directory / f"{name}{suffix}"
+
+    def wipe(self, name):
+        self.kill(name)
+        shutil.rmtree(self.data(name))
+        if self.dice.random() < 0.5:
+            self.data(name).mkdir(0o700)
+            shutil.chown(self.data(name), "postgres")
+
+    def interrupt_repair(self, name, source):
+        """Starts a member, and kills it or its source while it rewinds or clones."""
+        victims, delay = self.dice.choice(([name], [source], [name, source])), self.dice.uniform(0, 0.3)
+        self.heal(name)
+        self.group.wait(lambda: self.data(name, ".rewinding").exists() or self.data(name, ".new").exists(),
+                        f"the repair of {name} to begin", 0.01)
+        harness.pause(delay)
+        self.kill(*victims)
+        return victims
+
+    # --- faults ----------------------------------------------------------------------------------------------
+    def kill_primary(self, primary):
+        self.kill(primary)
+        self.successor(primary)
+
+    def cut_primary(self, primary):
+        self.cut(primary)
+        self.successor(primary)
+
+    def freeze_primary(self, primary):
+        """Only the agent stops. The server runs until the lease keeper kills it."""
+        agent = self.cluster.nodes[primary].agent
+        agent.send_signal(signal.SIGSTOP)
+        try:
+            self.successor(primary)
+        finally:
+            agent.send_signal(signal.SIGCONT)
+
+    def kill_server(self, primary):
+        harness.send(self.group.instance(primary)["pid"], signal.SIGKILL)
+
+    def switch(self, primary):
+        self.switch_to(self.standby(primary))
+        self.successor(primary)
+
+    def drain(self, primary):
+        self.start_drain(primary)
+        self.successor(primary)
+
+    def switch_twice(self, primary):
+        self.switch_to(self.standby(primary))
+        second = self.successor(primary)
+        self.switch_to(self.standby(second))
+        self.successor(second)
+
+    def fail_twice(self, primary):
+        self.kill_or_cut(primary)
+        second = self.successor(primary)
+        self.kill_or_cut(second)
+        self.heal(primary)
+        self.successor(second)
+
+    def interrupt_promote(self, primary, fault):
+        name = self.in_promote(primary)
+        fault(name)
+        self.heal(primary)
+        self.successor(name)
+
+    def kill_in_promote(self, primary):
+        self.interrupt_promote(primary, self.kill)
+
+    def cut_in_promote(self, primary):
+        self.interrupt_promote(primary, self.cut)
+
+    def drain_in_promote(self, primary):
+        self.interrupt_promote(primary, self.start_drain)
+
+    def switch_in_promote(self, primary):
+        self.interrupt_promote(primary, lambda name: self.switch_to(*set(self.group.others(name)) - {primary}))
+
+    def lagging_standby(self, primary):
+        """Only one standby has the newest commits, and it restarts as the primary dies."""
+        behind, ahead = self.dice.sample(self.group.others(primary), 2)
+        self.refuse(primary, behind)
+        self.group.wait_writes(10)
+        self.kill(primary, ahead)
+        self.heal(ahead)
+        self.successor(primary)
+
+    def reuse_timeline(self, primary):
+        """Two promotions take the same timeline number. The first has the longer log, the second the commits."""
+        name = self.standby(primary)
+        table = self.promote_alone(name)
+        self.successor(name)
+        self.heal(name)
+        self.group.wait(lambda: self.group.instance(name).get("phase") == "ready", f"{name} to be ready")
+        diverged = query(self.group.address(name), f"select to_regclass('{table}') is not null") == ["t"]
+        self.switch_to(name)
+        self.group.wait(lambda: self.group.primary() == name, f"{name} to be active")
+        self.group.check_commits()
+        if diverged:
+            raise Violation(f"{name} was shown as a ready standby while it had diverged")
+
+    def two_diverged(self, primary):
+        """As reuse_timeline, but the second primary dies before the first returns."""
+        name = self.standby(primary)
+        self.promote_alone(name)
+        second = self.successor(name)
+        self.kill(second)
+        self.heal(name)
+        self.successor(second)
+
+    def kill_all(self, primary):
+        """All members die, one of them behind. Any two must be enough."""
+        self.refuse(primary, self.standby(primary))
+        self.group.wait_writes()
+        self.kill(*self.group.members)
+        self.heal(*self.dice.sample(self.group.members, 2))
+        self.group.wait_writes()
+
+    def empty_directory(self, primary):
+        """The standby with the newest commits loses its data, and the primary restarts."""
+        behind, emptied = self.dice.sample(self.group.others(primary), 2)
+        self.refuse(primary, behind)
+        self.group.wait_writes()
+        self.kill(primary)
+        self.wipe(emptied)
+        self.heal(emptied)
+        self.group.wait(lambda: self.group.instance(behind)["standing"] in ("promoting", "active"),
+                        f"{behind} to be chosen")
+
+    def interrupt_rewind(self, primary):
+        second = self.diverge(primary)
+        self.interrupt_repair(primary, second)
+        self.heal(primary)
+        self.group.wait_writes()
+
+    def interrupt_clone(self, primary):
+        name = self.standby(primary)
+        self.wipe(name)
+        self.interrupt_repair(name, primary)
+
+    def missing_log(self, primary):
+        """The primary removes log that a standby has not received."""
+        name = self.standby(primary)
+        self.kill(name)
+        for _ in range(6):
+            self.next_segment()
+        query(ADDRESS, "checkpoint", 30)
+
+    def stale_standby(self, primary):
+        """The survivors are a new clone, and a standby that needs log from before that clone."""
+        stale, cloned = self.dice.sample(self.group.others(primary), 2)
+        self.kill(stale)
+        for _ in range(2):
+            self.next_segment()
+        self.wipe(cloned)
+        self.heal(cloned)
+        self.group.wait_writes()
+        self.kill(primary)
+        self.heal(stale)
+        self.successor(primary)
+
+    def corrupt_standby(self, primary):
+        """A standby cannot start: its log is gone."""
+        name = self.standby(primary)
+        self.kill(name)
+        for segment in self.data(name).glob("pg_wal/" + "?" * 24):
+            segment.unlink()
+
+    def next_segment(self):
+        self.group.wait_writes(1)
+        self.group.wait(lambda: query(ADDRESS, "select pg_switch_wal()"), "a new log segment")
+
+    def clean_up(self):
+        """Keeps the data and the log small."""
+        for table in self.group.wait(lambda: [query(ADDRESS, "select tablename from pg_tables where tablename ~ "
+                                                             "'^alone'")], "the list of tables")[0]:
+            self.group.wait(lambda: [query(ADDRESS, f"drop table if exists {table}")], f"{table} to be dropped")
+        self.next_segment()
+
+
+def run(group, options, say):
+    """(figures, problems). A round has the chosen faults in random order."""
+    order = random.Random(f"faults {options.seed}")
+    faults = Faults(group, random.Random(f"details {options.seed}"))
+    done, recoveries, problems, bag = collections.Counter(), [], [], []
+    rounds, until = itertools.count(), time.monotonic() + options.minutes * 60
+    try:
+        primary = group.check_whole()
+        while group.failovers() < options.failovers if options.failovers else time.monotonic() < until:
+            while not bag:
+                left_out = SLOW if next(rounds) % 3 else ()
+                bag = [name for name in order.sample(options.faults, len(options.faults)) if name not in left_out]
+            name = bag.pop()
+            done[name] += 1
+            say(f"{name}, with the primary on {primary}, after {group.failovers()} failovers")
+            getattr(faults, name)(primary)
+            faults.heal()
+            healed = time.monotonic()
+            group.check_whole()
+            recoveries.append(time.monotonic() - healed)
+            faults.clean_up()
+            primary = group.wait_whole()
+        group.check_end()
+    except (Violation, harness.Failure, harness.Broken, OSError) as problem:
+        problems.append(f"{type(problem).__name__}: {problem}")
+    figures = {"failovers": group.failovers(), "acknowledged": len(group.commits), "faults": dict(done)}
+    with contextlib.suppress(statistics.StatisticsError):  # no fault was healed
+        figures["whole_again_s"] = {"median": round(statistics.median(recoveries), 1),
+                                    "worst": round(max(recoveries), 1)}
+    return figures, problems

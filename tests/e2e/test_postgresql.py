@@ -1,8 +1,11 @@
 """Does the example of a group keep what FAILOVER.md says of it? Debian's PostgreSQL on a Lan, as root."""
+import random
 import time
 import unittest
 
 import cluster as harness
+import database as tortured
+import database_faults
 import lan
 import postgresql
 
@@ -43,3 +46,26 @@ class PostgreSQL(unittest.TestCase):
             self.assertEqual(database.wait_whole(), first)
         self.assertEqual(writer.lost(), [])
         self.assertEqual(asker.holders(), [cluster.hosts[name].mac for name in (first, second, first)])
+
+    def test_members_with_data_of_the_earlier_script_are_upgraded_one_by_one(self):
+        with tortured.Group.started(script=tortured.RELEASED_SCRIPT) as group:
+            faults = database_faults.Faults(group, random.Random(1))
+            self.assertEqual(group.check_whole(), "n4")
+
+            def switch(primary, name):
+                faults.switch_to(name)
+                self.assertEqual(faults.successor(primary), name)
+                self.assertEqual(group.check_whole(), name)
+                history = tortured.query(postgresql.ADDRESS, "select pg_read_file('pg_wal/' || max(name)) from "
+                                         "pg_ls_waldir() where name like '%.history'")[0]
+                return history.count("# term ")
+            # The new hooks promote a server that the earlier script started, with standbys of the earlier script.
+            group.install("n5", postgresql.SCRIPT)
+            self.assertEqual(switch("n4", "n5"), 1)
+            # The earlier script promotes, and records no term. The new one then restarts n5 and follows.
+            group.install("n4", postgresql.SCRIPT)
+            self.assertEqual(switch("n5", "n6"), 1)
+            group.install("n6", postgresql.SCRIPT)
+            faults.diverge("n6")
+            faults.heal()
+            group.check_end()

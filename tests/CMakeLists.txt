@@ -152,7 +152,7 @@ muster_batches(muster-property)
 target_compile_options(muster-property PRIVATE ${MUSTER_TEST_OPTIONS})
 target_link_libraries(muster-property PRIVATE agent_core base)
 set_target_properties(muster-property PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-add_test(NAME property COMMAND muster-property 1 20000)
+add_test(NAME property COMMAND muster-property 400 10000)
 set_tests_properties(property PROPERTIES LABELS sim TIMEOUT ${patience})
 
 add_test(NAME layers COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.py

@@ -1,17 +1,20 @@
 // muster-property: no sequence of commands aborts a master, and every state survives its snapshot.
 //
-//   muster-property FIRST_SEED COMMANDS [--verbose]
+//   muster-property FIRST_SEED COMMANDS [--verbose] [--views PERCENT]
 //
 // Plays one sequence of commands for each seed from FIRST_SEED on, until COMMANDS were applied.
 // After each command it runs the planner and every other reader of the state, and writes and reads
 // a snapshot. What the planner decides is applied too, often after an operator's command has come
 // between. Exit status 1: a property is violated. An abort prints its seed as well.
+// The API views take four fifths of the time; --views runs them after that share of the commands.
 #include <array>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <deque>
-#include <string_view>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include <unistd.h>
 
@@ -29,6 +32,13 @@ constexpr std::uint64_t kCommandsPerSeed = 100;
 // In so many commands, every kind must have been accepted at least once.
 constexpr std::uint64_t kCommandsForAllKinds = 100'000;
 
+struct Options {
+  std::uint64_t first_seed = 0;
+  std::uint64_t commands = 0;
+  bool verbose = false;
+  std::uint32_t views_percent = 100;
+};
+
 struct Totals {
   std::uint64_t commands = 0;
   std::array<std::uint64_t, kCommandTable.size()> accepted{};
@@ -36,7 +46,8 @@ struct Totals {
 
 class Sequence {
  public:
-  Sequence(std::uint64_t seed, bool verbose) : rng_(~seed), commands_(seed), verbose_(verbose) {
+  Sequence(std::uint64_t seed, const Options& options)
+      : rng_(~seed), views_rng_(seed * 31), commands_(seed), options_(options) {
     if (rng_.chance(10)) version_ = kStateVersion - 1;  // the masters are upgraded on the way
     elect();
   }
@@ -49,14 +60,19 @@ class Sequence {
     const Result<Outcome> outcome = failover::apply(state_, state_.index + 1, command);
     ++totals.commands;
     if (outcome) ++totals.accepted[command.body.index()];
-    if (verbose_) {
+    if (options_.verbose) {
       std::printf("%s: %.200s\n", std::string(kind_of(command.body).name).c_str(),
                   outcome ? outcome->text.c_str() : ("refused: " + outcome.error().text).c_str());
       std::fflush(stdout);
     }
     std::vector<CommandBody> plan = readers_->plan(state_, now_, rng_);
     if (batch_.empty()) batch_.assign(plan.begin(), plan.end());
-    return readers_->read(state_, now_, rng_).and_then([&] { return check_snapshot(); });
+    if (Status ok = readers_->read(state_, now_); !ok) return ok;
+    Rng names(views_rng_.next());  // the same with any --views
+    if (names.below(100) < options_.views_percent) {
+      if (Status ok = readers_->check_views(state_, now_, names); !ok) return ok;
+    }
+    return check_snapshot();
   }
 
  private:
@@ -101,8 +117,9 @@ class Sequence {
 
   const Codec codec_ = protobuf_codec();
   Rng rng_;
+  Rng views_rng_;
   RandomCommands commands_;
-  bool verbose_;
+  Options options_;
   std::uint32_t version_ = kStateVersion;
   WallTime now_{std::chrono::hours(500'000)};
   ClusterState state_;
@@ -117,15 +134,32 @@ void say_how_to_repeat() {
   if (::write(STDERR_FILENO, how_to_repeat.data(), how_to_repeat_bytes) < 0) std::_Exit(1);
 }
 
-int run(std::uint64_t seed, std::uint64_t commands, bool verbose) {
+std::optional<Options> parse_options(const std::vector<std::string>& words) {
+  if (words.size() < 2) return std::nullopt;
+  const auto number = [&](std::size_t i) { return std::strtoull(words[i].c_str(), nullptr, 10); };
+  Options options{number(0), number(1)};
+  for (std::size_t i = 2; i < words.size(); ++i) {
+    if (words[i] == "--verbose") {
+      options.verbose = true;
+    } else if (words[i] == "--views" && i + 1 < words.size()) {
+      options.views_percent = static_cast<std::uint32_t>(number(++i));
+    } else {
+      return std::nullopt;
+    }
+  }
+  return options.commands == 0 ? std::nullopt : std::optional(options);
+}
+
+int run(const Options& options) {
+  const std::uint64_t commands = options.commands;
   std::signal(SIGABRT, [](int /*signal*/) { say_how_to_repeat(); });  // abort() goes on after it
   Totals totals;
-  for (; totals.commands < commands; ++seed) {
+  for (std::uint64_t seed = options.first_seed; totals.commands < commands; ++seed) {
     how_to_repeat_bytes = static_cast<std::size_t>(
         std::snprintf(how_to_repeat.data(), how_to_repeat.size(),
                       "FAILED; to repeat it: muster-property %llu 1 --verbose\n",
                       static_cast<unsigned long long>(seed)));
-    Sequence sequence(seed, verbose);
+    Sequence sequence(seed, options);
     for (std::uint64_t i = 0; i < kCommandsPerSeed; ++i) {
       const Status held = sequence.step(totals);
       if (held) continue;
@@ -152,11 +186,8 @@ int run(std::uint64_t seed, std::uint64_t commands, bool verbose) {
 }  // namespace muster::property
 
 int main(int argc, char** argv) {
-  const bool verbose = argc == 4 && std::string_view(argv[3]) == "--verbose";
-  const std::uint64_t commands = argc >= 3 ? std::strtoull(argv[2], nullptr, 10) : 0;
-  if (commands == 0 || (argc != 3 && !verbose)) {
-    std::fputs("usage: muster-property FIRST_SEED COMMANDS [--verbose]\n", stderr);
-    return 2;
-  }
-  return muster::property::run(std::strtoull(argv[1], nullptr, 10), commands, verbose);
+  const auto options = muster::property::parse_options({argv + 1, argv + argc});
+  if (options) return muster::property::run(*options);
+  std::fputs("usage: muster-property FIRST_SEED COMMANDS [--verbose] [--views PERCENT]\n", stderr);
+  return 2;
 }

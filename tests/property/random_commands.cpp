@@ -103,12 +103,14 @@ CommandBody RandomCommands::remove_node() {
 
 CommandBody RandomCommands::maintain_node() {
   const auto effect = rng_.chance(50) ? TaintEffect::NoSchedule : TaintEffect::NoExecute;
+  if (state_->brake && rng_.chance(50)) return ReleaseBrake{};
   switch (below(8)) {
     case 0: return MarkNode{node(), {{"kind", rng_.chance(50) ? "w" : ""}}};
     case 1: return MarkNode{node(), {}, {{"gpu", "", effect}}};
     case 2: return MarkNode{node(), {}, {}, {{"gpu"}}};
     case 3: return Rebalance{rng_.chance(25)};
-    case 4: return rng_.chance(50) ? CommandBody(ReleaseBrake{}) : Acknowledge{"", node()};
+    case 4:
+      return rng_.chance(50) ? CommandBody(SetBrake{{node()}, "many"}) : Acknowledge{"", node()};
     default: return MaintainNode{node(), static_cast<Maintenance>(below(3)), seconds(30)};
   }
 }
@@ -195,7 +197,7 @@ CommandBody RandomCommands::report_trouble() {
 CommandBody RandomCommands::change_files() {
   const std::string text = "version " + std::to_string(below(4));
   const auto value = std::make_shared<const std::string>(text);
-  switch (below(10)) {
+  switch (below(12)) {
     case 0: return DeleteConfig{config_set()};
     case 1: return DeleteSecret{secret()};
     case 2: return PutConfig{.name = config_set(), .like = below(4)};
@@ -204,6 +206,8 @@ CommandBody RandomCommands::change_files() {
     case 4: return StepConfig{state_->rollout.attempt, static_cast<Stage>(1 + below(5)), {node()}};
     case 5:
     case 6: return PutSecret{secret(), {"", value}};
+    case 7: return PutKey{"app/" + std::to_string(below(4)), value};
+    case 8: return DeletePrefix{"app/"};
     default: {
       PutConfig put{config_set(), {file_of("f0", text)}};
       const std::string names_secret = "{{secret \"" + secret() + "\"}}";
@@ -221,7 +225,7 @@ CommandBody RandomCommands::change_identity() {
   const std::string digest(64, 'a');
   const auto lease = state_->leases.find(id);
   const LeaseRecord held = lease == state_->leases.end() ? LeaseRecord{} : lease->second;
-  switch (below(12)) {
+  switch (below(14)) {
     case 0:
       return PutToken{{.id = id,
                        .kind = TokenKind::Join,
@@ -240,6 +244,8 @@ CommandBody RandomCommands::change_identity() {
     case 8: return GrantLease{id, "holder", 5000};
     case 9: return RenewLease{id, held.holder, held.token};
     case 10: return ReleaseLease{id, held.holder, held.token};
+    case 11: return ForgetMaster{node()};
+    case 12: return Reseal{id, 0, {}, {"key", std::make_shared<const std::string>("sealed")}};
     default: return ExpireLease{id, held.token, held.renewed};
   }
 }

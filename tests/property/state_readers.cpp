@@ -127,12 +127,10 @@ Status StateReaders::check_views(const ClusterState& state, WallTime now, Rng& r
   return {};
 }
 
-Status StateReaders::read(const ClusterState& state, WallTime now, Rng& rng) {
+Status StateReaders::read(const ClusterState& state, WallTime now) {
   static_cast<void>(alerting::evaluate(state, now, {}, &notables_));
   listing_.follow(state);
-  return check_service_ips(state).and_then([&] { return check_assignments(state); }).and_then([&] {
-    return check_views(state, now, rng);
-  });
+  return check_service_ips(state).and_then([&] { return check_assignments(state); });
 }
 
 }  // namespace muster::property

@@ -27,13 +27,14 @@ class StateReaders {
 
   // Returns what the coordinator would propose.
   [[nodiscard]] std::vector<CommandBody> plan(const ClusterState& state, WallTime now, Rng& rng);
-  // The alert rules, the service list, the assignments and every view of the API.
-  [[nodiscard]] Status read(const ClusterState& state, WallTime now, Rng& rng);
+  // The alert rules, the service list and the assignments.
+  [[nodiscard]] Status read(const ClusterState& state, WallTime now);
+  // Every view of the API. Pre: read().
+  [[nodiscard]] Status check_views(const ClusterState& state, WallTime now, Rng& rng);
 
  private:
   [[nodiscard]] Status check_assignments(const ClusterState& state);
   [[nodiscard]] Status check_service_ips(const ClusterState& state);
-  [[nodiscard]] Status check_views(const ClusterState& state, WallTime now, Rng& rng);
 
   std::uint32_t version_;
   failover::Planner planner_;

@@ -391,8 +391,9 @@ class SecuredDisaster(OnThePage, test_secured.SecuredCase):
         look = "muster recover --from-surviving-master -c /etc/muster/muster.yaml"
         self.lose("n2", "n3")
         self.run_section("Most masters are gone", {look: 1}, only=(0,))
-        self.agent_starts(self.node("n3"))
-        self.wait(lambda: "has lost its data" in self.shell(self.node("n1"), look, 1), "n3 to say that it is empty", 15)
+        self.start("n3")
+        self.wait(lambda: "answers, but has lost its data" in self.shell(self.node("n1"), look, 1),
+                  "n3 to say that it is empty", 15)
         self.agent_stops(self.node("n3"))
         self.run_section("Most masters are gone", only=(1,))
         self.wait_agent()

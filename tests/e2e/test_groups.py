@@ -184,10 +184,12 @@ class Groups(ClusterCase):
                     self.wait_standby("n4")
                     cluster.muster("group", "switch", "db", "n4", check=True)
                 cluster.wait_for(lambda: [hook, "n5"] in [line[:2] for line in self.told()], hook, 30, 0.02)
-                member, = cluster.processes("db", node="n5")
+                member, = [one for one in cluster.processes("db", node="n5") if one.instance]  # not its hook
                 agent = cluster.nodes["n5"].agent.pid
+                keepers = cluster.wait_for(lambda: subprocess.run(["pgrep", "-x", "-P", str(agent), "muster-lease"],
+                                                                  capture_output=True).stdout.split(), "the keeper")
                 harness.send(agent, signal.SIGSTOP)  # or it would begin another keeper
-                for keeper in subprocess.check_output(["pgrep", "-x", "-P", str(agent), "muster-lease"]).split():
+                for keeper in keepers:
                     harness.send(int(keeper), signal.SIGKILL)
                 cluster.kill_agent("n5")
                 hangs.unlink()

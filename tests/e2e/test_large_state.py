@@ -1,4 +1,5 @@
 """What the masters accept, they can load again and send to the nodes."""
+import concurrent.futures
 import json
 import struct
 
@@ -27,10 +28,11 @@ class LargeState(OwnCase):
 
     def test_more_than_20000_workloads_are_loaded_again_from_the_log_and_from_a_snapshot(self):
         cluster = self.begin(1, 0)
-        for thousand in range(21):
-            answer = self.post({"name": f"w{thousand}-{i}", "replicas": 0, "command": ["/bin/true"]}
-                               for i in range(1000))
-            self.assertEqual(answer.status, 200, answer.body[:300])
+        files = [[{"name": f"w{file}-{i}", "replicas": 0, "command": ["/bin/true"]} for i in range(500)]
+                 for file in range(42)]
+        with concurrent.futures.ThreadPoolExecutor(7) as clients:  # their writes share the syncs of the log
+            for answer in clients.map(self.post, files):
+                self.assertEqual(answer.status, 200, answer.body[:300])
         self.muster("snapshot", "save", self.here / "all.snap")
         inspected = json.loads(self.muster("snapshot", "inspect", self.here / "all.snap", "-o", "json"))
         self.assertEqual(inspected["workloads"], 21000)

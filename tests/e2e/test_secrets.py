@@ -210,10 +210,12 @@ class Secured(test_secured.SecuredCase):
             self.assertIn("only admins change it",
                           self.ask("secret", "put", "hook", "-f", url, token=operator, node=node).stderr)
         self.assertIn("at version 2", self.ask("secret", "put", "hook", "-f", url, node="n2").stdout)
-        self.assertEqual(self.ask("alerts", "withdraw").returncode, 0)
-        self.assertEqual(self.ask("secret", "delete", "hook", token=operator).returncode, 0)
+        document.write_text("{route: {receiver: r}, receivers: [{name: r}]}")
+        self.assertEqual(self.ask("alerts", "apply", "-f", document).returncode, 0)
         self.assertIn("only admins change it",  # the admin could revert to the version that uses it
                       self.ask("secret", "put", "hook", "-f", url, token=operator).stderr)
+        self.assertEqual(self.ask("alerts", "withdraw").returncode, 0)
+        self.assertEqual(self.ask("secret", "delete", "hook", token=operator).returncode, 0)
 
     def test_the_key_of_the_authority_is_sealed_and_a_snapshot_needs_the_keyring(self):
         self.ask("ca", "rotate", status=0)

@@ -4,7 +4,7 @@ import os
 import unittest
 import uuid
 
-import harness
+import cluster as harness
 from configured import OwnCase
 
 

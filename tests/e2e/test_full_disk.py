@@ -139,10 +139,11 @@ class FirstStart(SmallDisks):
             self.fill("n1")
             with open(node.data / "filler", "rb+") as filler:
                 filler.truncate(max(0, filler.seek(0, os.SEEK_END) - room * 1024))
+            before = len(node.log.read_text()) if node.log.exists() else 0
             cluster.start("n1")
             node.wanted = False  # it may end by itself
-            cluster.wait_for(lambda: not node.alive() or cluster.coordinator() == "n1" or
-                             "full" in node.log.read_text(), "it to notice", 20)
+            cluster.wait_for(lambda: not node.alive() or "nothing is acknowledged" in node.log.read_text()[before:] or
+                             cluster.coordinator() == "n1", "it to notice", 20)
             if node.alive():
                 cluster.kill_agent("n1")
             else:

@@ -26,7 +26,8 @@ std::string lines_of_guard(const GuardedCopy& copy) {
         copy.group, copy.agent, copy.cluster, copy.node, copy.address.ip, copy.address.interface}) {
     text.append(line).append("\n");
   }
-  text.append(copy.promoting ? "1\n" : "0\n").append(copy.hook_group).append("\n");
+  if (copy.promoting || !copy.hook_group.empty())
+    text.append(copy.promoting ? "1\n" : "0\n").append(copy.hook_group).append("\n");
   return text;
 }
 

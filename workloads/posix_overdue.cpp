@@ -114,7 +114,7 @@ OverdueCopies::Outcome OverdueCopies::end(const Due& due) {
   chases_ = std::move(chases);
   MembersByGroup hooks = members_by_group(due, &GuardedCopy::hook_group);
   for (const auto& [slot, entry] : due) {  // before its unit is stopped, which it may start again
-    if (entry.copy.driver.empty()) continue;
+    if (!entry.copy.promoting && entry.copy.driver.empty()) continue;  // only its address is due
     for (const ProcStat& one : kill_hook(entry.copy, hooks[entry.copy.hook_group])) {
       chases_[entry.sum].killed.insert({one.pid, one.start_time});
     }

@@ -46,6 +46,13 @@ TEST(GuardTable, KeepsItsLayout) {
   EXPECT_EQ(all.entries.at(2).copy.address.interface, "e0");
 }
 
+TEST(GuardTable, KeepsTheControlGroupOfAHook) {
+  const GuardTable table = empty_guard_table();
+  ASSERT_TRUE(table.write(1, {.instance = 7, .hook_group = "hook"}));
+  EXPECT_EQ(table.read().entries.at(1).copy.hook_group, "hook");
+  EXPECT_FALSE(table.read().entries.at(1).copy.promoting);
+}
+
 TEST(GuardTable, AGuardThatIsSaidAnewHasNotEnded) {
   const GuardTable table = empty_guard_table();
   ASSERT_TRUE(table.write(1, {7, Instant(Duration(5))}));

@@ -43,17 +43,18 @@ TEST(ProtobufState, AStateWithAKeyLeaseOrRequestTwiceIsRefused) {
   EXPECT_NE(text_of(state).find("has a result of no request"), std::string::npos);
 }
 
-TEST(ProtobufState, KeysAndValuesBeyondTheirLimitsAreRefusedInAState) {
+// apply() enforces the limits, so that a stored state always opens.
+TEST(ProtobufState, KeysAndValuesBeyondTheirLimitsOpenInAState) {
   wire::ClusterState state;
   state.set_version(2);
   state.add_kv()->set_key(std::string(kKeyBytesMax, 'k'));
   state.mutable_kv(0)->set_value(std::string(kValueBytesMax, 'v'));
   EXPECT_EQ(text_of(state), "decoded");
   state.mutable_kv(0)->mutable_key()->push_back('k');
-  EXPECT_NE(text_of(state).find("key_record.key has 513 bytes"), std::string::npos);
+  EXPECT_EQ(text_of(state), "decoded");
   state.mutable_kv(0)->set_key("k");
   state.mutable_kv(0)->mutable_value()->push_back('v');
-  EXPECT_NE(text_of(state).find("key_record.value has 524289 bytes"), std::string::npos);
+  EXPECT_EQ(text_of(state), "decoded");
 }
 
 }  // namespace

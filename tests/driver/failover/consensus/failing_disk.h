@@ -119,8 +119,10 @@ class FailingDisk {
     file->on_disk = nullptr;
     if (name != nullptr) {
       const std::lock_guard lock(disk->mutex_);
-      file->on_disk = &disk->files_[name];
-      *file->on_disk = OnDisk{read_file(name), {}, true};
+      // Opening a file again does not sync what was written to it before.
+      const auto [known, is_new] = disk->files_.try_emplace(name);
+      file->on_disk = &known->second;
+      if (is_new || !known->second.there) known->second = OnDisk{read_file(name), {}, true};
     }
     file->base.pMethods = methods();
     return SQLITE_OK;

@@ -106,13 +106,18 @@ std::uint64_t file_list_bytes(const SetVersion& version) {
 void index_workloads(ClusterState& state) {
   WorkloadIndex& index = state.workload_index;
   std::set<std::string> changed;
+  const auto note = [&](const auto* entry) {
+    if (entry != nullptr) changed.insert(entry->first);
+  };
   state.workloads.changes_since(index.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr) remove_from_index(index, was->first, was->second);
     if (is != nullptr) add_to_index(index, is->first, is->second);
-    changed.insert((is != nullptr ? is : was)->first);
+    note(was);
+    note(is);
   });
   state.revisions.changes_since(index.revisions, [&](const auto* was, const auto* is) {
-    changed.insert((is != nullptr ? is : was)->first);
+    note(was);
+    note(is);
   });
   for (const std::string& name : changed) recount_spec_bytes(state, name);
   state.sets.changes_since(index.sets, [&](const auto* was, const auto* is) {
@@ -126,10 +131,10 @@ void index_workloads(ClusterState& state) {
 
 const std::vector<std::string>& workloads_of_service(const ClusterState& state,
                                                      std::string_view service) {
-  static const std::vector<std::string> kNone;
+  static const std::vector<std::string> none;
   const auto& claims = state.workload_index.claims;
   const auto found = claims.find(service_claim(service));
-  return found == claims.end() ? kNone : found->second;
+  return found == claims.end() ? none : found->second;
 }
 
 std::set<std::string> workloads_with_same_claims(const ClusterState& state,

@@ -163,6 +163,16 @@ class Cluster:
             raise Failure(f"the agent of {name} still runs {timeout * SCALE:g} s after SIGTERM\n"
                           + self.tail(name)) from None
 
+    def keepers(self, name):
+        """The lease keepers that the running agent of a node has begun."""
+        found = []
+        for pid in pids():
+            with contextlib.suppress(OSError):
+                head, _, rest = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")
+                if head.endswith("(muster-lease") and int(rest.split()[1]) == self.nodes[name].agent.pid:
+                    found.append(pid)
+        return found
+
     def kill_agent(self, name):
         """SIGKILL to the agent alone: its workloads live on."""
         self.nodes[name].wanted = False

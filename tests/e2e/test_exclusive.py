@@ -89,16 +89,6 @@ class Stamping:
         self.assertFalse(runs(life.pid))
         self.assertLess(life.last, since + LEASE)
 
-    def keepers(self, name):
-        """The lease keepers that the running agent of a node has begun."""
-        found = []
-        for pid in harness.pids():
-            with contextlib.suppress(OSError):
-                head, _, rest = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")
-                if head.endswith("(muster-lease") and int(rest.split()[1]) == self.cluster.nodes[name].agent.pid:
-                    found.append(pid)
-        return found
-
     def freeze(self, name):
         """Its agent; returns a moment after that."""
         pid = self.cluster.nodes[name].agent.pid
@@ -114,11 +104,11 @@ class Exclusive(Stamping, ClusterCase):
     def test_the_copy_ends_before_another_begins_when_its_agent_is_frozen_or_killed_or_its_node_dies(self):
         cluster = self.cluster
         first = self.place()
-        keeper, = self.keepers(first.node)
+        keeper, = self.cluster.keepers(first.node)
         socket = cluster.nodes[first.node].data / "lease-keeper.socket"
         self.assertEqual(stat.S_IMODE(socket.stat().st_mode), 0o600)
         self.assertEqual(os.getsid(keeper), keeper)
-        cluster.wait_for(lambda: [name for name in cluster.nodes if self.keepers(name)] == [first.node],
+        cluster.wait_for(lambda: [name for name in cluster.nodes if self.cluster.keepers(name)] == [first.node],
                          "a keeper on that node alone: an earlier test's end with their leases", 20, 0.1)
         self.assertEqual(cluster.node_records()[first.node]["fencers"], ["keeper"])
 
@@ -128,10 +118,10 @@ class Exclusive(Stamping, ClusterCase):
         self.thaw(first.node)
         cluster.wait_for(lambda: "the lease keeper has ended instance" in cluster.nodes[first.node].log.read_text(),
                          "the agent to hear of it")
-        cluster.wait_for(lambda: not self.keepers(first.node), "the keeper of nothing to end", 10, 0.1)
+        cluster.wait_for(lambda: not self.cluster.keepers(first.node), "the keeper of nothing to end", 10, 0.1)
         cluster.wait_whole(workloads=False)
 
-        keeper, = self.keepers(second.node)
+        keeper, = self.cluster.keepers(second.node)
         cluster.kill_agent(second.node)
         self.assert_ends_in_time(2, now())
         cluster.wait_for(lambda: not runs(keeper), "the keeper without an agent to end")
@@ -200,7 +190,7 @@ class OneWorker(Stamping, unittest.TestCase):
         self.assertEqual(cluster.node_records()["n2"]["fencers"], ["keeper", "watchdog"])
         life = self.place()
         self.wait_fed()
-        keeper, = self.keepers("n2")
+        keeper, = self.cluster.keepers("n2")
         agent = cluster.nodes["n2"].agent
         cluster.nodes["n2"].wanted = False
         agent.send_signal(signal.SIGUSR1)
@@ -208,10 +198,10 @@ class OneWorker(Stamping, unittest.TestCase):
         restarted = now()
         cluster.start("n2")
         cluster.wait_for(lambda: self.lives()[0].last > restarted + LEASE, "it to outlive a lease", 2 * LEASE, 0.05)
-        self.assertEqual((self.keepers("n2"), runs(keeper)), ([], True), "the keeper goes on")
+        self.assertEqual((self.cluster.keepers("n2"), runs(keeper)), ([], True), "the keeper goes on")
 
         os.kill(keeper, signal.SIGKILL)
-        cluster.wait_for(lambda: self.keepers("n2"), "another keeper")
+        cluster.wait_for(lambda: self.cluster.keepers("n2"), "another keeper")
         self.wait_fed()
         self.assertEqual([one.pid for one in self.lives()], [life.pid])
         self.assert_ends_in_time(1, self.freeze("n2"))

@@ -3,7 +3,6 @@ import json
 import pathlib
 import shutil
 import signal
-import subprocess
 import tempfile
 
 import cluster as harness
@@ -186,11 +185,10 @@ class Groups(ClusterCase):
                 cluster.wait_for(lambda: [hook, "n5"] in [line[:2] for line in self.told()], hook, 30, 0.02)
                 member, = [one for one in cluster.processes("db", node="n5") if one.instance]  # not its hook
                 agent = cluster.nodes["n5"].agent.pid
-                keepers = cluster.wait_for(lambda: subprocess.run(["pgrep", "-x", "-P", str(agent), "muster-lease"],
-                                                                  capture_output=True).stdout.split(), "the keeper")
+                keepers = cluster.wait_for(lambda: cluster.keepers("n5"), "the keeper")
                 harness.send(agent, signal.SIGSTOP)  # or it would begin another keeper
                 for keeper in keepers:
-                    harness.send(int(keeper), signal.SIGKILL)
+                    harness.send(keeper, signal.SIGKILL)
                 cluster.kill_agent("n5")
                 hangs.unlink()
                 cluster.start("n5")

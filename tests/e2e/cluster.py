@@ -18,14 +18,14 @@ import signal
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 
 from agent_log import Log
+from sampler import Background, Sampler
 from system import (GOSSIP, HTTP, ROOT, RPC, SCALE, Broken, Failure, binary, free_network, pause,
                     pids, process_of, processes, request, send, use_binaries, wait_for)
 
-__all__ = ["GOSSIP", "HTTP", "ROOT", "RPC", "SCALE", "Broken", "Cluster", "Failure", "Node",
+__all__ = ["GOSSIP", "HTTP", "ROOT", "RPC", "SCALE", "Background", "Broken", "Cluster", "Failure", "Node",
            "Sampler", "binary", "close_all", "pause", "pids", "process_of", "processes", "request",
            "send", "use_binaries", "wait_for"]
 
@@ -444,57 +444,6 @@ class Cluster:
         fields.update(keys)
         return "".join(f"{key}: {json.dumps(value)}\n" for key, value in fields.items()
                        if value is not None)
-
-
-class Background:
-    """Runs `loop` in a thread for the time of a with block; it returns once self.ended is set."""
-
-    def __init__(self, loop):
-        self.ended = threading.Event()
-        self.thread = threading.Thread(target=loop, daemon=True)
-
-    def __enter__(self):
-        self.thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self.ended.set()
-        self.thread.join()
-
-
-class Sampler(Background):
-    """Watches, from outside, how many copies of a workload run and answer that they are ready."""
-
-    def __init__(self, cluster, workload, port=8080):
-        self.cluster, self.workload, self.port = cluster, workload, port
-        # (monotonic, nodes with a process, those of them that answer /readyz with 200 or None: not known)
-        self.samples = []
-        super().__init__(self.watch)
-
-    def watch(self):
-        while not self.ended.is_set():
-            processes = self.cluster.processes(self.workload)
-            running = [process.node for process in processes]
-            ready = []
-            for node in running:
-                try:
-                    answer = request(self.cluster.nodes[node].address, "GET", "/readyz",
-                                     port=self.port, timeout=1)
-                    if answer.status == 200:
-                        ready.append(node)
-                except OSError:
-                    pass
-            # Who went meanwhile could not answer any more, and who came was not asked.
-            if len(ready) < len(running) and set(self.cluster.processes(self.workload)) != set(processes):
-                ready = None
-            self.samples.append((time.monotonic(), running, ready))
-            self.ended.wait(0.01)
-
-    def most_running(self):
-        return max(len(running) for _, running, _ in self.samples)
-
-    def fewest_ready(self):
-        return min(len(ready) for _, _, ready in self.samples if ready is not None)
 
 
 def close_all():

@@ -1,0 +1,56 @@
+"""Threads that watch a cluster while a test acts on it."""
+import threading
+import time
+
+from system import request
+
+
+class Background:
+    """Runs `loop` in a thread for the time of a with block; it returns once self.ended is set."""
+
+    def __init__(self, loop):
+        self.ended = threading.Event()
+        self.thread = threading.Thread(target=loop, daemon=True)
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ended.set()
+        self.thread.join()
+
+
+class Sampler(Background):
+    """Watches, from outside, how many copies of a workload run and answer that they are ready."""
+
+    def __init__(self, cluster, workload, port=8080):
+        self.cluster, self.workload, self.port = cluster, workload, port
+        # (monotonic, nodes with a process, those of them that answer /readyz with 200 or None: not known)
+        self.samples = []
+        super().__init__(self.watch)
+
+    def watch(self):
+        while not self.ended.is_set():
+            processes = self.cluster.processes(self.workload)
+            running = [process.node for process in processes]
+            ready = []
+            for node in running:
+                try:
+                    answer = request(self.cluster.nodes[node].address, "GET", "/readyz",
+                                     port=self.port, timeout=1)
+                    if answer.status == 200:
+                        ready.append(node)
+                except OSError:
+                    pass
+            # Who went meanwhile could not answer any more, and who came was not asked.
+            if len(ready) < len(running) and set(self.cluster.processes(self.workload)) != set(processes):
+                ready = None
+            self.samples.append((time.monotonic(), running, ready))
+            self.ended.wait(0.01)
+
+    def most_running(self):
+        return max(len(running) for _, running, _ in self.samples)
+
+    def fewest_ready(self):
+        return min(len(ready) for _, _, ready in self.samples if ready is not None)

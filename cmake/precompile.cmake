@@ -10,19 +10,24 @@ set(precompiled_core
 # Asio and CLI11 define static objects, so only targets that link them anyway can have their headers.
 set(precompiled_agent ${precompiled_core} <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/post.hpp>
     <asio/steady_timer.hpp> <asio/thread_pool.hpp> <CLI/CLI.hpp>)
+# A precompiled header must have its user's optimization level. Tests and their tools are compiled with -O0.
+set(precompiled_tool ${precompiled_core})
 set(precompiled_test ${precompiled_core} <gtest/gtest.h>)
 
 # Sets `out` to the kind of precompiled header that suits a target, or to nothing.
 function(muster_precompiled_kind target out)
   get_target_property(type ${target} TYPE)
+  get_target_property(options ${target} COMPILE_OPTIONS)
   if(NOT type MATCHES "^(STATIC_LIBRARY|OBJECT_LIBRARY|EXECUTABLE)$" OR target MATCHES "^(precompiled|muster)_")
     set(${out} "" PARENT_SCOPE)
   elseif(target STREQUAL "agent")
     set(${out} agent PARENT_SCOPE)
+  elseif(NOT "-O0" IN_LIST options)
+    set(${out} core PARENT_SCOPE)
   elseif(target MATCHES "^(unit_|driver_)|_tests$")
     set(${out} test PARENT_SCOPE)
   else()
-    set(${out} core PARENT_SCOPE)
+    set(${out} tool PARENT_SCOPE)
   endif()
 endfunction()
 
@@ -41,6 +46,9 @@ function(muster_use_precompiled_headers directory)
       file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/gen/empty.cpp CONTENT "")
       add_library(precompiled_${kind} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/gen/empty.cpp)
       target_link_libraries(precompiled_${kind} PRIVATE muster_options)
+      if(kind MATCHES "^(test|tool)$")
+        target_compile_options(precompiled_${kind} PRIVATE -O0)
+      endif()
       target_precompile_headers(precompiled_${kind} PRIVATE ${precompiled_${kind}})
     endif()
     target_precompile_headers(${target} REUSE_FROM precompiled_${kind})

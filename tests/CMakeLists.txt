@@ -4,8 +4,9 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # Tests run once for each time that they are compiled: a quarter less of that is worth more than their speed.
 set(MUSTER_TEST_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O1>)
-if(MUSTER_PRECOMPILE)  # the warnings that count for tests are those of g++, in the other presets
-  add_compile_options(-w)
+if(MUSTER_PRECOMPILE)
+  set(MUSTER_TEST_OPTIONS -O0)
+  add_compile_options(-w)  # the warnings that count for tests are those of g++, in the other presets
 endif()
 
 # tests/unit/<room>/<file>_test.cpp: virtual time, no IO, links the pure half of the folder.

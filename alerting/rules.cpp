@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ladder.h"
+#include "base/legacy_texts.h"
 #include "base/quantity.h"
 
 namespace muster::alerting {
@@ -120,18 +121,6 @@ void Evaluation::configuration_reverted() {
       rollout.why + "; this ends with the next `muster config put agents` or `revert agents`");
 }
 
-// The one before, from "n2 is coordinator in term 7, after n1 (why)"; empty when the event names
-// none: the first election of the cluster, or the same node again.
-std::string previous_coordinator(const EventRecord& event) {
-  constexpr std::string_view kMark = ", after ";
-  const std::size_t mark = event.text.find(kMark);
-  const std::size_t reason = event.text.find(" (");
-  if (mark == std::string::npos || mark > reason) return {};
-  const std::size_t begin = mark + kMark.size();
-  std::string name = event.text.substr(begin, event.text.find(' ', begin) - begin);
-  return valid_name(name) ? name : std::string{};
-}
-
 void Evaluation::coordinator_changed() {
   std::map<std::pair<std::string, std::string>, WallTime> changes;  // (old, new): the newest wins
   // Nothing happened later than what followed it, whatever a clock that was ahead said.
@@ -142,10 +131,8 @@ void Evaluation::coordinator_changed() {
     latest = std::min(latest, event.at);
     if (now_ >= after(latest, options_.coordinator_changed_for)) break;
     if (event.kind != "coordinator-elected") continue;
-    constexpr std::string_view kNode = "node/";
-    std::string before = previous_coordinator(event);
-    if (before.empty() || !event.subject.starts_with(kNode)) continue;
-    changes.try_emplace({std::move(before), event.subject.substr(kNode.size())}, event.at);
+    NodeName previous = event.field("previous");  // none at the first election, or of the same node
+    if (!previous.empty()) changes.try_emplace({std::move(previous), event.node()}, event.at);
   }
   for (const auto& [names, at] : changes) {
     const auto& [before, now] = names;
@@ -163,7 +150,7 @@ void Evaluation::group_failed_over() {
     std::vector<std::string> failovers;  // newest first
     WallTime since{};
     for (auto one = record.setbacks.rbegin(); one != record.setbacks.rend(); ++one) {
-      if (!one->what.starts_with("failed over")) continue;
+      if (!one->failover && !is_legacy_failover(one->what)) continue;
       failovers.push_back(one->what);
       since = one->at;
     }
@@ -175,24 +162,15 @@ void Evaluation::group_failed_over() {
   }
 }
 
-// "db" of an event whose text begins with "instance 7 of db on n2"; empty: it has no such words.
-std::string workload_named_in(const EventRecord& event) {
-  constexpr std::string_view kMark = " of ";
-  const std::size_t mark = event.text.find(kMark);
-  if (mark == std::string::npos) return {};
-  const std::size_t begin = mark + kMark.size();
-  return event.text.substr(begin, event.text.find(' ', begin) - begin);
-}
-
 // By workload: the first change of a member since one was active last. Promotions that fail one
 // after the other are one time without.
 std::map<std::string, WallTime> first_turns(const ClusterState& state) {
   std::map<std::string, WallTime> turns;
   for (const EventRecord& event : state.events) {
     if (event.kind == "member-active") {
-      turns.erase(workload_named_in(event));
+      turns.erase(event.workload());
     } else if (event.kind == "activated" || event.kind.starts_with("member-")) {
-      turns.emplace(workload_named_in(event), event.at);
+      turns.emplace(event.workload(), event.at);
     }
   }
   return turns;

@@ -53,8 +53,6 @@ struct PostAlerts {
   std::vector<AlertRecord> alerts;
   bool operator==(const PostAlerts&) const = default;
 };
-inline constexpr std::string_view kAllAlertsTaken =
-    "alerts taken";  // its Outcome, if there is room
 enum class Telling {
   Begins,    // it may hear of them from now on: written before anything is sent
   Accepted,  // it knows that they fire; with `why`: it does not want to know

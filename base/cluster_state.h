@@ -17,6 +17,7 @@
 #include "base/config_set.h"
 #include "base/cow_list.h"
 #include "base/cow_map.h"
+#include "base/event.h"
 #include "base/ids.h"
 #include "base/key_value.h"
 #include "base/limits.h"
@@ -33,7 +34,7 @@ namespace muster {
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
 // kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
-// before kLimitsSince.
+// before kLimitsSince and kTypedEventsSince.
 inline constexpr std::uint32_t kStateVersion = 11;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
@@ -83,6 +84,9 @@ struct NodeInfo {  // what an agent says of itself when it registers
 struct Setback {
   WallTime at{};
   std::string what;  // for people
+  // These two: since kTypedEventsSince.
+  bool failover = false;  // another member became the active one
+  NodeName moved_off{};   // instances were moved off this node
   bool operator==(const Setback&) const = default;
 };
 inline constexpr std::size_t kSetbacksMax = 100;  // the newest ones are kept
@@ -235,17 +239,6 @@ struct Placement {
   bool operator==(const Placement&) const = default;
 };
 
-// What happened, for people; newest last, bounded.
-struct EventRecord {
-  std::uint64_t sequence = 0;
-  WallTime at{};
-  std::string kind;     // "node-failed", "placed", "ready", ...: docs/REFERENCE.md lists them
-  std::string subject;  // "node/n3", "workload/web", "instance/17", "cluster"
-  std::string text;
-  bool operator==(const EventRecord&) const = default;
-};
-inline constexpr std::size_t kEventsMax = 1024;
-
 // An event about a node, a workload or an alert, kept for longer and with its grounds.
 struct Decision {
   EventRecord event;
@@ -361,7 +354,7 @@ struct ClusterState {
   SharedMap<std::string, std::vector<std::string>> unplaceable;  // workload -> "node: reason"
   CowMap<std::string, AlertRecord> alerts;                       // by fingerprint
   SharedMap<std::string, SilenceRecord> silences;                // by id
-  CowList<EventRecord> events;
+  CowList<EventRecord> events;                                   // newest last, at most kEventsMax
   std::uint64_t next_event = 1;
   InstanceId next_instance = 1;
   std::uint64_t next_token = 1;  // of placements and of leases

@@ -27,6 +27,7 @@ struct CoordinatorElected {  // the first command of every coordinator
   NodeName node;
   std::uint64_t term = 0;
   std::string why;
+  bool handed_over = false;  // its predecessor asked it to take over
   bool operator==(const CoordinatorElected&) const = default;
 };
 struct NodeUp {  // registered, or back

@@ -8,7 +8,8 @@ std::uint64_t DecisionBytes::of(const Decision& decision) {
   constexpr std::uint64_t kPerGround = 4;
   const EventRecord& event = decision.event;
   std::uint64_t bytes = kPerDecision + event.kind.size() + event.subject.size() +
-                        event.text.size() + decision.workload.size();
+                        event.stored_text.size() + event.stored_fields.bytes() +
+                        decision.workload.size();
   for (const std::string& ground : decision.grounds) bytes += kPerGround + ground.size();
   return bytes;
 }

@@ -29,6 +29,7 @@ enum class Code {
 struct Error {
   Code code = Code::Internal;
   std::string text;
+  bool precondition_failed = false;  // with Conflict: the object is not at the expected version
   bool operator==(const Error&) const = default;
 };
 

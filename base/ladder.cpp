@@ -33,11 +33,16 @@ GivenUp given_up(const ClusterState& state, const Placement& copy) {
   return workload == state.workloads.end() ? GivenUp::No : given_up(workload->second, copy);
 }
 
-std::string next_start_text(const InstanceStatus& status) {
+std::string next_start_delay(const InstanceStatus& status) {
   const std::chrono::milliseconds wait = status.next_start - status.at;
   const bool said = status.next_start != WallTime{} && wait >= std::chrono::milliseconds(0);
   if (!said || wait > kLongest) return "";
-  return ", next start after " + duration_text(wait);
+  return duration_text(wait);
+}
+
+std::string next_start_text(const InstanceStatus& status) {
+  const std::string delay = next_start_delay(status);
+  return delay.empty() ? "" : ", next start after " + delay;
 }
 
 }  // namespace muster

@@ -27,5 +27,6 @@ enum class GivenUp {
 
 // ", next start after 20s"; empty: none is due, or its agent does not say it.
 [[nodiscard]] std::string next_start_text(const InstanceStatus& status);
+[[nodiscard]] std::string next_start_delay(const InstanceStatus& status);  // that time alone
 
 }  // namespace muster

@@ -139,13 +139,13 @@ struct Rebalance {
   bool stop = false;
   bool operator==(const Rebalance&) const = default;
 };
-inline constexpr const char* kBalanced = "no move would help";  // why one ends well
 struct StepRebalance {
   static constexpr CommandKind kKind{
       .field = 79, .name = "step-rebalance", .since = kRolloutsSince};
   InstanceId instance = 0;  // that moves next; 0: it is over
   NodeName to{};
   std::string why{};
+  bool balanced = false;  // it ends because no move would help
   bool operator==(const StepRebalance&) const = default;
 };
 struct KeepMasters {

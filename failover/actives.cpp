@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/legacy_texts.h"
 #include "failover/feasibility.h"
 #include "failover/placement_copies.h"
 #include "failover/reconcile.h"

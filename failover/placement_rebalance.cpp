@@ -1,4 +1,5 @@
 // The part of Planning that moves one copy after another to emptier nodes, while it is asked to.
+#include "base/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/placement_planning.h"
 
@@ -13,7 +14,7 @@ void Planning::rebalance() {
     if (move) {
       decide(StepRebalance{move->copy->instance, move->to, move->reason}, {move->copy});
     } else {
-      decide(StepRebalance{.why = kBalanced});
+      decide(StepRebalance{.why = kBalanced, .balanced = true});
     }
     return;
   }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/feasibility.h"
 #include "failover/placement_planning.h"

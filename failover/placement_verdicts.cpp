@@ -21,10 +21,8 @@ constexpr Duration kGatePatience = 4 * kSampleEvery;
 std::string last_end(const ClusterState& state, const Placement& copy) {
   const std::string subject = "instance/" + std::to_string(copy.instance);
   for (auto event = state.events.rbegin(); event != state.events.rend(); ++event) {
-    const std::size_t why = event->text.find(": ");
-    if (event->subject != subject || event->kind != "instance-backoff" || why == std::string::npos)
-      continue;
-    return event->text.substr(why, event->text.rfind(", next start") - why);
+    if (event->subject != subject || event->kind != "instance-backoff") continue;
+    if (const std::string reason = event->reason(); !reason.empty()) return ": " + reason;
   }
   return "";
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/state/copies.h"
 

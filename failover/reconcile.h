@@ -14,12 +14,6 @@
 
 namespace muster::failover {
 
-// InstanceStatus::why of a copy that ran when its agent began, until that knows more of it.
-inline constexpr std::string_view kAdopted = "adopted";
-
-// InstanceStatus::why of a copy of which nobody knows how it has ended. It counts as failed.
-inline constexpr const char* kUnwatched = "ended while no agent watched";
-
 // What copies of this revision run, as far as that is known.
 [[nodiscard]] const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision);
 

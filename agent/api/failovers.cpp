@@ -31,7 +31,7 @@ json step_json(WallTime at, json evidence) {
 
 json step_json(const Decision* decision) {
   if (decision == nullptr) return nullptr;
-  json evidence = json::array({decision->event.text});
+  json evidence = json::array({decision->event.text()});
   for (const std::string& ground : decision->grounds) evidence.push_back(ground);
   return step_json(decision->event.at, std::move(evidence));
 }
@@ -68,8 +68,8 @@ json takeover_json(const Takeover& one) {
   };
   const EventRecord& event = one.placed->event;
   return {{"workload", one.placed->workload},
-          {"instance", std::stoull(event.subject.substr(event.subject.find('/') + 1))},
-          {"node", failover::node_of(event)},
+          {"instance", event.instance()},
+          {"node", event.node()},
           {"placed_ms", ms(one.placed)},
           {"started_ms", ms(one.started)},
           {"ready_ms", ms(one.ready)}};

@@ -17,12 +17,23 @@ ApiResponse ok_json(const json& body) { return {200, std::string(kJsonType), jso
 json time_json(WallTime at) { return at == WallTime{} ? json() : json(rfc3339(at)); }
 
 json event_json(const EventRecord& event) {
-  return {{"sequence", event.sequence},
-          {"at", rfc3339(event.at)},
-          {"at_ms", event.at.time_since_epoch().count()},
-          {"kind", event.kind},
-          {"subject", event.subject},
-          {"text", event.text}};
+  json out{{"sequence", event.sequence},
+           {"at", rfc3339(event.at)},
+           {"at_ms", event.at.time_since_epoch().count()},
+           {"kind", event.kind},
+           {"subject", event.subject},
+           {"text", event.text()}};
+  for (const auto& [name, value] : event.fields()) {
+    const std::string key(name);
+    if (name == "instance" || name == "replaces" || name == "repeats") {
+      out[key] = event.number(name);
+    } else if (name == "workload" || name == "node" || name == "reason") {
+      out[key] = value;
+    } else if (name != "variant") {
+      out["details"][key] = value;
+    }
+  }
+  return out;
 }
 
 json setbacks_json(const std::vector<Setback>& setbacks) {

@@ -186,7 +186,7 @@ void LiveRows::follow_events(const ClusterState& state) {
   for (auto event = state.events.rbegin(); event != state.events.rend() && rows.size() < kEvents;
        ++event) {
     rows[std::to_string(event->sequence)] =
-        row_of(event_json(*event), {"at_ms", "kind", "subject", "text"});
+        row_of(event_json(*event), {"at_ms", "kind", "subject", "text", "workload"});
   }
   board_.replace(LiveTopic::Events, std::move(rows));
 }

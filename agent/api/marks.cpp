@@ -93,9 +93,11 @@ ApiResponse rebalance_status(const ViewRead& read) {
   const auto ended =
       std::find_if(state.events.rbegin(), state.events.rend(),
                    [](const EventRecord& event) { return event.kind == "rebalance-ended"; });
+  const bool any = ended != state.events.rend();
   const nlohmann::json body{{"under_way", state.rebalancing.has_value()},
                             {"moves", state.rebalancing ? state.rebalancing->moves : 0},
-                            {"last", ended == state.events.rend() ? "" : ended->text},
+                            {"last", any ? ended->text() : ""},
+                            {"balanced", any && !ended->field("balanced").empty()},
                             {"stale", !read.master().has_leader}};
   return indexed(ok_json(body), state);
 }

@@ -7,6 +7,7 @@
 #include "agent/api/command_kinds.h"
 #include "agent/api/sets.h"
 #include "agent/api/writes.h"
+#include "base/legacy_texts.h"
 #include "base/problem.h"
 
 namespace muster::agent {
@@ -39,7 +40,8 @@ ApiResponse change_set(Request& request, Result<CommandBody> command) {
   const auto outcome = request.propose(std::move(*command));
   if (outcome) return changed_response(*outcome);
   const bool moved_on =
-      *expected && outcome.error().text.starts_with("set " + request.name + " is at version");
+      outcome.error().precondition_failed ||
+      (*expected && is_legacy_precondition_failure(outcome.error(), request.name));
   return moved_on ? problem(412, "precondition failed", outcome.error().text)
                   : problem(outcome.error());
 }

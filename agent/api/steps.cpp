@@ -34,7 +34,7 @@ json timed(const std::vector<const Decision*>& steps) {
     const auto since = same == last.end() || decides ? newest : same->second;
     json step = event_json(event);
     if (event.kind == "node-suspected") {  // its text is the evidence alone
-      step["text"] = event.subject.substr(event.subject.find('/') + 1) + ": " + event.text;
+      step["text"] = event.node() + ": " + event.text();
     }
     step["after_ms"] = since ? json((event.at - *since).count()) : json();
     step["grounds"] = event.subject.starts_with("alert/") ? json::array() : json(steps[i]->grounds);
@@ -61,7 +61,7 @@ json workload_steps(const ClusterState& state, const std::string& workload,
   for (const Decision& decision : all) {
     const EventRecord& event = decision.event;
     if (event.subject.starts_with("instance/")) {
-      if (event.kind != "committed") nodes[event.subject] = "node/" + failover::node_of(event);
+      if (event.kind != "committed") nodes[event.subject] = "node/" + event.node();
       if (event.kind == "instance-stopped") nodes.erase(event.subject);
       if (!instance.empty() && event.subject != "instance/" + instance) continue;
     } else if (event.kind == "node-suspected") {  // told if it comes true

@@ -16,7 +16,9 @@
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
 #include "agent/net/posix_clock.h"
+#include "base/alert_record.h"
 #include "base/json_text.h"
+#include "base/legacy_texts.h"
 #include "base/quantity.h"
 
 namespace muster::agent {
@@ -61,7 +63,7 @@ Result<Since> since_of(const std::string& text) {
 }
 
 // Of the node, the workload or the instance, or of an instance that is the workload's or runs
-// there: "instance 3 of web on n2 is ready".
+// there.
 bool about(const json& event, const std::string& name) {
   if (name.empty()) return true;
   const auto raw = [&](const char* key) {
@@ -71,9 +73,9 @@ bool about(const json& event, const std::string& name) {
   const std::string subject = raw("subject");
   if (subject == name || subject.substr(subject.find('/') + 1) == name) return true;
   if (!subject.starts_with("instance/")) return false;
-  const std::string sentence = " " + raw("text") + " ";
-  return sentence.find(" of " + name + " ") != std::string::npos ||
-         sentence.find(" on " + name + " ") != std::string::npos;
+  if (event.contains("instance")) return raw("workload") == name || raw("node") == name;
+  const EventFields older = legacy_event_fields(raw("kind"), subject, raw("text"));
+  return text_in(older, "workload") == name || text_in(older, "node") == name;
 }
 
 void print_event(const Target& target, const json& event) {

@@ -15,6 +15,7 @@
 #include "agent/cli/cli_wait.h"
 #include "base/ids.h"
 #include "base/json_text.h"
+#include "base/legacy_texts.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "base/rollout_commands.h"
@@ -86,7 +87,8 @@ Exit rebalance_nodes(const Target& target, const NodeArguments& typed) {
                     [&](const nlohmann::json& body) -> std::optional<Exit> {
                       if (yes(body, "under_way")) return std::nullopt;
                       const std::string last = text(body, "last");
-                      if (!last.ends_with(kBalanced))
+                      // An older master has no such field.
+                      if (!yes(body, "balanced") && !last.ends_with(kBalanced))
                         return complain({Code::Conflict, last}, Exit::Failed);
                       if (!target.json()) std::puts(last.c_str());
                       return Exit::Done;

@@ -90,7 +90,7 @@ void Coordinator::on_leader(const NodeName& leader, const Address& rpc, std::uin
   reply_all();
 }
 
-void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now) {
+void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now, bool handed_over) {
   active_ = true;
   dirty_ = true;
   term_ = term;
@@ -116,7 +116,7 @@ void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now)
   assigning_ = std::make_unique<failover::Assigning>();
   supplier_.emplace(options_.sends_secrets ? &options_.vault : nullptr);
   commit_.reset();
-  announcement_ = CoordinatorElected{self_, term, why};
+  announcement_ = CoordinatorElected{self_, term, why, handed_over};
   reply_all();
 }
 

@@ -109,7 +109,7 @@ class Coordinator {
   // This master heard who leads. `rpc` may be empty when the leader's address is not known.
   void on_leader(const NodeName& leader, const Address& rpc, std::uint64_t term);
   // This master leads `term` and has applied everything before it.
-  void begin(std::uint64_t term, const std::string& why, Instant now);
+  void begin(std::uint64_t term, const std::string& why, Instant now, bool handed_over = false);
   void end();
   [[nodiscard]] bool active() const { return active_; }
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/ladder.h"
-#include "failover/reconcile.h"
+#include "base/legacy_texts.h"
 
 namespace muster::agent {
 namespace {
@@ -13,7 +13,6 @@ constexpr Duration kSaveRetry = std::chrono::seconds(1);
 constexpr Duration kKillRepeat = std::chrono::seconds(1);
 constexpr Duration kPostStartMax = std::chrono::minutes(10);
 
-using failover::kUnwatched;
 using health::ProbeRole;
 
 }  // namespace
@@ -62,7 +61,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
     follow(Progress::Up, "", now);
   } else {
     make_checks(now, true);
-    enter(Up{}, phase_up(), std::string(failover::kAdopted), now);
+    enter(Up{}, phase_up(), std::string(kAdopted), now);
     listed_ = true;  // the masters keep to that until its probe says otherwise
   }
   adopt_lease(guarded_until, running.may_be_active, now);
@@ -250,7 +249,8 @@ void Instance::on(const ProcessNotStarted& event, Instant now) {
   if (event.attempt != attempt_ || launching == nullptr) return;
   if (launching->unwanted) return enter(Over{}, Phase::Stopped, "", now);
   const RestartSpec& restart = assignment_.spec.restart;
-  const auto& [code, text] = event.error;
+  const Code code = event.error.code;
+  const std::string& text = event.error.text;
   if (code == Code::Timeout && spec().exclusive) return launch(now);  // StartProcess::not_after
   if (code == Code::Exhausted || code == Code::Internal) {
     // The machine could not do it now; the workload may be in order.

@@ -9,7 +9,6 @@
 #include "base/overloaded.h"
 #include "failover/consensus/state_check.h"
 #include "failover/state/commands.h"
-#include "failover/state/decisions.h"
 
 namespace muster::agent {
 namespace {
@@ -27,8 +26,8 @@ std::optional<Notice> notice_of_decision(const Command& command, const ClusterSt
                    [&](const EventRecord& one) { return !places || one.kind == "placed"; });
   if (event == state.events.rend()) return std::nullopt;
   return Notice{event->kind == "brake-engaged" ? Level::Warning : Level::Info,
-                "decided: " + event->text,
-                {.workload = failover::workload_of(*event)}};
+                "decided: " + event->text(),
+                {.workload = event->workload()}};
 }
 
 }  // namespace
@@ -288,7 +287,7 @@ void Master::take_over(raft::Term term, Instant now) {
   facts_due_ = true;
   publish_facts();
   follow_document();
-  coordinator_.begin(term, engine_->election_reason(), now);
+  coordinator_.begin(term, engine_->election_reason(), now, engine_->handed_over());
   effects_.emplace_back(Leading{term});
   const std::uint32_t version = alerts_version();
   coordinating_.emplace(

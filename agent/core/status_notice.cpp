@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/ladder.h"
-#include "failover/reconcile.h"
+#include "base/legacy_texts.h"
 
 namespace muster::agent {
 namespace {
@@ -13,7 +13,7 @@ Level level_of(const InstanceStatus& status) {
   const bool down = status.phase == Phase::Backoff || status.phase == Phase::Refused;
   // One that begins has nothing to say of itself yet, nor has one that is as it should be.
   const bool up = status.phase == Phase::Running || status.phase == Phase::Ready;
-  const bool worse = up && !status.why.empty() && status.why != failover::kAdopted;
+  const bool worse = up && !status.why.empty() && status.why != kAdopted;
   return down || worse || status.failed ? Level::Warning : Level::Info;
 }
 

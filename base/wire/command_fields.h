@@ -16,7 +16,8 @@ MESSAGE(CoordinatorElected,
         "coordinator_elected",
         field(1, "node", &T::node, Name{}),
         field(2, "term", &T::term),
-        field(3, "why", &T::why, Text{kTextBytesMax}));
+        field(3, "why", &T::why, Text{kTextBytesMax}),
+        field(4, "handed_over", &T::handed_over));
 MESSAGE(NodeUp, "node_up", field(1, "info", &T::info, Required{}));
 MESSAGE(NodeSuspected,
         "node_suspected",

@@ -169,7 +169,8 @@ MESSAGE(StepRebalance,
         "step_rebalance",
         field(1, "instance", &T::instance),
         field(2, "to", &T::to, NameOrNone{}),
-        field(3, "why", &T::why, Text{kTextBytesMax}));
+        field(3, "why", &T::why, Text{kTextBytesMax}),
+        field(4, "balanced", &T::balanced));
 MESSAGE(KeepMasters, "keep_masters", field(1, "kept", &T::kept, Required{}));
 
 // --- frames ---

@@ -40,7 +40,8 @@ ENUMERATORS(Code,
 MESSAGE(Error,
         "error",
         field(1, "code", &T::code),
-        field(2, "text", &T::text, Text{kTextBytesMax}));
+        field(2, "text", &T::text, Text{kTextBytesMax}),
+        field(3, "precondition_failed", &T::precondition_failed));
 
 MESSAGE(NodeInfo,
         "node_info",
@@ -69,7 +70,9 @@ MESSAGE(NodeInfo,
 MESSAGE(Setback,
         "setback",
         field(1, "at_ms", &T::at),
-        field(2, "what", &T::what, Text{kTextBytesMax}));
+        field(2, "what", &T::what, Text{kTextBytesMax}),
+        field(3, "failover", &T::failover),
+        field(4, "moved_off", &T::moved_off, NameOrNone{}));
 
 MESSAGE(Parting, "parting", field(1, "return_within_ms", &T::return_within_ms));
 
@@ -164,7 +167,8 @@ MESSAGE(EventRecord,
         field(2, "at_ms", &T::at),
         field(3, "kind", &T::kind, Text{kLabelBytesMax}),
         field(4, "subject", &T::subject, Text{kLabelBytesMax}),
-        field(5, "text", &T::text, Text{kTextBytesMax}));
+        field(5, "text", &T::stored_text, Text{kTextBytesMax}),
+        pairs(6, "fields", &T::stored_fields));
 
 MESSAGE(Decision,
         "decision",

@@ -88,6 +88,7 @@ export interface Happening extends Row {
   kind: string;
   subject: string;
   text: string;
+  workload?: string | null;
 }
 
 // n2 before n10: each number gets its length in front.

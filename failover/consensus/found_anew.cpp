@@ -9,6 +9,7 @@
 #include "failover/consensus/state_check.h"
 #include "failover/state/commands.h"
 #include "failover/state/copies.h"
+#include "failover/state/event_writer.h"
 
 namespace muster::failover {
 namespace {
@@ -83,9 +84,12 @@ ClusterState found_anew(ClusterState state, const Founder& founder) {
   // Who waits for changes after an index that is gone must read everything again.
   state.kv_changes.clear();
   state.kv_changes_from = state.index;
-  state.events.push_back({state.next_event++, founder.now, "founded-anew", "cluster",
-                          "the cluster began again on " + founder.name + " from " + founder.from});
-  while (state.events.size() > kEventsMax) state.events.pop_front();
+  Command founding;
+  founding.at = founder.now;
+  founding.version = 1;  // which records no decision
+  EventWriter events(state, founding);
+  events.add("founded-anew", {}, {{"founder", founder.name}, {"source", founder.from}});
+  events.finish();
   return state;
 }
 

@@ -127,6 +127,9 @@ class RaftEngine {
   [[nodiscard]] std::optional<Instant> leader_contact() const;
   // Why this master, or another that it heard of, stood for election last; empty: none did.
   [[nodiscard]] const std::string& election_reason() const { return election_reason_; }
+  [[nodiscard]] bool handed_over() const {
+    return handed_over_;
+  }  // its leader asked for that election
 
  private:
   enum class WriteKind { Vote, Entries, OwnSnapshot, Install };
@@ -213,6 +216,7 @@ class RaftEngine {
   Followed followed_;
   std::optional<Succession> succession_;
   std::string election_reason_;
+  bool handed_over_ = false;
   RaftMemory memory_;
   std::deque<Told> told_;         // what is not applied yet
   std::uint64_t current_ms_ = 0;  // as leader_contact(); 0: never

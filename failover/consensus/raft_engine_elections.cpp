@@ -64,6 +64,7 @@ void RaftEngine::succeed() {
     feed(due.leader, where, raft::TimeoutNow{term(), last_index(), term_of(last_index())});
   }
   if (role() == raft::Role::Follower) return;
+  handed_over_ = due.asked;
   election_reason_ =
       due.asked
           ? "the master at " + where + " led and asked this one to take over"
@@ -111,11 +112,13 @@ void RaftEngine::note_vote(MasterId from, const raft::RequestVote& vote) {
   const std::string who = address_of(from);
   election_reason_ = "the master at " + (who.empty() ? std::to_string(from) : who);
   election_reason_ += " stood for election in term " + std::to_string(vote.term);
+  handed_over_ = vote.disrupt_leader;
   if (vote.disrupt_leader) election_reason_ += ", as the coordinator asked it to";
 }
 
 void RaftEngine::note_timeout(raft::Role before) {
   const auto ago = [this](std::uint64_t then) { return std::to_string(now_ms_ - then) + " ms"; };
+  if ((before == raft::Role::Candidate) == (role() == before)) handed_over_ = false;  // as below
   if (before == raft::Role::Leader && role() != before) {
     election_reason_ = "this master gave its office up: no quorum answered it for " +
                        std::to_string(to_ms(options_.election_timeout)) + " ms";

@@ -14,6 +14,7 @@
 #include "base/command.h"
 #include "base/error.h"
 #include "base/problem.h"
+#include "failover/state/event_writer.h"
 
 namespace muster::failover {
 
@@ -23,7 +24,12 @@ class Applying {
  public:
   // Pre: `command` outlives it.
   Applying(ClusterState& state, std::uint64_t index, const Command& command)
-      : state_(state), index_(index), at_(command.at), by_(command.by), version_(command.version) {}
+      : state_(state),
+        index_(index),
+        at_(command.at),
+        by_(command.by),
+        version_(command.version),
+        events_(state, command) {}
 
   using Said = Result<std::string>;  // what happened, for people
 
@@ -133,9 +139,10 @@ class Applying {
   }
   // The fencing token of the lease that was granted; 0: none was.
   [[nodiscard]] std::uint64_t token() const { return token_; }
+  void finish() { events_.finish(); }  // after the command
 
  private:
-  Said down(const NodeName& name, NodeState to, const char* kind, const std::string& text);
+  Said down(const NodeName& name, NodeState to, const char* kind, const std::string& reason);
   // Not by the command's version: a master that is new to the record lowers that for a moment.
   [[nodiscard]] bool keeps_revisions() const { return state_.version >= kRolloutsSince; }
   [[nodiscard]] bool enforces_limits() const { return state_.version >= kLimitsSince; }
@@ -179,16 +186,17 @@ class Applying {
   void end_run(const std::string& name, JobRun& run, RunState state);
   // commands_marks.cpp
   void end_move();  // of a rebalance
+  std::string end_rebalance(std::string_view key, const std::string& why, bool balanced);
   // Those of its copies that are tried again when it is applied anew.
   [[nodiscard]] std::set<InstanceId> given_up_everywhere(const WorkloadRecord& record) const;
-  void take_over(Placement& placement);  // from the one that it replaces
+  bool take_over(Placement& placement);  // from the one that it replaces; true: that was given up
   // commands_failover.cpp
   // What it claims or waits for does not go with the other workloads: Conflict.
   [[nodiscard]] Status check_beside_others(const WorkloadSpec& spec) const;
   void count_move(const Placement& placement);   // if a failure has forced it
   void stop_others(const Placement& placement);  // than this exclusive one
   Said activate(InstanceId instance, const std::string& reason, std::vector<std::string> grounds);
-  void add_setback(std::vector<Setback>& setbacks, std::string what) const;
+  void add_setback(std::vector<Setback>& setbacks, Setback setback) const;  // dates it
   // Forgets the former specs that no copy runs any more.
   void prune_former(const std::string& workload);
   // commands_services.cpp
@@ -213,8 +221,8 @@ class Applying {
   bool raise(const AlertRecord& alert, AlertSource source, std::vector<AlertRecord>& changed);
   void end(const std::string& id, AlertSource source, WallTime at,
            std::vector<AlertRecord>& changed);
-  void alert_events(const char* kind, const std::string& verb,
-                    const std::vector<AlertRecord>& alerts);
+  void alert_events(std::string_view kind, const std::vector<AlertRecord>& alerts,
+                    const std::string& receiver = {});
   void key_changed(std::string key, bool prefix);
   void drop_key(const std::string& key);
   // The lease, when `holder` has it under this token.
@@ -224,20 +232,12 @@ class Applying {
   void purge_tokens();
   [[nodiscard]] Status make_room_for_revoked(std::size_t more);
 
-  // `grounds`: Decision::grounds.
-  void event(const char* kind, std::string about_what, std::string text,
-             std::vector<std::string> grounds = {});
-  void event_at(WallTime at, std::string kind, std::string about_what, std::string text,
-                std::vector<std::string> grounds = {});
-  void record(Decision decision);  // in ClusterState::decisions
-  // " by NAME from ADDRESS"; empty for the cluster's own decisions.
-  [[nodiscard]] std::string on_behalf() const;
-
   ClusterState& state_;
   std::uint64_t index_;
   WallTime at_;
   const Actor& by_;
   std::uint32_t version_;
+  EventWriter events_;
   std::uint64_t token_ = 0;
 };
 
@@ -252,9 +252,8 @@ inline constexpr std::uint32_t kFailoverSince =
 // Makes NodeRecord::info say what its agent has said, `own`, with the marks over it.
 void relabel(NodeRecord& node, std::map<std::string, std::string> own);
 
-// "instance 4 of web on n1", "instance/4".
+// "instance 4 of web on n1".
 [[nodiscard]] std::string about(const Placement& placement);
-[[nodiscard]] std::string subject(const Placement& placement);
 
 // Takes away the oldest of `versions` beyond kVersionsKept, but for those `used`.
 template <class Version, class Dropped>

@@ -2,6 +2,7 @@
 #include <map>
 #include <utility>
 
+#include "base/legacy_texts.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
@@ -12,7 +13,6 @@ namespace {
 
 // Of more alerts of one name that one command changes, one event speaks for all.
 constexpr std::size_t kAlertEventsMax = 8;
-constexpr std::size_t kWordsBytesMax = 1024;
 
 std::string_view name_of(const AlertRecord& alert) {
   return text_in(alert.labels, "alertname").substr(0, kIdBytesMax);
@@ -33,7 +33,18 @@ std::string words_of(const AlertRecord& alert, bool fires) {
   return text;
 }
 
-// Its grounds are the subjects that it is about.
+EventSubject subject_of(const AlertRecord& alert) {
+  return {"alert", one_line_of(std::string(name_of(alert)))};
+}
+
+std::vector<std::string> grounds_of(const AlertRecord& alert) {
+  std::vector<std::string> grounds = subjects_of(alert);
+  grounds.push_back("alert/" + fingerprint(alert.labels));
+  return grounds;
+}
+
+// For the commands of versions before kAlertingSince. Its grounds are the subjects that it is
+// about.
 Decision decision_on(const AlertRecord& alert, bool fires, std::uint64_t sequence, WallTime at) {
   const std::string name(name_of(alert));
   const std::string text = name + (fires ? " fires: " : " is over: ") + words_of(alert, fires);
@@ -43,21 +54,11 @@ Decision decision_on(const AlertRecord& alert, bool fires, std::uint64_t sequenc
           subjects_of(alert)};
 }
 
-// Whoever wrote them, an event is one line.
-std::string one_line(std::string text) {
-  if (text.ends_with("; ")) text.resize(text.size() - 2);
-  text.resize(std::min(text.size(), kWordsBytesMax));
-  text.resize(utf8_length(text));
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return (c >= 0 && c < ' ') || c == 0x7f; }, ' ');
-  return text;
-}
-
 }  // namespace
 
 Applying::Said Applying::operator()(const AlertFiring& c) {
   if (!std::as_const(state_).alerts.contains(c.fingerprint)) {
-    record(decision_on(c.alert, true, state_.next_event - 1, at_));
+    events_.record(decision_on(c.alert, true, state_.next_event - 1, at_));
   }
   state_.alerts.put(c.fingerprint, c.alert);
   return "alert noted";
@@ -66,7 +67,7 @@ Applying::Said Applying::operator()(const AlertFiring& c) {
 Applying::Said Applying::operator()(const AlertResolved& c) {
   const ClusterState& state = state_;
   if (const auto told = state.alerts.find(c.fingerprint); told != state.alerts.end()) {
-    record(decision_on(told->second, false, state_.next_event - 1, at_));
+    events_.record(decision_on(told->second, false, state_.next_event - 1, at_));
   }
   state_.alerts.erase(c.fingerprint);
   return "alert resolved";
@@ -80,30 +81,22 @@ Applying::Said Applying::operator()(const PutAlertDocument& c) {
     for (const SetVersion& version : set->second.versions) release(version);
     state_.sets.erase(kAlertsSet);
   }
-  const std::string text =
-      c.text.empty()
-          ? "the document for alerts is withdrawn: muster.yaml counts again"
-          : "the document for alerts is at revision " + std::to_string(document.revision);
-  event("alerts-applied", "cluster", text + on_behalf());
-  return text;
+  return events_.announce(c.text.empty() ? "alerts-applied.withdrawn" : "alerts-applied", {},
+                          {{"revision", std::to_string(document.revision)}});
 }
 
-void Applying::alert_events(const char* kind, const std::string& verb,
-                            const std::vector<AlertRecord>& alerts) {
+void Applying::alert_events(std::string_view kind, const std::vector<AlertRecord>& alerts,
+                            const std::string& receiver) {
   std::map<std::string_view, std::vector<const AlertRecord*>> by_name;
   for (const AlertRecord& alert : alerts) by_name[name_of(alert)].push_back(&alert);
   for (const auto& [name, same] : by_name) {
     const bool many = same.size() > kAlertEventsMax;
     for (const AlertRecord* alert : same) {
-      std::string text(name);
-      text.append(" ").append(verb);
-      if (many) text.append(", with ").append(std::to_string(same.size() - 1)).append(" more");
-      const std::string words = one_line(words_of(*alert, verb == "fires"));
-      if (!words.empty()) text.append(": ").append(words);
-      std::vector<std::string> grounds = subjects_of(*alert);
-      grounds.push_back("alert/" + fingerprint(alert->labels));
-      event(kind, "alert/" + one_line(std::string(name)), one_line(std::move(text)),
-            std::move(grounds));
+      events_.add(kind, subject_of(*alert),
+                  {{"receiver", receiver},
+                   {"more", many ? std::to_string(same.size() - 1) : ""},
+                   {"summary", one_line_of(words_of(*alert, kind == "alert-firing"))}},
+                  grounds_of(*alert));
       if (many) break;
     }
   }
@@ -162,17 +155,16 @@ Applying::Said Applying::operator()(const ChangeAlerts& c) {
     if (expires && found->second.ends_at > at_) continue;
     end(id, c.source, expires ? found->second.ends_at : at_, changed);
   }
-  alert_events("alert-resolved", "is over", std::exchange(changed, {}));
+  alert_events("alert-resolved", std::exchange(changed, {}));
   for (const std::string& id : c.forgotten) {
     const auto found = alerts.find(id);
     if (found != alerts.end() && found->second.over) state_.alerts.erase(id);
   }
   std::size_t refused = 0;
   for (const AlertRecord& alert : c.firing) refused += raise(alert, c.source, changed) ? 0 : 1;
-  alert_events("alert-firing", "fires", changed);
+  alert_events("alert-firing", changed);
   if (refused > 0) {
-    event("alerts-dropped", "cluster",
-          std::to_string(refused) + " alerts of nodes are not kept: there are too many");
+    events_.add("alerts-dropped", {}, {{"count", std::to_string(refused)}});
   }
   return "alerts noted";
 }
@@ -192,8 +184,8 @@ Applying::Said Applying::operator()(const PostAlerts& c) {
       ++refused;
     }
   }
-  alert_events("alert-resolved", "is over", ended);
-  alert_events("alert-firing", "fires", begun);
+  alert_events("alert-resolved", ended);
+  alert_events("alert-firing", begun);
   // The others are taken all the same: else what fires could not be renewed, or ended.
   if (refused == 0) return std::string(kAllAlertsTaken);
   return std::to_string(refused) + " new alerts are not taken: a cluster keeps " +
@@ -202,8 +194,7 @@ Applying::Said Applying::operator()(const PostAlerts& c) {
 
 Applying::Said Applying::operator()(const NoteTelling& c) {
   if (c.what == Telling::Failed) {
-    event("notification-failed", "receiver/" + c.receiver,
-          one_line("receiver " + c.receiver + " did not take a notification: " + c.why));
+    events_.add("notification-failed", {"receiver", c.receiver}, {{"reason", one_line_of(c.why)}});
   }
   std::vector<AlertRecord> escalated;
   for (const std::string& id : c.fingerprints) {
@@ -230,7 +221,7 @@ Applying::Said Applying::operator()(const NoteTelling& c) {
     told->accepted_at = c.what == Telling::Accepted ? c.at : WallTime{};
     told->problem = c.why;
   }
-  alert_events("alert-escalated", "goes on to " + c.receiver, escalated);
+  alert_events("alert-escalated", escalated, c.receiver);
   return "noted";
 }
 
@@ -243,10 +234,13 @@ Applying::Said Applying::operator()(const AcknowledgeAlert& c) {
   AlertRecord& alert = *state_.alerts.edit(*id);
   alert.acknowledged = {at_ + std::chrono::duration_cast<std::chrono::milliseconds>(c.time),
                         by_.name, c.comment};
-  const std::string verb = "is acknowledged for " + duration_text(c.time);
-  alert_events("alert-acknowledged",
-               verb + on_behalf() + (c.comment.empty() ? "" : " (" + c.comment + ")"), {alert});
-  return "alert " + *id + " " + verb;
+  const std::string duration = duration_text(c.time);
+  events_.add("alert-acknowledged", subject_of(alert),
+              {{"duration", duration},
+               {"comment", c.comment},
+               {"summary", one_line_of(words_of(alert, false))}},
+              grounds_of(alert));
+  return "alert " + *id + " is acknowledged for " + duration;
 }
 
 }  // namespace muster::failover

@@ -46,9 +46,11 @@ Result<SetVersion> Applying::version_of(const PutConfig& c) const {
   const SetVersion* newest = newest_of(state_, c.name);
   const std::uint64_t there = newest != nullptr ? newest->version : 0;
   if (c.expected && *c.expected != there) {
-    return fail(Code::Conflict, "set " + c.name + " is at version " + std::to_string(there) +
+    return tl::unexpected(Error{Code::Conflict,
+                                "set " + c.name + " is at version " + std::to_string(there) +
                                     ", not " + std::to_string(*c.expected) +
-                                    ": nothing was changed");
+                                    ": nothing was changed",
+                                events_.is_typed()});
   }
   if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
     return tl::unexpected(ok.error());
@@ -179,12 +181,11 @@ std::string Applying::repin(const std::string& name, bool secret) {
   std::string text;
   for (std::size_t i = 0; i < names.size(); ++i) {
     WorkloadRecord& record = state_.workloads[names[i]];
-    const std::string revision = "revision " + std::to_string(record.revision + 1);
-    event("workload-applied", "workload/" + names[i],
-          "workload " + names[i] + " has new versions of its files, " + revision + on_behalf());
+    const std::string revision = std::to_string(record.revision + 1);
+    events_.add("workload-applied.files", {"workload", names[i]}, {{"revision", revision}});
     revise(record, {Cause::Files, record.spec, pins_for(record),
                     (secret ? "new secret " : "new version of set ") + name});
-    if (i < kNamed) text += "; workload " + names[i] + " is at " + revision;
+    if (i < kNamed) text += "; workload " + names[i] + " is at revision " + revision;
   }
   if (names.size() > kNamed)
     text += "; " + std::to_string(names.size() - kNamed) + " more have new ones";
@@ -213,9 +214,9 @@ Applying::Said Applying::operator()(const PutConfig& c) {
   }
   const std::uint64_t version = next->version;
   const std::string first = next->files.begin()->second;
-  std::string text = "set " + c.name + " is at version " + std::to_string(version);
-  event("config-put", "config/" + c.name,
-        text + on_behalf() + (next->comment.empty() ? "" : ": " + next->comment));
+  std::string text =
+      events_.announce("config-put", {"config", c.name},
+                       {{"version", std::to_string(version)}, {"comment", next->comment}});
   keep(c, std::move(*next));
   text += c.name == kAgentsSet ? roll_out(version, c.canary) : repin(c.name, false);
   prune(state_.sets[c.name].versions, in_use(c.name, false),
@@ -246,9 +247,7 @@ Applying::Said Applying::operator()(const DeleteConfig& c) {
   for (const SetVersion& version : set->second.versions) release(version);
   state_.sets.erase(c.name);
   if (c.name == kAgentsSet) state_.rollout = {};
-  const std::string text = "set " + c.name + " is deleted";
-  event("config-deleted", "config/" + c.name, text + on_behalf());
-  return text;
+  return events_.announce("config-deleted", {"config", c.name});
 }
 
 Applying::Said Applying::operator()(const GrantTurn& c) {
@@ -264,11 +263,8 @@ Applying::Said Applying::operator()(const GrantTurn& c) {
     copy->restarts_before = copy->setbacks();
   }
   if (c.awaited) ++copy->turn;
-  const std::string text =
-      about(*copy) + (versions ? " gets the files of revision " + std::to_string(copy->revision)
-                               : " restarts for files that have changed");
-  event("files-turn", subject(*copy), text);
-  return text;
+  return events_.announce(versions ? "files-turn.revision" : "files-turn", *copy,
+                          {{"revision", std::to_string(copy->revision)}});
 }
 
 // One event for all copies of a workload that say the same at once: there may be thousands.
@@ -289,12 +285,14 @@ void Applying::files_events(const std::vector<InstanceStatus>& statuses) {
   }
   for (const auto& [what, copies] : alike) {
     const auto& [workload, kept, text] = what;
-    const bool one = copies.size() == 1;
-    std::string who =
-        one ? about(*copies.front()) : std::to_string(copies.size()) + " copies of " + workload;
-    event(kept ? "files-kept" : "files-changed",
-          one ? subject(*copies.front()) : "workload/" + workload,
-          who.append(kept ? ": files stay as they are: " : ": files have changed: ").append(text));
+    const std::string kind = kept ? "files-kept" : "files-changed";
+    const EventFields::value_type detail(kept ? "reason" : "files", text);
+    if (copies.size() == 1) {
+      events_.add(kind, *copies.front(), {detail});
+    } else {
+      events_.add(kind + ".several", {"workload", workload},
+                  {detail, {"count", std::to_string(copies.size())}});
+    }
   }
 }
 

@@ -29,13 +29,13 @@ void Applying::recount(WorkloadRecord& record, const Change& change) {
 
 std::string Applying::set_count(WorkloadRecord& record, Count count, const std::string& why) {
   const std::uint32_t before = record.replicas();
-  const std::string text = record.spec.name + " has " + std::to_string(count.copies) +
-                           (count.copies == 1 ? " copy" : " copies") +
-                           (before == count.copies ? "" : ", was " + std::to_string(before));
   if (before == 0 && record.roll.open()) record.roll.progress_at = at_;
-  if (std::exchange(record.count, count) != count)
-    event("scaled", "workload/" + record.spec.name, text + on_behalf() + ": " + why);
-  return text + ": " + why;
+  const std::string copies = std::to_string(count.copies);
+  const std::string previous = before == count.copies ? "" : std::to_string(before);
+  const EventWriter::Fields fields{{"count", copies}, {"previous", previous}, {"reason", why}};
+  const EventSubject subject{"workload", record.spec.name};
+  if (std::exchange(record.count, count) != count) events_.add("scaled", subject, fields);
+  return EventWriter::answer("scaled", subject, fields);
 }
 
 Applying::Said Applying::operator()(const ScaleWorkload& c) {
@@ -71,9 +71,7 @@ Applying::Said Applying::operator()(const Autoscale& c) {
     return fail(Code::Conflict, "workload " + c.workload + " changed since it was counted");
   }
   if (c.from != c.to) return set_count(state_.workloads[c.workload], {c.to}, c.why);
-  const std::string text = c.workload + " is not scaled down: " + c.why;
-  event("scale-held", "workload/" + c.workload, text);
-  return text;
+  return events_.announce("scale-held", {"workload", c.workload}, {{"reason", c.why}});
 }
 
 }  // namespace muster::failover

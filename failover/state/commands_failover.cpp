@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/floating_ip.h"
+#include "base/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
 #include "failover/state/copies.h"
@@ -51,8 +52,9 @@ Status Applying::check_beside_others(const WorkloadSpec& spec) const {
   return {};
 }
 
-void Applying::add_setback(std::vector<Setback>& setbacks, std::string what) const {
-  setbacks.push_back({at_, std::move(what)});
+void Applying::add_setback(std::vector<Setback>& setbacks, Setback setback) const {
+  setback.at = at_;
+  setbacks.push_back(events_.is_typed() ? std::move(setback) : Setback{at_, setback.what});
   if (setbacks.size() > kSetbacksMax) setbacks.erase(setbacks.begin());
 }
 
@@ -66,13 +68,14 @@ void Applying::count_move(const Placement& placement) {
   const bool failed = node->second.state == NodeState::Failed;
   // Of a group it is the change of the active member that counts.
   if ((!failed && !node->second.cut_off) || before->second.active) return;
-  const std::string what = "moved off " + node->first;
   std::vector<Setback>& setbacks = state_.workloads[placement.workload].setbacks;
   const bool counted =
       failed && std::any_of(setbacks.begin(), setbacks.end(), [&](const auto& one) {
-        return one.what == what && one.at >= node->second.since;
+        const bool same = one.moved_off == node->first || is_legacy_move_off(one.what, node->first);
+        return same && one.at >= node->second.since;
       });
-  if (!counted) add_setback(setbacks, what);
+  if (!counted)
+    add_setback(setbacks, {.what = "moved off " + node->first, .moved_off = node->first});
 }
 
 // So the one copy that may take the lease is the one with the highest fencing token.
@@ -91,15 +94,22 @@ void Applying::stop_others(const Placement& placement) {
 Applying::Said Applying::activate(InstanceId instance, const std::string& reason,
                                   std::vector<std::string> grounds) {
   Placement& chosen = state_.placements[instance];
+  std::string replaces;
+  NodeName lost_node;
+  for (const Placement* other : placements_of(state_, chosen.workload)) {
+    if (!other->active) continue;
+    replaces = std::to_string(other->instance);
+    if (other->lost || !state_.nodes.contains(other->node)) lost_node = other->node;
+  }
   edit_placements(
       state_, placements_of(state_, chosen.workload),
       [](const Placement& other) { return other.active; },
       [](Placement& other) { other.active = false; });
   chosen.active = true;
   chosen.token = state_.next_token++;
-  const std::string text = about(chosen) + " is to be the active one: " + reason;
-  event("activated", subject(chosen), text + on_behalf(), std::move(grounds));
-  return text;
+  return events_.announce("activated", chosen,
+                          {{"reason", reason}, {"replaces", replaces}, {"lost_node", lost_node}},
+                          std::move(grounds));
 }
 
 Applying::Said Applying::operator()(const Activate& c) {
@@ -114,7 +124,7 @@ Applying::Said Applying::operator()(const Activate& c) {
   }
   if (c.forced) {
     add_setback(state_.workloads[copy.workload].setbacks,
-                "failed over to " + copy.node + ": " + c.reason);
+                {.what = "failed over to " + copy.node + ": " + c.reason, .failover = true});
   }
   return activate(c.instance, c.reason, c.grounds);
 }
@@ -161,12 +171,10 @@ Applying::Said Applying::operator()(const MaintainNode& c) {
     return fail(Code::InvalidArgument, "a drain's deadline is more than 0s and at most 720h");
   }
   NodeRecord& record = state_.nodes[c.node];
-  const std::string text =
-      c.node + (drains ? " is draining: its work goes elsewhere, and what is left after " +
-                             duration_text(c.deadline) + " is stopped"
-                : c.mode == Maintenance::Cordoned ? " is cordoned: nothing new is placed there"
-                                                  : " takes workloads again");
-  if (record.maintenance == c.mode && !drains) return text;
+  const char* kind = drains                            ? "node-draining"
+                     : c.mode == Maintenance::Cordoned ? "node-cordoned"
+                                                       : "node-uncordoned";
+  if (record.maintenance == c.mode && !drains) return EventWriter::answer(kind, {"node", c.node});
   record.maintenance = c.mode;
   if (!drains) {
     record.marks.successor.clear();
@@ -174,32 +182,25 @@ Applying::Said Applying::operator()(const MaintainNode& c) {
   }
   record.drain_by =
       drains ? at_ + std::chrono::ceil<std::chrono::milliseconds>(c.deadline) : WallTime{};
-  event(drains                            ? "node-draining"
-        : c.mode == Maintenance::Cordoned ? "node-cordoned"
-                                          : "node-uncordoned",
-        "node/" + c.node, text + on_behalf());
-  return text;
+  return events_.announce(kind, {"node", c.node},
+                          {{"timeout", drains ? duration_text(c.deadline) : ""}});
 }
 
 Applying::Said Applying::operator()(const ManageWorkload& c) {
   WorkloadRecord* record = state_.workloads.edit(c.name);
   if (record == nullptr) return no_workload(c.name);
-  const std::string text = "workload " + c.name +
-                           (c.managed ? " is managed" : " is neither probed, restarted nor moved");
-  if (std::exchange(record->unmanaged, !c.managed) == !c.managed) return text;
+  const char* kind = c.managed ? "workload-managed" : "workload-unmanaged";
+  if (std::exchange(record->unmanaged, !c.managed) == !c.managed)
+    return EventWriter::answer(kind, {"workload", c.name});
   if (record->roll.open()) record->roll.progress_at = at_;
-  event(c.managed ? "workload-managed" : "workload-unmanaged", "workload/" + c.name,
-        text + on_behalf());
-  return text;
+  return events_.announce(kind, {"workload", c.name});
 }
 
 Applying::Said Applying::operator()(const SetBrake& c) {
   if (c.nodes.empty() != state_.brake.has_value()) return "the brake is so already";
   state_.brake = c.nodes.empty() ? std::nullopt : std::optional(Brake{at_, c.nodes});
-  const std::string text =
-      (state_.brake ? "the brake is engaged: " : "the brake is lifted: ") + c.reason;
-  event(state_.brake ? "brake-engaged" : "brake-lifted", "cluster", text);
-  return text;
+  return events_.announce(state_.brake ? "brake-engaged" : "brake-lifted", {},
+                          {{"reason", c.reason}});
 }
 
 Applying::Said Applying::operator()(const ReleaseBrake& c) {
@@ -209,10 +210,8 @@ Applying::Said Applying::operator()(const ReleaseBrake& c) {
   if (!state_.brake) return fail(Code::Conflict, "the brake is not engaged: nothing was changed");
   state_.brake.reset();
   state_.brake_released = at_;
-  const std::string text = "the brake is released";
-  event("brake-released", "cluster",
-        text + on_behalf() + (c.comment.empty() ? "" : ": " + c.comment));
-  return text + ": the work of failed nodes is moved";
+  return events_.announce("brake-released", {}, {{"comment", c.comment}}) +
+         ": the work of failed nodes is moved";
 }
 
 Applying::Said Applying::operator()(const Acknowledge& c) {
@@ -226,10 +225,8 @@ Applying::Said Applying::operator()(const Acknowledge& c) {
           .size();
   const std::string& name = node ? c.node : c.workload;
   if (count == 0) return name + " has nothing to acknowledge";
-  const std::string text = std::to_string(count) + (node ? " failure" : " failover") +
-                           (count == 1 ? "" : "s") + " of " + name + " acknowledged";
-  event("acknowledged", (node ? "node/" : "workload/") + name, text + on_behalf());
-  return text;
+  return events_.announce(node ? "acknowledged.node" : "acknowledged.workload",
+                          {node ? "node" : "workload", name}, {{"count", std::to_string(count)}});
 }
 
 }  // namespace muster::failover

@@ -14,10 +14,6 @@ namespace {
 constexpr std::chrono::seconds kRetryFirst{10};
 constexpr std::size_t kToldBytesMax = 1000;  // of the nodes on which a run has not succeeded
 
-std::string run_text(const std::string& name, const JobRun& run) {
-  return "run " + std::to_string(run.number) + " of " + name;
-}
-
 void prune_runs(JobRecord& job) {
   std::map<RunState, std::size_t> newer;
   for (auto run = job.runs.end(); run != job.runs.begin();) {
@@ -86,8 +82,9 @@ std::string Applying::begin_run(const WorkloadSpec& spec, WallTime scheduled, bo
   } else {
     run.tasks.emplace_back();
   }
-  std::string text = run_text(spec.name, run) + " has begun";
-  event("run-began", "workload/" + spec.name, text + ", for " + utc_text(scheduled) + on_behalf());
+  events_.add("run-began", {"workload", spec.name},
+              {{"run", std::to_string(run.number)}, {"scheduled", utc_text(scheduled)}});
+  std::string text = "run " + std::to_string(run.number) + " of " + spec.name + " has begun";
   job.runs.push_back(std::move(run));
   prune_runs(job);
   return text;
@@ -97,9 +94,9 @@ void Applying::end_run(const std::string& name, JobRun& run, RunState state) {
   run.state = state;
   run.ended = at_;
   run.tasks.clear();
-  event("run-ended", "workload/" + name,
-        run_text(name, run) + (state == RunState::Replaced ? " is " : " has ") +
-            std::string(to_text(state)) + (run.why.empty() ? "" : ": " + run.why));
+  events_.add(
+      state == RunState::Replaced ? "run-ended.replaced" : "run-ended", {"workload", name},
+      {{"run", std::to_string(run.number)}, {"state", to_text(state)}, {"reason", run.why}});
 }
 
 Applying::Said Applying::operator()(const KeepSchedule& c) {
@@ -126,10 +123,10 @@ Applying::Said Applying::operator()(const KeepSchedule& c) {
                         .missed = c.missed,
                         .why = c.why});
     prune_runs(job);
-    event("run-missed", "workload/" + c.workload,
-          c.workload + " has missed " +
-              (c.missed == 1 ? "its run for " : std::to_string(c.missed) + " runs, the last for ") +
-              utc_text(c.missed_at) + ": " + c.why);
+    events_.add(c.missed == 1 ? "run-missed" : "run-missed.several", {"workload", c.workload},
+                {{"count", std::to_string(c.missed)},
+                 {"scheduled", utc_text(c.missed_at)},
+                 {"reason", c.why}});
   }
   if (!c.begins) return "noted";
   return begin_run(record.spec, c.until, record.spec.job->overlap == Overlap::Replace);
@@ -159,7 +156,7 @@ void Applying::end_task(const WorkloadSpec& spec, JobRun& run, const TaskNews& n
     if (run.why.size() >= kToldBytesMax) run.why += "; perhaps more";
   }
   if (news.end == TaskEnd::Lost)
-    return add_setback(state_.workloads[spec.name].setbacks, "repeated: " + news.why);
+    return add_setback(state_.workloads[spec.name].setbacks, {.what = "repeated: " + news.why});
   if (news.end == TaskEnd::Failed && !last) {
     task->not_before = at_ + std::min<std::chrono::seconds>(
                                  kRetryFirst * (1 << std::min(task->failures, 6U)), kRetryMax);
@@ -208,11 +205,10 @@ Applying::Said Applying::operator()(const SteerJob& c) {
   const bool suspends = c.order == JobOrder::Suspend;
   if (suspends && spec.job->schedule.empty())
     return fail(Code::Conflict, c.workload + " has no schedule");
-  const std::string text =
-      "job " + c.workload + (suspends ? " is suspended" : " keeps its schedule");
+  const char* kind = suspends ? "job-suspended" : "job-resumed";
   if (std::exchange(job->suspended, suspends) != suspends)
-    event(suspends ? "job-suspended" : "job-resumed", "workload/" + c.workload, text + on_behalf());
-  return text;
+    events_.add(kind, {"workload", c.workload});
+  return EventWriter::answer(kind, {"workload", c.workload});
 }
 
 }  // namespace muster::failover

@@ -175,12 +175,15 @@ Applying::Said Applying::operator()(const ExpireLease& c) {
       found->second.renewed != c.renewed) {
     return fail(Code::Conflict, "the lease " + quoted(c.name) + " has changed since");
   }
-  const std::string text = "the lease " + quoted(c.name) + " of " + quoted(found->second.holder) +
-                           " expired, it was not renewed for " +
-                           std::to_string(found->second.ttl_ms) + " ms";
+  const std::string holder = found->second.holder;
+  const std::string ttl = std::to_string(found->second.ttl_ms);
   state_.leases.erase(c.name);
-  event("lease-expired", "lease/" + c.name, text);
-  return text;
+  const std::string lease = quoted(c.name);
+  const std::string quoted_holder = quoted(holder);
+  const EventWriter::Fields frozen{{"lease", lease}, {"holder", quoted_holder}, {"ttl_ms", ttl}};
+  const EventWriter::Fields typed{{"holder", holder}, {"ttl_ms", ttl}};
+  events_.add("lease-expired", {"lease", c.name}, events_.is_typed() ? typed : frozen);
+  return EventWriter::answer("lease-expired", {"lease", c.name}, frozen);
 }
 
 }  // namespace muster::failover

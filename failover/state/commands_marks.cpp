@@ -39,6 +39,12 @@ Result<NodeRecord> marked(NodeRecord node, const MarkNode& c) {
   return node;
 }
 
+std::string actor_text(const Actor& by) {
+  if (!by.somebody()) return {};
+  return " by " + (by.name.empty() ? "somebody" : by.name) +
+         (by.address.empty() ? "" : " from " + by.address);
+}
+
 std::string changes_text(const MarkNode& c) {
   std::string text;
   const auto add = [&](const std::string& one) { text += (text.empty() ? "" : ", ") + one; };
@@ -71,9 +77,7 @@ Applying::Said Applying::operator()(const MarkNode& c) {
   if (!next) return tl::unexpected(next.error());
   if (*next == known->second) return "node " + c.node + " is unchanged";
   state_.nodes[c.node] = std::move(*next);
-  const std::string text = c.node + " has " + changes_text(c);
-  event("node-changed", "node/" + c.node, text + on_behalf());
-  return text;
+  return events_.announce("node-changed", {"node", c.node}, {{"changes", changes_text(c)}});
 }
 
 Applying::Said Applying::operator()(const RetireNode& c) {
@@ -103,15 +107,20 @@ Applying::Said Applying::operator()(const RetireNode& c) {
   NodeMarks& marks = state_.nodes[c.node].marks;
   if (!removed) marks.successor = c.successor;
   marks.removed = marks.removed || removed;
-  const std::string text =
-      c.node + (removed ? " is being removed: drained, dismissed, revoked and forgotten"
-                        : " hands its labels, taints and copies over to " + c.successor);
-  event("node-changed", "node/" + c.node, text + on_behalf());
-  return text;
+  return events_.announce(removed ? "node-changed.removed" : "node-changed.replaced",
+                          {"node", c.node}, {{"successor", c.successor}});
 }
 
 void Applying::end_move() {
   if (Placement* copy = state_.placements.edit(state_.rebalancing->moving)) copy->moves_to.clear();
+}
+
+std::string Applying::end_rebalance(std::string_view key, const std::string& why, bool balanced) {
+  end_move();
+  const std::uint32_t moves = std::exchange(state_.rebalancing, std::nullopt)->moves;
+  return events_.announce(
+      key, {},
+      {{"moves", std::to_string(moves)}, {"reason", why}, {"balanced", balanced ? "true" : ""}});
 }
 
 Applying::Said Applying::operator()(const Rebalance& c) {
@@ -125,32 +134,21 @@ Applying::Said Applying::operator()(const Rebalance& c) {
           [id = moving->first](const Placement& one) { return one.replaces == id; },
           [](Placement& replacement) { replacement.wanted = Wanted::Stop; });
     }
-    return (*this)(StepRebalance{.why = "it was stopped" + on_behalf()});
+    return end_rebalance("rebalance-ended.stopped", "", false) + actor_text(by_);
   }
   state_.rebalancing.emplace();
-  const std::string text = "copies are moved one at a time, while each move helps";
-  event("rebalance-began", "cluster", text + on_behalf());
-  return text;
+  return events_.announce("rebalance-began", {});
 }
 
 Applying::Said Applying::operator()(const StepRebalance& c) {
   if (!state_.rebalancing) return fail(Code::Conflict, "no rebalance is under way");
   if (c.instance != 0 && !state_.placements.contains(c.instance)) return gone(c.instance);
+  if (c.instance == 0) return end_rebalance("rebalance-ended", c.why, c.balanced);
   end_move();
-  const std::uint32_t moves = state_.rebalancing->moves;
-  if (c.instance == 0) {
-    state_.rebalancing.reset();
-    const std::string text = "the rebalance has ended after " + std::to_string(moves) +
-                             (moves == 1 ? " move: " : " moves: ") + c.why;
-    event("rebalance-ended", "cluster", text);
-    return text;
-  }
-  state_.rebalancing = {moves + 1, c.instance, at_};
+  state_.rebalancing = {state_.rebalancing->moves + 1, c.instance, at_};
   Placement& copy = state_.placements[c.instance];
   copy.moves_to = c.to;
-  const std::string text = about(copy) + " moves to " + c.to + ": " + c.why;
-  event("instance-moving", subject(copy), text);
-  return text;
+  return events_.announce("instance-moving", copy, {{"target", c.to}, {"reason", c.why}});
 }
 
 Applying::Said Applying::operator()(const KeepMasters& c) {
@@ -158,14 +156,13 @@ Applying::Said Applying::operator()(const KeepMasters& c) {
   if (count != 0 && ((count != 3 && count != 5) || after < kKeepAfterMin)) {
     return fail(Code::InvalidArgument, "3 or 5 masters can be kept, after 1s or more; 0 ends it");
   }
-  const std::string text = count == 0 ? "every node that is set up as a master is one"
-                                      : std::to_string(count) +
-                                            " masters are kept: one that has failed for " +
-                                            duration_text(after) + " is replaced by a spare";
   const MastersKept kept = count == 0 ? MastersKept{} : c.kept;
-  if (std::exchange(state_.masters_kept, kept) != kept)
-    event("masters-kept", "cluster", text + on_behalf());
-  return text;
+  const char* key = count == 0 ? "masters-kept.off" : "masters-kept";
+  const std::string masters = std::to_string(count);
+  const std::string timeout = count == 0 ? "" : duration_text(after);
+  const EventWriter::Fields fields{{"count", masters}, {"timeout", timeout}};
+  if (std::exchange(state_.masters_kept, kept) != kept) events_.add(key, {}, fields);
+  return EventWriter::answer(key, {}, fields);
 }
 
 }  // namespace muster::failover

@@ -15,11 +15,11 @@ Applying::Said Applying::operator()(const CoordinatorElected& c) {
   const std::string before = state_.coordinator;
   state_.coordinator = c.node;
   state_.term = c.term;
-  std::string text = c.node + " is coordinator in term " + std::to_string(c.term);
-  if (!before.empty() && before != c.node) text += ", after " + before;
-  if (!c.why.empty()) text += " (" + c.why + ")";
-  event("coordinator-elected", "node/" + c.node, text);
-  return text;
+  return events_.announce("coordinator-elected", {"node", c.node},
+                          {{"term", std::to_string(c.term)},
+                           {"previous", before != c.node ? before : ""},
+                           {"handed_over", c.handed_over ? "true" : ""},
+                           {"reason", c.why}});
 }
 
 Applying::Said Applying::operator()(const NodeUp& c) {
@@ -37,23 +37,21 @@ Applying::Said Applying::operator()(const NodeUp& c) {
   if (known && !back) return "node " + c.info.name + " registered again";
   record.state = NodeState::Alive;
   record.since = at_;
-  const std::string text = c.info.name + (back ? " is back" : " joined") + " at " +
-                           c.info.rpc.text() + ", version " + c.info.version;
-  event("node-up", "node/" + c.info.name, text);
-  return text;
+  return events_.announce(back ? "node-up.returned" : "node-up", {"node", c.info.name},
+                          {{"address", c.info.rpc.text()}, {"version", c.info.version}});
 }
 
 Applying::Said Applying::operator()(const NodeSuspected& c) {
-  event("node-suspected", "node/" + c.node, c.evidence);
+  events_.add("node-suspected", {"node", c.node}, {{"reason", c.evidence}});
   return c.node + " is suspected";
 }
 
 Applying::Said Applying::operator()(const NodeFailed& c) {
-  return down(c.node, NodeState::Failed, "node-failed", c.node + " failed: " + c.evidence);
+  return down(c.node, NodeState::Failed, "node-failed", c.evidence);
 }
 
 Applying::Said Applying::operator()(const NodeLeft& c) {
-  return down(c.node, NodeState::Left, "node-left", c.node + " left by itself");
+  return down(c.node, NodeState::Left, "node-left", "");
 }
 
 Applying::Said Applying::operator()(const NodeCutOff& c) {
@@ -62,13 +60,7 @@ Applying::Said Applying::operator()(const NodeCutOff& c) {
   if (found == state.nodes.end()) return no_node(c.node);
   if (found->second.cut_off == c.cut_off) return "this was said of " + c.node + " already";
   state_.nodes[c.node].cut_off = c.cut_off;
-  const std::string text =
-      c.cut_off ? c.node +
-                      " is alive, and its agent is not registered with the coordinator: "
-                      "nothing is placed there"
-                : c.node + " is registered again";
-  event(c.cut_off ? "node-cut-off" : "node-reachable", "node/" + c.node, text);
-  return text;
+  return events_.announce(c.cut_off ? "node-cut-off" : "node-reachable", {"node", c.node});
 }
 
 Applying::Said Applying::operator()(const NodeParting& c) {
@@ -80,14 +72,10 @@ Applying::Said Applying::operator()(const NodeParting& c) {
   }
   if (found->second.parting == c.parting) return "this was said of " + c.node + " already";
   state_.nodes[c.node].parting = c.parting;
-  const std::string text =
-      c.parting.for_good()
-          ? c.node + " is leaving: other nodes take its workloads over first"
-          : "the agent of " + c.node +
-                " restarts: its workloads run on, and it is expected back within " +
-                duration_text(std::chrono::milliseconds(c.parting.return_within_ms));
-  event(c.parting.for_good() ? "node-leaving" : "node-restarting", "node/" + c.node, text);
-  return text;
+  if (c.parting.for_good()) return events_.announce("node-leaving", {"node", c.node});
+  const std::chrono::milliseconds timeout(c.parting.return_within_ms);
+  return events_.announce("node-restarting", {"node", c.node},
+                          {{"timeout", duration_text(timeout)}});
 }
 
 Applying::Said Applying::operator()(const ForgetNode& c) {
@@ -102,15 +90,13 @@ Applying::Said Applying::operator()(const ForgetNode& c) {
     return fail(Code::Conflict,
                 c.node + " is a master: `muster masters remove " + c.node + "` first");
   }
-  const std::string text =
-      c.node + " is forgotten, it was " + std::string(to_text(found->second.state)) + on_behalf();
+  events_.add("node-forgotten", {"node", c.node}, {{"state", to_text(found->second.state)}});
   state_.nodes.erase(c.node);
-  event("node-forgotten", "node/" + c.node, text);
   return c.node + " is forgotten";
 }
 
 Applying::Said Applying::down(const NodeName& name, NodeState to, const char* kind,
-                              const std::string& text) {
+                              const std::string& reason) {
   const auto found = state_.nodes.find(name);
   if (found == state_.nodes.end()) {
     return fail(Code::NotFound, "no node is named \"" + name + "\"");
@@ -122,12 +108,11 @@ Applying::Said Applying::down(const NodeName& name, NodeState to, const char* ki
   record.parting.reset();
   record.since = at_;
   if (to == NodeState::Failed && version_ >= kFailoverSince)
-    add_setback(record.setbacks, "it failed");
+    add_setback(record.setbacks, {.what = "it failed"});
   // Its copies may still run there: they stay on record as lost until the node says otherwise.
   edit_placements(state_, placements_on(state_, name),
                   [](Placement& placement) { placement.lost = true; });
-  event(kind, "node/" + name, text);
-  return text;
+  return events_.announce(kind, {"node", name}, {{"reason", reason}});
 }
 
 Applying::Said Applying::operator()(const ClusterFormed& c) {
@@ -139,7 +124,7 @@ Applying::Said Applying::operator()(const ClusterFormed& c) {
     return fail(Code::Conflict, "this cluster has the id " + state_.id + " and keeps it");
   }
   state_.id = c.id;
-  event("cluster-formed", "cluster", "the cluster was formed, its id is " + c.id);
+  events_.add("cluster-formed", {}, {{"id", c.id}});
   return "the cluster is formed";
 }
 
@@ -173,9 +158,7 @@ Applying::Said Applying::operator()(const SetMaster& c) {
                                      " masters, more are not allowed: remove one first");
   }
   state_.masters[c.name] = {c.rpc, id};
-  const std::string text = "master " + c.name + " is at " + c.rpc.text();
-  event("master-set", "node/" + c.name, text + on_behalf());
-  return text;
+  return events_.announce("master-set", {"node", c.name}, {{"address", c.rpc.text()}});
 }
 
 Applying::Said Applying::operator()(const ForgetMaster& c) {
@@ -187,9 +170,7 @@ Applying::Said Applying::operator()(const ForgetMaster& c) {
     return fail(Code::Conflict, c.name + " is the only master: add another first");
   }
   state_.masters.erase(c.name);
-  const std::string text = c.name + " is not a master any more";
-  event("master-forgotten", "node/" + c.name, text + on_behalf());
-  return text;
+  return events_.announce("master-forgotten", {"node", c.name});
 }
 
 }  // namespace muster::failover

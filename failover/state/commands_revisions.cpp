@@ -42,20 +42,22 @@ std::string Applying::promote(WorkloadRecord& record) {
   record.roll.stage = Stage::All;
   record.roll.awaits = false;
   record.roll.progress_at = at_;
-  std::string text = revision_text(record) + " is promoted";
-  event("rollout-promoted", "workload/" + record.spec.name, text + on_behalf());
-  return text;
+  return events_.announce("rollout-promoted", {"workload", record.spec.name},
+                          {{"revision", std::to_string(record.revision)}});
 }
 
 std::string Applying::pause(WorkloadRecord& record, Pause kind, const std::string& why) {
   record.roll.pause = kind;
   record.roll.progress_at = at_;
   if (kind != Pause::Asked) record.roll.why = why;
-  std::string text = "the roll-out of " + revision_text(record) +
-                     (kind == Pause::Failed ? " has failed and is paused" : " is paused");
-  event("rollout-paused", "workload/" + record.spec.name,
-        text + (kind == Pause::Asked ? on_behalf() : "") + (why.empty() ? "" : ": " + why));
-  return text;
+  const char* key = kind == Pause::Asked    ? "rollout-paused"
+                    : kind == Pause::Failed ? "rollout-paused.failed"
+                                            : "rollout-paused.no-data";
+  const EventSubject subject{"workload", record.spec.name};
+  const std::string revision = std::to_string(record.revision);
+  events_.add(key, subject,
+              {{"revision", revision}, {kind == Pause::Asked ? "comment" : "reason", why}});
+  return EventWriter::answer(key, subject, {{"revision", revision}});
 }
 
 // What has failed gets its chances anew.
@@ -70,9 +72,8 @@ std::string Applying::resume(WorkloadRecord& record) {
     const bool over = copy.status.failed || copy.status.phase == Phase::Refused;
     if (over && is_new(record, copy)) copy.wanted = Wanted::Stop;
   });
-  std::string text = "the roll-out of " + revision_text(record) + " goes on";
-  event("rollout-resumed", "workload/" + record.spec.name, text + on_behalf());
-  return text;
+  return events_.announce("rollout-resumed", {"workload", record.spec.name},
+                          {{"revision", std::to_string(record.revision)}});
 }
 
 Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const std::string& why,
@@ -109,11 +110,13 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
       back->number,
       why};
   if (Status ok = check_limits(change); !ok) return tl::unexpected(ok.error());
-  const std::string text = revision_text(known) + " is reverted: revision " +
-                           std::to_string(known.revision + 1) + " is as " + which;
-  const std::string& reason = why.empty() ? comment : why;
-  event("rollout-reverted", "workload/" + name,
-        text + on_behalf() + (reason.empty() ? "" : ": " + reason));
+  const std::string next = std::to_string(known.revision + 1);
+  std::string text = revision_text(known) + " is reverted: revision " + next + " is as " + which;
+  events_.add("rollout-reverted", {"workload", name},
+              {{"revision", std::to_string(known.revision)},
+               {"new_revision", next},
+               {"target", std::to_string(back->number)},
+               {"reason", why.empty() ? comment : why}});
   WorkloadRecord& record = state_.workloads[name];
   assign_service_ip(state_, record, change.spec);
   revise(record, change);
@@ -139,8 +142,9 @@ Applying::Said Applying::operator()(const StepRollout& c) {
       // Without a copy it has shown nothing.
       roll.stage = record.replicas() == 0 && !record.spec.on_every_node ? Stage::None : Stage::Done;
       roll.pause = Pause::No;
-      const std::string text = revision_text(record) + " is rolled out" + c.why;
-      event("rollout-done", "workload/" + c.workload, text);
+      std::string text =
+          events_.announce("rollout-done", {"workload", c.workload},
+                           {{"revision", std::to_string(record.revision)}, {"remark", c.why}});
       prune_former(c.workload);
       return text;
     }

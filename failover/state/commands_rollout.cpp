@@ -6,22 +6,19 @@
 namespace muster::failover {
 namespace {
 
-constexpr const char* kAgentsSubject = "config/agents";
+EventSubject agents_subject() { return {"config", std::string(kAgentsSet)}; }
 
-std::string agents_version(std::uint64_t version) {
-  return "version " + std::to_string(version) + " of agents";
-}
-
-std::string step_text(const Rollout& rollout) {
+const char* step_key(const Rollout& rollout) {
   switch (rollout.stage) {
-    case Stage::Canary: return " goes to its canary " + rollout.nodes.front();
-    case Stage::Tenth: return " goes to " + std::to_string(rollout.nodes.size()) + " nodes";
-    case Stage::All: return " goes to all nodes";
+    case Stage::Canary: return "config-step.canary";
+    case Stage::Tenth: return "config-step.some";
+    case Stage::All: return "config-step.all";
+    case Stage::Reverted:
+      return rollout.before == 0 ? "config-reverted.own-files" : "config-reverted";
     case Stage::None:
-    case Stage::Done:
-    case Stage::Reverted: break;
+    case Stage::Done: break;
   }
-  return " is good";
+  return "config-step.done";
 }
 
 }  // namespace
@@ -57,32 +54,27 @@ Applying::Said Applying::operator()(const StepConfig& c) {
   rollout.promoted = false;
   rollout.paused = rollout.paused && rollout.under_way();
   rollout.step_at = at_;
-  std::string text = agents_version(rollout.version);
-  if (c.stage != Stage::Reverted) {
-    event("config-step", kAgentsSubject,
-          text.append(step_text(rollout)).append(": ").append(c.why));
-    return text;
-  }
-  rollout.why = c.why;
-  text += " is taken back, all return to " +
-          (rollout.before == 0 ? "their own files" : "version " + std::to_string(rollout.before));
-  event("config-reverted", kAgentsSubject, text.append(": ").append(c.why));
-  return text;
+  if (c.stage == Stage::Reverted) rollout.why = c.why;
+  return events_.announce(
+      step_key(rollout), agents_subject(),
+      {{"version", std::to_string(rollout.version)},
+       {"canary", c.stage == Stage::Canary ? rollout.nodes.front() : ""},
+       {"count", c.stage == Stage::Tenth ? std::to_string(rollout.nodes.size()) : ""},
+       {"target", c.stage == Stage::Reverted ? std::to_string(rollout.before) : ""},
+       {"reason", c.why}});
 }
 
 Applying::Said Applying::operator()(const SteerConfig& c) {
   Rollout& rollout = state_.rollout;
   if (!rollout.under_way()) return fail(Code::Conflict, "no version of agents is on its way");
-  std::string text = agents_version(rollout.version);
+  const char* key = "config-step.promoted";
   if (c.what == Steering::Promote) {
     rollout.promoted = true;
-    text += " takes its next step now";
   } else {
     rollout.paused = c.what == Steering::Pause;
-    text += rollout.paused ? " is paused; a failure still takes it back" : " goes on";
+    key = rollout.paused ? "config-step.paused" : "config-step.resumed";
   }
-  event("config-step", kAgentsSubject, text + on_behalf());
-  return text;
+  return events_.announce(key, agents_subject(), {{"version", std::to_string(rollout.version)}});
 }
 
 }  // namespace muster::failover

@@ -30,8 +30,8 @@ Applying::Said Applying::operator()(const PutSecret& c) {
   }
   state_.secrets[c.name].versions.push_back({there + 1, at_, by_.name, c.value});
   state_.config_bytes += size_of(c.value);
-  std::string text = "secret " + c.name + " is at version " + std::to_string(there + 1);
-  event("secret-put", "secret/" + c.name, text + on_behalf());
+  std::string text =
+      events_.announce("secret-put", {"secret", c.name}, {{"version", std::to_string(there + 1)}});
   text += repin(c.name, true);
   prune(state_.secrets[c.name].versions, in_use(c.name, true),
         [&](const SecretVersion& old) { state_.config_bytes -= size_of(old.value); });
@@ -54,9 +54,7 @@ Applying::Said Applying::operator()(const DeleteSecret& c) {
   for (const SecretVersion& old : secret->second.versions)
     state_.config_bytes -= size_of(old.value);
   state_.secrets.erase(c.name);
-  const std::string text = "secret " + c.name + " is deleted";
-  event("secret-deleted", "secret/" + c.name, text + on_behalf());
-  return text;
+  return events_.announce("secret-deleted", {"secret", c.name});
 }
 
 Applying::Said Applying::operator()(const Reseal& c) {

@@ -41,9 +41,7 @@ Applying::Said Applying::operator()(const PutSilence& c) {
   SilenceRecord& silence = state_.silences[c.id];
   silence = c.silence;
   if (silence.created_by.empty()) silence.created_by = by_.name;
-  std::string text = "silence " + c.id + (fresh ? " was made" : " was changed");
-  event("silence-put", "silence/" + c.id, text + on_behalf());
-  return text;
+  return events_.announce(fresh ? "silence-put" : "silence-put.changed", {"silence", c.id});
 }
 
 Applying::Said Applying::operator()(const DeleteSilence& c) {
@@ -51,7 +49,7 @@ Applying::Said Applying::operator()(const DeleteSilence& c) {
     return fail(Code::NotFound,
                 "no silence has the id " + quoted(c.id) + ": `muster silence list` lists them");
   }
-  event("silence-deleted", "silence/" + c.id, "silence " + c.id + " was deleted" + on_behalf());
+  events_.add("silence-deleted", {"silence", c.id});
   return "silence " + c.id + " is deleted";
 }
 

@@ -71,7 +71,13 @@ Applying::Said Applying::operator()(const PutToken& c) {
                                std::string(to_text(token.role))
                          : "join token " + token.id + " for " + std::to_string(token.uses_left) +
                                " nodes as " + std::string(to_text(token.node_role));
-  event("token-made", "token/" + token.id, text + " was made" + on_behalf());
+  if (token.kind == TokenKind::Api) {
+    events_.add(token.role == Role::Viewer ? "token-made.viewer" : "token-made",
+                {"token", token.id}, {{"role", to_text(token.role)}});
+  } else {
+    events_.add("token-made.join", {"token", token.id},
+                {{"count", std::to_string(token.uses_left)}, {"role", to_text(token.node_role)}});
+  }
   return text + " is made";
 }
 
@@ -80,7 +86,7 @@ Applying::Said Applying::operator()(const DeleteToken& c) {
     return fail(Code::NotFound,
                 "no token has the id " + quoted(c.id) + ": `muster token list` lists them");
   }
-  event("token-deleted", "token/" + c.id, "token " + c.id + " was deleted" + on_behalf());
+  events_.add("token-deleted", {"token", c.id});
   return "token " + c.id + " is deleted";
 }
 
@@ -149,10 +155,8 @@ Applying::Said Applying::operator()(const UseJoinToken& c) {
     --state_.tokens[c.id].uses_left;
   }
   state_.certificates[c.node] = std::move(record);
-  const std::string text =
-      "node " + c.node + " joins as " + std::string(to_text(c.role)) + " with token " + c.id;
-  event("node-admitted", "node/" + c.node, text + on_behalf());
-  return text;
+  return events_.announce("node-admitted", {"node", c.node},
+                          {{"role", to_text(c.role)}, {"token", c.id}});
 }
 
 Applying::Said Applying::operator()(const RecordCertificate& c) {
@@ -222,8 +226,7 @@ Applying::Said Applying::operator()(const RevokeNode& c) {
         .node = c.node, .at = at_, .by = by_.name, .expires = one.expires};
   }
   state_.certificates.erase(c.node);
-  const std::string text = "node " + c.node + " was revoked";
-  event("node-revoked", "node/" + c.node, text + on_behalf());
+  events_.add("node-revoked", {"node", c.node});
   return "node " + c.node + " is revoked";
 }
 
@@ -247,10 +250,8 @@ Applying::Said Applying::operator()(const PutAuthority& c) {
     for (auto& [id, authority] : state_.authorities.edit()) authority.active = false;
   }
   state_.authorities[put.id] = put;
-  const std::string text =
-      "authority " + put.id + (put.active ? " signs from now on" : " is trusted");
-  event("authority-put", "authority/" + put.id, text + on_behalf());
-  return text;
+  return events_.announce(put.active ? "authority-put.active" : "authority-put",
+                          {"authority", put.id});
 }
 
 Applying::Said Applying::operator()(const RetireAuthority& c) {
@@ -263,9 +264,7 @@ Applying::Said Applying::operator()(const RetireAuthority& c) {
     return fail(Code::Conflict, "authority " + c.id + " signs: put another in its place first");
   }
   state_.authorities.erase(c.id);
-  const std::string text = "authority " + c.id + " is not trusted any more";
-  event("authority-retired", "authority/" + c.id, text + on_behalf());
-  return text;
+  return events_.announce("authority-retired", {"authority", c.id});
 }
 
 Applying::Said Applying::operator()(const PutGossipKeys& c) {
@@ -293,10 +292,8 @@ Applying::Said Applying::operator()(const PutGossipKeys& c) {
                 "the primary gossip key " + quoted(c.primary) + " is not in the ring");
   }
   state_.gossip_keys = {.revision = index_, .keys = c.keys, .primary = c.primary};
-  std::string text = "the gossip keyring has " + std::to_string(c.keys.size()) + " keys now, " +
-                     c.primary + " seals";
-  event("gossip-keys-put", "cluster", text + on_behalf());
-  return text;
+  return events_.announce("gossip-keys-put", {},
+                          {{"count", std::to_string(c.keys.size())}, {"primary", c.primary}});
 }
 
 }  // namespace muster::failover

@@ -46,11 +46,9 @@ Applying::Said Applying::operator()(const RecordUserCertificate& c) {
                                         .expires = c.expires,
                                         .issued_by = by_.name,
                                         .authority = c.authority};
-  std::string text = "user " + c.name + " was given certificate " + c.serial + " as ";
-  text += to_text(c.role);
-  text += ", good until " + day_of(c.expires);
-  event("user-certified", "user/" + c.name, text + on_behalf());
-  return text;
+  return events_.announce(
+      "user-certified", {"user", c.name},
+      {{"serial", c.serial}, {"role", to_text(c.role)}, {"expires", day_of(c.expires)}});
 }
 
 Applying::Said Applying::operator()(const RevokeUserCertificates& c) {
@@ -73,8 +71,7 @@ Applying::Said Applying::operator()(const RevokeUserCertificates& c) {
     state_.revoked[serial] = {
         .node = {}, .at = at_, .by = by_.name, .expires = record.expires, .user = record.name};
     state_.user_certificates.erase(serial);
-    event("user-revoked", "user/" + record.name,
-          "certificate " + serial + " of user " + record.name + " was revoked" + on_behalf());
+    events_.add("user-revoked", {"user", record.name}, {{"serial", serial}});
   }
   const std::string& name = all.front().second.name;
   if (!c.serial.empty()) return "certificate " + c.serial + " of user " + name + " is revoked";

@@ -47,9 +47,6 @@ std::string about(const Placement& placement) {
   return "instance " + std::to_string(placement.instance) + " of " + placement.workload + " on " +
          placement.node;
 }
-std::string subject(const Placement& placement) {
-  return "instance/" + std::to_string(placement.instance);
-}
 
 Applying::Said Applying::operator()(const PutWorkload& c) {
   if (Status ok = check_beside_others(c.spec); !ok) return tl::unexpected(ok.error());
@@ -80,10 +77,9 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
     return text;
   }
   assign_service_ip(state_, record, c.spec);
-  std::string text = "workload " + c.spec.name + (fresh ? " created" : " changed") + ", revision " +
-                     std::to_string(fresh ? 1 : record.revision + 1);
-  event("workload-applied", "workload/" + c.spec.name,
-        text + on_behalf() + (c.comment.empty() ? "" : ": " + c.comment));
+  std::string text = events_.announce(
+      fresh ? "workload-applied.created" : "workload-applied", {"workload", c.spec.name},
+      {{"revision", std::to_string(fresh ? 1 : record.revision + 1)}, {"comment", c.comment}});
   revise(record, change);
   if (const std::string missing = what_is_missing(state_, record.pins); !missing.empty())
     text += "; no copy of it starts until there is a " + missing;
@@ -95,9 +91,8 @@ Applying::Said Applying::operator()(const RestartWorkload& c) {
   WorkloadRecord* record = state_.workloads.edit(c.name);
   if (record == nullptr) return no_workload(c.name);
   if (record->spec.job) return (*this)(SteerJob{c.name, JobOrder::Start});
-  const std::string text = "workload " + c.name + " is being restarted copy by copy, revision " +
-                           std::to_string(record->revision + 1);
-  event("workload-restarted", "workload/" + c.name, text + on_behalf());
+  const std::string text = events_.announce("workload-restarted", {"workload", c.name},
+                                            {{"revision", std::to_string(record->revision + 1)}});
   if (keeps_revisions()) {
     revise(*record, {Cause::Restart, record->spec, record->pins, "restarted"});
   } else {
@@ -117,8 +112,7 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
   state_.jobs.erase(c.name);
   edit_placements(state_, placements_of(state_, c.name),
                   [](Placement& placement) { placement.wanted = Wanted::Stop; });
-  event("workload-stopped", "workload/" + c.name,
-        "workload " + c.name + " stopped by request" + on_behalf());
+  events_.add("workload-stopped", {"workload", c.name});
   return "workload " + c.name + " is being stopped";
 }
 
@@ -168,9 +162,13 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
       fit_of(placement, record.spec, record.pins) == Fit::InTurn) {
     placement.revision = record.revision;
   }
-  take_over(placement);
-  const std::string text = about(placement) + " placed: " + c.reason;
-  event("placed", subject(placement), text, c.grounds);
+  const bool was_given_up = take_over(placement);
+  std::string text =
+      events_.announce("placed", placement,
+                       {{"reason", c.reason},
+                        {"replaces", c.replaces == 0 ? "" : std::to_string(c.replaces)},
+                        {"replaced_gave_up", was_given_up ? "true" : ""}},
+                       c.grounds);
   if (placement.exclusive) stop_others(placement);
   if (version_ >= kFailoverSince) count_move(placement);
   const InstanceId instance = placement.instance;
@@ -180,13 +178,14 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
 
 // Where the copy before was given up, the new one knows, too. One that was given up is moved by
 // this very command: nobody can do it a second time.
-void Applying::take_over(Placement& placement) {
+bool Applying::take_over(Placement& placement) {
   Placement* before = state_.placements.edit(placement.replaces);
-  if (before == nullptr || before->revision != placement.revision) return;
+  if (before == nullptr || before->revision != placement.revision) return false;
   placement.given_up_on = before->given_up_on;
-  if (given_up(state_, *before) != GivenUp::There) return;
+  if (given_up(state_, *before) != GivenUp::There) return false;
   placement.given_up_on.push_back(before->node);
   before->wanted = Wanted::Stop;
+  return true;
 }
 
 Applying::Said Applying::operator()(const StopInstance& c) {
@@ -195,17 +194,14 @@ Applying::Said Applying::operator()(const StopInstance& c) {
   if (found->second.wanted == Wanted::Stop) return "instance is being stopped already";
   Placement& placement = state_.placements[c.instance];
   placement.wanted = Wanted::Stop;
-  const std::string text = about(placement) + " is being stopped: " + c.reason;
-  event("instance-stopping", subject(placement), text);
-  return text;
+  return events_.announce("instance-stopping", placement, {{"reason", c.reason}});
 }
 
 Applying::Said Applying::operator()(const ForgetInstance& c) {
   const auto found = state_.placements.find(c.instance);
   if (found == state_.placements.end()) return gone(c.instance);
-  const std::string text = about(found->second) + " ended: " + c.reason;
   const std::string workload = found->second.workload;
-  event("instance-stopped", subject(found->second), text);
+  std::string text = events_.announce("instance-stopped", found->second, {{"reason", c.reason}});
   erase_placement(state_, c.instance);
   if (version_ >= kFormerSince) prune_former(workload);
   return text;
@@ -216,14 +212,12 @@ Applying::Said Applying::operator()(const KeepInstance& c) {
   if (placement == nullptr) return gone(c.instance);
   placement->lost = false;
   const bool done = placement->status.phase == Phase::Done;
-  const std::string text = about(*placement) + (done ? " had done its work before its node was away"
-                                                     : " lived on while its node was away");
-  event("instance-kept", subject(*placement), text);
-  return text;
+  return events_.announce(done ? "instance-kept.done" : "instance-kept", *placement);
 }
 
 Applying::Said Applying::operator()(const ReportInstances& c) {
   files_events(c.statuses);
+  events_.expect(c.statuses);
   for (const InstanceStatus& status : c.statuses) {
     Placement* known = state_.placements.edit(status.instance);
     if (known == nullptr) continue;  // forgotten meanwhile
@@ -238,28 +232,25 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     if (turned && status.standing == Standing::Unfit) ++placement.failed_promotions;
     if (turned && status.standing == Standing::Active) placement.failed_promotions = 0;
     if (turned) {
-      const std::string standing(to_text(status.standing));
-      event_at(
-          std::max(status.at, at_), "member-" + standing, subject(placement),
-          about(placement) + " is " + standing + (status.why.empty() ? "" : ": " + status.why));
+      const std::string role(to_text(status.standing));
+      events_.add_status("member-" + role + ".role", placement, std::max(status.at, at_),
+                         {{"role", role}, {"reason", status.why}});
     }
     if (!moved && !asked) continue;
     const bool outcomes = version_ >= kOutcomesSince;
     const bool failed = outcomes && status.phase == Phase::Done && status.failed;
     const std::string phase(to_text(status.phase));
-    std::string text = about(placement) + (failed ? " has failed" : " is " + phase);
-    if (status.pid != 0) text += ", pid " + std::to_string(status.pid);
-    if (!status.why.empty() && moved) text += ": " + status.why;
-    if (asked && status.why.find(status.probe) == std::string::npos) {
-      text += ", not ready: " + status.probe;
-    }
-    if (version_ >= kNextStartSince) text += next_start_text(status);
-    if (given_up(state_, placement) == GivenUp::Everywhere) {
-      text += "; nobody tries it again until the workload is applied or restarted";
-    }
+    const bool probe_is_news = asked && status.why.find(status.probe) == std::string::npos;
     // status.at is when the phase began, which may be long before a probe's new answer.
     const WallTime at = moved || !outcomes ? status.at : std::max(status.at, at_);
-    event_at(at, "instance-" + phase, subject(placement), std::move(text));
+    events_.add_status(
+        "instance-" + phase + (failed ? ".failed" : ".phase"), placement, at,
+        {{"phase", phase},
+         {"pid", status.pid == 0 ? "" : std::to_string(status.pid)},
+         {"reason", moved ? status.why : ""},
+         {"probe", probe_is_news ? status.probe : ""},
+         {"next_start", version_ >= kNextStartSince ? next_start_delay(status) : ""},
+         {"given_up", given_up(state_, placement) == GivenUp::Everywhere ? "true" : ""}});
   }
   return "reported";
 }
@@ -267,7 +258,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
 Applying::Said Applying::operator()(const MarkUnplaceable& c) {
   if (c.reasons.empty()) {
     if (state_.unplaceable.erase(c.workload) == 0) return "workload was placeable";
-    event("placeable", "workload/" + c.workload, c.workload + " has room again");
+    events_.add("placeable", {"workload", c.workload});
     return "workload is placeable again";
   }
   if (!state_.workloads.contains(c.workload)) {  // a mark that nothing would ever take away
@@ -276,10 +267,9 @@ Applying::Said Applying::operator()(const MarkUnplaceable& c) {
   const bool known = state_.unplaceable.contains(c.workload);
   state_.unplaceable[c.workload] = c.reasons;
   if (known) return "reasons changed";
-  std::string text = "no node can take " + c.workload;
-  for (const std::string& reason : c.reasons) text += "; " + reason;
-  event("unplaceable", "workload/" + c.workload, text);
-  return text;
+  std::string reasons = c.reasons.front();
+  for (std::size_t i = 1; i < c.reasons.size(); ++i) reasons += "; " + c.reasons[i];
+  return events_.announce("unplaceable", {"workload", c.workload}, {{"reason", reasons}});
 }
 
 }  // namespace muster::failover

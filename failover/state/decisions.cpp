@@ -9,26 +9,6 @@
 
 namespace muster::failover {
 
-std::string workload_of(const EventRecord& event) {
-  constexpr std::string_view kWorkload = "workload/";
-  constexpr std::string_view kInstance = "instance/";
-  std::string_view name;
-  if (event.subject.starts_with(kWorkload)) {
-    name = std::string_view(event.subject).substr(kWorkload.size());
-  } else if (event.subject.starts_with(kInstance)) {
-    const std::string before = "instance " + event.subject.substr(kInstance.size()) + " of ";
-    if (event.text.starts_with(before)) name = std::string_view(event.text).substr(before.size());
-    name = name.substr(0, name.find(' '));
-  }
-  return valid_name(name) ? std::string(name) : std::string();
-}
-
-NodeName node_of(const EventRecord& event) {
-  const std::size_t on = event.text.find(" on ", event.text.find(" of ") + 4);
-  if (on == std::string::npos) return {};
-  return event.text.substr(on + 4, event.text.find(' ', on + 4) - on - 4);
-}
-
 std::vector<Decision> decisions_about(
     const ClusterState& state,
     const std::function<bool(const EventRecord&, const std::string&)>& wanted) {
@@ -40,7 +20,7 @@ std::vector<Decision> decisions_about(
     known.emplace(decision.event.sequence, decision.event.kind);
   }
   for (const EventRecord& event : state.events) {
-    std::string workload = workload_of(event);
+    std::string workload = event.workload();
     if (known.contains({event.sequence, event.kind}) || !wanted(event, workload)) continue;
     found.push_back({event, std::move(workload), {}});
   }

@@ -11,12 +11,6 @@
 
 namespace muster::failover {
 
-// Of an event about a workload, or whose text begins with "instance 7 of web on n2"; else empty.
-[[nodiscard]] std::string workload_of(const EventRecord& event);
-
-// "n2" of an event whose text begins with "instance 7 of web on n2"; else empty.
-[[nodiscard]] NodeName node_of(const EventRecord& event);
-
 // Those that are `wanted`, oldest first. It is asked with an event and Decision::workload. Beside
 // events there are the kinds "committed", "alert-firing" and "alert-resolved", which have the
 // sequence of the event before them.

@@ -1,37 +1,16 @@
 #include "failover/state/failovers.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <set>
 #include <string_view>
 #include <utility>
-
-#include "failover/state/decisions.h"
 
 namespace muster::failover {
 namespace {
 
 // A suspicion or an election belongs to a failure that is no further from it.
 constexpr std::chrono::minutes kBelongsWithin{2};
-
-// What follows `words` in `text` up to the next blank; empty: they are not there.
-std::string_view word_after(std::string_view text, std::string_view words) {
-  const std::size_t at = text.rfind(words);
-  if (at == std::string_view::npos) return {};
-  text.remove_prefix(at + words.size());
-  return text.substr(0, text.find(' '));
-}
-
-InstanceId instance_of(std::string_view digits) {
-  InstanceId id = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), id);
-  return id;
-}
-
-std::string_view name_in(const EventRecord& event) {
-  return std::string_view(event.subject).substr(event.subject.find('/') + 1);
-}
 
 bool are_near(const Decision* one, const Decision& other) {
   return one != nullptr && std::chrono::abs(one->event.at - other.event.at) <= kBelongsWithin;
@@ -44,27 +23,23 @@ class Following {
   Following(const ClusterState& state, Place from) : state_(state) {
     for (; from != state.decisions.end(); ++from) {
       const EventRecord& event = from->event;
-      if (event.kind == "instance-stopped") ended_on_[instance_of(name_in(event))] = node_of(event);
+      if (event.kind == "instance-stopped") ended_on_[event.instance()] = event.node();
     }
   }
 
   void take(const Decision& one) {
     const EventRecord& event = one.event;
-    if (event.subject.starts_with("node/")) return of_node(one, NodeName(name_in(event)));
+    if (event.subject.starts_with("node/")) return of_node(one, event.node());
     if (down_.empty() && coming_.empty()) return;
     if (event.kind == "placed") {
-      const InstanceId lost = instance_of(word_after(event.text, "; replaces instance "));
+      const InstanceId lost = event.field("replaced_gave_up").empty() ? event.replaces() : 0;
       replaced_.insert(lost);
       return begin(one, lost, home_of(lost));
     }
-    const std::size_t said = event.text.find(" is lost with its node");
-    if (event.kind == "activated" && said != std::string::npos) {
-      const std::string_view before = std::string_view(event.text).substr(0, said);
-      return begin(one, instance_of(word_after(before, "instance ")),
-                   NodeName(word_after(before, " on ")));
-    }
+    const NodeName lost_node = event.kind == "activated" ? event.field("lost_node") : "";
+    if (!lost_node.empty()) return begin(one, event.replaces(), lost_node);
     if (!event.subject.starts_with("instance/")) return;
-    for (auto [at, end] = coming_.equal_range(instance_of(name_in(event))); at != end;) {
+    for (auto [at, end] = coming_.equal_range(event.instance()); at != end;) {
       Takeover& takeover = takeover_at(at->second);
       const bool member = takeover.placed->event.kind == "activated";
       if (takeover.started == nullptr &&
@@ -107,12 +82,10 @@ class Following {
       all.push_back({node, are_near(suspected, one) ? suspected : nullptr, &one,
                      are_near(elected, one) ? elected : nullptr});
     } else if (kind == "coordinator-elected") {
-      const std::string_view said = one.event.text;
-      const std::size_t why = said.find(" (");
       // One that handed over was no coordinator when it failed.
-      const bool asked = said.find(" asked ", why) != std::string_view::npos;
+      const bool asked = !one.event.field("handed_over").empty();
       succeeded_.erase(node);
-      succeeded_[NodeName(word_after(said.substr(0, why), ", after "))] = asked ? nullptr : &one;
+      succeeded_[one.event.field("previous")] = asked ? nullptr : &one;
     }
   }
 
@@ -127,7 +100,7 @@ class Following {
   Takeover& takeover_at(const Where& where) { return all[where.first].takeovers[where.second]; }
 
   void begin(const Decision& one, InstanceId lost, const NodeName& from) {
-    const InstanceId instance = instance_of(name_in(one.event));
+    const InstanceId instance = one.event.instance();
     if (instance == lost) return;
     // It was lost on its way: this one goes on for it.
     for (auto passed = coming_.extract(lost); passed; passed = coming_.extract(lost)) {
@@ -158,7 +131,7 @@ std::vector<Failover> failovers(const ClusterState& state, const NodeName& node,
   std::size_t found = 0;
   for (auto one = first; one != state.decisions.begin() && found < limit;) {
     const EventRecord& event = (--one)->event;
-    if (event.kind != "node-failed" || (!node.empty() && name_in(event) != node)) continue;
+    if (event.kind != "node-failed" || (!node.empty() && event.node() != node)) continue;
     first = one;
     ++found;
   }

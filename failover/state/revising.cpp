@@ -185,10 +185,9 @@ void Applying::open_roll(WorkloadRecord& record, const Change& change, std::uint
       record.former.insert(record.former.begin(), {stable, back->spec});
   }
   if (change.cause == Cause::Revert) return;
-  event("rollout-began", "workload/" + spec.name,
-        "revision " + std::to_string(record.revision) + " of " + spec.name +
-            " is being rolled out" +
-            (record.roll.stage == Stage::Canary ? ", canaries first" : ""));
+  events_.add("rollout-began", {"workload", spec.name},
+              {{"revision", std::to_string(record.revision)},
+               {"canaries", record.roll.stage == Stage::Canary ? "true" : ""}});
 }
 
 std::set<InstanceId> Applying::given_up_everywhere(const WorkloadRecord& record) const {

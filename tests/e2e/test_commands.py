@@ -204,6 +204,12 @@ class Commands(ClusterCase):
         self.assertEqual(self.muster("events", "--since", "1ms"), "")
         shown = json.loads(self.muster("events", "api", "-o", "json"))
         self.assertTrue(all("api" in one["subject"] + one["text"] for one in shown["events"]))
+        placed = next(one for one in shown["events"] if one["kind"] == "placed")
+        instance = self.cluster.instances("api")[0]
+        self.assertEqual((placed["workload"], placed["instance"], placed["node"], placed["reason"]),
+                         ("api", instance["instance"], instance["node"], instance["reason"]))
+        created = next(one for one in shown["events"] if one["kind"] == "workload-applied")
+        self.assertEqual(created["details"]["revision"], "1")
         self.assertIn("sequence number", self.muster("events", "--since", "soon", status=2))
 
     def test_a_dry_run_says_what_would_change_and_changes_nothing(self):

@@ -93,6 +93,15 @@ class Ladder(LadderCase):
         self.assertTrue(wait.endswith("is backoff: signal 11, next start after 1h"), wait)
         self.assertIn(f"signal 11; next start {copy['next_start']}", self.muster("workloads", "job"))
 
+    def test_the_events_of_a_crash_loop_are_folded(self):
+        since = self.cluster.last_event()
+        self.apply("exit 3", name="loop", restart={"initialDelay": "100ms", "maxDelay": "100ms"})
+        self.wait_copy("20 restarts", lambda one: one["restarts"] >= 20, "loop")
+        exits = [one for one in self.cluster.events(since) if one["kind"] == "instance-backoff"]
+        self.cluster.remove("loop")
+        self.assertEqual([(one["workload"], one["reason"]) for one in exits], [("loop", "exit 3")])
+        self.assertGreater(exits[0]["repeats"], 5)
+
     def test_each_step_has_its_own_time(self):
         self.apply("exec sleep 1000", name="slow", readiness={
             "exec": {"command": ["/bin/false"]}, "initialDelaySeconds": 0.5, "periodSeconds": 0.2})

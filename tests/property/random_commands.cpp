@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/legacy_texts.h"
 #include "configuration/template_scan.h"
 #include "failover/reconcile.h"
 
@@ -189,7 +190,7 @@ CommandBody RandomCommands::report_trouble() {
   status.at = now_;
   // The longest text that an agent can send, which other texts are then made from.
   status.why = rng_.below(500) == 0 ? std::string(kEventTextBytesMax - below(200), 'x')
-               : rng_.chance(15)    ? failover::kUnwatched
+               : rng_.chance(15)    ? kUnwatched
                                     : "exit 1";
   return ReportInstances{{std::move(status)}};
 }

@@ -130,6 +130,12 @@ Status StateReaders::check_views(const ClusterState& state, WallTime now, Rng& r
 Status StateReaders::read(const ClusterState& state, WallTime now) {
   static_cast<void>(alerting::evaluate(state, now, {}, &notables_));
   listing_.follow(state);
+  if (!state.events.empty()) {
+    const EventRecord& event = state.events.back();
+    if (event.stored_text.empty() &&
+        message_for(event_messages(), event.kind, event.stored_fields) == nullptr)
+      return fail(Code::Internal, "an event has no message: " + event.text());
+  }
   return check_service_ips(state).and_then([&] { return check_assignments(state); });
 }
 

@@ -27,7 +27,7 @@ std::uint64_t digest_of(const ClusterState& state) {
         std::uint64_t{state.requests.size()}}) {
     hash = mix(hash, part);
   }
-  if (!state.events.empty()) hash = fnv1a64(state.events.back().text, hash);
+  if (!state.events.empty()) hash = fnv1a64(state.events.back().text(), hash);
   return hash;
 }
 

@@ -34,7 +34,7 @@ std::string of_wanted(std::size_t copies, std::size_t wanted, const WorkloadReco
   for (const EventRecord& event : state.events) {
     if (event.sequence + 30 >= state.next_event)
       text += "\n  " + std::to_string(event.at.time_since_epoch().count() % 1'000'000) + " " +
-              event.text;
+              event.text();
   }
   return text;
 }
@@ -96,7 +96,7 @@ void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadReco
   std::size_t killed = 0;
   for (auto event = state.events.rbegin();
        event != state.events.rend() && event->sequence >= next_event_; ++event) {
-    const bool with_its_node = event->text.ends_with("its node is back and does not run it");
+    const bool with_its_node = event->reason().ends_with("its node is back and does not run it");
     if (event->kind != "instance-backoff" && event->kind != "instance-starting" && !with_its_node)
       continue;
     const bool was_healthy =

@@ -63,7 +63,7 @@ std::multiset<std::string> outcome_of(const ClusterState& state,
 std::string story_of(const ClusterState& state, std::uint64_t first) {
   std::string text;
   for (const EventRecord& event : state.events) {
-    if (event.sequence >= first) text += "  " + event.text + "\n";
+    if (event.sequence >= first) text += "  " + event.text() + "\n";
   }
   return text;
 }

@@ -92,7 +92,7 @@ function runs(name: string, when: string, steps: Step[]): Child {
 
 export function workload(name: string): Child {
   const one = rows.workloads.get(name);
-  const when = `${lastEvent((event) => event.text.includes(name))} ${JSON.stringify(one)}`;
+  const when = `${lastEvent((event) => event.workload === name)} ${JSON.stringify(one)}`;
   const read = detail<Why>(`v1/why/workload/${encodeURIComponent(name)}`, { when, everyMs: 30_000, orStale: true });
   const reasons = one?.unplaceable.length ? read.value?.workload.unplaceable ?? one.unplaceable : [];
   return [

@@ -39,7 +39,7 @@ struct LadderTest : StateTest {
     return ids.empty() ? 0 : ids.front();
   }
   GivenUp fate(InstanceId id) { return given_up(state, state.placements.at(id)); }
-  std::string last_event() const { return state.events.rbegin()->text; }
+  std::string last_event() const { return state.events.rbegin()->text(); }
 };
 
 TEST_F(LadderTest, WhatANodeHasGivenUpIsMovedOnceForOneDeath) {

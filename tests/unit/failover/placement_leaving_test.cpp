@@ -89,7 +89,7 @@ TEST_F(LeavingTest, OneThatRestartsKeepsItsCopiesAndMayHaveMore) {
   ASSERT_TRUE(put(NodeParting{"n1", {10'000}}));
   EXPECT_TRUE(step().empty());
   EXPECT_EQ(why_not("n1", spec("db", 1)), "");
-  EXPECT_EQ(state.events.back().text,
+  EXPECT_EQ(state.events.back().text(),
             "the agent of n1 restarts: its workloads run on, and it is expected back within 10s");
 }
 

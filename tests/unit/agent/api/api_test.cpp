@@ -194,7 +194,7 @@ TEST(Api, WhatLedToAWorkloadIsTheEventsOfItsCopiesAndOfTheNodesThatTookThemAlong
     event.sequence = cluster.state.events.size() + 1;
     event.at = WallTime{std::chrono::milliseconds(at_ms)};
     event.subject = subject;
-    event.text = text;
+    event.stored_text = text;
     cluster.state.events.push_back(event);
   };
   happened(1000, "node/n2", "n2 joined long before");

@@ -24,7 +24,7 @@ struct TokensTest : StateTest {
   }
   std::string all_texts() const {
     std::string all;
-    for (const EventRecord& event : state.events) all += event.text + "\n";
+    for (const EventRecord& event : state.events) all += event.text() + "\n";
     return all;
   }
 };
@@ -151,7 +151,7 @@ TEST_F(TokensTest, ACertificateThatWouldBeExpiredIsRefused) {
 TEST_F(TokensTest, WhatIsOnBehalfOfSomebodySaysSo) {
   const Actor ann{"ann", "admin", "10.0.0.9"};
   ASSERT_TRUE(apply(state, ++index, {PutToken{join_token("t", 1, wall + 1h)}, wall, {}, ann}));
-  EXPECT_EQ(state.events.back().text,
+  EXPECT_EQ(state.events.back().text(),
             "join token t for 1 nodes as agent was made by ann from 10.0.0.9");
   EXPECT_EQ(state.tokens.at("t").created_by, "ann");
   EXPECT_EQ(state.tokens.at("t").created, wall);
@@ -238,7 +238,7 @@ TEST_F(TokensTest, ASilenceIsPutChangedAndDeleted) {
   EXPECT_EQ(put(PutSilence{"s", silence}).error().code, Code::InvalidArgument);
   ASSERT_TRUE(put(DeleteSilence{"s"}));
   EXPECT_EQ(put(DeleteSilence{"s"}).error().code, Code::NotFound);
-  EXPECT_EQ(state.events.front().text, "silence s was made by ann from ip");
+  EXPECT_EQ(state.events.front().text(), "silence s was made by ann from ip");
 }
 
 }  // namespace

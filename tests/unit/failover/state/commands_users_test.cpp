@@ -23,7 +23,7 @@ TEST_F(UsersTest, ACertificateIsOnRecordWithWhoseItIs) {
   const EventRecord& event = *std::prev(state.events.end());
   EXPECT_EQ(event.kind, "user-certified");
   EXPECT_EQ(event.subject, "user/ann");
-  EXPECT_NE(event.text.find("certificate 5 as operator, good until "), std::string::npos);
+  EXPECT_NE(event.text().find("certificate 5 as operator, good until "), std::string::npos);
   EXPECT_EQ(certify("5", "eve").error().code, Code::Conflict);
   EXPECT_EQ(certify("6", "Not A Name").error().code, Code::InvalidArgument);
   EXPECT_EQ(certify("6", "ann", Role::Viewer, -1h).error().code, Code::InvalidArgument);

@@ -20,7 +20,7 @@ TEST_F(FailoversTest, EachStepComesWhenItHasHappened) {
   EXPECT_TRUE(failovers(state, "", 10).empty());
   ASSERT_TRUE(put(NodeSuspected{"n2", "no answer"}));
   fails("n2");
-  EXPECT_EQ(last().suspected->event.text, "no answer");
+  EXPECT_EQ(last().suspected->event.text(), "no answer");
   EXPECT_EQ(last().elected, nullptr);
   EXPECT_TRUE(last().takeovers.empty());
   step();
@@ -84,7 +84,7 @@ TEST_F(FailoversTest, TheLostCopyMayLeaveTheRecord) {
 }
 
 TEST_F(FailoversTest, AnElectionBelongsToItOnlyIfTheNodeWasLostAsCoordinator) {
-  ASSERT_TRUE(put(CoordinatorElected{"n2", 2, "the master at x led and asked this one to"}));
+  ASSERT_TRUE(put(CoordinatorElected{"n2", 2, "the master at x led and asked this one to", true}));
   fails("n1");
   EXPECT_EQ(last().elected, nullptr);
   ASSERT_TRUE(put(CoordinatorElected{"n3", 3, "it had not heard the coordinator"}));

@@ -18,7 +18,8 @@ struct LimitsTest : StateTest {
     const std::uint64_t events = state.next_event;
     const Result<Outcome> outcome = put(std::move(body));
     if (outcome) return testing::AssertionFailure() << "accepted: " << outcome->text;
-    const auto& [code, text] = outcome.error();
+    const Code code = outcome.error().code;
+    const std::string& text = outcome.error().text;
     if (code == Code::Exhausted && text.find(words) != text.npos && state.next_event == events)
       return testing::AssertionSuccess();
     return testing::AssertionFailure() << text;

@@ -86,6 +86,7 @@ struct SecretVersion {
   WallTime at{};
   std::string by{};
   Sealed value{};
+  bool by_operator = false;  // no admin has put this value; since kLimitsSince
   bool operator==(const SecretVersion&) const = default;
 };
 struct SecretRecord {

@@ -50,7 +50,8 @@ MESSAGE(SecretVersion,
         field(1, "version", &T::version),
         field(2, "at_ms", &T::at),
         field(3, "by", &T::by, kLabel),
-        field(4, "value", &T::value, Required{}));
+        field(4, "value", &T::value, Required{}),
+        field(5, "by_operator", &T::by_operator));
 MESSAGE(SecretRecord,
         "secret_record",
         field(1, "key", kKey, Name{}),

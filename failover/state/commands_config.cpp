@@ -83,9 +83,17 @@ Result<SetVersion> Applying::version_of(const PutConfig& c) const {
 Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
   const ClusterState& state = state_;
   for (const std::string& secret : next.secrets) {
-    if (state.secrets.contains(secret)) continue;
-    return fail(Code::Conflict,
-                "it names secret " + secret + ", and there is none: `muster secret put` it first");
+    const auto known = state.secrets.find(secret);
+    if (known == state.secrets.end()) {
+      return fail(Code::Conflict, "it names secret " + secret +
+                                      ", and there is none: `muster secret put` it first");
+    }
+    // It may be the URL to which the masters send other credentials.
+    if (known->second.versions.back().by_operator) {
+      return fail(Code::Conflict,
+                  "it names secret " + secret +
+                      ", which an operator put last: `muster secret put` it as an admin first");
+    }
   }
   const auto canary = state.nodes.find(c.canary);
   if (!c.canary.empty() &&

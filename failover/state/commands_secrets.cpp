@@ -21,14 +21,16 @@ Applying::Said Applying::operator()(const PutSecret& c) {
   const auto known = state_.secrets.find(c.name);
   const std::uint64_t there =
       known == state_.secrets.end() ? 0 : known->second.versions.back().version;
+  const bool by_operator = enforces_limits() && by_.role == to_text(Role::Operator);
   if (there != 0 && c.equals == there) {
+    if (!by_operator) state_.secrets[c.name].versions.back().by_operator = false;
     return "secret " + c.name + " is unchanged, at version " + std::to_string(there);
   }
   if (Status ok = check_room(size_of(c.value), there == 0 && state_.secrets.size() >= kSetsMax);
       !ok) {
     return tl::unexpected(ok.error());
   }
-  state_.secrets[c.name].versions.push_back({there + 1, at_, by_.name, c.value});
+  state_.secrets[c.name].versions.push_back({there + 1, at_, by_.name, c.value, by_operator});
   state_.config_bytes += size_of(c.value);
   std::string text =
       events_.announce("secret-put", {"secret", c.name}, {{"version", std::to_string(there + 1)}});

@@ -201,6 +201,8 @@ class Secured(test_secured.SecuredCase):
         url.write_text("http://127.0.0.1:9/pager")
         document.write_text("{route: {receiver: r}, receivers: [{name: r, webhook_configs: [{url: {secret: hook}}]}]}")
         operator = self.token("operator")
+        self.wait(lambda: self.ask("secret", "put", "hook", "-f", url, token=operator).returncode == 0, "the token")
+        self.assertIn("which an operator put last", self.ask("alerts", "apply", "-f", document).stderr)
         self.assertEqual(self.ask("secret", "put", "hook", "-f", url).returncode, 0)
         self.assertEqual(self.ask("alerts", "apply", "-f", document).returncode, 0)
         self.assertRegex(self.ask("secret", "list").stdout, r"hook .* alerts")

@@ -148,6 +148,9 @@ struct WorkloadRecord {
   Pins pins{};                       // of this revision
   Roll roll{};
   std::optional<Count> count{};
+  // It runs only once and had no instance in the state that was restored, so it may have run since.
+  // It is not started until its next revision. Since kLimitsSince.
+  bool may_have_run = false;
   // How many copies it wants, unless it is a job or on every node.
   [[nodiscard]] std::uint32_t replicas() const { return count ? count->copies : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;

@@ -85,6 +85,12 @@ void Planning::plan_for(const WorkloadRecord& record) {
   copies_.reset();
   stuck_ = false;
   crowded_ = false;
+  if (record.may_have_run) {
+    return unplaceable(
+        record,
+        {"it may have run since the restored snapshot was taken: if it has not, `muster restart " +
+         name + "`"});
+  }
   find_ousted(record);
   if (record.spec.job) return run_job(record);
   const bool rolls = record.roll.open();

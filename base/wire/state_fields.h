@@ -107,7 +107,8 @@ MESSAGE(WorkloadRecord,
         field(8, "address_number", &T::address_number),
         list(9, "pins", &T::pins, kTextsMax),
         field(10, "roll", &T::roll, Optional{}),
-        field(11, "count", &T::count));
+        field(11, "count", &T::count),
+        field(12, "may_have_run", &T::may_have_run));
 
 MESSAGE(InstanceStatus,
         "instance_status",

@@ -44,6 +44,16 @@ void abandon_unstarted_tasks(ClusterState& state) {
   }
 }
 
+// Likewise a workload that runs only once, and had not been placed yet.
+void hold_unstarted_workloads(ClusterState& state) {
+  const auto workloads = state.workloads;
+  for (const auto& [name, record] : workloads) {
+    const bool once = !record.spec.job && record.spec.restart.when == RestartWhen::Never;
+    if (once && record.replicas() != 0 && placements_of(state, name).empty())
+      state.workloads[name].may_have_run = true;
+  }
+}
+
 void doubt_placements(ClusterState& state, const Founder& founder) {
   const auto runs = [](const Placement& placement) { return may_run(placement.status.phase); };
   state.placements.edit_if(runs, [&](Placement& placement) {
@@ -74,6 +84,7 @@ ClusterState found_anew(ClusterState state, const Founder& founder) {
   index_placements(state);
   doubt_placements(state, founder);
   abandon_unstarted_tasks(state);
+  hold_unstarted_workloads(state);
   state.restored_at = founder.now;
   state.leases.clear();
   std::vector<std::string> to_join;

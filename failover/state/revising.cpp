@@ -138,6 +138,7 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   record.spec = change.spec;
   record.pins = change.pins;
   record.applied_at = at_;
+  if (cause != Cause::Files) record.may_have_run = false;
   const Revision* back = stable == 0 ? nullptr : state_.revisions.at(before.name).find(stable);
   const bool returns = back != nullptr && cause != Cause::Restart && !goes_on &&
                        runs_the_same(back->spec, record.spec) &&

@@ -190,6 +190,22 @@ TEST_F(RestoredJobTest, TimesBeforeTheRestoreAreMissedAndLaterOnesRun) {
   EXPECT_EQ(runs(), "missed3@3 running@4 ");
 }
 
+TEST_F(RestoredJobTest, AOneOffWorkloadThatWasNotPlacedYetWaitsForARestart) {
+  up("n9");
+  WorkloadSpec migrate = spec("migrate", 1);
+  migrate.restart.when = RestartWhen::Never;
+  now(PutWorkload{migrate});
+  restore_after(20s);
+  registers("n9");
+  turn();
+  EXPECT_TRUE(copies("migrate").empty());
+  EXPECT_TRUE(state.unplaceable.contains("migrate"));
+  now(RestartWorkload{"migrate"});
+  turn();
+  EXPECT_EQ(copies("migrate").size(), 1U);
+  EXPECT_FALSE(state.unplaceable.contains("migrate"));
+}
+
 TEST_F(RestoredJobTest, ARunWhoseAgentNoLongerHasItIsNotStartedAgain) {
   begin();
   after(1min);

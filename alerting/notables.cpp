@@ -16,24 +16,11 @@ bool is_notable(const Placement& copy) {
 
 void Notables::follow_copies(const ClusterState& state) {
   state.placements.changes_since(placements_, [&](const auto* was, const auto* is) {
-    if (was != nullptr) {
-      copies_.erase(was->first);
-      lost_.erase({was->second.node, was->first});
-    }
+    if (was != nullptr) copies_.erase(was->first);
     if (is == nullptr) return;
     if (is_notable(is->second)) copies_[is->first] = &is->second;
-    if (is->second.lost) lost_[{is->second.node, is->first}] = &is->second;
   });
   placements_ = state.placements;
-}
-
-std::vector<std::string> Notables::lost_on(const NodeName& node) const {
-  std::vector<std::string> names;
-  for (auto one = lost_.lower_bound({node, 0}); one != lost_.end() && one->first.first == node;
-       ++one)
-    if (std::ranges::find(names, one->second->workload) == names.end())
-      names.push_back(one->second->workload);
-  return names;
 }
 
 void Notables::follow(const ClusterState& state) {

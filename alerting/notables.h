@@ -23,17 +23,14 @@ class Notables {
   // That are not simply ready, or were restarted, moved or made active. None that is lost, unless
   // it had ended or was active. Valid until the next follow().
   [[nodiscard]] const std::map<InstanceId, const Placement*>& copies() const { return copies_; }
-  // The workloads of a node's lost copies, by instance; each once.
-  [[nodiscard]] std::vector<std::string> lost_on(const NodeName& node) const;
   // Whose last run has failed or was missed, or whose next is due by then.
   [[nodiscard]] std::set<std::string> jobs(WallTime due_by) const;
 
  private:
   void follow_copies(const ClusterState& state);
 
-  CowMap<InstanceId, Placement> placements_;  // all, as they were; the next two point into them
+  CowMap<InstanceId, Placement> placements_;  // all, as they were; the next points into them
   std::map<InstanceId, const Placement*> copies_;
-  std::map<std::pair<NodeName, InstanceId>, const Placement*> lost_;
   CowMap<std::string, WorkloadRecord> workloads_;  // all, as they were
   CowMap<std::string, JobRecord> jobs_;            // likewise
   CowMap<std::string, WorkloadRecord> notable_;

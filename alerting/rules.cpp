@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/instance_index.h"
 #include "base/ladder.h"
 #include "base/legacy_texts.h"
 #include "base/quantity.h"
@@ -35,6 +36,16 @@ bool behind_brake(const ClusterState& state, const NodeName& name, const NodeRec
   const std::vector<NodeName>& nodes = state.brake->nodes;
   return node.since >= state.brake->since ||
          std::find(nodes.begin(), nodes.end(), name) != nodes.end();
+}
+
+// The workloads of a node's lost instances, by instance; each once.
+std::vector<std::string> lost_workloads(const ClusterState& state, const NodeName& node) {
+  std::vector<std::string> names;
+  for (const Placement* placement : placements_on(state, node)) {
+    if (placement->lost && std::ranges::find(names, placement->workload) == names.end())
+      names.push_back(placement->workload);
+  }
+  return names;
 }
 
 bool was_told(const ClusterState& state, const Alert& alert) {
@@ -274,7 +285,7 @@ void Evaluation::workload_flapping() {
 void Evaluation::node_failed() {
   for (const auto& [name, node] : state_.nodes) {
     if (node.state != NodeState::Failed) continue;
-    const std::vector<std::string> lost = notables_.lost_on(name);
+    const std::vector<std::string> lost = lost_workloads(state_, name);
     Alert& alert =
         add("NodeFailed", "critical", node.since, "node " + name + " failed",
             "no member of the cluster reaches " + name + " since " + "it was declared failed; " +

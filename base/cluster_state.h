@@ -300,19 +300,19 @@ struct SilenceRecord {
   bool operator==(const SilenceRecord&) const = default;
 };
 
-// Which placements are of a workload, and which on a node; failover/state/copies.h keeps it. It is
+// Which placements are of a workload, and which on a node; base/instance_index.h keeps it. It is
 // derived: not stored, and no part of what masters agree on.
-struct CopyIndex {
+struct InstanceIndex {
   using Instances = CowMap<std::string, std::vector<InstanceId>>;  // each list ascending
   Instances of_workload;
   Instances on_node;
   InstanceId next = 0;  // the placements below it are here
   bool kept = true;     // false: it stays empty, for a state with only some of the placements
-  bool operator==(const CopyIndex& /*other*/) const { return true; }
+  bool operator==(const InstanceIndex& /*other*/) const { return true; }
 };
 
 // Totals and look-up tables of the workloads; failover/state/workload_index.h maintains it. It is
-// derived, like CopyIndex.
+// derived, like InstanceIndex.
 struct WorkloadIndex {
   // The maps as they were when the index was last updated.
   CowMap<std::string, WorkloadRecord> workloads;
@@ -390,7 +390,7 @@ struct ClusterState {
   CowMap<std::string, FreedServiceIp> freed_service_ips;  // by service
   std::uint32_t highest_service_ip = 0;                   // ever given out; 0: not counted yet
   WallTime restored_at{};  // by the last restore or recovery: jobs may have run until then
-  CopyIndex copy_index;
+  InstanceIndex instance_index;
   WorkloadIndex workload_index;
   DecisionBytes decision_bytes;
   bool operator==(const ClusterState&) const = default;

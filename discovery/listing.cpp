@@ -76,25 +76,23 @@ auto* value_of(const Entry* entry) {
 void Listing::follow(const ClusterState& state) {
   std::set<InstanceId> copies;
   std::set<std::string> services;
-  const auto concern = [&](const failover::Placements& all) {
-    for (const Placement* copy : all) copies.insert(copy->instance);
+  const auto concern = [&](const Placements& all) {
+    for (const Placement* copy : all) {
+      if (copy->port != 0) copies.insert(copy->instance);
+    }
   };
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     const auto* either = is != nullptr ? is : was;
     if (either->second.port == 0) return;
-    for (failover::CopiesBy* index : {&by_node_, &by_workload_}) {
-      if (was != nullptr) index->remove(was->second);
-      if (is != nullptr) index->add(is->second);
-    }
     copies.insert(either->first);
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
     if (was != nullptr && is != nullptr && shown(was->second) == shown(is->second)) return;
-    if (const auto* either = is != nullptr ? is : was) concern(by_node_.of(either->first));
+    if (const auto* either = is != nullptr ? is : was) concern(placements_on(state, either->first));
     follow_node(value_of(was), value_of(is));
   });
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
-    concern(by_workload_.of((is != nullptr ? is : was)->first));
+    concern(placements_of(state, (is != nullptr ? is : was)->first));
     follow_workload(was != nullptr ? &was->second.spec : nullptr,
                     is != nullptr ? &is->second.spec : nullptr);
     if (was != nullptr) services.insert(listed_as(was->second.spec));

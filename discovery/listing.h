@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/cluster_state.h"
+#include "base/instance_index.h"
 #include "base/service.h"
-#include "failover/copies_by.h"
 
 namespace muster::discovery {
 
@@ -26,9 +26,7 @@ class Listing {
   void put(const std::string& service, EndpointId id, Endpoint endpoint);
   void erase(std::string_view service, EndpointId id);
 
-  ClusterState state_;  // its nodes, workloads and placements, into which the lists point
-  failover::CopiesBy by_node_{&Placement::node};  // those with a port
-  failover::CopiesBy by_workload_{&Placement::workload};
+  ClusterState state_;                                      // its nodes, workloads and placements
   std::map<std::string, std::set<std::string>> workloads_;  // by service
   Services services_;
 };

@@ -10,7 +10,7 @@
 
 #include "base/cluster_state.h"
 #include "base/command.h"
-#include "failover/copies_by.h"
+#include "base/instance_index.h"
 
 namespace muster::failover {
 

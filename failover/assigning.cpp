@@ -28,32 +28,29 @@ std::set<NodeName> Assigning::follow(const ClusterState& state) {
       workloads.insert(copy.workload);
   };
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
-    for (CopiesBy* index : {&by_node_, &by_workload_}) {
-      if (was != nullptr) index->remove(was->second);
-      if (is != nullptr) index->add(is->second);
-    }
     if (was != nullptr && is != nullptr && assigned(was->second) == assigned(is->second)) return;
     if (const auto* copy = is != nullptr ? is : was) concerns(copy->second);
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
     const NodeName& name = (is != nullptr ? is : was)->first;
     nodes.insert(name);
-    for (const Placement* copy : by_node_.of(name)) concerns(*copy);
+    for (const Placement* copy : placements_on(state, name)) concerns(*copy);
   });
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     workloads.insert((is != nullptr ? is : was)->first);
   });
   for (const std::string& workload : workloads) {
-    for (const Placement* copy : by_workload_.of(workload)) nodes.insert(copy->node);
+    for (const Placement* copy : placements_of(state, workload)) nodes.insert(copy->node);
   }
   state_.placements = state.placements;
+  state_.instance_index = state.instance_index;
   state_.nodes = state.nodes;
   state_.workloads = state.workloads;
   return nodes;
 }
 
 std::vector<rpc::Assignment> Assigning::of(const NodeName& node) const {
-  return assignments_of(state_, by_node_.of(node), &by_workload_);
+  return assignments_of(state_, node);
 }
 
 }  // namespace muster::failover

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/cluster_state.h"
+#include "base/instance_index.h"
 #include "base/rpc.h"
-#include "failover/copies_by.h"
 
 namespace muster::failover {
 
@@ -22,9 +22,7 @@ class Assigning {
   [[nodiscard]] std::vector<rpc::Assignment> of(const NodeName& node) const;
 
  private:
-  ClusterState state_;  // its nodes, workloads and placements, into which the lists point
-  CopiesBy by_node_{&Placement::node};
-  CopiesBy by_workload_{&Placement::workload};
+  ClusterState state_;  // its nodes, workloads and placements, with their index
 };
 
 }  // namespace muster::failover

@@ -9,8 +9,8 @@
 
 #include "base/cluster_state.h"
 #include "base/error.h"
+#include "base/instance_index.h"
 #include "base/rpc.h"
-#include "failover/copies_by.h"
 
 namespace muster::failover {
 

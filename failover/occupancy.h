@@ -18,8 +18,9 @@
 
 #include "base/brakes.h"
 #include "base/cluster_state.h"
+#include "base/instance_index.h"
 #include "failover/by_name.h"
-#include "failover/copies_by.h"
+#include "failover/supposed_instances.h"
 
 namespace muster::failover {
 
@@ -199,7 +200,7 @@ class Occupancy {
                                                      const WorkloadSpec& spec) const;
 
   ClusterState state_;  // its nodes, workloads and placements, into which all below points
-  CopiesBy by_workload_{&Placement::workload};
+  SupposedInstances by_workload_;
   ByName<Load> loads_;
   Ranking open_;                                    // nodes that take copies at all
   std::map<std::string_view, const Load*> closed_;  // the others

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/cluster_state.h"
-#include "failover/copies_by.h"
+#include "base/instance_index.h"
 
 namespace muster::failover {
 

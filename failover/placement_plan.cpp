@@ -20,8 +20,8 @@ Planning::Planning(const ClusterState& state, WallTime at, const Circumstances& 
       beside_(beside),
       braking_(braking(before_, occupancy, at, beside)) {
   state_.placements.clear();
-  state_.copy_index = {};
-  state_.copy_index.kept = false;
+  state_.instance_index = {};
+  state_.instance_index.kept = false;
   state_.decisions.clear();
   for (const NodeRecord* node : occupancy_.closed()) {
     if (node->vacates()) nodes_.vacated.insert(node->info.name);

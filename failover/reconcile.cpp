@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "base/instance_index.h"
 #include "base/legacy_texts.h"
 #include "base/quantity.h"
-#include "failover/state/copies.h"
 
 namespace muster::failover {
 
@@ -57,10 +57,9 @@ const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision
   return record.spec;
 }
 
-std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Placements& copies,
-                                            const CopiesBy* by_workload) {
+std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const NodeName& node) {
   std::vector<rpc::Assignment> items;
-  for (const Placement* copy : copies) {
+  for (const Placement* copy : placements_on(state, node)) {
     const Placement& placement = *copy;
     if (placement.lost) continue;
     // A copy that has done its work is not run again by an agent that has forgotten it.
@@ -89,8 +88,8 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Pla
     item.active = placement.active;
     item.pins = placement.pins;
     item.turn = placement.turn;
-    if (item.spec.group && by_workload != nullptr) {
-      item.members = other_members(state, placement, by_workload->of(placement.workload));
+    if (item.spec.group) {
+      item.members = other_members(state, placement, placements_of(state, placement.workload));
     }
     items.push_back(std::move(item));
   }

@@ -9,20 +9,19 @@
 
 #include "base/cluster_state.h"
 #include "base/command.h"
+#include "base/instance_index.h"
 #include "base/rpc.h"
-#include "failover/copies_by.h"
 
 namespace muster::failover {
 
 // What copies of this revision run, as far as that is known.
 [[nodiscard]] const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision);
 
-// Everything that the node of these copies must run or stop: its whole list, ordered by instance.
-// An agent stops what it runs and does not find here. The spec counts only when the agent sees the
-// instance for the first time. Without `by_workload` nobody is told of the members of a group.
+// Everything that a node must run or stop: its whole list, ordered by instance. An agent stops what
+// it runs and does not find here. The spec counts only when the agent sees the instance for the
+// first time.
 [[nodiscard]] std::vector<rpc::Assignment> assignments_of(const ClusterState& state,
-                                                          const Placements& copies,
-                                                          const CopiesBy* by_workload = nullptr);
+                                                          const NodeName& node);
 
 // The commands that take an agent's registration into the state, in order: the node is up; lost
 // copies that it still runs are kept, those that it does not run are forgotten unless they had

@@ -43,7 +43,7 @@ Instant Sampling::deadline() const {
 
 void Sampling::ask(const ClusterState& state, const WorkloadRecord& record, const Measure& measure,
                    bool only_new) {
-  for (const Placement* copy : copies_.of(record.spec.name)) {
+  for (const Placement* copy : placements_of(state_, record.spec.name)) {
     if (!is_measured(*copy) || (only_new && !is_new(record, *copy))) continue;
     const auto node = state.nodes.find(copy->node);
     if (node == state.nodes.end() || node->second.cut_off ||
@@ -62,7 +62,7 @@ Observed Sampling::observed(const WorkloadRecord& record, const Measure& measure
   const bool for_all = measure.kind == MeasureKind::Prometheus;
   Observed seen;
   std::uint32_t ready = 0;
-  for (const Placement* copy : copies_.of(record.spec.name)) {
+  for (const Placement* copy : placements_of(state_, record.spec.name)) {
     if (!is_measured(*copy)) continue;
     ++ready;
     const Reading* read = readings_.of(*copy, measure);
@@ -116,10 +116,7 @@ std::optional<Sampling::Look> Sampling::look(const ClusterState& state, Instant 
   state_.workloads = state.workloads;
   if (was_idle && watched_.empty()) return std::nullopt;
   looked_ = now;
-  state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
-    if (was != nullptr) copies_.remove(was->second);
-    if (is != nullptr) copies_.add(is->second);
-  });
+  state_.instance_index = state.instance_index;
   state_.placements = state.placements;
   readings_.expire(now);
   wanted_.clear();

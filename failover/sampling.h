@@ -13,8 +13,8 @@
 
 #include "base/cluster_state.h"
 #include "base/command.h"
+#include "base/instance_index.h"
 #include "failover/autoscaler.h"
-#include "failover/copies_by.h"
 #include "failover/reading_table.h"
 
 namespace muster::failover {
@@ -48,8 +48,7 @@ class Sampling {
   [[nodiscard]] Observed observed(const WorkloadRecord& record, const Measure& measure) const;
   [[nodiscard]] Scaling scale(const WorkloadRecord& record, bool no_room, Instant now, Look& out);
 
-  ClusterState state_;  // its workloads and placements, into which copies_ points
-  CopiesBy copies_{&Placement::workload};
+  ClusterState state_;  // its workloads and placements, with their index
   std::set<std::string> watched_;
   std::map<NodeName, SamplesWanted> wanted_;  // each sorted
   ReadingTable readings_;

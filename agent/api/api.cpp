@@ -138,7 +138,7 @@ json drivers_json(const NodeInfo& info) {
 
 }  // namespace
 
-json node_json(const NodeRecord& record, const failover::Placements& placed) {
+json node_json(const NodeRecord& record, const Placements& placed) {
   const NodeInfo& info = record.info;
   Resources reserved;
   for (const Placement* copy : placed) {
@@ -245,9 +245,8 @@ ApiResponse member_list(const ViewRead& read) {
 ApiResponse node_list(const ViewRead& read) {
   const MasterView& master = read.master();
   json list = json::array();
-  const failover::CopiesBy copies(&Placement::node, *master.state);
   for (const auto& [name, record] : master.state->nodes) {
-    list.push_back(node_json(record, copies.of(name)));
+    list.push_back(node_json(record, placements_on(*master.state, name)));
   }
   return listing("nodes", std::move(list), master);
 }

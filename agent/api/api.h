@@ -14,7 +14,7 @@
 
 #include "agent/api/request.h"
 #include "base/error.h"
-#include "failover/copies_by.h"
+#include "base/instance_index.h"
 
 namespace muster::agent {
 
@@ -36,8 +36,7 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse scrape_targets(const ViewRead& read);
 
 // One of /v1/nodes, with the copies that it has.
-[[nodiscard]] nlohmann::json node_json(const NodeRecord& record,
-                                       const failover::Placements& placed);
+[[nodiscard]] nlohmann::json node_json(const NodeRecord& record, const Placements& placed);
 
 // The answer of an agent that could not ask the coordinator.
 [[nodiscard]] ApiResponse no_coordinator(const View& view);

@@ -47,7 +47,7 @@ std::string cluster_row(const View& view, std::size_t alerts) {
 }
 
 std::string workload_row(const MasterView& master, const std::string& name,
-                         const failover::Placements& placed) {
+                         const Placements& placed) {
   json all = workload_summary(master, name, placed);
   json& reasons = all["unplaceable"];
   while (reasons.size() > kReasonsShown) reasons.erase(reasons.size() - 1);
@@ -100,10 +100,6 @@ LiveRows::Touched LiveRows::follow_copies(const ClusterState& state) {
   Touched touched;
   state.placements.changes_since(before_->placements, [&](const auto* was, const auto* is) {
     const Placement& copy = newest_of(was, is).second;
-    for (failover::CopiesBy* index : {&by_node_, &by_workload_}) {
-      if (was != nullptr) index->remove(was->second);
-      if (is != nullptr) index->add(copy);
-    }
     touched.nodes.insert(copy.node);
     touched.workloads.insert(copy.workload);
     std::string row;
@@ -127,7 +123,7 @@ void LiveRows::follow_nodes(const ClusterState& state, Touched& touched) {
     board_.put(LiveTopic::Nodes, name,
                node == state.nodes.end()
                    ? ""
-                   : row_of(node_json(node->second, by_node_.of(name)),
+                   : row_of(node_json(node->second, placements_on(state, name)),
                             {"state", "since_ms", "zone", "version", "master", "registered",
                              "parting", "maintenance", "capacity", "reserved", "instances"}));
   }
@@ -154,7 +150,7 @@ void LiveRows::follow_workloads(const MasterView& master, Touched& touched) {
     }
   }
   for (const std::string& name : names) {
-    const failover::Placements& placed = by_workload_.of(name);
+    const Placements placed = placements_of(*master.state, name);
     const bool gone = placed.empty() && !state.workloads.contains(name);
     board_.put(LiveTopic::Workloads, name, gone ? "" : workload_row(master, name, placed));
   }

@@ -12,7 +12,7 @@
 
 #include "agent/api/live_board.h"
 #include "agent/api/view.h"
-#include "failover/copies_by.h"
+#include "base/instance_index.h"
 
 namespace muster::agent {
 
@@ -40,8 +40,6 @@ class LiveRows {
   LiveBoard board_;
   std::shared_ptr<const ClusterState> before_ = std::make_shared<const ClusterState>();
   std::shared_ptr<const Waits> waits_;
-  failover::CopiesBy by_node_{&Placement::node};  // both point into before_
-  failover::CopiesBy by_workload_{&Placement::workload};
   WallTime alerts_at_{};
   std::size_t alerts_ = 0;  // that fired then
 };

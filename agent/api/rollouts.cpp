@@ -46,7 +46,7 @@ json wish_json(const failover::Wish& wish) {
 
 }  // namespace
 
-json rollout_json(const WorkloadRecord& record, const failover::Placements& placed) {
+json rollout_json(const WorkloadRecord& record, const Placements& placed) {
   const Roll& roll = record.roll;
   if (roll.stage == Stage::None && roll.like == 0) return nullptr;
   std::size_t fresh = 0;

@@ -6,13 +6,12 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "agent/api/request.h"
-#include "failover/copies_by.h"
+#include "base/instance_index.h"
 
 namespace muster::agent {
 
 // Null: its newest revision had no copies to replace.
-[[nodiscard]] nlohmann::json rollout_json(const WorkloadRecord& record,
-                                          const failover::Placements& placed);
+[[nodiscard]] nlohmann::json rollout_json(const WorkloadRecord& record, const Placements& placed);
 
 [[nodiscard]] ApiResponse revision_list(const ViewRead& read);
 [[nodiscard]] ApiResponse steer_rollout(Request& request);

@@ -9,9 +9,9 @@
 #include "agent/api/json.h"
 #include "agent/api/rollouts.h"
 #include "agent/api/steps.h"
+#include "base/instance_index.h"
 #include "base/ladder.h"
 #include "base/problem.h"
-#include "failover/copies_by.h"
 #include "failover/placement.h"
 #include "failover/reconcile.h"
 #include "failover/state/decisions.h"
@@ -20,16 +20,12 @@
 namespace muster::agent {
 namespace {
 
-using failover::CopiesBy;
-using failover::Placements;
 using nlohmann::json;
 
 struct Copies {
   std::size_t running = 0;  // ready ones too
   std::size_t ready = 0;
 };
-
-CopiesBy by_workload(const ClusterState& state) { return {&Placement::workload, state}; }
 
 Copies count_copies(const Placements& placed) {
   Copies copies;
@@ -138,9 +134,10 @@ std::set<std::string> names_of(const ClusterState& state) {
   return names;
 }
 
-json any_json(const MasterView& master, const std::string& name, const CopiesBy& copies) {
-  json all = workload_summary(master, name, copies.of(name));
-  all["instances"] = instances_json(*master.state, copies.of(name));
+json any_json(const MasterView& master, const std::string& name) {
+  const Placements placed = placements_of(*master.state, name);
+  json all = workload_summary(master, name, placed);
+  all["instances"] = instances_json(*master.state, placed);
   return all;
 }
 
@@ -152,7 +149,7 @@ ApiResponse why(const ViewRead& read, const std::string& workload, const std::st
   if (steps.empty() && !names_of(*master.state).contains(workload)) {
     return problem(Error{Code::NotFound, "no workload is called " + in_quotes(workload)});
   }
-  const json body{{"workload", any_json(master, workload, by_workload(*master.state))},
+  const json body{{"workload", any_json(master, workload)},
                   {"instance", instance.empty() ? json() : json(std::stoull(instance))},
                   {"events", std::move(steps)},
                   {"stale", !master.has_leader},
@@ -203,9 +200,8 @@ json workload_summary(const MasterView& master, const std::string& name, const P
 ApiResponse workload_list(const ViewRead& read) {
   const MasterView& master = read.master();
   json list = json::array();
-  const CopiesBy copies = by_workload(*master.state);
   for (const std::string& name : names_of(*master.state)) {
-    list.push_back(any_json(master, name, copies));
+    list.push_back(any_json(master, name));
   }
   return listing("workloads", std::move(list), master);
 }
@@ -216,7 +212,7 @@ ApiResponse one_workload(const ViewRead& read) {
   if (!names_of(*master.state).contains(name)) {
     return problem(Error{Code::NotFound, "no workload is called " + in_quotes(name)});
   }
-  json out = any_json(master, name, by_workload(*master.state));
+  json out = any_json(master, name);
   const auto record = master.state->workloads.find(name);
   out["spec"] =
       record == master.state->workloads.end() ? json() : workloads::to_json(record->second.spec);
@@ -245,10 +241,9 @@ ApiResponse why_instance(const ViewRead& read) {
 std::string spec_text(const WorkloadSpec& spec) { return json_text(workloads::to_json(spec)); }
 
 std::size_t workloads_ready(const ClusterState& state) {
-  const CopiesBy copies = by_workload(state);
   return static_cast<std::size_t>(
       std::count_if(state.workloads.begin(), state.workloads.end(), [&](const auto& workload) {
-        return count_copies(copies.of(workload.first)).ready >=
+        return count_copies(placements_of(state, workload.first)).ready >=
                failover::wanted_copies(state, workload.second);
       }));
 }

@@ -9,8 +9,8 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "agent/api/request.h"
+#include "base/instance_index.h"
 #include "base/workload.h"
-#include "failover/copies_by.h"
 
 namespace muster::agent {
 
@@ -25,7 +25,7 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse why_instance(const ViewRead& read);
 // One of /v1/workloads without its "instances", and one of those.
 [[nodiscard]] nlohmann::json workload_summary(const MasterView& master, const std::string& name,
-                                              const failover::Placements& placed);
+                                              const Placements& placed);
 [[nodiscard]] nlohmann::json instance_json(const Placement& placement, const ClusterState& state);
 // What one_workload() has as "spec", as JSON text: two that are the same run the same.
 [[nodiscard]] std::string spec_text(const WorkloadSpec& spec);

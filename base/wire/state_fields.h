@@ -348,7 +348,7 @@ MESSAGE(ClusterState,
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::requests),
-        no_field(&T::copy_index),
+        no_field(&T::instance_index),
         no_field(&T::workload_index),
         no_field(&T::decision_bytes));
 

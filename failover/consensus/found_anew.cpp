@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/instance_index.h"
 #include "failover/consensus/raft_check.h"
 #include "failover/consensus/state_check.h"
 #include "failover/state/commands.h"
-#include "failover/state/copies.h"
 #include "failover/state/event_writer.h"
 
 namespace muster::failover {

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/instance_index.h"
+
 namespace muster::failover {
 namespace {
 
@@ -92,6 +94,7 @@ Result<ClusterState> load_state(const Codec& codec, std::string_view bytes) {
   if (!state) return state;
   if (Status consistent = check_consistency(*state); !consistent)
     return tl::unexpected(consistent.error());
+  index_placements(*state);
   return state;
 }
 

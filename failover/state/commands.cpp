@@ -5,9 +5,9 @@
 #include <utility>
 #include <variant>
 
+#include "base/instance_index.h"
 #include "base/problem.h"
 #include "failover/state/applying.h"
-#include "failover/state/copies.h"
 #include "failover/state/workload_index.h"
 
 namespace muster::failover {

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "base/floating_ip.h"
+#include "base/instance_index.h"
 #include "base/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
-#include "failover/state/copies.h"
 #include "failover/state/workload_index.h"
 
 namespace muster::failover {

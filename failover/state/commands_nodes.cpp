@@ -1,7 +1,7 @@
+#include "base/instance_index.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
-#include "failover/state/copies.h"
 #include "failover/state/limits.h"
 
 namespace muster::failover {

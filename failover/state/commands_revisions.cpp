@@ -1,8 +1,8 @@
 // What the commands about a workload's roll-out do.
 #include <utility>
 
+#include "base/instance_index.h"
 #include "failover/state/applying.h"
-#include "failover/state/copies.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
 #include "failover/state/service_ips.h"

@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/instance_index.h"
 #include "base/ladder.h"
 #include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
-#include "failover/state/copies.h"
 #include "failover/state/limits.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"

@@ -126,10 +126,8 @@ TEST_F(EventfulTest, NoNodesAssignmentsChangeUnnoticed) {
     std::map<NodeName, std::vector<rpc::Assignment>> told;
     live_through(seed, [&] {
       for (const NodeName& node : kept.follow(state)) told[node] = kept.of(node);
-      const CopiesBy by_node(&Placement::node, state);
-      const CopiesBy by_workload(&Placement::workload, state);
       for (const auto& [node, record] : state.nodes) {
-        EXPECT_TRUE(told[node] == assignments_of(state, by_node.of(node), &by_workload)) << node;
+        EXPECT_TRUE(told[node] == assignments_of(state, node)) << node;
       }
       return plan(state, wall).commands;
     });

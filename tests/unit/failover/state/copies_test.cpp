@@ -1,11 +1,10 @@
-#include "failover/state/copies.h"
-
+#include "base/instance_index.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
 namespace muster::failover {
 namespace {
 
-struct CopyIndexTest : StateTest {
+struct InstanceIndexTest : StateTest {
   void expect_as_a_walk_finds_them() {
     std::map<std::string, std::vector<const Placement*>> walked;
     for (const auto& [id, copy] : std::as_const(state).placements) {
@@ -17,13 +16,13 @@ struct CopyIndexTest : StateTest {
   }
 };
 
-TEST_F(CopyIndexTest, FollowsCopiesFromTheirPlacingToTheirEndAlsoAfterASnapshot) {
+TEST_F(InstanceIndexTest, FollowsCopiesFromTheirPlacingToTheirEndAlsoAfterASnapshot) {
   for (const char* name : {"n1", "n2", "n3"}) node(name);
   ASSERT_TRUE(put(PutWorkload{spec("web", 3)}));
   settle();
-  EXPECT_EQ(state.copy_index.of_workload.at("web").size(), 3U);
+  EXPECT_EQ(state.instance_index.of_workload.at("web").size(), 3U);
   const ClusterState before = state;
-  state.copy_index = {};  // as decoded
+  state.instance_index = {};  // as decoded
   EXPECT_EQ(state, before);
   expect_as_a_walk_finds_them();
   ASSERT_TRUE(put(PutWorkload{spec("db", 2)}));
@@ -37,8 +36,8 @@ TEST_F(CopyIndexTest, FollowsCopiesFromTheirPlacingToTheirEndAlsoAfterASnapshot)
     ASSERT_TRUE(put(ForgetInstance{state.placements.begin()->first, "it has ended"}));
     expect_as_a_walk_finds_them();
   }
-  EXPECT_TRUE(state.copy_index.of_workload.empty());
-  EXPECT_TRUE(state.copy_index.on_node.empty());
+  EXPECT_TRUE(state.instance_index.of_workload.empty());
+  EXPECT_TRUE(state.instance_index.on_node.empty());
 }
 
 }  // namespace

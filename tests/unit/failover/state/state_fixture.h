@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 
 inline std::vector<rpc::Assignment> assignments_for(const ClusterState& state,
                                                     const NodeName& node) {
-  return assignments_of(state, CopiesBy(&Placement::node, state).of(node));
+  return assignments_of(state, node);
 }
 
 struct StateTest : testing::Test {

@@ -36,7 +36,6 @@ pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
-pkg_check_modules(SIMDJSON REQUIRED IMPORTED_TARGET simdjson)
 pkg_check_modules(LDNS REQUIRED IMPORTED_TARGET ldns)
 pkg_check_modules(CONNTRACK REQUIRED IMPORTED_TARGET libnetfilter_conntrack)
 find_library(CIVETWEB_LIBRARY civetweb REQUIRED)
@@ -192,7 +191,7 @@ muster_folder(alerting PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto)
 muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core
               configuration_core alerting_core
               DRIVER_LINK collector health identity workloads failover discovery configuration alerting ${CIVETWEB_LIBRARY}
-              PkgConfig::SPDLOG PkgConfig::RE2 PkgConfig::CRYPT PkgConfig::SIMDJSON Threads::Threads)
+              PkgConfig::SPDLOG PkgConfig::RE2 PkgConfig::CRYPT Threads::Threads)
 
 # What every agent serves as it is: docs/openapi.yaml and the page.
 set(embedded ${PROJECT_BINARY_DIR}/gen/embedded.cpp)

@@ -33,5 +33,10 @@ inline constexpr std::size_t kAmValuesMax = 256'000;  // of JSON in one body: so
 [[nodiscard]] std::string am_mended(std::string body);
 // As alerting::from_iso8601(). 0: it is not said, by an empty text or by Go's year 1.
 [[nodiscard]] Result<WallTime> am_time(std::string_view text);
+// The alerts of a POST. One without an end has ends_at 0. InvalidArgument: `body` is no list.
+// `problems` names the first alert that is left out, and why.
+[[nodiscard]] Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body,
+                                                                   WallTime now,
+                                                                   std::string& problems);
 
 }  // namespace muster::agent

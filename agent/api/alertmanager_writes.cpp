@@ -160,7 +160,7 @@ Result<WallTime> am_time(std::string_view text) {
 ApiResponse am_post_alerts(Request& request) {
   request.body = am_mended(std::move(request.body));
   std::string problems;
-  auto alerts = request.posted_alerts(problems);
+  auto alerts = parse_posted_alerts(request.body, request.now, problems);
   if (!alerts) return problem(alerts.error());
   request.subject = std::to_string(alerts->size()) + " alerts";
   for (std::size_t first = 0; first < alerts->size(); first += kAlertsAtOnceMax) {

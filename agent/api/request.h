@@ -72,9 +72,6 @@ struct Request {
   // What needs a library:
   // One PutWorkload for each document of the body. InvalidArgument: every problem of it.
   [[nodiscard]] virtual Result<std::vector<CommandBody>> workloads() const = 0;
-  // Of the body, as agent/api/simdjson_alerts.h has it.
-  [[nodiscard]] virtual Result<std::vector<AlertRecord>> posted_alerts(
-      std::string& problems) const = 0;
   [[nodiscard]] virtual alerting::WholeMatch whole_match() const = 0;
   // All that the masters keep, as `muster snapshot` saves it. DataLoss: it could not be loaded
   // again. Pre: view.master.

@@ -80,8 +80,6 @@ class Handlers {
     ApiResponse operate(Task task) override;
     ApiResponse follow(LiveTopics topics) override { return handlers.live(*this, topics); }
     [[nodiscard]] Result<std::vector<CommandBody>> workloads() const override;
-    [[nodiscard]] Result<std::vector<AlertRecord>> posted_alerts(
-        std::string& problems) const override;
     [[nodiscard]] alerting::WholeMatch whole_match() const override;
     [[nodiscard]] Result<std::string> snapshot(const View& view) const override;
 

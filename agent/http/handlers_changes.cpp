@@ -5,7 +5,6 @@
 
 #include "agent/api/page.h"
 #include "agent/api/secrets.h"
-#include "agent/api/simdjson_alerts.h"
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_api.h"
 #include "agent/http/handlers.h"
@@ -116,10 +115,6 @@ ApiResponse Handlers::OpenRequest::operate(Task task) {
 
 Result<std::vector<CommandBody>> Handlers::OpenRequest::workloads() const {
   return parse_writes(body);
-}
-
-Result<std::vector<AlertRecord>> Handlers::OpenRequest::posted_alerts(std::string& problems) const {
-  return parse_posted_alerts(body, now, problems);
 }
 
 alerting::WholeMatch Handlers::OpenRequest::whole_match() const { return make_whole_match(); }

@@ -208,7 +208,8 @@ class Posted(ReportCase):
             answer = self.ask("POST", API + "/alerts", f"[{item}, {good}]")
             self.assertEqual(answer.status, 400, item[:80])
             self.assertIn(words, json.loads(answer.body))
-        for body, words in ((f"[{good}", "does not end with ]"), ('[{"a" 1}]', "no JSON at byte 7"), ("", "no JSON")):
+        for body, words in ((f"[{good}", f"no JSON at byte {len(good) + 2}"), ('[{"a" 1}]', "no JSON at byte 7"),
+                            ("", "no JSON")):
             self.assertIn(words, json.loads(self.ask("POST", API + "/alerts", body).body))
         self.assertEqual(self.ask("POST", API + "/alerts", "\ufeff[]").status, 200)
         self.assertIn("expected a list", json.loads(self.ask("POST", API + "/alerts", good).body))

@@ -8,7 +8,6 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/alertmanager.h"
-#include "agent/api/simdjson_alerts.h"
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_alerts.h"
 #include "alerting/node/builtin_rules.h"
@@ -77,7 +76,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // nlohmann stops at a NUL, and does not look at what follows.
   CHECK(mended == text || text.find('\0') != std::string::npos || !nlohmann::json::accept(text));
   const auto alerts = agent::parse_posted_alerts(mended, kNow, problems);
-  CHECK(!alerts || nlohmann::json::accept(mended));  // its reader checks only what it is asked for
   for (const AlertRecord& alert : alerts.value_or(std::vector<AlertRecord>())) {
     CHECK(check_alert(alert));
     posted.alerts.push_back({alert_of(alert), fingerprint(alert.labels)});

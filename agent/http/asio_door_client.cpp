@@ -10,7 +10,6 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kLingerPatience = std::chrono::seconds(2);
 constexpr std::size_t kLingerBytesMax = std::size_t{1} << 20;
 // Keys of TLS 1.2 are never changed: a connection ends long before one is worn out.
 constexpr std::size_t kRequestsMax = 100'000;
@@ -56,45 +55,19 @@ std::string seconds_text(Duration wait) {
 
 }  // namespace
 
-void DoorClient::patience(Duration duration) { late_at_ = control_now() + duration; }
-
-void DoorClient::end_if_late(Instant now) {
-  if (now < late_at_) return;
-  if (busy_ || last_ || in_.empty()) return end();
-  refuse(408, "the request did not come in time");
+DoorClient::DoorClient(House& house, ConnectionPtr connection)
+    : HttpConnection(house.server, std::move(connection)), house_(house) {
+  linger_bytes_left_ = kLingerBytesMax;
 }
 
-void DoorClient::end() {
-  if (client_->is_shut) return;
-  const auto self = shared_from_this();
-  client_->shut();
-  house_.gone(this);
+void DoorClient::on_deadline() {
+  if (busy_ || last_ || in_.empty()) return end();
+  refuse(408, "the request did not come in time");
 }
 
 void DoorClient::end_after_answer() {
   keep_ = false;
   if (!busy_ && in_.empty()) end();
-}
-
-void DoorClient::resume_on(Channel::Outcome wanted, void (DoorClient::*then)()) {
-  client_->await(wanted, [self = shared_from_this(), then](const asio::error_code& error) {
-    if (!error && !self->client_->is_shut) (*self.*then)();
-  });
-}
-
-bool DoorClient::read_more(void (DoorClient::*then)()) {
-  const Channel::Outcome outcome = client_->read_into(in_, house_.scratch);
-  if (outcome == Channel::Outcome::Done) return true;
-  if (outcome == Channel::Outcome::Ended) {
-    if (lingering_ || in_.empty()) {
-      end();
-    } else {
-      refuse(400, "the request ended before it was whole");
-    }
-  } else {
-    resume_on(outcome, then);
-  }
-  return false;
 }
 
 // --- a request ---
@@ -104,29 +77,13 @@ void DoorClient::next_request() {
   idle_since_ = control_now();
   // Who has been answered may stay; who has said nothing yet, or the half of it, may not for long.
   const bool rests = requests_ > 0 && in_.empty();
-  patience(rests ? house_.options.idle_patience : house_.options.client_patience);
+  set_timeout(rests ? house_.options.idle_patience : house_.options.client_patience);
   read_head();
 }
 
-void DoorClient::read_head() {
-  while (true) {
-    if (in_.empty()) {
-      if (!read_more(&DoorClient::read_head)) return;
-      patience(house_.options.client_patience);
-    }
-    const ParsedHead head = parse_request_head(in_);
-    if (!head) {
-      house_.ports.dropped("bad_request", head.error().why, client_->peer());
-      return refuse(head.error().status, head.error().why);
-    }
-    if (*head) return begin(**head);
-    if (!read_more(&DoorClient::read_head)) return;
-  }
-}
-
-void DoorClient::begin(const HttpHead& head) {
+void DoorClient::on_request(const HttpHead& head) {
   busy_ = true;
-  late_at_ = kNever;  // from here it waits for us
+  deadline_ = kNever;  // from here it waits for us
   head_only_ = head.method == "HEAD";
   keep_ = keep_ && head.keep_alive && ++requests_ < kRequestsMax;
   if (head.body == HttpBody::Chunked || head.length > 0) {
@@ -145,7 +102,7 @@ void DoorClient::begin(const HttpHead& head) {
   in_.erase(0, head.bytes);  // `head` is gone with it
   if (house_.config->users.empty()) return serve();
   house_.auth.ask(house_.config, authorization, client_->peer(), standing_,
-                  [self = shared_from_this()](AsioBasicAuth::Verdict verdict, Duration wait) {
+                  [self = shared_as<DoorClient>()](AsioBasicAuth::Verdict verdict, Duration wait) {
                     if (!self->client_->is_shut) self->judged(verdict, wait);
                   });
 }
@@ -190,7 +147,7 @@ void DoorClient::scrape() {
                       .with("Retry-After", "1"));
   }
   ++house_.scrapes;
-  asio::post(house_.scrapers, [self = shared_from_this(), &house = house_]() mutable {
+  asio::post(house_.scrapers, [self = shared_as<DoorClient>(), &house = house_]() mutable {
     auto response = std::make_shared<ApiResponse>();
     try {
       *response = house.ports.scrape(self->asked_);
@@ -198,7 +155,7 @@ void DoorClient::scrape() {
       *response = problem(500, "internal error", error.what());
     }
     // The last to hold the client must be the loop, whose connection it has.
-    asio::post(house.io, [self = std::move(self), response = std::move(response), &house] {
+    asio::post(house.server.io(), [self = std::move(self), response = std::move(response), &house] {
       --house.scrapes;
       if (!self->client_->is_shut) self->answer(std::move(*response));
     });
@@ -208,15 +165,15 @@ void DoorClient::scrape() {
 // --- its answer ---
 void DoorClient::answer(ApiResponse response) {
   const auto& headers = house_.config->headers;
-  down_ = "HTTP/1.1 " + std::to_string(response.status) + " ";
+  out_ = "HTTP/1.1 " + std::to_string(response.status) + " ";
   const auto line = [this](std::string_view name, std::string_view value) {
-    down_ += name;
-    down_ += ": ";
-    down_ += value;
-    down_ += "\r\n";
+    out_ += name;
+    out_ += ": ";
+    out_ += value;
+    out_ += "\r\n";
   };
-  down_ += reason_of(response.status);
-  down_ += "\r\n";
+  out_ += reason_of(response.status);
+  out_ += "\r\n";
   line("Content-Type", response.content_type);
   line("Content-Length", std::to_string(response.body.size()));
   line("Cache-Control", "no-store");
@@ -227,10 +184,10 @@ void DoorClient::answer(ApiResponse response) {
   for (const auto& [name, value] : headers) line(name, value);
   for (const auto& [name, value] : response.headers) line(name, value);
   if (!keep_) line("Connection", "close");
-  down_ += "\r\n";
-  if (!head_only_) down_ += response.body;
+  out_ += "\r\n";
+  if (!head_only_) out_ += response.body;
   last_ = !keep_;
-  patience(house_.options.client_patience);
+  set_client_timeout();
   flush();
 }
 
@@ -240,40 +197,12 @@ void DoorClient::refuse(int status, const std::string& why) {
   answer(problem(status, "refused", why));
 }
 
-void DoorClient::flush() {
-  std::string_view rest = down_;
-  while (!rest.empty()) {
-    const Channel::Step step = client_->channel->write(rest);
-    if (step.outcome == Channel::Outcome::Ended) return end();
-    if (step.outcome != Channel::Outcome::Done) {
-      down_.erase(0, down_.size() - rest.size());
-      return resume_on(step.outcome, &DoorClient::flush);
-    }
-    rest.remove_prefix(step.bytes);
-    patience(house_.options.client_patience);
-  }
-  down_.clear();
-  down_.shrink_to_fit();
-  if (last_) return linger();
+void DoorClient::on_flushed() {
+  out_.shrink_to_fit();
   // Not from here: who sends many requests at once would make the stack as deep as they are many.
-  asio::post(house_.io, [self = shared_from_this()] {
+  asio::post(server_.io(), [self = shared_as<DoorClient>()] {
     if (!self->client_->is_shut) self->next_request();
   });
-}
-
-// A connection that is closed before everything that came was read is reset, and the client may
-// lose the answer with it: so what it still sends is read and thrown away, for a moment.
-void DoorClient::linger() {
-  if (!std::exchange(lingering_, true)) {
-    patience(kLingerPatience);
-    client_->end_sending();
-  }
-  while (lingered_ < kLingerBytesMax) {
-    in_.clear();
-    if (!read_more(&DoorClient::linger)) return;
-    lingered_ += in_.size();
-  }
-  end();
 }
 
 }  // namespace muster::agent

@@ -15,9 +15,8 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kIdlePatience = std::chrono::seconds(60);  // between two requests
-constexpr Duration kLingerPatience = std::chrono::seconds(2);
-constexpr std::size_t kPieceMax = std::size_t{32} << 10;     // carried at a time
-constexpr std::size_t kGatheredMax = std::size_t{64} << 10;  // of a body, before its turn
+constexpr std::size_t kPieceMax = std::size_t{32} << 10;      // carried at a time
+constexpr std::size_t kGatheredMax = std::size_t{64} << 10;   // of a body, before its turn
 
 }  // namespace
 
@@ -33,20 +32,23 @@ void FrontClient::Inbox::close() {
 
 FrontClient::FrontClient(House& house, ConnectionPtr connection,
                          std::vector<std::pair<std::string, std::string>> claims)
-    : house_(house), client_(std::move(connection)), claims_(std::move(claims)) {}
+    : HttpConnection(house.server, std::move(connection)),
+      house_(house),
+      claims_(std::move(claims)) {
+  if (tls() == nullptr) reading_ = Reading::Lenient;
+}
 
 bool FrontClient::certified() const {
   return std::any_of(claims_.begin(), claims_.end(),
                      [](const auto& claim) { return claim.first == "X-Muster-Peer-Name"; });
 }
 
-void FrontClient::end_if_late(Instant now) {
-  if (now < late_at_) return;
+void FrontClient::on_deadline() {
   if (compose_) return compose();
-  if (last_ || !down_.empty()) return end();
-  if (waits_for_turn_) return answer(503, "too many requests wait here: try again");
+  if (last_ || !out_.empty()) return end();
+  if (waits_for_turn_) return refuse(503, "too many requests wait here: try again");
   if (upstream_ != nullptr || (in_.empty() && request_.done())) return end();
-  answer(408, "the request did not come in time");
+  refuse(408, "the request did not come in time");
 }
 
 std::optional<std::uint16_t> FrontClient::note_if_gone() {
@@ -59,70 +61,20 @@ std::optional<std::uint16_t> FrontClient::note_if_gone() {
   return port;
 }
 
-void FrontClient::end() {
-  if (client_->is_shut) return;
-  const auto self = shared_from_this();
-  client_->shut();
+void FrontClient::on_end() {
   house_.upstream.forget(this);
   if (upstream_ != nullptr) house_.upstream.discard(std::exchange(upstream_, nullptr));
-  house_.gone(this);
-}
-
-void FrontClient::patience(Duration duration) {
-  late_at_ = std::min(control_now() + duration, sent_by_);
-  house_.sweep_by(late_at_);
-}
-
-void FrontClient::resume_on(Connection& connection, Channel::Outcome wanted,
-                            void (FrontClient::*then)()) {
-  connection.await(wanted, [self = shared_from_this(), then](const asio::error_code& error) {
-    if (!error && !self->client_->is_shut) (*self.*then)();
-  });
-}
-
-// Something more has come; false: it is waited for, or this client is ended.
-bool FrontClient::read_more(void (FrontClient::*then)()) {
-  const Channel::Outcome outcome = client_->read_into(in_, house_.scratch);
-  if (outcome == Channel::Outcome::Done) return true;
-  if (outcome == Channel::Outcome::Ended) {
-    const bool in_request = !in_.empty() || !request_.done();
-    if (lingering_ || !in_request) {
-      end();
-    } else {
-      answer(400, "the request ended before it was whole: nothing was done");
-    }
-  } else {
-    resume_on(*client_, outcome, then);
-  }
-  return false;
 }
 
 // --- a request, on its way to the server ---
 void FrontClient::next_request() {
   head_only_ = false;
-  sent_by_ = kNever;
-  patience(kIdlePatience);
+  deadline_max_ = kNever;
+  set_timeout(kIdlePatience);
   read_head();
 }
 
-void FrontClient::read_head() {
-  while (true) {
-    if (in_.empty()) {
-      if (!read_more(&FrontClient::read_head)) return;
-      patience(house_.options.client_patience);
-    }
-    const ParsedHead head =
-        parse_request_head(in_, tls() != nullptr ? Reading::Strict : Reading::Lenient);
-    if (!head) {
-      house_.dropped("bad_request", head.error().why, client_->peer());
-      return answer(head.error().status, head.error().why);
-    }
-    if (*head) return begin(**head);
-    if (!read_more(&FrontClient::read_head)) return;
-  }
-}
-
-void FrontClient::begin(const HttpHead& head) {
+void FrontClient::on_request(const HttpHead& head) {
   std::vector<HttpField> more;
   more.reserve(claims_.size());
   for (const auto& [name, value] : claims_) more.emplace_back(name, value);
@@ -137,19 +89,20 @@ void FrontClient::begin(const HttpHead& head) {
   in_.erase(0, head.bytes);  // `head` is gone with it
   if (bodiless && take_shortcut()) return;
   if (wants_continue) {
-    down_ = "HTTP/1.1 100 Continue\r\n\r\n";
-    flush_down();
+    out_ = "HTTP/1.1 100 Continue\r\n\r\n";
+    flush();
     if (client_->is_shut) return;
   }
-  sent_by_ = control_now() + house_.options.body_patience;
+  deadline_max_ = control_now() + house_.options.body_patience;
   gather();
 }
 
 bool FrontClient::take_shortcut() {
   const BehindFront& server = house_.options.server;
   if (!server.shortcut) return false;
-  compose_ =
-      server.shortcut(up_, [inbox = house_.inbox, weak = weak_from_this(), n = ++shortcuts_] {
+  compose_ = server.shortcut(
+      up_,
+      [inbox = house_.inbox, weak = std::weak_ptr(shared_as<FrontClient>()), n = ++shortcuts_] {
         inbox->post([weak, n] {
           if (const auto self = weak.lock(); self && self->shortcuts_ == n) self->compose();
         });
@@ -163,7 +116,7 @@ bool FrontClient::take_shortcut() {
   }
   up_.clear();
   sent_ = true;
-  patience(server.shortcut_patience);
+  set_timeout(server.shortcut_patience);
   return true;
 }
 
@@ -171,7 +124,7 @@ void FrontClient::compose() {
   if (!compose_ || client_->is_shut) return;
   const auto self = shared_from_this();
   answer_ = std::exchange(compose_, nullptr)();
-  if (take_answer()) flush_down();
+  if (take_answer()) flush();
 }
 
 // The server gives a thread to a request as soon as it begins: so a small one is passed on when it
@@ -180,15 +133,16 @@ void FrontClient::gather() {
   while (true) {
     if (!take_body(kGatheredMax)) return;
     if (request_.done() || up_.size() >= kGatheredMax) break;
-    patience(house_.options.client_patience);
-    if (!read_more(&FrontClient::gather)) return;
+    set_client_timeout();
+    if (!read_more(step(&FrontClient::gather))) return;
   }
-  patience(house_.options.turn_patience);
+  set_timeout(house_.options.turn_patience);
   waits_for_turn_ = true;
-  house_.sweep_by(control_now() + AsioUpstream::kIdle / 2);
-  house_.upstream.acquire(
-      this, request_.done() ? "" : client_of(client_->peer().host),
-      [self = shared_from_this()](const ConnectionPtr& upstream) { self->on_upstream(upstream); });
+  server_.sweep_by(control_now() + AsioUpstream::kIdle / 2);
+  house_.upstream.acquire(this, request_.done() ? "" : client_of(client_->peer().host),
+                          [self = shared_as<FrontClient>()](const ConnectionPtr& upstream) {
+                            self->on_upstream(upstream);
+                          });
 }
 
 bool FrontClient::take_body(std::size_t bytes_max) {
@@ -196,8 +150,8 @@ bool FrontClient::take_body(std::size_t bytes_max) {
   while (!request_.done() && up_.size() < bytes_max) {
     const auto piece = request_.take(std::string_view(in_).substr(used));
     if (!piece) {
-      house_.dropped("bad_request", piece.error().why, client_->peer());
-      answer(piece.error().status, piece.error().why + ": nothing was done");
+      report_bad_request(piece.error().why);
+      refuse(piece.error().status, piece.error().why + ": nothing was done");
       return false;
     }
     if (piece->used == 0) break;
@@ -216,7 +170,7 @@ void FrontClient::on_upstream(const ConnectionPtr& upstream) {
     return;
   }
   waits_for_turn_ = false;
-  if (upstream == nullptr) return answer(503, "this agent is starting or stopping: try again");
+  if (upstream == nullptr) return refuse(503, "this agent is starting or stopping: try again");
   upstream_ = upstream;
   keep_upstream_ = true;
   if (!fill_up()) return;
@@ -231,14 +185,14 @@ void FrontClient::pump_up() {
       if (!fill_up()) return;
       continue;
     }
-    const Channel::Step step = upstream_->channel->write(up_);
+    const Channel::Step written = upstream_->channel->write(up_);
     // What the server has answered is worth more than that it does not read on.
-    if (step.outcome == Channel::Outcome::Ended) return;
-    if (step.outcome != Channel::Outcome::Done) {
-      patience(house_.options.client_patience);
-      return resume_on(*upstream_, step.outcome, &FrontClient::pump_up);
+    if (written.outcome == Channel::Outcome::Ended) return;
+    if (written.outcome != Channel::Outcome::Done) {
+      set_client_timeout();
+      return resume_on(*upstream_, written.outcome, step(&FrontClient::pump_up));
     }
-    up_.erase(0, step.bytes);
+    up_.erase(0, written.bytes);
   }
 }
 
@@ -247,36 +201,36 @@ bool FrontClient::fill_up() {
   if (request_.done()) {
     if (chunked_up_) up_ += chunk_of("");
     sent_ = true;
-    late_at_ = sent_by_ = kNever;  // the server's own limits hold from here
+    deadline_ = deadline_max_ = kNever;  // the server's own limits hold from here
     return true;
   }
   if (!up_.empty()) return true;
-  patience(house_.options.client_patience);
-  return read_more(&FrontClient::pump_up);
+  set_client_timeout();
+  return read_more(step(&FrontClient::pump_up));
 }
 
 // --- its answer ---
 void FrontClient::await_answer() {
   if (std::exchange(awaiting_, true)) return;
-  resume_on(*upstream_, Channel::Outcome::WantsRead, &FrontClient::pump_down);
+  resume_on(*upstream_, Channel::Outcome::WantsRead, step(&FrontClient::pump_down));
 }
 
 void FrontClient::pump_down() {
   awaiting_ = false;
-  if (upstream_ == nullptr || writing_down_) return;
-  const Channel::Outcome outcome = upstream_->read_into(answer_, house_.scratch);
+  if (upstream_ == nullptr || writing_) return;
+  const Channel::Outcome outcome = upstream_->read_into(answer_, scratch());
   if (outcome == Channel::Outcome::Ended) return answer_ended();
   if (outcome != Channel::Outcome::Done) return await_answer();
   if (!take_answer()) return;
   if (in_body_ && reply_.done()) give_back();  // whoever reads slowly holds no thread of the server
-  flush_down();
+  flush();
 }
 
 bool FrontClient::take_answer() {
   while (!in_body_) {
     const ParsedHead head = parse_answer_head(answer_, head_only_);
     if (!head) {
-      answer(502, "the HTTP server behind the front: " + head.error().why);
+      refuse(502, "the HTTP server behind the front: " + head.error().why);
       return false;
     }
     if (!*head) return true;
@@ -290,7 +244,7 @@ bool FrontClient::take_answer() {
       keep_client_ = keep_client_ && sent_ && !reply_.until_close() && !head_of_stream;
       std::vector<HttpField> more;
       if (!keep_client_) more.emplace_back("Connection", "close");
-      down_ += relayed_head(**head, more);
+      out_ += relayed_head(**head, more);
     }
     answer_.erase(0, bytes);
   }
@@ -304,30 +258,18 @@ bool FrontClient::take_answer() {
     if (piece->used == 0) break;
     used += piece->used;
     if (!piece->payload.empty()) {
-      down_ += chunked_down_ ? chunk_of(piece->payload) : std::string(piece->payload);
+      out_ += chunked_down_ ? chunk_of(piece->payload) : std::string(piece->payload);
     }
-    if (reply_.done() && chunked_down_) down_ += chunk_of("");
+    if (reply_.done() && chunked_down_) out_ += chunk_of("");
   }
   answer_.erase(0, used);
   return true;
 }
 
-void FrontClient::flush_down() {
-  writing_down_ = false;
-  while (!down_.empty()) {
-    const Channel::Step step = client_->channel->write(down_);
-    if (step.outcome == Channel::Outcome::Ended) return end();
-    if (step.outcome != Channel::Outcome::Done) {
-      writing_down_ = true;
-      patience(house_.options.client_patience);
-      return resume_on(*client_, step.outcome, &FrontClient::flush_down);
-    }
-    down_.erase(0, step.bytes);
-  }
-  if (last_) return linger();
+void FrontClient::on_flushed() {
   if (in_body_ && reply_.done()) return finish();
   if (upstream_ == nullptr) return;  // it was a "100 Continue"
-  if (sent_) late_at_ = kNever;
+  if (sent_) deadline_ = kNever;
   await_answer();
 }
 
@@ -335,10 +277,10 @@ void FrontClient::flush_down() {
 void FrontClient::answer_ended() {
   if (in_body_ && reply_.until_close()) {
     last_ = true;
-    return flush_down();
+    return flush();
   }
   if (in_body_) return end();  // cut short: so is what the client gets
-  answer(
+  refuse(
       502,
       "the HTTP server behind the front closed the connection: it may or may not have been done");
 }
@@ -366,27 +308,16 @@ void FrontClient::finish() {
   next_request();
 }
 
-// A connection that is closed before everything that came was read is reset, and the client may
-// lose the answer with it: so what it still sends is read and thrown away, for a moment.
-void FrontClient::linger() {
-  if (!std::exchange(lingering_, true)) {
-    patience(kLingerPatience);
-    client_->end_sending();
-  }
-  in_.clear();
-  while (read_more(&FrontClient::linger)) in_.clear();
-}
-
-void FrontClient::answer(int status, const std::string& why) {
+void FrontClient::refuse(int status, const std::string& why) {
   house_.upstream.forget(this);
   waits_for_turn_ = false;
-  sent_by_ = kNever;
+  deadline_max_ = kNever;
   if (upstream_ != nullptr) house_.upstream.discard(std::exchange(upstream_, nullptr));
   if (in_body_ || last_) return end();
-  down_ += last_answer(problem(status, "refused", why), head_only_);
+  out_ += last_answer(problem(status, "refused", why), head_only_);
   last_ = true;
-  patience(house_.options.client_patience);
-  if (!writing_down_) flush_down();
+  set_client_timeout();
+  if (!writing_) flush();
 }
 
 }  // namespace muster::agent

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/http/asio_http_connection.h"
 #include "agent/http/asio_upstream.h"
 #include "agent/http/behind_front.h"
 #include "agent/net/asio_connection.h"
@@ -22,7 +23,7 @@ namespace muster::agent {
 
 struct FrontOptions;
 
-class FrontClient : public std::enable_shared_from_this<FrontClient> {
+class FrontClient : public HttpConnection {
  public:
   // How other threads reach the front's, as long as there is one.
   class Inbox {
@@ -38,11 +39,8 @@ class FrontClient : public std::enable_shared_from_this<FrontClient> {
   // Shared by the clients of a front, and outlives them.
   struct House {
     const FrontOptions& options;
+    AsioHttpServer& server;
     AsioUpstream& upstream;
-    std::vector<char>& scratch;
-    std::function<void(const std::string& reason, const std::string& why, const Address&)> dropped;
-    std::function<void(FrontClient*)> gone;
-    std::function<void(Instant)> sweep_by;  // end_if_late() and close_idle() are wanted by then
     std::shared_ptr<Inbox> inbox;
     bool begins_shortcuts = false;  // that is in the inbox
   };
@@ -50,53 +48,42 @@ class FrontClient : public std::enable_shared_from_this<FrontClient> {
   FrontClient(House& house, ConnectionPtr connection,
               std::vector<std::pair<std::string, std::string>> claims);
 
-  void start() { next_request(); }
-  void end_if_late(Instant now);  // it stopped in the middle of something
-  void end();
+  void next_request() override;
   void compose();  // if it took the shortcut: waits no longer
   // If it has said its last while the server has its request: the port by which the server knows
   // that.
   [[nodiscard]] std::optional<std::uint16_t> note_if_gone();
-  [[nodiscard]] Instant late_at() const { return late_at_; }
   [[nodiscard]] bool certified() const;  // by an authority, which may cease to be trusted
   [[nodiscard]] const ssl_st* tls() const { return client_->channel->tls(); }
 
  private:
+  void on_deadline() override;  // it stopped in the middle of something
+  void on_end() override;
+  [[nodiscard]] bool is_amid_request() const override { return !in_.empty() || !request_.done(); }
   // --- a request, on its way to the server ---
-  void next_request();
-  void read_head();
-  void begin(const HttpHead& head);
+  void on_request(const HttpHead& head) override;
   void gather();
   bool take_shortcut();
   bool take_body(std::size_t bytes_max);  // false: it is no good, and this client is answered
   void on_upstream(const ConnectionPtr& upstream);
   void pump_up();
   bool fill_up();  // false: more of the body must come first
-  bool read_more(void (FrontClient::*then)());
   // --- its answer ---
   void await_answer();
   void pump_down();
   bool take_answer();  // false: it is no good, and this client is ended
-  void flush_down();
+  void on_flushed() override;
   void give_back();
   void answer_ended();
   void finish();
-  void linger();
-  void answer(int status, const std::string& why);  // an own one, and the last
-
-  void resume_on(Connection& connection, Channel::Outcome wanted, void (FrontClient::*then)());
-  void patience(Duration duration);
+  void refuse(int status, const std::string& why) override;
 
   House& house_;
-  ConnectionPtr client_;
   std::vector<std::pair<std::string, std::string>> claims_;
   ConnectionPtr upstream_;
   BehindFront::Compose compose_;  // instead of that
   std::uint64_t shortcuts_ = 0;
-  Instant late_at_ = kNever;
-  Instant sent_by_ = kNever;  // the request that is on its way must be whole
 
-  std::string in_;          // from the client, not taken yet
   std::string up_;          // to the server, not gone yet
   HttpBodyReader request_;  // its body
   bool chunked_up_ = false;
@@ -105,17 +92,13 @@ class FrontClient : public std::enable_shared_from_this<FrontClient> {
   bool head_only_ = false;
 
   std::string answer_;    // from the server, not taken yet
-  std::string down_;      // to the client, not gone yet
   bool in_body_ = false;  // of the answer
   HttpBodyReader reply_;  // the answer's body
   bool chunked_down_ = false;
   bool keep_upstream_ = true;
-  bool gone_ = false;          // the server was told so: that connection serves nobody else
-  bool writing_down_ = false;  // it is waited until the client takes more
-  bool awaiting_ = false;      // likewise until the server says more
+  bool gone_ = false;      // the server was told so: that connection serves nobody else
+  bool awaiting_ = false;  // likewise until the server says more
   bool waits_for_turn_ = false;
-  bool last_ = false;  // nothing comes after `down_`
-  bool lingering_ = false;
 };
 
 }  // namespace muster::agent

@@ -1,22 +1,15 @@
 #include "agent/http/asio_tls_front.h"
 
 #include <algorithm>
-#include <map>
-#include <thread>
 #include <utility>
 #include <vector>
 
-#include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
-#include <asio/post.hpp>
-#include <asio/steady_timer.hpp>
 
 #include "agent/http/asio_front_client.h"
 #include "agent/http/asio_upstream.h"
-#include "agent/http/plain_http.h"
 #include "agent/net/asio_connection.h"
 #include "agent/net/posix_clock.h"
-#include "base/asio_sockets.h"
 #include "base/problem.h"
 #include "identity/openssl_tls.h"
 
@@ -27,7 +20,6 @@ using asio::ip::tcp;
 
 constexpr std::size_t kScratchBytes = std::size_t{64} << 10;
 constexpr auto kSweep = std::chrono::milliseconds(100);
-constexpr auto kAcceptRetry = std::chrono::milliseconds(100);
 // Longer than client_patience: who reads slowly gets an end, not a reset.
 constexpr auto kPeerPatience = std::chrono::seconds(30);
 
@@ -48,120 +40,76 @@ class AsioTlsFront::Impl {
       : options_(std::move(options)),
         tls_(std::move(tls)),
         on_dropped_(std::move(on_dropped)),
-        acceptor_(io_),
-        also_(io_),
-        sweep_timer_(io_),
-        handshakes_(tls_ != nullptr ? std::make_unique<AsioHandshakes>(io_) : nullptr),
-        upstream_(io_, options_.server.vacancy, options_.server.connections),
-        scratch_(kScratchBytes),
-        house_{options_,
-               upstream_,
-               scratch_,
-               [this](const std::string& reason, const std::string& why, const Address& from) {
-                 on_dropped_({reason, why, from});
-               },
-               [this](FrontClient* client) { clients_.erase(client); },
-               [this](Instant due) { sweep_by(due); },
-               std::make_shared<FrontClient::Inbox>(io_)} {}
+        server_(
+            {.may_use_tls = tls_ != nullptr,
+             .read_bytes = kScratchBytes,
+             .client_timeout = options_.client_patience,
+             .on_accepted = [this](const ConnectionPtr& connection) { greet(connection); },
+             .on_dropped =
+                 [this](const std::string& reason, const std::string& why, const Address& from) {
+                   on_dropped_({reason, why, from});
+                 },
+             .on_sweep = [this](Instant now) { return sweep(now); }}),
+        upstream_(server_.io(), options_.server.vacancy, options_.server.connections),
+        house_{options_, server_, upstream_, std::make_shared<FrontClient::Inbox>(server_.io())} {}
 
   Status listen() {
-    const auto at = endpoint_of(options_.listen);
-    if (!at) return tl::unexpected<Error>(at.error());
-    if (Status listening = listen_on(acceptor_, options_.listen); !listening) return listening;
+    const Result<Address> bound = listen_on(options_.listen);
+    if (!bound) return tl::unexpected<Error>(bound.error());
+    address_ = *bound;
     if (!options_.also) return {};
-    const Status also = listen_on(also_, *options_.also);
-    if (also) return {};
-    why_not_also_ = also.error().text;
-    asio::error_code ignored;
-    also_.close(ignored);
+    const Result<Address> also = listen_on(*options_.also);
+    also_ = also.value_or(Address{});
+    if (!also) why_not_also_ = also.error().text;
     return {};
   }
 
-  void start() {
-    accept(acceptor_);
-    if (also_.is_open()) accept(also_);
-    thread_ = std::thread([this] { io_.run(); });
-  }
+  void start() { server_.start(); }
 
   void stop() {
-    io_.stop();
-    if (thread_.joinable()) thread_.join();
+    server_.stop();
     house_.inbox->close();
-    asio::error_code ignored;
-    acceptor_.close(ignored);
-    also_.close(ignored);
-    stopping_ = true;
-    io_.restart();
-    const Instant until = control_now() + kSweep;
-    while (control_now() < until && io_.poll_one() > 0) {
-    }
-    handshakes_.reset();
-    const auto clients = clients_;  // ending takes them out of it
-    for (const auto& [key, client] : clients) client->compose();
-    for (const auto& [key, client] : clients) client->end();
+    server_.drain();
+    for (const auto& client : server_.connections<FrontClient>()) client->compose();
+    server_.end_connections();
     upstream_.shut();
   }
 
-  [[nodiscard]] Address address() const { return address_of(acceptor_); }
-  [[nodiscard]] Address also() const { return also_.is_open() ? address_of(also_) : Address{}; }
+  [[nodiscard]] Address address() const { return address_; }
+  [[nodiscard]] Address also() const { return also_; }
   [[nodiscard]] const std::string& why_not_also() const { return why_not_also_; }
 
  private:
-  static Address address_of(const tcp::acceptor& acceptor) {
-    return plain_address(acceptor.local_endpoint());
-  }
-
-  Status listen_on(tcp::acceptor& acceptor, const Address& address) {
+  Result<Address> listen_on(const Address& address) {
     const auto at = endpoint_of(address);
     if (!at) return tl::unexpected<Error>(at.error());
-    const asio::error_code error = listen_at(acceptor, *at);
-    if (!error) return {};
+    const auto bound = server_.listen(*at);
+    if (bound) return *bound;
     const std::string what = tls_ != nullptr ? "cannot serve HTTPS on " : "cannot serve HTTP on ";
-    return fail(Code::Unavailable, what + address.text() + ": " + error.message() +
+    return fail(Code::Unavailable, what + address.text() + ": " + bound.error().message() +
                                        "; is another agent running there? Stop it or set another "
                                        "listen.http_port");
   }
 
-  void accept(tcp::acceptor& acceptor) {
-    acceptor.async_accept([this, &acceptor](const asio::error_code& error, tcp::socket socket) {
-      if (stopping_) return;
-      if (error) {  // out of descriptors, most likely
-        auto retry = std::make_shared<asio::steady_timer>(io_, kAcceptRetry);
-        return retry->async_wait(
-            [this, &acceptor, retry](const asio::error_code&) { accept(acceptor); });
-      }
-      greet(std::make_shared<Connection>(std::move(socket)));
-      accept(acceptor);
-    });
-  }
-
   void greet(const ConnectionPtr& connection) {
     const Address from = connection->peer();
-    if (clients_.size() >= kClientsMax) {
+    if (server_.connection_count() >= kClientsMax) {
       on_dropped_({"too_many", "as many clients are served as this agent bears", from});
       return;
     }
     set_options(connection->socket, kPeerPatience);
-    if (tls_ == nullptr) {
-      connection->channel.emplace(connection->socket.native_handle());
-      return serve(connection, from);
-    }
-    connection->channel.emplace(connection->socket.native_handle(),
-                                tls_->begin(identity::TlsEnd::HttpServer));
-    handshakes_->begin(connection, [this, connection, from](const auto& refused) {
-      if (refused) {
-        on_dropped_({refused->reason, refused->why, from});
-        tell_plain_http(*connection);
-        return connection->shut();
-      }
-      serve(connection, from);
-    });
+    if (tls_ == nullptr) return serve(connection, from);
+    server_.handshake(connection, tls_->begin(identity::TlsEnd::HttpServer),
+                      [this, connection, from](const auto& refused) {
+                        if (refused) return on_dropped_({refused->reason, refused->why, from});
+                        serve(connection, from);
+                      });
   }
 
   void serve(const ConnectionPtr& connection, const Address& from) {
     std::vector<std::pair<std::string, std::string>> claims{
         {"X-Muster-Front", options_.server.secret}, {"X-Muster-Peer-Address", from.host}};
-    const ssl_st* const session = connection->channel->tls();
+    const ssl_st* const session = tls_ != nullptr ? connection->channel->tls() : nullptr;
     if (const auto user = session != nullptr ? identity::user_of(session) : std::nullopt) {
       if (!one_line_text(user->name) || !one_line_text(user->cluster)) {
         on_dropped_({"tls_wrong_kind", "a certificate with a name that no field can carry", from});
@@ -169,7 +117,7 @@ class AsioTlsFront::Impl {
       }
       // Its handshake may have begun before another authority came to be trusted.
       if (!tls_->trusts(session)) return connection->shut();
-      sweep_by(control_now() + kSweep);
+      server_.sweep_by(control_now() + kSweep);
       claims.emplace_back("X-Muster-Peer-Name", user->name);
       claims.emplace_back("X-Muster-Peer-Role", to_text(user->role));
       claims.emplace_back("X-Muster-Peer-Serial", user->serial);
@@ -177,30 +125,24 @@ class AsioTlsFront::Impl {
       claims.emplace_back("X-Muster-Peer-Expires",
                           std::to_string(user->expires.time_since_epoch().count()));
     }
-    auto client = std::make_shared<FrontClient>(house_, connection, std::move(claims));
-    clients_.emplace(client.get(), client);
-    client->start();
+    server_.serve(std::make_shared<FrontClient>(house_, connection, std::move(claims)));
   }
 
-  void sweep() {
-    const Instant now = control_now();
-    sweep_at_ = kNever;
+  Instant sweep(Instant now) {
     upstream_.close_idle(now);
-    const auto clients = clients_;  // ending takes them out of it
     const std::uint64_t generation = tls_ != nullptr ? tls_->generation() : trusted_;
     const bool other_authorities = std::exchange(trusted_, generation) != generation;
-    for (const auto& [key, client] : clients) {
+    bool certified = false;
+    for (const auto& client : server_.connections<FrontClient>()) {
       if (other_authorities && !tls_->trusts(client->tls())) {
         client->end();  // a new handshake says why
       } else {
-        client->end_if_late(now);
+        certified = certified || client->certified();
       }
     }
     tell_of_abandoned();
-    Instant due = upstream_.in_use() ? now + AsioUpstream::kIdle / 2 : kNever;
-    for (const auto& [key, client] : clients_)
-      due = std::min(due, client->certified() ? now : client->late_at());
-    sweep_by(std::max(due, now + kSweep));
+    if (certified) return now;
+    return upstream_.in_use() ? now + AsioUpstream::kIdle / 2 : kNever;
   }
 
   void tell_of_abandoned() {
@@ -208,39 +150,23 @@ class AsioTlsFront::Impl {
     if (!server.crowded) return;
     std::set<std::uint16_t> ports;
     if (server.crowded()) {
-      for (const auto& [key, client] : clients_) {
+      for (const auto& client : server_.connections<FrontClient>()) {
         if (const auto port = client->note_if_gone()) ports.insert(*port);
       }
     }
     server.abandoned(std::move(ports));
   }
 
-  void sweep_by(Instant due) {
-    if (due >= sweep_at_) return;
-    sweep_at_ = due;
-    sweep_timer_.expires_after(due - control_now());
-    sweep_timer_.async_wait([this](const asio::error_code& error) {
-      if (!error) sweep();
-    });
-  }
-
   FrontOptions options_;
   std::shared_ptr<const identity::OpensslTls> tls_;
   OnDropped on_dropped_;
-  asio::io_context io_{1};
-  tcp::acceptor acceptor_;
-  tcp::acceptor also_;
+  AsioHttpServer server_;
+  Address address_;
+  Address also_;
   std::string why_not_also_;
-  asio::steady_timer sweep_timer_;
-  Instant sweep_at_ = kNever;
-  bool stopping_ = false;
-  std::unique_ptr<AsioHandshakes> handshakes_;
   AsioUpstream upstream_;
-  std::vector<char> scratch_;
   std::uint64_t trusted_ = 0;  // OpensslTls::generation() that the clients were let in by
   FrontClient::House house_;
-  std::map<const FrontClient*, std::shared_ptr<FrontClient>> clients_;
-  std::thread thread_;
 };
 
 AsioTlsFront::AsioTlsFront(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

@@ -57,7 +57,7 @@ Status AsioServices::open() {
   if (Status ready = prepare_traffic(config_, host_); !ready) return ready;
   if (Status opened = open_dns(); !opened) return opened;
   if (services.consul.port != 0) {
-    auto door = AsioConsulDoor::open(services.consul, views_.read());
+    auto door = ConsulServer::open(services.consul, views_.read());
     if (!door) return tl::unexpected(door.error());
     consul_ = std::move(*door);
     reporter()("consul", {});

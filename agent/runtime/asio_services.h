@@ -14,7 +14,7 @@
 #include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "agent/core/events.h"
-#include "agent/http/asio_consul_door.h"
+#include "agent/http/asio_consul_server.h"
 #include "agent/runtime/posix_follower.h"
 #include "agent/runtime/posix_traffic.h"
 #include "base/published.h"
@@ -54,7 +54,7 @@ class AsioServices {
   std::uint64_t stored_ = 0;                      // ServiceList::index; of the follower that stores
   bool unstored_ = false;                         // likewise: that has failed, and was said
   std::unique_ptr<discovery::PosixDnsServer> dns_;
-  std::unique_ptr<AsioConsulDoor> consul_;
+  std::unique_ptr<ConsulServer> consul_;
   std::vector<std::unique_ptr<PosixFollower>> followers_;
 };
 

@@ -1,0 +1,115 @@
+#include "agent/http/asio_http_connection.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/net/posix_clock.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kLingerTimeout = std::chrono::seconds(2);
+
+}  // namespace
+
+HttpConnection::HttpConnection(AsioHttpServer& server, ConnectionPtr connection)
+    : server_(server), client_(std::move(connection)) {
+  if (!client_->channel) client_->channel.emplace(client_->socket.native_handle());
+}
+
+void HttpConnection::end() {
+  if (client_->is_shut) return;
+  const auto self = shared_from_this();
+  client_->shut();
+  on_end();
+  server_.connections_.erase(this);
+}
+
+void HttpConnection::check_deadline(Instant now) {
+  if (now >= deadline_ && !client_->is_shut) on_deadline();
+}
+
+void HttpConnection::set_timeout(Duration timeout) {
+  deadline_ = std::min(control_now() + timeout, deadline_max_);
+  server_.sweep_by(deadline_);
+}
+
+void HttpConnection::report_bad_request(const std::string& why) const {
+  if (server_.options_.on_dropped) server_.options_.on_dropped("bad_request", why, client_->peer());
+}
+
+void HttpConnection::resume_on(Connection& connection, Channel::Outcome wanted, Step then) {
+  connection.await(wanted, [self = shared_from_this(), then](const asio::error_code& error) {
+    if (!error && !self->client_->is_shut) (*self.*then)();
+  });
+}
+
+bool HttpConnection::read_more(Step then) {
+  const Channel::Outcome outcome = client_->read_into(in_, scratch());
+  if (outcome == Channel::Outcome::Done) return true;
+  if (outcome != Channel::Outcome::Ended) {
+    resume_on(*client_, outcome, then);
+  } else if (lingering_ || !is_amid_request()) {
+    end();
+  } else {
+    refuse(400, "the request ended before it was whole: nothing was done");
+  }
+  return false;
+}
+
+void HttpConnection::read_head() {
+  while (true) {
+    if (in_.empty()) {
+      if (!read_more(&HttpConnection::read_head)) return;
+      set_client_timeout();
+    }
+    const ParsedHead head = parse_request_head(in_, reading_);
+    if (!head) {
+      report_bad_request(head.error().why);
+      return refuse(head.error().status, head.error().why);
+    }
+    if (*head) return on_request(**head);
+    if (!read_more(&HttpConnection::read_head)) return;
+  }
+}
+
+void HttpConnection::flush() {
+  writing_ = false;
+  std::size_t sent = 0;
+  while (sent < out_.size()) {
+    const Channel::Step step = client_->channel->write(std::string_view(out_).substr(sent));
+    if (step.outcome == Channel::Outcome::Ended) return end();
+    if (step.outcome != Channel::Outcome::Done) {
+      out_.erase(0, sent);
+      writing_ = true;
+      set_client_timeout();
+      return resume_on(*client_, step.outcome, &HttpConnection::flush);
+    }
+    sent += step.bytes;
+  }
+  out_.clear();
+  last_ ? linger() : on_flushed();
+}
+
+void HttpConnection::send(std::string_view bytes) {
+  const Channel::Step step = client_->channel->write(bytes);
+  out_ = bytes.substr(step.outcome == Channel::Outcome::Done ? step.bytes : 0);
+  flush();
+}
+
+// A connection that is closed before everything that came was read is reset, and the client may
+// lose the response with it: so what it still sends is read and thrown away, for a moment.
+void HttpConnection::linger() {
+  if (!std::exchange(lingering_, true)) {
+    set_timeout(kLingerTimeout);
+    client_->end_sending();
+  }
+  while (linger_bytes_left_ != 0) {
+    in_.clear();
+    if (!read_more(&HttpConnection::linger)) return;
+    linger_bytes_left_ -= std::min(linger_bytes_left_, in_.size());
+  }
+  end();
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,79 @@
+// One client of an HTTP listener: reads request heads, writes responses, keeps a deadline, closes.
+//
+// A driver (Asio), on the thread of its AsioHttpServer. A derived class says what a request means.
+#pragma once
+
+#include <cstddef>
+#include <limits>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "agent/http/asio_http_server.h"
+#include "agent/net/asio_connection.h"
+#include "agent/net/http_head.h"
+#include "base/time.h"
+
+namespace muster::agent {
+
+class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
+ public:
+  // Pre: a TLS handshake is done. Without one the connection is plain.
+  HttpConnection(AsioHttpServer& server, ConnectionPtr connection);
+  virtual ~HttpConnection() = default;
+  HttpConnection(const HttpConnection&) = delete;
+  HttpConnection& operator=(const HttpConnection&) = delete;
+
+  virtual void next_request() = 0;  // sets a timeout and calls read_head()
+  void end();
+  void check_deadline(Instant now);
+  [[nodiscard]] Instant deadline() const { return deadline_; }
+
+ protected:
+  // `head` points into in_, from which the callee erases it.
+  virtual void on_request(const HttpHead& head) = 0;
+  virtual void refuse(int status, const std::string& why) = 0;  // with a response that is the last
+  virtual void on_deadline() = 0;
+  virtual void on_flushed() = 0;  // out_ is empty, and was not the last
+  virtual void on_end() {}
+  [[nodiscard]] virtual bool is_amid_request() const { return !in_.empty(); }
+
+  using Step = void (HttpConnection::*)();
+  void read_head();
+  // True: in_ has grown. False: the connection has ended, or `then` follows when more has come.
+  bool read_more(Step then);
+  void resume_on(Connection& connection, Channel::Outcome wanted, Step then);
+  void flush();
+  void send(
+      std::string_view bytes);  // copies only what the kernel does not take. Pre: out_ is empty
+  void linger();
+  void set_timeout(Duration timeout);
+  void set_client_timeout() { set_timeout(server_.options_.client_timeout); }
+  void report_bad_request(const std::string& why) const;
+  [[nodiscard]] std::vector<char>& scratch() { return server_.scratch_; }
+
+  template <class Derived>
+  [[nodiscard]] static Step step(void (Derived::*then)()) {
+    return static_cast<Step>(then);
+  }
+  template <class Derived>
+  [[nodiscard]] std::shared_ptr<Derived> shared_as() {
+    return std::static_pointer_cast<Derived>(shared_from_this());
+  }
+
+  AsioHttpServer& server_;
+  ConnectionPtr client_;
+  Reading reading_ = Reading::Strict;
+  std::size_t linger_bytes_left_ = std::numeric_limits<std::size_t>::max();
+  Instant deadline_ = kNever;
+  Instant deadline_max_ = kNever;  // no timeout goes beyond it
+  std::string in_;                 // received, not taken yet
+  std::string out_;                // not sent yet
+  bool writing_ = false;           // it waits until the client takes more
+  bool last_ = false;              // nothing follows out_
+
+ private:
+  bool lingering_ = false;
+};
+
+}  // namespace muster::agent

@@ -7,7 +7,7 @@
 #include "base/legacy_texts.h"
 #include "failover/feasibility.h"
 #include "failover/placement_copies.h"
-#include "failover/reconcile.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/floating_ip.h"
 #include "failover/lease.h"
-#include "failover/reconcile.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {

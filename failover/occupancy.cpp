@@ -5,8 +5,8 @@
 
 #include "failover/assignment_list.h"
 #include "failover/feasibility.h"
-#include "failover/reconcile.h"
 #include "failover/state/limits.h"
+#include "failover/state/revisions.h"
 #include "workloads/unit_name.h"
 
 namespace muster::failover {

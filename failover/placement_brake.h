@@ -9,7 +9,8 @@
 #include <set>
 #include <string>
 
-#include "failover/placement.h"
+#include "failover/occupancy.h"
+#include "failover/plan.h"
 
 namespace muster::failover {
 

@@ -1,9 +1,9 @@
-// The part of Planning that says why a copy is not placed, or not stopped, although it could be.
+#include "failover/placement_holds.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/quantity.h"
-#include "failover/placement_planning.h"
 
 namespace muster::failover {
 namespace {
@@ -13,7 +13,7 @@ constexpr std::chrono::minutes kMinute{1};
 }  // namespace
 
 // Lost copies stay on record when they are replaced: no more count than are missing.
-Planning::Held Planning::held_back(const WorkloadRecord& record, const Copies& copies) {
+PlacementHolds::Held PlacementHolds::held_back(const WorkloadRecord& record, const Copies& copies) {
   Held held;
   const auto count = [&](const Placement& copy) {
     std::string why = why_not_replaced(record, copy);
@@ -31,14 +31,15 @@ Planning::Held Planning::held_back(const WorkloadRecord& record, const Copies& c
 }
 
 // `copy` has failed, or is lost.
-std::string Planning::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
-  if (nodes_.has_lost(copy) && !done(copy) && braking_.holds(copy.node)) return braking_.why;
+std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
+  if (draft_.nodes().has_lost(copy) && !done(copy) && braking_.holds(copy.node))
+    return braking_.why;
   if (copy.unconfirmed && !record.spec.job)
     return instance_text(copy) + ": " + kOutcomeLostInRestore;
-  const Brakes& brakes = beside_.brakes;
-  const WallTime until = flapping_until(record.setbacks, brakes, at_);
-  if (until <= at_) return "";
-  look_again(until);
+  const Brakes& brakes = draft_.circumstances().brakes;
+  const WallTime until = flapping_until(record.setbacks, brakes, draft_.now());
+  if (until <= draft_.now()) return "";
+  draft_.look_again(until);
   return "its flap budget of " + std::to_string(brakes.flaps) + " within " +
          duration_text(brakes.flaps_within) +
          " is spent: it is not moved until that time is over, or `muster acknowledge workload " +
@@ -46,41 +47,42 @@ std::string Planning::why_not_replaced(const WorkloadRecord& record, const Place
 }
 
 // What a wrong clock dated ahead does not count.
-void Planning::count_moves() {
-  if (beside_.brakes.moves_per_minute == 0) return;
-  const std::multiset<WallTime>& moves = agenda_.moves();
-  std::for_each(moves.upper_bound(at_ - kMinute), moves.upper_bound(at_),
+PlacementHolds::PlacementHolds(PlanDraft& draft, const std::multiset<WallTime>& moves)
+    : draft_(draft),
+      braking_(braking(draft.state(), draft.occupancy(), draft.now(), draft.circumstances())) {
+  if (draft_.circumstances().brakes.moves_per_minute == 0) return;
+  std::for_each(moves.upper_bound(draft_.now() - kMinute), moves.upper_bound(draft_.now()),
                 [this](WallTime at) { count_move(at); });
 }
 
-void Planning::count_move(WallTime at) {
+void PlacementHolds::count_move(WallTime at) {
   ++moves_;
   first_move_ = std::min(first_move_, at);
 }
 
 // A node that leaves would not wait.
-std::string Planning::why_no_move(const Placement& replaced) {
-  const std::uint32_t most = beside_.brakes.moves_per_minute;
+std::string PlacementHolds::why_no_move(const Placement& replaced) {
+  const std::uint32_t most = draft_.circumstances().brakes.moves_per_minute;
   if (most == 0 || moves_ < most) return "";
-  const auto node = before_.nodes.find(replaced.node);
-  if (node != before_.nodes.end() && node->second.leaves()) return "";
-  look_again(first_move_ + kMinute);
+  const auto node = draft_.state().nodes.find(replaced.node);
+  if (node != draft_.state().nodes.end() && node->second.leaves()) return "";
+  draft_.look_again(first_move_ + kMinute);
   return instance_text(replaced) +
          " waits for its turn to be moved: failover.moves_per_minute is " + std::to_string(most);
 }
 
 // A job that only runs has not done what others wait for.
-bool Planning::serves(const WorkloadRecord& record) const {
+bool PlacementHolds::serves(const WorkloadRecord& record) const {
   if (record.spec.job) {
-    const JobRecord& runs = before_.jobs.at(record.spec.name);
+    const JobRecord& runs = draft_.state().jobs.at(record.spec.name);
     const JobRun* last = runs.last_ended();
     const bool again = record.spec.job->schedule.empty() && runs.running() != 0;
     return last != nullptr && last->state == RunState::Succeeded && !again;
   }
   const bool job = record.spec.restart.when != RestartWhen::Always;
   bool any = false;
-  for (const Placement* copy : occupancy_.copies_of(record.spec.name)) {
-    if (copy->wanted == Wanted::Stop || (nodes_.has_lost(*copy) && !done(*copy))) continue;
+  for (const Placement* copy : draft_.occupancy().copies_of(record.spec.name)) {
+    if (copy->wanted == Wanted::Stop || (draft_.nodes().has_lost(*copy) && !done(*copy))) continue;
     if (job) {
       if (copy->revision != record.revision || !succeeded(*copy)) return false;
       any = true;
@@ -92,12 +94,12 @@ bool Planning::serves(const WorkloadRecord& record) const {
   return any;
 }
 
-std::string Planning::why_not_yet(const WorkloadSpec& spec) {
+std::string PlacementHolds::why_not_yet(const WorkloadSpec& spec) {
   for (const std::string& name : spec.after) {
-    const auto other = before_.workloads.find(name);
-    const bool known = other != before_.workloads.end();
+    const auto other = draft_.state().workloads.find(name);
+    const bool known = other != draft_.state().workloads.end();
     if (known && serves(other->second)) continue;
-    stuck_ = stuck_ || !known || state_.unplaceable.contains(name);
+    if (!known || draft_.is_unplaceable(name)) draft_.set_stuck();
     const char* how = !known                                                   ? "is not applied"
                       : other->second.spec.restart.when != RestartWhen::Always ? "has not succeeded"
                       : has_active(other->second.spec) ? "has no active copy"
@@ -108,8 +110,7 @@ std::string Planning::why_not_yet(const WorkloadSpec& spec) {
 }
 
 // Until the next one is active, the one before may be needed again.
-std::string Planning::why_spared(const WorkloadRecord& record, const Copies& copies,
-                                 const Placement& copy) {
+std::string why_spared(const WorkloadRecord& record, const Copies& copies, const Placement& copy) {
   const WorkloadSpec& spec = record.spec;
   if (!has_active(spec) || (record.replicas() == 0 && !spec.on_every_node)) return "";
   if (copy.active) return instance_text(copy) + " is the active one until a standby takes over";

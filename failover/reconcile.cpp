@@ -5,6 +5,7 @@
 #include "base/instance_index.h"
 #include "base/legacy_texts.h"
 #include "base/quantity.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 
@@ -49,13 +50,6 @@ std::vector<std::string> other_members(const ClusterState& state, const Placemen
 }
 
 }  // namespace
-
-const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision) {
-  for (const FormerSpec& former : record.former) {
-    if (former.revision == revision) return former.spec;
-  }
-  return record.spec;
-}
 
 std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const NodeName& node) {
   std::vector<rpc::Assignment> items;

@@ -14,9 +14,6 @@
 
 namespace muster::failover {
 
-// What copies of this revision run, as far as that is known.
-[[nodiscard]] const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision);
-
 // Everything that a node must run or stop: its whole list, ordered by instance. An agent stops what
 // it runs and does not find here. The spec counts only when the agent sees the instance for the
 // first time.

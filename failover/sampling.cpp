@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "failover/placement_copies.h"
-#include "failover/reconcile.h"
 #include "failover/state/revisions.h"
 #include "workloads/container.h"
 

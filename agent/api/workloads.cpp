@@ -15,6 +15,7 @@
 #include "failover/placement.h"
 #include "failover/reconcile.h"
 #include "failover/state/decisions.h"
+#include "failover/state/revisions.h"
 #include "workloads/workload_json.h"
 
 namespace muster::agent {

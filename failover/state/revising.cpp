@@ -230,4 +230,11 @@ void Applying::prune_former(const std::string& workload) {
   }
 }
 
+const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision) {
+  for (const FormerSpec& former : record.former) {
+    if (former.revision == revision) return former.spec;
+  }
+  return record.spec;
+}
+
 }  // namespace muster::failover

@@ -24,4 +24,7 @@ namespace muster::failover {
 [[nodiscard]] const Revision* last_healthy(const ClusterState& state, const WorkloadRecord& record,
                                            bool other);
 
+// What instances of this revision run, as far as that is known.
+[[nodiscard]] const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision);
+
 }  // namespace muster::failover

@@ -1,21 +1,13 @@
-// The part of Planning for workloads with `on: every node`.
+#include "failover/every_node_planner.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "failover/feasibility.h"
-#include "failover/placement_planning.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {
-
-// It takes no new copy, and keeps the one that it has.
-bool is_only_tainted(const NodeRecord& node, const WorkloadSpec& spec) {
-  if (node.marks.taints.empty() || ever_fits(node, spec) || why_ousted(node, spec)) return false;
-  WorkloadSpec tolerant = spec;
-  tolerant.tolerations = {Toleration{}};
-  return ever_fits(node, tolerant);
-}
 
 Placements by_node(Placements copies) {
   std::stable_sort(copies.begin(), copies.end(),
@@ -26,18 +18,18 @@ Placements by_node(Placements copies) {
 }  // namespace
 
 // Why a copy of an earlier revision goes on although its turn has come; empty: it does not.
-std::string Planning::why_kept(const WorkloadRecord& record, const Copies& all,
-                               const Placement& old) {
+std::string EveryNodePlanner::why_kept(const WorkloadRecord& record, const Copies& all,
+                                       const Placement& old) {
   const auto is_maintained = [&](const Placement& copy) {
-    const auto node = before_.nodes.find(copy.node);
-    if (node == before_.nodes.end()) return false;
+    const auto node = draft_.state().nodes.find(copy.node);
+    if (node == draft_.state().nodes.end()) return false;
     return is_only_tainted(node->second, record.spec) ||
            (node->second.maintenance != Maintenance::None && ever_fits(node->second, record.spec));
   };
   if (is_maintained(old)) {
     return instance_text(old) + " stays of an earlier revision: that node takes nothing new";
   }
-  if (std::string why = why_not_yet(record.spec); !why.empty()) return why;
+  if (std::string why = holds_.why_not_yet(record.spec); !why.empty()) return why;
   const bool last = all.current.empty() &&
                     std::all_of(all.old.begin(), all.old.end(), [&](const Placement* other) {
                       return other == &old || is_maintained(*other);
@@ -46,7 +38,7 @@ std::string Planning::why_kept(const WorkloadRecord& record, const Copies& all,
 }
 
 // Without a Roll: the next old copy ends when every new one works.
-std::string Planning::change_nodes(const WorkloadRecord& record, const Copies& all) {
+std::string EveryNodePlanner::change_nodes(const WorkloadRecord& record, const Copies& all) {
   bool calm = all.stopping.empty() && all.proven() == all.current.size();
   std::string kept;
   for (const Placement* old : by_node(all.old)) {
@@ -54,7 +46,7 @@ std::string Planning::change_nodes(const WorkloadRecord& record, const Copies& a
     if (!calm && !useless) continue;
     std::string why = useless ? "" : why_kept(record, all, *old);
     if (why.empty()) {
-      stop(*old, "spec changed");
+      draft_.stop(*old, "spec changed");
       calm = false;
     } else {
       kept = std::move(why);
@@ -63,26 +55,15 @@ std::string Planning::change_nodes(const WorkloadRecord& record, const Copies& a
   return kept;
 }
 
-// A node whose copy was not ready before says nothing of the new revision.
-bool Planning::is_set_aside(const WorkloadRecord& record, const Placement& copy,
-                            bool any_good) const {
-  const Roll& roll = record.roll;
-  const auto node = before_.nodes.find(copy.node);
-  if (copy.node == roll.refused_on || node == before_.nodes.end() || why_closed(node->second) ||
-      is_only_tainted(node->second, record.spec))
-    return true;
-  const bool as_before = is_new(record, copy) ? roll.like != 0 && copy.placed_at < record.applied_at
-                                              : copy.revision == roll.stable;
-  return any_good && as_before && copy.status.phase != Phase::Ready;
-}
-
 // Those that count against the canaries.
-std::uint32_t Planning::fresh_on_nodes(const WorkloadRecord& record, const Copies& all) const {
+std::uint32_t EveryNodePlanner::fresh_on_nodes(const WorkloadRecord& record,
+                                               const Copies& all) const {
   std::uint32_t fresh = 0;
   for (const Placements* some : {&all.current, &all.stopping}) {
     for (const Placement* copy : *some) {
-      const bool idle = copy->node == record.roll.refused_on ? some == &all.current
-                                                             : nodes_.cut_off.contains(copy->node);
+      const bool idle = copy->node == record.roll.refused_on
+                            ? some == &all.current
+                            : draft_.nodes().cut_off.contains(copy->node);
       fresh += is_new(record, *copy) && (!idle || copy->proof == Proof::Healthy);
     }
   }
@@ -91,8 +72,8 @@ std::uint32_t Planning::fresh_on_nodes(const WorkloadRecord& record, const Copie
 
 // How many nodes are without a healthy copy for the roll-out's sake, and how many have or get a new
 // one.
-std::pair<std::uint32_t, std::uint32_t> Planning::nodes_in_change(const WorkloadRecord& record,
-                                                                  const Copies& all) const {
+std::pair<std::uint32_t, std::uint32_t> EveryNodePlanner::nodes_in_change(
+    const WorkloadRecord& record, const Copies& all) const {
   std::uint32_t down = 0;
   std::uint32_t fresh = fresh_on_nodes(record, all);
   std::set<NodeName> covered;
@@ -101,14 +82,14 @@ std::pair<std::uint32_t, std::uint32_t> Planning::nodes_in_change(const Workload
       covered.insert(copy->node);
       const bool is = is_new(record, *copy);
       const bool ends = some == &all.stopping;
-      const bool comes = is ? !is_set_aside(record, *copy) : stands_in(record, *copy);
-      down +=
-          ends || (comes && !is_available(record, *copy) && !nodes_.cut_off.contains(copy->node));
+      const bool comes = is ? !limits_.is_set_aside(*copy) : stands_in(record, *copy);
+      down += ends || (comes && !is_available(record, *copy) &&
+                       !draft_.nodes().cut_off.contains(copy->node));
       fresh += ends && !is;
     }
   }
-  for (const auto& [name, node] : before_.nodes) {  // those that get a copy in this plan
-    if (covered.contains(name) || occupancy_.why_not(node, record.spec)) continue;
+  for (const auto& [name, node] : draft_.state().nodes) {  // those that get a copy in this plan
+    if (covered.contains(name) || draft_.occupancy().why_not(node, record.spec)) continue;
     ++down;
     ++fresh;
   }
@@ -116,9 +97,9 @@ std::pair<std::uint32_t, std::uint32_t> Planning::nodes_in_change(const Workload
 }
 
 // An old copy that is not ready costs nothing of the budget.
-std::string Planning::roll_nodes(const WorkloadRecord& record, const Copies& all) {
+std::string EveryNodePlanner::roll_nodes(const WorkloadRecord& record, const Copies& all) {
   const Roll& roll = record.roll;
-  const Tally tally = tally_of(record, all, nodes_);
+  const Tally tally = tally_of(record, all, draft_.nodes());
   auto [down, fresh] = nodes_in_change(record, all);
   const bool any_good = tally.available != 0 || fresh != 0;
   Placements old = by_node(all.old);
@@ -131,91 +112,95 @@ std::string Planning::roll_nodes(const WorkloadRecord& record, const Copies& all
   for (const Placement* copy : old) {
     const bool costs = is_available(record, *copy);
     const bool broken = copy->revision != roll.stable && going_nowhere(*copy) && roll.like != 0;
-    if (is_set_aside(record, *copy, any_good) && !broken) continue;
-    if (!may_add(record, fresh) || (costs && down >= budget(record).unavailable)) continue;
-    const auto found = before_.nodes.find(copy->node);
-    if (found == before_.nodes.end()) {  // it had ended before its node was removed
-      stop(*copy, "spec changed");
+    if (limits_.is_set_aside(*copy, any_good) && !broken) continue;
+    if (!limits_.may_add(fresh) || (costs && down >= limits_.budget().unavailable)) continue;
+    const auto found = draft_.state().nodes.find(copy->node);
+    if (found == draft_.state().nodes.end()) {  // it had ended before its node was removed
+      draft_.stop(*copy, "spec changed");
       continue;
     }
     const NodeRecord& node = found->second;
-    const auto why =
-        occupancy_.without({copy}, [&] { return occupancy_.why_not(node, record.spec); });
+    const auto why = draft_.occupancy().without(
+        {copy}, [&] { return draft_.occupancy().why_not(node, record.spec); });
     const bool unwanted =
         !ever_fits(node, record.spec) && roll.free() && (tally.healthy != 0 || roll.like != 0);
     std::string stays =
         why && !unwanted && !broken
             ? instance_text(*copy) + " goes on, for a new one could not be there: " + *why
         : costs ? why_kept(record, all, *copy)
-                : why_not_yet(record.spec);
+                : holds_.why_not_yet(record.spec);
     if (!stays.empty()) {
       kept = std::move(stays);
       continue;
     }
-    stop(*copy, "spec changed");
+    draft_.stop(*copy, "spec changed");
     down += !why;
     fresh += !why;
   }
   return kept;
 }
 
-// One copy on every node that may have one. Old and new never run side by side on a node.
-void Planning::cover_nodes(const WorkloadRecord& record) {
-  const std::string& name = record.spec.name;
-  for (const Placement* copy : Placements(occupancy_.copies_of(name))) {
-    if (copy->wanted == Wanted::Stop || !nodes_.ousted.contains(copy->instance)) continue;
-    const bool last = copies_of(record).current.size() == 1;
-    if (last || why_spared(record, copies_of(record), *copy).empty())
-      stop(*copy, nodes_.ousted.at(copy->instance));
+void EveryNodePlanner::stop_ousted(const WorkloadRecord& record) {
+  for (const Placement* copy : Placements(draft_.occupancy().copies_of(record.spec.name))) {
+    if (copy->wanted == Wanted::Stop || !draft_.nodes().ousted.contains(copy->instance)) continue;
+    const bool last = draft_.copies_of(record).current.size() == 1;
+    if (last || why_spared(record, draft_.copies_of(record), *copy).empty())
+      draft_.stop(*copy, draft_.nodes().ousted.at(copy->instance));
   }
-  const Copies all = copies_of(record);
+}
+
+// One copy on every node that may have one. Old and new never run side by side on a node.
+void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
+  const std::string& name = record.spec.name;
+  stop_ousted(record);
+  const Copies all = draft_.copies_of(record);
   const bool rolls = record.roll.open();
   std::string kept = rolls ? roll_nodes(record, all) : change_nodes(record, all);
   std::uint32_t fresh = rolls ? fresh_on_nodes(record, all) : 0;
-  const Revision* stable = fallback(record);
+  const Revision* stable = limits_.fallback();
   std::vector<std::string> reasons;
-  const std::string awaited = why_not_yet(record.spec);
+  const std::string awaited = holds_.why_not_yet(record.spec);
   std::map<NodeName, Copies> on;
   for (const auto kind : {&Copies::current, &Copies::old, &Copies::stopping}) {
     for (const Placement* copy : all.*kind) (on[copy->node].*kind).push_back(copy);
   }
-  for (const auto& [node, entry] : before_.nodes) {
+  for (const auto& [node, entry] : draft_.state().nodes) {
     if (entry.state != NodeState::Alive) continue;
     Copies& here = on[node];
     for (; here.current.size() > 1; here.current.pop_back()) {
-      stop(*here.current.back(), "one copy a node");
+      draft_.stop(*here.current.back(), "one copy a node");
     }
     if (!here.current.empty() || !here.stopping.empty()) continue;
     if (!here.old.empty()) {  // its end frees the place
-      watch(record);
+      draft_.watch(record);
       continue;
     }
     const bool back =
-        stable != nullptr && (node == record.roll.refused_on || !may_add(record, fresh));
+        stable != nullptr && (node == record.roll.refused_on || !limits_.may_add(fresh));
     const std::optional<std::string> why =
-        occupancy_.why_not(entry, back ? stable->spec : record.spec);
+        draft_.occupancy().why_not(entry, back ? stable->spec : record.spec);
     if (!awaited.empty() && ever_fits(entry, record.spec)) {
-      wait(record, awaited);
+      draft_.wait(record, awaited);
     } else if (!why) {
-      decide(PlaceInstance{name, back ? stable->number : record.revision, node, 0,
-                           "one copy on every node"});
+      draft_.decide(PlaceInstance{name, back ? stable->number : record.revision, node, 0,
+                                  "one copy on every node"});
       fresh += !back;
-    } else if (back || !preempt(record, node)) {
+    } else if (back || !placer_.preempt(record, node)) {
       reasons.push_back(node + ": " + *why);
-      if (ever_fits(entry, record.spec)) wait(record, reasons.back());
+      if (ever_fits(entry, record.spec)) draft_.wait(record, reasons.back());
     }
   }
   if (!kept.empty()) {
-    watch(record);
-    wait(record, std::move(kept));
+    draft_.watch(record);
+    draft_.wait(record, std::move(kept));
   }
-  const Placements& placed = occupancy_.copies_of(name);
+  const Placements& placed = draft_.occupancy().copies_of(name);
   const bool nowhere = !reasons.empty() && awaited.empty() &&
                        std::none_of(placed.begin(), placed.end(), [](const Placement* copy) {
                          return !copy->lost && copy->wanted == Wanted::Run;
                        });
-  if (nowhere) return unplaceable(record, std::move(reasons));
-  placeable(name);
+  if (nowhere) return draft_.unplaceable(record, std::move(reasons));
+  draft_.placeable(name);
 }
 
 }  // namespace muster::failover

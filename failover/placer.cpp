@@ -1,10 +1,11 @@
-// The part of Planning that places the copies which are missing, and makes room for them.
+#include "failover/placer.h"
+
 #include <algorithm>
 #include <utility>
 #include <variant>
 
 #include "base/ladder.h"
-#include "failover/placement_planning.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {
@@ -24,27 +25,27 @@ std::string needs_room_of(const Placement& copy) {
 }  // namespace
 
 // During a roll-out at most one new copy at a time is not ready.
-void Planning::fill(const WorkloadRecord& record) {
+void Placer::fill(const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
   for (std::size_t promised = 0;;) {  // copies whose room is being cleared
-    const Copies& copies = copies_of(record);
+    const Copies& copies = draft_.copies_of(record);
     const std::size_t there = copies.current.size() + promised;
-    if (there >= record.replicas()) return placeable(spec.name);
-    Held held = held_back(record, copies);
+    if (there >= record.replicas()) return draft_.placeable(spec.name);
+    PlacementHolds::Held held = holds_.held_back(record, copies);
     if (there + held.copies >= record.replicas()) return hold(record, std::move(held.why));
     const bool rolls = std::any_of(copies.old.begin(), copies.old.end(), [&](const auto* old) {
       return old->revision != record.revision;
     });
-    if (rolls && promised != 0) return placeable(spec.name);
-    if (rolls && copies.proven() < there) return watch(record);
+    if (rolls && promised != 0) return draft_.placeable(spec.name);
+    if (rolls && copies.proven() < there) return draft_.watch(record);
     const Placement* replaces = unreplaced(record, copies);
-    std::string why = why_not_yet(spec);
-    if (why.empty() && replaces != nullptr) why = why_no_move(*replaces);
+    std::string why = holds_.why_not_yet(spec);
+    if (why.empty() && replaces != nullptr) why = holds_.why_no_move(*replaces);
     if (!why.empty()) return hold(record, std::move(why));
     const Step step =
         spec.exclusive ? add_exclusive(record, replaces) : add_copy(record, replaces, rolls);
     if (step == Step::Taken) continue;
-    if (step == Step::Waits) return placeable(spec.name);
+    if (step == Step::Waits) return draft_.placeable(spec.name);
     if (preempt(record)) {
       ++promised;
       continue;
@@ -53,50 +54,50 @@ void Planning::fill(const WorkloadRecord& record) {
   }
 }
 
-void Planning::find_no_room(const WorkloadRecord& record) {
+void Placer::find_no_room(const WorkloadRecord& record) {
   std::vector<std::string> reasons;
-  for (const Rejection& r : occupancy_.rejections(record.spec)) {
+  for (const Rejection& r : draft_.occupancy().rejections(record.spec)) {
     reasons.push_back(r.node + ": " + r.reason);
   }
   if (record.roll.open() && !record.roll.refused_on.empty())
     reasons.push_back(record.roll.refused_on + ": it has refused a copy of this revision");
-  unplaceable(record, std::move(reasons));
+  draft_.unplaceable(record, std::move(reasons));
 }
 
 // It is not the lack of room any more that keeps a copy back, if it ever was.
-void Planning::hold(const WorkloadRecord& record, std::string why) {
-  wait(record, std::move(why));
+void Placer::hold(const WorkloadRecord& record, std::string why) {
+  draft_.wait(record, std::move(why));
   const std::string& name = record.spec.name;
-  if (state_.unplaceable.contains(name) && !occupancy_.choose(record.spec).node.empty()) {
-    placeable(name);
+  if (draft_.is_unplaceable(name) && !draft_.occupancy().choose(record.spec).node.empty()) {
+    draft_.placeable(name);
   }
 }
 
 // The copy that the next placement stands in for: one that was given up where it was, else the
 // oldest not yet replaced of those that are lost or whose node is vacated; null: none.
-const Placement* Planning::unreplaced(const WorkloadRecord& record, const Copies& copies) {
+const Placement* Placer::unreplaced(const WorkloadRecord& record, const Copies& copies) {
   for (const Placement* copy : copies.moving) {
-    if (why_not_replaced(record, *copy).empty()) return copy;
+    if (holds_.why_not_replaced(record, *copy).empty()) return copy;
   }
   if (copies.lost.empty() && copies.old.empty()) return nullptr;
-  const Placements& all = occupancy_.copies_of(record.spec.name);
+  const Placements& all = draft_.occupancy().copies_of(record.spec.name);
   const bool missing = copies.current.size() + copies.old.size() < record.replicas();
   std::set<InstanceId> taken;
   for (const Placement* copy : all) taken.insert(copy->replaces);
   for (const Placement* copy : all) {
     if (copy->wanted == Wanted::Stop || done(*copy) || taken.contains(copy->instance)) continue;
-    if (nodes_.has_lost(*copy) ? missing && why_not_replaced(record, *copy).empty()
-                               : nodes_.moves(*copy)) {
+    if (draft_.nodes().has_lost(*copy) ? missing && holds_.why_not_replaced(record, *copy).empty()
+                                       : draft_.nodes().moves(*copy)) {
       return copy;
     }
   }
   return nullptr;
 }
 
-Errand Planning::errand_for(const WorkloadRecord& record, const Copies& copies,
-                            const Placement* replaces) const {
+Errand Placer::errand_for(const WorkloadRecord& record, const Copies& copies,
+                          const Placement* replaces) const {
   Errand errand;
-  errand.with_grounds = beside_.version >= kGroundsSince;
+  errand.with_grounds = draft_.circumstances().version >= kGroundsSince;
   errand.after_loss = replaces != nullptr && replaces->lost;
   if (record.roll.open()) errand.gone = record.roll.refused_on;
   if (replaces != nullptr && replaces->revision == record.revision) {
@@ -113,28 +114,29 @@ Errand Planning::errand_for(const WorkloadRecord& record, const Copies& copies,
 }
 
 // Where somebody has said that the copy is to go, if it can.
-Choice Planning::choose(const WorkloadSpec& spec, const Errand& errand,
-                        const Placement* replaces) const {
-  const auto from = replaces == nullptr ? before_.nodes.end() : before_.nodes.find(replaces->node);
-  if (from != before_.nodes.end()) {
+Choice Placer::choose(const WorkloadSpec& spec, const Errand& errand,
+                      const Placement* replaces) const {
+  const auto from =
+      replaces == nullptr ? draft_.state().nodes.end() : draft_.state().nodes.find(replaces->node);
+  if (from != draft_.state().nodes.end()) {
     const bool balances = !replaces->moves_to.empty();
     const auto to =
-        before_.nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
-    if (to != before_.nodes.end() && to->first != errand.gone &&
-        !occupancy_.why_not(to->second, spec)) {
+        draft_.state().nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
+    if (to != draft_.state().nodes.end() && to->first != errand.gone &&
+        !draft_.occupancy().why_not(to->second, spec)) {
       return {to->first,
               to->first + (balances ? " is emptier than " : " takes the place of ") + from->first};
     }
   }
-  return occupancy_.choose_for(spec, errand);
+  return draft_.occupancy().choose_for(spec, errand);
 }
 
-void Planning::place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
-                     std::uint64_t revision) {
+void Placer::place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
+                   std::uint64_t revision) {
   PlaceInstance command{record.spec.name, revision != 0 ? revision : record.revision,
                         std::move(choice.node), 0, std::move(choice.reason)};
   Placements changes =
-      record.spec.exclusive ? occupancy_.copies_of(record.spec.name) : Placements();
+      record.spec.exclusive ? draft_.occupancy().copies_of(record.spec.name) : Placements();
   if (replaces != nullptr) {
     const std::string instance = "instance " + std::to_string(replaces->instance);
     if (given_up(record, *replaces) == GivenUp::There) {
@@ -146,17 +148,16 @@ void Planning::place(const WorkloadRecord& record, Choice choice, const Placemen
     }
     command.replaces = replaces->instance;
     if (!record.spec.exclusive) changes.push_back(replaces);
-    count_move(at_);
+    holds_.count_move(draft_.now());
   }
   // The scratch state has no use for the grounds.
-  if (decide(std::move(command), changes)) {
-    std::get<PlaceInstance>(out_.commands.back()).grounds = std::move(choice.grounds);
+  if (draft_.decide(std::move(command), changes)) {
+    std::get<PlaceInstance>(draft_.plan().commands.back()).grounds = std::move(choice.grounds);
   }
 }
 
-Planning::Step Planning::add_copy(const WorkloadRecord& record, const Placement* replaces,
-                                  bool rolls) {
-  const Copies& copies = copies_of(record);
+Placer::Step Placer::add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls) {
+  const Copies& copies = draft_.copies_of(record);
   if (const Placement* member = on_preferred(record, copies)) {
     make_room(record, *member);
     return Step::Waits;
@@ -170,7 +171,7 @@ Planning::Step Planning::add_copy(const WorkloadRecord& record, const Placement*
   }
   // What is on its way out may leave the room that is wanted: nobody need be told.
   if (!copies.stopping.empty() && !choose_without(record, copies.stopping, anywhere).node.empty()) {
-    wait(record, needs_room_of(*copies.stopping.front()));
+    draft_.wait(record, needs_room_of(*copies.stopping.front()));
     return Step::Waits;
   }
   // One old copy ends if that lets a new one be placed: it holds the port or the memory.
@@ -185,7 +186,7 @@ Planning::Step Planning::add_copy(const WorkloadRecord& record, const Placement*
     std::erase(old, victim);
     if (choose_without(record, {victim}, anywhere).node.empty()) continue;
     std::string why = open && !going_nowhere(*victim) ? why_no_room_yet(record) : "";
-    why.empty() ? make_room(record, *victim) : wait(record, std::move(why));
+    why.empty() ? make_room(record, *victim) : draft_.wait(record, std::move(why));
     return Step::Waits;
   }
   return Step::NoRoom;
@@ -193,21 +194,22 @@ Planning::Step Planning::add_copy(const WorkloadRecord& record, const Placement*
 
 // The lease keeps the successor from running beside an exclusive copy, but not beside one of a
 // revision that had none.
-Planning::Step Planning::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
-  const Placements before = on_their_way_out(copies_of(record));
-  const Errand errand = errand_for(record, copies_of(record), replaces);
-  Choice choice = occupancy_.without(before, [&] { return choose(record.spec, errand, replaces); });
+Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
+  const Placements before = on_their_way_out(draft_.copies_of(record));
+  const Errand errand = errand_for(record, draft_.copies_of(record), replaces);
+  Choice choice =
+      draft_.occupancy().without(before, [&] { return choose(record.spec, errand, replaces); });
   if (choice.node.empty()) return Step::NoRoom;
-  const bool room = !occupancy_.why_not(before_.nodes.at(choice.node), record.spec);
+  const bool room = !draft_.occupancy().why_not(draft_.state().nodes.at(choice.node), record.spec);
   bool waits = false;
   for (const Placement* copy : before) {
     if (done(*copy)) continue;
     if (!copy->exclusive) {
       if (copy->wanted == Wanted::Run) {
-        stop(*copy, "revision " + std::to_string(record.revision) + " is exclusive");
+        draft_.stop(*copy, "revision " + std::to_string(record.revision) + " is exclusive");
       }
-      if (nodes_.cut_off.contains(copy->node)) continue;
-      wait(record, "the exclusive copy starts when " + instance_text(*copy) + " has ended");
+      if (draft_.nodes().cut_off.contains(copy->node)) continue;
+      draft_.wait(record, "the exclusive copy starts when " + instance_text(*copy) + " has ended");
       waits = true;
     } else if (!room && copy->node == choice.node) {
       make_room(record, *copy);
@@ -219,14 +221,15 @@ Planning::Step Planning::add_exclusive(const WorkloadRecord& record, const Place
   return Step::Taken;
 }
 
-Choice Planning::choose_without(const WorkloadRecord& record, const Placements& copies,
-                                const Errand& errand) {
-  return occupancy_.without(copies, [&] { return occupancy_.choose_for(record.spec, errand); });
+Choice Placer::choose_without(const WorkloadRecord& record, const Placements& copies,
+                              const Errand& errand) {
+  return draft_.occupancy().without(
+      copies, [&] { return draft_.occupancy().choose_for(record.spec, errand); });
 }
 
 // The member that the last copy of a roll-out waits for, or the group would lose its preferred
 // node; null: none.
-const Placement* Planning::on_preferred(const WorkloadRecord& record, const Copies& copies) {
+const Placement* Placer::on_preferred(const WorkloadRecord& record, const Copies& copies) {
   const std::optional<GroupSpec>& group = record.spec.group;
   if (!group || copies.current.size() + 1 != record.replicas()) return nullptr;
   for (const Placement* copy : on_their_way_out(copies)) {
@@ -237,30 +240,48 @@ const Placement* Planning::on_preferred(const WorkloadRecord& record, const Copi
 }
 
 // An active copy that is the only one has nobody to hand over to.
-void Planning::make_room(const WorkloadRecord& record, const Placement& copy) {
+void Placer::make_room(const WorkloadRecord& record, const Placement& copy) {
   if (copy.wanted == Wanted::Run) {
-    const Copies& copies = copies_of(record);
+    const Copies& copies = draft_.copies_of(record);
     const bool alone = copies.current.empty() && copies.old.size() == 1;
     std::string why = alone ? "" : why_spared(record, copies, copy);
-    if (!why.empty()) return wait(record, std::move(why));
-    stop(copy, "makes room for revision " + std::to_string(record.revision));
+    if (!why.empty()) return draft_.wait(record, std::move(why));
+    draft_.stop(copy, "makes room for revision " + std::to_string(record.revision));
   }
-  wait(record, needs_room_of(copy));
+  draft_.wait(record, needs_room_of(copy));
 }
 
 // The room is promised in every plan until it is free, so that no victim gets a part of it back.
-bool Planning::preempt(const WorkloadRecord& record, std::string_view only) {
+bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
   const WorkloadSpec& spec = record.spec;
   if (spec.priority == 0) return false;
-  const std::optional<Eviction> eviction = occupancy_.eviction_for(spec, only);
+  const std::optional<Eviction> eviction = draft_.occupancy().eviction_for(spec, only);
   if (!eviction) return false;
   for (const Placement* victim : eviction->victims) {
-    stop(*victim, "makes room for " + spec.name + ", which has the higher priority " +
-                      std::to_string(spec.priority));
+    draft_.stop(*victim, "makes room for " + spec.name + ", which has the higher priority " +
+                             std::to_string(spec.priority));
   }
-  occupancy_.promise(spec, eviction->node);
-  wait(record, "the next copy needs the room of copies that end on " + eviction->node);
+  draft_.occupancy().promise(spec, eviction->node);
+  draft_.wait(record, "the next copy needs the room of copies that end on " + eviction->node);
   return true;
+}
+
+// One copy at a time makes room.
+std::string Placer::why_no_room_yet(const WorkloadRecord& record) {
+  const Copies& copies = draft_.copies_of(record);
+  const auto text = [](const Placement& copy, const char* what) {
+    return "the next copy needs the room of an old one, which ends when " + instance_text(copy) +
+           what;
+  };
+  if (!copies.stopping.empty()) return text(*copies.stopping.front(), " has ended");
+  for (const Placements* some : {&copies.current, &copies.old}) {
+    for (const Placement* copy : *some) {
+      const bool awaited = is_new(record, *copy) || stands_in(record, *copy);
+      if (awaited && !is_available(record, *copy) && !draft_.nodes().cut_off.contains(copy->node))
+        return text(*copy, " is healthy");
+    }
+  }
+  return "";
 }
 
 }  // namespace muster::failover

@@ -1,0 +1,193 @@
+#include "failover/placement.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "failover/actives.h"
+#include "failover/every_node_planner.h"
+#include "failover/file_turns.h"
+#include "failover/job_planner.h"
+#include "failover/placer.h"
+#include "failover/rebalance.h"
+#include "failover/rollout_judge.h"
+#include "failover/surge_planner.h"
+#include "failover/trimmer.h"
+
+namespace muster::failover {
+namespace {
+
+// Takes the workloads of the agenda in turn, and gives each to the planners that it needs.
+class PlanningRound {
+ public:
+  PlanningRound(PlanDraft& draft, Agenda& agenda)
+      : draft_(draft), agenda_(agenda), holds_(draft, agenda.moves()), placer_(draft, holds_) {}
+  [[nodiscard]] Plan run();  // once
+
+ private:
+  // By priority; of equals first the one that has made room for its own next instance, or another
+  // would take it.
+  using Turn = std::tuple<std::uint32_t, bool, std::string_view>;
+  [[nodiscard]] Turn turn_of(const WorkloadRecord& record) const;
+  void reopen(const std::string& workload);  // one of its instances has changed
+  void forget_ended();
+  void plan_for(const WorkloadRecord& record);
+  void plan_service(const WorkloadRecord& record);
+  // Returns why no instance is active, for people; empty: one is.
+  [[nodiscard]] std::string activate(const WorkloadRecord& record);
+
+  PlanDraft& draft_;
+  Agenda& agenda_;
+  PlacementHolds holds_;
+  Placer placer_;
+  std::map<Turn, const WorkloadRecord*> reopened_;  // and not looked at yet
+  std::set<std::string>
+      made_room_;  // workloads of which an instance of an earlier revision ended now
+};
+
+Plan PlanningRound::run() {
+  if (holds_.brake().change) draft_.decide(*holds_.brake().change);
+  draft_.look_again(holds_.brake().again);
+  std::vector<const WorkloadRecord*> listed = agenda_.take();
+  draft_.plan().commands.reserve(listed.size());  // each is large, and there may be thousands
+  forget_ended();
+  // Most have no priority, and are in their order already.
+  const auto others = std::stable_partition(listed.begin(), listed.end(), [&](const auto* one) {
+    return one->spec.priority != 0 || made_room_.contains(one->spec.name);
+  });
+  std::sort(listed.begin(), others,
+            [&](const auto* a, const auto* b) { return turn_of(*a) < turn_of(*b); });
+  const auto& on_workload = draft_.circumstances().on_workload;
+  for (auto next = listed.begin(); next != listed.end() || !reopened_.empty();) {
+    const bool cuts_in =
+        !reopened_.empty() && (next == listed.end() || reopened_.begin()->first <= turn_of(**next));
+    const WorkloadRecord* record = cuts_in ? reopened_.extract(reopened_.begin()).mapped() : *next;
+    if (next != listed.end() && *next == record) ++next;
+    if (on_workload) on_workload(record->spec.name);
+    plan_for(*record);
+    for (const std::string& workload : draft_.take_affected()) reopen(workload);
+    if (draft_.is_unsettled()) agenda_.keep(record->spec.name);
+  }
+  if (on_workload) on_workload({});
+  if (draft_.state().rebalancing) plan_rebalance(draft_);
+  return std::move(draft_.plan());
+}
+
+void PlanningRound::plan_for(const WorkloadRecord& record) {
+  const std::string& name = record.spec.name;
+  draft_.begin_workload(record);
+  if (record.unmanaged) {
+    return draft_.wait(
+        record, "it is not managed: nothing is started, stopped or moved until `muster manage " +
+                    name + "`");
+  }
+  if (record.may_have_run) {
+    return draft_.unplaceable(
+        record,
+        {"it may have run since the restored snapshot was taken: if it has not, `muster restart " +
+         name + "`"});
+  }
+  draft_.find_ousted(record);
+  record.spec.job ? JobPlanner(draft_, holds_, placer_).run_job(record) : plan_service(record);
+}
+
+// A member is replaced before another is made active: so its loss is one Setback and not two.
+void PlanningRound::plan_service(const WorkloadRecord& record) {
+  const RolloutLimits limits(draft_.state(), record);
+  RolloutJudge judge(draft_, limits);
+  SurgePlanner surge(draft_, holds_, placer_, limits);
+  Trimmer trimmer(draft_);
+  const bool rolls = record.roll.open();
+  if (rolls && judge.judge(record)) return;
+  // Of an exclusive one the lease sees to it that the old instance ends first.
+  const bool surges = rolls && !record.spec.exclusive;
+  if (!record.spec.on_every_node) surges ? surge.surge(record) : placer_.fill(record);
+  const std::string inactive = activate(record);
+  if (record.spec.on_every_node) {
+    EveryNodePlanner(draft_, holds_, placer_, limits).cover_nodes(record);
+  } else {
+    trimmer.vacate(record);
+    surges ? surge.retire(record) : trimmer.stop_replaced(record);
+    trimmer.trim(record);
+  }
+  grant_turns(draft_, limits, record);
+  draft_.watch(record);
+  if (rolls) judge.conclude(record);
+  if (inactive.empty()) return;
+  draft_.keep_on_agenda();
+  std::string& why = draft_.plan().waits[record.spec.name];
+  why = why.empty() || why == inactive ? inactive : inactive + "; " + why;
+}
+
+PlanningRound::Turn PlanningRound::turn_of(const WorkloadRecord& record) const {
+  return {~record.spec.priority, !made_room_.contains(record.spec.name), record.spec.name};
+}
+
+// Only copies of a lower priority are ended for another: its turn is still to come.
+void PlanningRound::reopen(const std::string& workload) {
+  const auto found = draft_.state().workloads.find(workload);
+  if (found == draft_.state().workloads.end()) return;
+  reopened_.emplace(turn_of(found->second), &found->second);
+  agenda_.keep(workload);
+}
+
+void PlanningRound::forget_ended() {
+  std::set<std::string> changed;
+  for (const InstanceId id : agenda_.departing()) {
+    const Placement& placement = draft_.state().placements.at(id);
+    const auto node = draft_.state().nodes.find(placement.node);
+    const bool left = node == draft_.state().nodes.end() || node->second.state == NodeState::Left;
+    const bool over = placement.status.phase == Phase::Stopped || done(placement);
+    if (left && !(done(placement) && placement.wanted == Wanted::Run)) {
+      draft_.decide(ForgetInstance{id, "its node left"}, {&placement});
+      changed.insert(placement.workload);
+    } else if (placement.wanted == Wanted::Stop && over) {
+      draft_.decide(ForgetInstance{id, placement.status.failed ? "it had failed" : "stopped"},
+                    {&placement});
+      changed.insert(placement.workload);
+      const auto record = draft_.state().workloads.find(placement.workload);
+      if (record == draft_.state().workloads.end()) continue;
+      if (record->second.revision != placement.revision) made_room_.insert(placement.workload);
+      // Of the several copies before an exclusive one, chance would say which was the last.
+      const bool one_of_many = record->second.spec.exclusive && !placement.exclusive;
+      if (placement.lease != Duration{0} && !one_of_many)
+        placer_.on_lease_ended(placement.workload, placement.node);
+    }
+  }
+  for (const std::string& workload : changed) reopen(workload);  // now that its turn is known
+}
+
+std::string PlanningRound::activate(const WorkloadRecord& record) {
+  const WorkloadSpec& spec = record.spec;
+  if (!has_active(spec) || draft_.circumstances().version < Activate::kKind.since) return "";
+  if (record.replicas() == 0 && !spec.on_every_node) return "";
+  const Placements& copies = draft_.occupancy().copies_of(spec.name);
+  Succession next = succession(draft_.state(), record, copies, draft_.now());
+  if (next.again != WallTime{}) draft_.look_again(next.again);
+  if (!next.activate) return std::move(next.wait);
+  Activate& wanted = *next.activate;
+  for (const Placement* copy : copies) {
+    if (!copy->active || !wanted.forced) continue;
+    const std::string why = holds_.why_not_replaced(record, *copy);
+    if (why.empty()) break;
+    draft_.wait(record, why);
+    return wanted.reason + ", and no standby takes over";
+  }
+  draft_.decide(std::move(wanted), copies);
+  return std::move(next.wait);
+}
+
+}  // namespace
+
+Plan Planner::plan(const ClusterState& state, WallTime at, const Circumstances& beside) {
+  occupancy_.follow(state);
+  agenda_.follow(state, occupancy_, beside.version);
+  PlanDraft draft(state, at, beside, occupancy_);
+  return PlanningRound(draft, agenda_).run();
+}
+
+Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside) {
+  return Planner().plan(state, at, beside);
+}
+
+}  // namespace muster::failover

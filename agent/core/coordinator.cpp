@@ -3,145 +3,130 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/api/command_kinds.h"
-#include "agent/core/common_version.h"
-#include "failover/assignment_list.h"
-#include "failover/prefetch.h"
-#include "failover/reconcile.h"
-#include "failover/state/commands.h"
+#include "agent/core/settings_rollout.h"
+#include "failover/lease.h"
+#include "failover/removal.h"
+#include "identity/clock.h"
 
 namespace muster::agent {
 
-using gossip::MemberState;
-
 namespace {
 
-constexpr Duration kForgetEvery = std::chrono::minutes(1);  // a look at who is dead for long
-// More than two heartbeats. Who went with a node that has failed by now has been silent as long.
-constexpr Duration kSilentAfter = std::chrono::seconds(1);
 // Making a batch looks at every node, and N nodes have news N times as often. So a millisecond lies
 // between two batches for so many nodes, and that work keeps its share of the time at any size.
 constexpr std::size_t kNodesPerPause = 50;
-constexpr std::size_t kStatusesPerCommand = 2'000;  // so that each command fits into the log
+constexpr std::chrono::seconds kClockSetMin{2};  // less is what time services do, or a busy machine
 
 }  // namespace
 
-// Commands in the order of their proposal, each already applied to a scratch copy of the state.
-class Coordinator::Batch {
- public:
-  Batch(const ClusterState& state, WallTime at, std::uint32_t written_for,
-        const failover::LeaseTable& leases, Instant now)
-      : scratch_(state), at_(at), written_for_(written_for), leases_(leases), now_(now) {}
-
-  void add(CommandBody body) {
-    if (version_of(body) > written_for_ || is_too_early(body)) return;
-    Command command{std::move(body), at_, {}};
-    command.version = version_for(command.body, written_for_);
-    if (failover::apply(scratch_, scratch_.index, command)) commands_.push_back(std::move(command));
-  }
-  void add_all(std::vector<CommandBody> bodies) {
-    for (CommandBody& body : bodies) add(std::move(body));
-  }
-  [[nodiscard]] const ClusterState& scratch() const { return scratch_; }
-  [[nodiscard]] WallTime at() const { return at_; }
-  [[nodiscard]] std::vector<Command> take() { return std::move(commands_); }
-  [[nodiscard]] Instant again() const { return again_; }  // for what was too early
-
- private:
-  // A copy stays on record while it may have a lease: the next coordinator goes by that.
-  bool is_too_early(const CommandBody& body) {
-    const auto* forget = std::get_if<ForgetInstance>(&body);
-    if (forget == nullptr) return false;
-    const auto copy = scratch().placements.find(forget->instance);
-    if (copy == scratch().placements.end()) return false;
-    const Instant until = leases_.held_until(copy->second);
-    if (until <= now_) return false;
-    again_ = std::min(again_, until);
-    // An agent's registration is said once: the plan forgets what has ended.
-    InstanceStatus ended = copy->second.status;
-    if (copy->second.wanted == Wanted::Run) add(StopInstance{forget->instance, forget->reason});
-    if (ended.phase == Phase::Stopped || ended.phase == Phase::Done) return true;
-    ended.phase = Phase::Stopped;
-    ended.standing = Standing::Standby;
-    ended.pid = 0;
-    ended.at = at_;
-    ended.why = forget->reason;
-    add(ReportInstances{{std::move(ended)}});
-    return true;
-  }
-
-  ClusterState scratch_;
-  WallTime at_;
-  std::uint32_t written_for_;
-  const failover::LeaseTable& leases_;
-  Instant now_;
-  Instant again_ = kNever;
-  std::vector<Command> commands_;
-};
-
 Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
-    : options_(std::move(options)), self_(std::move(self)) {}
+    : options_(std::move(options)),
+      self_(std::move(self)),
+      sessions_(options_, self_, sightings_, effects_,
+                {.on_registered =
+                     [this](StreamId stream, const NodeName& node,
+                            const rpc::Register& registration, Instant now) {
+                       if (term_->granting) term_->granting->on_heard(node, now);
+                       term_->updates.on_registered(stream, registration);
+                       dirty_ = true;
+                     },
+                 .on_closed =
+                     [this](StreamId stream) {
+                       if (term_ && term_->granting) term_->granting->on_closed(stream);
+                       if (term_) term_->updates.on_closed(stream);
+                       dirty_ = true;  // somebody else may have its name now, or it is cut off
+                     }}),
+      verdicts_(options_, self_, sightings_, sessions_) {}
 
-void Coordinator::on_leader(const NodeName& leader, const Address& rpc, std::uint64_t term) {
-  if (leader == leader_ && term == term_) return;
-  leader_ = leader;
-  leader_rpc_ = rpc;
-  term_ = term;
-  reply_all();
+// --- what agents say ---
+
+void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Instant now,
+                               WallTime wall) {
+  const auto found = sessions_.all().find(stream);
+  if (found == sessions_.all().end() || !term_) return;
+  const AgentSession& agent = found->second;
+  if (!agent.registered && !agent.contends) return;
+  std::uint32_t lease_ms = 0;
+  if (agent.registered) {
+    dirty_ = sessions_.on_heartbeat(stream, beat, now) || dirty_;
+    term_->updates.on_heartbeat(stream);
+    lease_ms = static_cast<std::uint32_t>(
+        std::chrono::duration_cast<std::chrono::milliseconds>(failover::kLease).count());
+    if (term_->granting &&
+        term_->granting->on_heartbeat(stream, {agent.node, agent.info.boot}, beat, now)) {
+      dirty_ = true;  // an instance that has ended may be forgotten now
+    }
+  }
+  effects_.emplace_back(SendFrame{
+      stream, rpc::HeartbeatAck{beat.sequence, beat.sent_at_ns, sessions_.term(), lease_ms, wall}});
 }
 
-void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now, bool handed_over) {
-  active_ = true;
+void Coordinator::on_status(StreamId stream, const rpc::StatusReport& report, Instant now) {
+  if (sessions_.registered(stream) == nullptr) return;
+  sessions_.on_status(stream, report, now);
   dirty_ = true;
-  term_ = term;
-  leader_ = self_;
-  leader_rpc_ = {};  // whoever asks is here already
-  began_ = now;
+}
+
+void Coordinator::on_config(StreamId stream, const AgentsReport& report) {
+  AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return;
+  agent->config = report;
+  dirty_ = true;
+}
+
+void Coordinator::on_readings(StreamId stream, const Readings& readings, Instant now) {
+  const AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return;
+  term_->sampling.on_readings(agent->node, readings, now);
+  term_->updates.on_readings(stream);
+}
+
+void Coordinator::on_parting(StreamId stream, const Parting& parting) {
+  AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return;
+  agent->parting = parting;
+  agent->parting_known = false;
+  dirty_ = true;
+}
+
+bool Coordinator::on_facts_installed(StreamId stream, const rpc::FactsInstalled& installed) {
+  AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return false;
+  agent->installed = installed;
+  return agent->info.master;
+}
+
+// --- the role ---
+
+void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now, bool handed_over) {
+  term_.emplace(options_, sessions_, effects_);
+  term_->announcement = CoordinatorElected{self_, term, why, handed_over};
+  dirty_ = true;
   not_before_ = now;
-  silence_check_ = now + options_.silence_max;
-  unseen_check_ = now + options_.unseen_max;
-  forget_check_ = options_.forget_after == Duration::zero() ? kNever : now;
-  proposed_.reset();
-  reports_.clear();
   notes_.clear();
-  suspected_.clear();
-  unheard_.clear();
-  expected_.clear();
-  contradicted_.clear();
-  granting_.reset();
-  herald_.reset();
-  planner_ = std::make_unique<failover::Planner>();
-  sampling_ = std::make_unique<failover::Sampling>();
-  timetable_.reset();
-  assigning_ = std::make_unique<failover::Assigning>();
-  supplier_.emplace(options_.sends_secrets ? &options_.vault : nullptr);
-  commit_.reset();
-  announcement_ = CoordinatorElected{self_, term, why, handed_over};
-  reply_all();
+  verdicts_.begin(now);
+  sessions_.begin(term, now);
 }
 
 void Coordinator::end() {
-  if (!active_) return;
-  active_ = false;
+  if (!term_) return;
+  term_.reset();
   waits_.reset();
-  planner_.reset();
-  sampling_.reset();
-  timetable_.reset();
-  assigning_.reset();
-  supplier_.reset();
-  granting_.reset();
-  herald_.reset();
-  proposed_.reset();
-  silence_check_ = kNever;
-  forget_check_ = kNever;
-  leader_.clear();
-  leader_rpc_ = {};
-  reply_all();
+  sessions_.end();
+}
+
+// --- what it decides from ---
+
+void Coordinator::on_sighting(const NodeName& node, const Sighting& sighting) {
+  sightings_[node] = sighting;
+  verdicts_.on_sighting(node, sighting);
+  if (seen_alive(sightings_, node) == nullptr) sessions_.give_up(node);
+  dirty_ = true;
 }
 
 void Coordinator::forget_after(Duration time, Instant now) {
   options_.forget_after = time;
-  if (active_) forget_check_ = time == Duration::zero() ? kNever : now;
+  verdicts_.schedule_forgetting(now);
 }
 
 void Coordinator::set_brakes(const Brakes& brakes) {
@@ -159,67 +144,35 @@ void Coordinator::note(CommandBody body) {
   dirty_ = true;
 }
 
+void Coordinator::on_confirmed(bool leads) {
+  if (term_ && term_->granting) term_->granting->on_confirmed(leads);
+}
+
 void Coordinator::on_state(const ClusterState& state) {
-  if (!active_) return;
+  if (!term_) return;
   dirty_ = true;
-  sampling_->on_change();
+  term_->sampling.on_change();
   push_assignments(state);
-  confirm_partings(state);
-  if (granting_) granting_->on_state(state);
+  sessions_.confirm_partings(state);
+  if (term_->granting) term_->granting->on_state(state);
 }
 
-std::vector<std::string> Coordinator::images_for(const NodeName& node) const {
-  const auto found = ahead_.find(node);
-  return found == ahead_.end() ? std::vector<std::string>() : found->second;
-}
-
-// Most of what is agreed on moves nothing: then only those who were never told are looked at.
 void Coordinator::push_assignments(const ClusterState& state) {
   state_version_ = state.version;
-  const std::set<NodeName> changed = assigning_->follow(state);
-  if (!changed.empty()) ahead_ = failover::images_ahead(state);
-  for (auto& [stream, agent] : agents_) {
-    if (agent.admitted) tell_config(state, stream, agent);
-    if (agent.admitted && !agent.sent) ask_samples(stream, agent);
-    const bool told =
-        agent.sent && !changed.contains(agent.node) && agent.images == images_for(agent.node);
-    if (!agent.admitted || told) continue;
-    push_assignments(state, stream, agent, assigning_->of(agent.node));
-  }
-}
-
-void Coordinator::push_assignments(const ClusterState& state, StreamId stream, Agent& agent,
-                                   std::vector<rpc::Assignment> items) {
-  const auto record = state.nodes.find(agent.node);
-  if (record == state.nodes.end() || record->second.state != NodeState::Alive) return;
-  const std::vector<std::string> images = images_for(agent.node);
-  if (agent.sent == items && agent.images == images) return;
-  // What it said of copies that are forgotten by now is of no use any more.
-  std::erase_if(agent.said, [&](const auto& one) { return !state.placements.contains(one.first); });
-  configuration::Supplier::Parcel parcel = supplier_->assign(stream, items, state);
-  supply(stream, std::move(parcel.before));
-  effects_.emplace_back(SendFrame{
-      stream, rpc::Assignments{term_, failover::pack_assignments(items, agent.info.state_version),
-                               images}});
-  supply(stream, std::move(parcel.after));
-  agent.images = images;
-  agent.sent = std::move(items);
+  term_->updates.push_assignments(state);
 }
 
 void Coordinator::on_batch_failed(std::uint64_t batch) {
-  if (proposed_ && proposed_->batch == batch) proposed_->failed = true;
+  if (term_ && term_->proposed && term_->proposed->batch == batch) term_->proposed->failed = true;
 }
 
 void Coordinator::on_batch_done(std::uint64_t batch) {
-  if (!proposed_ || proposed_->batch != batch) return;
-  const Proposed done = *std::exchange(proposed_, std::nullopt);
-  for (auto& [stream, agent] : agents_) {
-    if (done.failed) agent.admitting = 0;  // its registration has every report that may be lost now
-    if (agent.admitting == batch) agent.admitted = true;
-  }
+  if (!term_ || !term_->proposed || term_->proposed->batch != batch) return;
+  const Proposed done = *std::exchange(term_->proposed, std::nullopt);
+  sessions_.on_batch_done(batch, done.failed);
   if (!done.failed) {
-    if (done.announces) announcement_.reset();
-    if (done.first_event != 0) commit_ = NoteCommit{done.first_event};
+    if (done.announces) term_->announcement.reset();
+    if (done.first_event != 0) term_->commit = NoteCommit{done.first_event};
     return;
   }
   notes_.insert(notes_.begin(), done.notes.begin(), done.notes.end());
@@ -227,141 +180,82 @@ void Coordinator::on_batch_done(std::uint64_t batch) {
   dirty_ = true;
 }
 
-StreamId Coordinator::stream_of(const NodeName& node) const {
-  const auto found = registered_.find(node);
-  return found == registered_.end() ? 0 : found->second;
-}
+// --- one step ---
 
-std::vector<NodeName> Coordinator::forgettable(const ClusterState& state, WallTime wall) const {
-  std::vector<NodeName> names;
-  if (options_.forget_after == Duration::zero()) return names;
-  for (const auto& [name, record] : state.nodes) {
-    const bool dead = record.state != NodeState::Alive && !state.masters.contains(name);
-    if (dead && wall - record.since >= options_.forget_after) names.push_back(name);
-  }
-  return names;
-}
-
-bool Coordinator::add_registrations(Batch& batch) {
-  bool any = false;
-  const std::uint64_t id = last_batch_ + 1;
-  for (auto& [stream, agent] : agents_) {
-    if (!agent.registered ||
-        !(agent.node == self_ || may_be_the_one_seen(agent.node, agent.info.rpc))) {
-      continue;
-    }
-    const auto record = batch.scratch().nodes.find(agent.node);
-    const bool down =
-        record != batch.scratch().nodes.end() && record->second.state != NodeState::Alive;
-    // apply() reads the size of a node's services.range, and an older master would not store it.
-    const bool stored = std::max(written_for_, batch.scratch().version) >= kLimitsSince;
-    const std::uint32_t service_ips = stored ? agent.info.service_ips : 0;
-    if (agent.admitted && !down && record != batch.scratch().nodes.end() &&
-        !record->second.parting && record->second.info.service_ips < service_ips) {
-      agent.admitting = 0;  // the last master was upgraded since it was admitted
-    }
-    // What a stream has said before its node lost its power is not what runs there.
-    if ((agent.admitting != 0 && !down) || (down && agent.given_up)) continue;
-    // Who is back from a restart stays expected until it has refuted: a verdict may be on its way.
-    if (!down && record != batch.scratch().nodes.end() && record->second.parting &&
-        agent.node != self_ && seen_alive(agent.node)->state == MemberState::Suspect)
-      continue;
-    // A node that was failed while its stream lived on is taken in again, with what it runs now.
-    any = true;
-    agent.admitting = id;
-    agent.admitted = false;
-    agent.sent.reset();
-    rpc::Register registration{agent.info, {}};
-    registration.info.service_ips = service_ips;
-    for (const auto& [instance, status] : agent.said) registration.instances.push_back(status);
-    batch.add_all(failover::admit(batch.scratch(), registration));
-  }
-  return any;
-}
-
-void Coordinator::add_reports(Batch& batch) {
-  std::vector<InstanceStatus> statuses;
-  for (const auto& [node, reports] : std::exchange(reports_, {})) {
-    std::vector<InstanceStatus> said;
-    for (const auto& [id, status] : reports) said.push_back(status);
-    for (InstanceStatus& status : failover::news(batch.scratch(), node, said)) {
-      statuses.push_back(std::move(status));
-      if (statuses.size() == kStatusesPerCommand)
-        batch.add(ReportInstances{std::exchange(statuses, {})});
-    }
-  }
-  if (!statuses.empty()) batch.add(ReportInstances{std::move(statuses)});
-}
-
-// A node that lives and cannot be told anything: nothing new is placed there.
-void Coordinator::add_cut_offs(Batch& batch, Instant now) {
-  cut_off_check_ = kNever;
-  std::vector<CommandBody> changes;
-  std::map<NodeName, Instant> unheard;
-  for (const auto& [node, record] : batch.scratch().nodes) {
-    if (record.state != NodeState::Alive) continue;
-    if (has_stream(node) || node == self_) {  // it may have been under another coordinator
-      if (record.cut_off) changes.emplace_back(NodeCutOff{node, false});
-      continue;
-    }
-    const auto before = unheard_.find(node);
-    const Instant since = before == unheard_.end() ? now : before->second;
-    unheard.emplace(node, since);
-    if (record.cut_off) continue;
-    if (now - since >= options_.unheard_max) {
-      changes.emplace_back(NodeCutOff{node, true});
-    } else {
-      cut_off_check_ = std::min(cut_off_check_, since + options_.unheard_max);
-    }
-  }
-  unheard_ = std::move(unheard);
-  batch.add_all(std::move(changes));
-}
-
-void Coordinator::add_partings(Batch& batch) {
-  std::vector<CommandBody> partings;
-  for (const auto& [stream, agent] : agents_) {
-    if (!agent.registered || !agent.parting) continue;
-    const auto record = batch.scratch().nodes.find(agent.node);
-    if (record == batch.scratch().nodes.end() || record->second.parting == agent.parting) continue;
-    partings.emplace_back(NodeParting{agent.node, *agent.parting});
-  }
-  batch.add_all(std::move(partings));
-}
-
-void Coordinator::cut_silent(Instant now) {
-  if (now < silence_check_) return;
-  silence_check_ = now + options_.silence_max / 2;
-  for (auto it = agents_.begin(); it != agents_.end();) {
-    if (!it->second.registered || now - it->second.last_heard < options_.silence_max) {
-      ++it;
-      continue;
-    }
-    effects_.emplace_back(CloseStream{it->first, "agent " + it->second.node + " is silent"});
-    it = forget(it);
+void Coordinator::grant_leases(const ClusterState& state, Instant now) {
+  if (!term_->granting)
+    term_->granting.emplace(state, self_, sessions_.term(), options_.own_lease, now);
+  Granting& granting = *term_->granting;
+  for (SendFrame& frame : granting.take_answers(state, now))
+    effects_.emplace_back(std::move(frame));
+  if (granting.take_question()) effects_.emplace_back(ConfirmLead{});
+  // Its leased instances have ended, however well membership sees it: they go elsewhere at once.
+  for (const NodeName& node : granting.take_lapsed(now)) {
+    sessions_.disconnect(node, "agent " + node + " renews no lease");
+    verdicts_.on_lease_lapsed(node, now);
+    dirty_ = true;
   }
 }
 
-void Coordinator::add_plan(Batch& batch, Instant now) {
+void Coordinator::heed_clock(WallTime wall, Instant now) {
+  if (term_->timetable && std::chrono::abs(wall - term_->steady.wall_at(now)) < kClockSetMin)
+    return;
+  term_->clock_set = term_->timetable.has_value();
+  term_->steady = {now, wall};
+  term_->timetable.emplace(options_.zones);
+  dirty_ = true;
+}
+
+// Most masters, or most nodes, have said much the same time.
+bool Coordinator::is_clock_believed(const ClusterState& state, WallTime wall, Instant now) const {
+  std::size_t masters = 1;
+  std::size_t nodes = 1;
+  for (const ClockReading& one : sessions_.clocks({now, wall})) {
+    if (identity::clocks_differ(one.there, one.here)) continue;
+    masters += state.masters.contains(one.node);
+    ++nodes;
+  }
+  return 2 * masters > state.masters.size() || 2 * nodes > state.nodes.size();
+}
+
+void Coordinator::sample(const ClusterState& state, Instant now) {
+  std::optional<failover::Sampling::Look> look = term_->sampling.look(state, now);
+  if (!look) return;
+  for (CommandBody& command : look->commands) note(std::move(command));
+  dirty_ = dirty_ || look->gated;
+  term_->updates.push_samples_wanted();
+}
+
+failover::Plan Coordinator::timed_plan(const ClusterState& state, WallTime wall, bool doubted) {
+  if (state.version < kRolloutsSince || written_for_ < kRolloutsSince) return {};
+  const std::string doubt =
+      !doubted ? ""
+               : "no run begins: most masters do not confirm the clock of coordinator " + self_ +
+                     "; set it, or `muster masters transfer`";
+  failover::Plan plan = term_->timetable->plan(state, wall, doubt);
+  failover::Removals removals = failover::removals(state, wall);
+  std::move(removals.commands.begin(), removals.commands.end(), std::back_inserter(plan.commands));
+  plan.wake_at(removals.again);
+  sessions_.dismiss(removals.dismissed);
+  return plan;
+}
+
+void Coordinator::add_plan(CommandBatch& batch, Instant now) {
   const bool doubted =
       !batch.scratch().jobs.empty() && !is_clock_believed(batch.scratch(), batch.at(), now);
   failover::Plan timed = timed_plan(batch.scratch(), batch.at(), doubted);
   batch.add_all(std::move(timed.commands));
-  failover::Circumstances beside{options_.brakes, {}, written_for_,          steady_.wall,
-                                 clock_set_,      {}, &sampling_->readings()};
-  beside.clock_doubted = doubted;
-  beside.on_workload = options_.abort_recorder.set_workload;
-  for (const auto& [node, since] : unheard_) beside.unheard.insert(node);
-  if (now - began_ >= kSilentAfter)
-    beside.silent = beside.unheard;  // all have had time to register
-  for (const auto& [stream, agent] : agents_) {
-    if (agent.registered && now - agent.last_heard >= kSilentAfter)
-      beside.silent.insert(agent.node);
-  }
-  for (const auto& [node, seen] : sightings_) {
-    if (seen.state == MemberState::Suspect) beside.suspected.insert(node);
-  }
-  failover::Plan plan = planner_->plan(batch.scratch(), batch.at(), beside);
+  const failover::Circumstances beside{.brakes = options_.brakes,
+                                       .suspected = verdicts_.suspected(),
+                                       .version = written_for_,
+                                       .began = term_->steady.wall,
+                                       .clock_set = term_->clock_set,
+                                       .unheard = verdicts_.unheard(),
+                                       .readings = &term_->sampling.readings(),
+                                       .clock_doubted = doubted,
+                                       .silent = verdicts_.silent(now),
+                                       .on_workload = options_.abort_recorder.set_workload};
+  failover::Plan plan = term_->planner.plan(batch.scratch(), batch.at(), beside);
   batch.add_all(std::move(plan.commands));
   plan.waits.merge(timed.waits);
   plan.wake_at(timed.again);
@@ -373,45 +267,50 @@ void Coordinator::add_plan(Batch& batch, Instant now) {
   plan_check_ = std::min(plan_check_, now + wait);
 }
 
+// The commands of batch last_batch_.
+std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wall, Instant now) {
+  CommandBatch batch(state, wall, written_for_, term_->granting->table(), now);
+  if (term_->announcement) batch.add(*term_->announcement);
+  batch.add_all(verdicts_.take_verdicts(batch.scratch(), now));
+  for (NodeName& node : verdicts_.forgettable(batch.scratch(), wall))
+    batch.add(ForgetNode{std::move(node)});
+  not_before_ = now + std::chrono::milliseconds(state.nodes.size() / kNodesPerPause);
+  for (const StreamId stream : sessions_.add_registrations(batch, last_batch_)) {
+    term_->updates.on_admitting(stream);
+    not_before_ = std::max(not_before_, now + options_.pause);
+  }
+  sessions_.add_partings(batch);
+  batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
+  sessions_.add_reports(batch);
+  batch.add_all(notes_);
+  if (planner_suspended_) return batch.take();
+  if (auto next = next_settings_step(batch.scratch(), sessions_, options_.read_layers, self_, wall))
+    batch.add(std::move(*next));
+  add_plan(batch, now);
+  return batch.take();
+}
+
 void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
-  if (!active_) return;
-  cut_silent(now);
-  take_contenders(now);
+  if (!term_) return;
+  Term& term = *term_;
+  sessions_.tick(now);
   grant_leases(state, now);
-  tell_services(state, now);
-  tell_supplies(state, wall, now);
+  term.updates.push_services(state, now);
+  term.updates.push_supplies(state, wall, now);
   heed_clock(wall, now);
   sample(state, now);
-  if (commit_ && commit_->last == 0)
-    commit_ = NoteCommit{commit_->first, state.next_event - 1, wall};
-  for (Instant* check : {&cut_off_check_, &expected_check_, &unseen_check_, &plan_check_}) {
-    if (now < *check) continue;
-    *check = kNever;
+  if (term.commit && term.commit->last == 0)
+    term.commit = NoteCommit{term.commit->first, state.next_event - 1, wall};
+  dirty_ = verdicts_.tick(state, wall, now) || dirty_;
+  if (now >= plan_check_) {
+    plan_check_ = kNever;
     dirty_ = true;
   }
-  if (now >= forget_check_) {
-    forget_check_ = now + std::min<Duration>(options_.forget_after, kForgetEvery);
-    dirty_ = dirty_ || !forgettable(state, wall).empty();
-  }
-  if (proposed_ || !dirty_ || now < not_before_) return;
+  if (term.proposed || !dirty_ || now < not_before_) return;
   dirty_ = false;
-  Batch batch(state, wall, written_for_, granting_->table(), now);
-  if (announcement_) batch.add(*announcement_);
-  batch.add_all(take_verdicts(batch.scratch(), now));
-  for (NodeName& node : forgettable(batch.scratch(), wall)) batch.add(ForgetNode{std::move(node)});
-  not_before_ = now + std::chrono::milliseconds(state.nodes.size() / kNodesPerPause);
-  if (add_registrations(batch)) not_before_ = std::max(not_before_, now + options_.pause);
-  add_partings(batch);
-  add_cut_offs(batch, now);
-  add_reports(batch);
-  batch.add_all(notes_);
-  if (!planner_suspended_) {
-    if (auto next = config_step(batch.scratch(), wall)) batch.add(std::move(*next));
-    add_plan(batch, now);
-  }
   const std::uint64_t id = ++last_batch_;
-  proposed_ = Proposed{id, now, announcement_.has_value(), std::exchange(notes_, {})};
-  std::vector<Command> commands = batch.take();
+  std::vector<Command> commands = decide(state, wall, now);
+  term.proposed = Proposed{id, now, term.announcement.has_value(), std::exchange(notes_, {})};
   if (commands.empty()) {
     // Nothing to commit: whoever was to be admitted by this batch is in already.
     on_batch_done(id);
@@ -422,8 +321,9 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
     return std::holds_alternative<PlaceInstance>(one.body) ||
            std::holds_alternative<Activate>(one.body);
   });
-  if (decides && written_for_ >= NoteCommit::kKind.since) proposed_->first_event = state.next_event;
-  if (const auto commit = std::exchange(commit_, std::nullopt);
+  if (decides && written_for_ >= NoteCommit::kKind.since)
+    term.proposed->first_event = state.next_event;
+  if (const auto commit = std::exchange(term.commit, std::nullopt);
       commit && written_for_ >= NoteCommit::kKind.since) {
     commands.insert(commands.begin(),
                     Command{.body = *commit, .at = wall, .version = written_for_});
@@ -432,12 +332,11 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
 }
 
 Instant Coordinator::deadline() const {
-  if (!active_) return kNever;
-  const Instant checks = std::min(
-      {silence_check_, unseen_check_, forget_check_, cut_off_check_, expected_check_, plan_check_,
-       granting_ ? granting_->deadline() : kNever, herald_ ? herald_->deadline() : kNever,
-       supplier_->deadline(), sampling_->deadline()});
-  return dirty_ && !proposed_ ? std::min(not_before_, checks) : checks;
+  if (!term_) return kNever;
+  const Instant checks = std::min({sessions_.deadline(), verdicts_.deadline(), plan_check_,
+                                   term_->granting ? term_->granting->deadline() : kNever,
+                                   term_->updates.deadline(), term_->sampling.deadline()});
+  return dirty_ && !term_->proposed ? std::min(not_before_, checks) : checks;
 }
 
 std::vector<CoordinatorEffect> Coordinator::take_effects() { return std::exchange(effects_, {}); }

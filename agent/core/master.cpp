@@ -135,7 +135,7 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
   } else if (const auto* readings = std::get_if<Readings>(&frame)) {
     coordinator_.on_readings(stream, *readings, now);
   } else if (const auto* alerts = std::get_if<rpc::NodeAlerts>(&frame)) {
-    const NodeName node = coordinator_.registered_on(stream);
+    const NodeName node = coordinator_.sessions().registered_on(stream);
     if (coordinating_ && !node.empty()) coordinating_->alerts->of_node(node, *alerts);
   } else if (const auto* write = std::get_if<rpc::Write>(&frame)) {
     write_from(stream, *write, vouched, now);
@@ -480,7 +480,7 @@ MasterView Master::view() const {
   view.last = engine_->last_index();
   view.election = engine_->election_reason();
   view.servers = servers_view();
-  view.agents = coordinator_.agents();
+  view.agents = coordinator_.sessions().all().size();
   view.waits = coordinator_.waits();
   view.scalings = coordinator_.scalings();
   view.brakes = coordinator_.brakes();

@@ -118,7 +118,7 @@ void Master::step_rotation(Instant now) {
   Rotations& rotations = coordinating_->rotations;
   rotations = {};
   if (!Issuing::rotating(*state_)) return;
-  rotations = issuing_.rotations(*state_, coordinator_.installed(), wall_.wall_at(now));
+  rotations = issuing_.rotations(*state_, coordinator_.sessions().installed(), wall_.wall_at(now));
   // Whose certificate has ended is not waited for: not by a clock that is wrong.
   if (coordinating_->clocks.own_is_wrong()) rotations.authority.command.reset();
   auto command =
@@ -130,7 +130,7 @@ void Master::step_rotation(Instant now) {
 
 void Master::look_at_clocks(Instant now) {
   coordinating_->clocks_due = now + kClocksEvery;
-  for (Notice& notice : coordinating_->clocks.look(coordinator_.clocks(wall_))) {
+  for (Notice& notice : coordinating_->clocks.look(coordinator_.sessions().clocks(wall_))) {
     emit(std::move(notice));
   }
 }

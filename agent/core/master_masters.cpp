@@ -345,8 +345,8 @@ void Master::on(const failover::ChangeFailed& failed) {
 std::vector<ServerView> Master::servers_view() const {
   std::map<MasterId, failover::Progress> progress;
   for (const failover::Progress& one : engine_->progress()) progress[one.id] = one;
-  const auto vitals =
-      active() ? coordinator_.vitals() : std::map<NodeName, std::pair<Instant, rpc::Heartbeat>>();
+  const auto vitals = active() ? coordinator_.sessions().vitals()
+                               : std::map<NodeName, std::pair<Instant, rpc::Heartbeat>>();
   std::vector<ServerView> out;
   for (const raft::Server& server : engine_->configuration()) {
     ServerView view;
@@ -414,7 +414,7 @@ void Master::on(const failover::ReadReady& ready, Instant now) {
   AnswerRead& asked = waiting.mapped();
   const NodeName node = node_asked(asked.read.path);
   if (node.empty() || node == self_) return emit(std::move(asked));
-  emit(relays_.pass_on(asked, node, coordinator_.stream_of(node), *state_, now));
+  emit(relays_.pass_on(asked, node, coordinator_.sessions().stream_of(node), *state_, now));
 }
 
 void Master::on(const failover::ReadFailed& failed) {

@@ -255,7 +255,7 @@ TEST_F(NameContest, WhoeverHasTheNameAndIsHeardAgainKeepsItAndTheOtherIsRefused)
   EXPECT_TRUE(replies[0].refused);
   EXPECT_NE(replies[0].why.find("n2.example:7947"), std::string::npos);
   EXPECT_EQ(closed(), std::vector<StreamId>{4});
-  EXPECT_EQ(coordinator.agents(), 1U);
+  EXPECT_EQ(coordinator.sessions().all().size(), 1U);
 }
 
 // Its old stream hangs: nobody reset it.
@@ -275,7 +275,7 @@ TEST_F(NameContest, AnAgentThatIsBackAtAnotherAddressIsTakenWhenItsOldStreamIsGo
     }
     settle();
     EXPECT_EQ(state.nodes.at("n2").info.rpc.host, "elsewhere");
-    EXPECT_EQ(coordinator.agents(), 1U);
+    EXPECT_EQ(coordinator.sessions().all().size(), 1U);
     coordinator.on_closed(4);
   }
 }
@@ -303,7 +303,7 @@ TEST_F(NameContest, AnAgentThatIsNotTheOneThatMembershipSeesIsNotTakenIn) {
   connect(2, "n2");  // the right one comes late, and is not the one to be refused
   settle();
   EXPECT_EQ(state.nodes.at("n2").info.rpc.host, "n2.example");
-  EXPECT_EQ(coordinator.agents(), 1U);
+  EXPECT_EQ(coordinator.sessions().all().size(), 1U);
 }
 
 // A host without power resets nothing, so its stream outlives it.
@@ -324,7 +324,7 @@ TEST_F(CoordinatorTest, ANewStreamOfTheSameAgentReplacesTheOld) {
   connect(4, "n2");
   ASSERT_EQ(only<CloseStream>().size(), 1U);
   EXPECT_EQ(only<CloseStream>()[0].stream, 2U);
-  EXPECT_EQ(coordinator.agents(), 1U);
+  EXPECT_EQ(coordinator.sessions().all().size(), 1U);
 }
 
 TEST_F(CoordinatorTest, TheNameOfTheHelloCountsAndNotThatOfTheRegistration) {
@@ -411,7 +411,7 @@ TEST_F(CoordinatorTest, CandidatesAreTheMastersThatAreRegisteredNow) {
     std::string text;
     for (const auto& [name, candidate] : coordinator.candidates()) text += name + " ";
     std::string told;
-    for (const auto& [name, vital] : coordinator.vitals()) told += name + " ";
+    for (const auto& [name, vital] : coordinator.sessions().vitals()) told += name + " ";
     EXPECT_EQ(told, text);
     return text;
   };

@@ -21,14 +21,14 @@ TEST_F(CoordinatorTest, AHeartbeatAndItsAnswerSayWhatTheTwoClocksSay) {
   begin(9);
   see("n2");
   connect(2, "n2");
-  EXPECT_TRUE(coordinator.clocks(wall).empty());  // it has not said
+  EXPECT_TRUE(coordinator.sessions().clocks(wall).empty());  // it has not said
   rpc::Heartbeat beat{5, 12345};
   beat.clock = noon + 24h;
   coordinator.on_heartbeat(2, beat, now, noon);
   take();
   ASSERT_EQ(sent<rpc::HeartbeatAck>(2).size(), 1U);
   EXPECT_EQ(sent<rpc::HeartbeatAck>(2)[0].clock, noon);
-  const std::vector<ClockReading> clocks = coordinator.clocks(wall);
+  const std::vector<ClockReading> clocks = coordinator.sessions().clocks(wall);
   ASSERT_EQ(clocks.size(), 1U);
   EXPECT_EQ(clocks[0].node, "n2");
   EXPECT_FALSE(clocks[0].master);
@@ -50,7 +50,7 @@ TEST_F(CoordinatorTest, ASilentAgentIsCutOffAndABeatingOneIsNot) {
   }
   ASSERT_EQ(only<CloseStream>().size(), 1U);
   EXPECT_EQ(only<CloseStream>()[0].stream, 2U);
-  EXPECT_EQ(coordinator.agents(), 1U);
+  EXPECT_EQ(coordinator.sessions().all().size(), 1U);
 }
 
 // --- verdicts ---

@@ -94,7 +94,7 @@ TEST_F(Leading, AnAgentThatReportsWithoutEndIsCutOff) {
   const auto closed = only<CloseStream>(coordinator.take_effects());
   ASSERT_EQ(closed.size(), 1U);
   EXPECT_EQ(closed.front().stream, 2U);
-  EXPECT_EQ(coordinator.agents(), 0U);
+  EXPECT_EQ(coordinator.sessions().all().size(), 0U);
 }
 
 TEST_F(Leading, AnAgentThatRegistersTooMuchIsCutOff) {
@@ -104,7 +104,7 @@ TEST_F(Leading, AnAgentThatRegistersTooMuchIsCutOff) {
   }
   coordinator.on_register(2, registration, kStart);
   EXPECT_EQ(only<CloseStream>(coordinator.take_effects()).size(), 1U);
-  EXPECT_EQ(coordinator.agents(), 0U);
+  EXPECT_EQ(coordinator.sessions().all().size(), 0U);
 }
 
 struct Searching : testing::Test {

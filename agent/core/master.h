@@ -1,72 +1,38 @@
 // What makes a node a master? The log, the state, and the coordinator's role when it is elected.
 //
-// A core; owned by Node on masters only. It composes the consensus engine, the links to the other
-// masters, the Coordinator and the alerts; it is the only caller of failover::apply().
+// A core; owned by Node on masters only. It composes the classes among its members, and carries
+// what one of them decides to the next: master_settle.cpp has the order.
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "agent/api/view.h"
-#include "agent/core/clock_watch.h"
+#include "agent/core/cluster_formation.h"
 #include "agent/core/coordinator.h"
-#include "agent/core/credentials.h"
+#include "agent/core/disk_quorum.h"
 #include "agent/core/effects.h"
-#include "agent/core/electorate.h"
 #include "agent/core/events.h"
-#include "agent/core/issuing.h"
+#include "agent/core/key_rotation.h"
+#include "agent/core/leader_watch.h"
 #include "agent/core/log_disk.h"
+#include "agent/core/master_alerts.h"
 #include "agent/core/master_links.h"
-#include "agent/core/relays.h"
-#include "agent/core/streams.h"
-#include "alerting/dispatcher.h"
-#include "alerting/lone_alert.h"
-#include "alerting/rules.h"
-#include "base/cluster_state.h"
-#include "base/ip_address.h"
-#include "base/rng.h"
-#include "base/wire/codec.h"
+#include "agent/core/master_options.h"
+#include "agent/core/proposals.h"
+#include "agent/core/quorum_reads.h"
+#include "agent/core/replica.h"
+#include "agent/core/secret_upkeep.h"
+#include "agent/core/voter_changes.h"
 #include "failover/consensus/raft_engine.h"
 #include "failover/named_leases.h"
 
 namespace muster::agent {
-
-struct MasterOptions {
-  failover::RaftOptions raft;
-  CoordinatorOptions coordinator;
-  alerting::DeliveryOptions alerts;        // its document: of muster.yaml, until one is applied
-  alerting::ReadDocument read_document{};  // none: none can be
-  alerting::RuleOptions rules;
-  // All with which the cluster begins, with this one. Without this one: it joins a cluster that
-  // there is already, and these are masters of it.
-  std::map<NodeName, Address> masters;
-  bool secured = false;
-  Sha256 sha256;
-  alerting::WholeMatch
-      whole_match{};  // for silences and routes; none: no regular expression matches
-  // Writes that come at the same moment are proposed together, by the tick that deadline() then
-  // asks for: one entry's cost of messages and of disk for all of them.
-  bool gather = false;
-  IssuingOptions issuing;
-  // A leader whose disk fails for so long asks another master to lead.
-  Duration disk_patience = std::chrono::seconds(1);
-  // Without a known leader for so long, a master says that the quorum is lost.
-  Duration quorum_patience = std::chrono::seconds(3);
-  // It knew no leader when it ran last; nothing: it knew one, or what it knew is not known.
-  std::optional<Leaderless> leaderless{};
-  Duration lease_min{};  // membership needs as long to notice a death: shorter leases are refused
-  std::optional<IpAddress> own_address{};  // that the coordinator has: no workload gets it
-  AbortHistory aborts{};
-};
 
 struct LeaderKnown {  // empty: unknown
   NodeName leader;
@@ -135,7 +101,9 @@ class Master {
   [[nodiscard]] MasterId successor(Instant now) const;
   [[nodiscard]] raft::Term term() const { return engine_->term(); }
   [[nodiscard]] raft::Index commit() const { return engine_->commit_index(); }
-  [[nodiscard]] const ClusterState& state() const { return *state_; }  // until the next event
+  [[nodiscard]] const ClusterState& state() const {
+    return replica_.state();
+  }  // until the next event
 
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -148,15 +116,13 @@ class Master {
   [[nodiscard]] std::optional<Instant> leader_contact() const { return engine_->leader_contact(); }
   [[nodiscard]] bool disk_failing() const { return disk_.failing(); }
   // It coordinates, and too few disks keep what is agreed on: alerts are told without a record.
-  [[nodiscard]] bool is_unwritable() const {
-    return coordinating_ && coordinating_->unwritable_since != kNever;
-  }
+  [[nodiscard]] bool is_unwritable() const { return disks_.is_lost(); }
   [[nodiscard]] const Electorate& electorate() const { return electorate_; }
-  [[nodiscard]] MasterId id() const { return id_; }
-  // Whether `name`, with the log `id`, is a master, as far as is known here.
-  [[nodiscard]] bool is_master(const NodeName& name, MasterId id) const;
+  [[nodiscard]] MasterId id() const { return hello_.master_id; }
+  // Whether `name`, with this log, is a master, as far as is known here.
+  [[nodiscard]] bool is_master(const NodeName& name, MasterId log) const;
   // Its disk is empty, and it does not know yet whether to begin a cluster or to join one.
-  [[nodiscard]] bool forming() const { return forming_.has_value(); }
+  [[nodiscard]] bool forming() const { return formation_.has_value(); }
   // Its log has no word of any cluster: a founder's bootstrap entry says nothing.
   [[nodiscard]] bool is_blank() const { return forming() || engine_->last_index() <= 1; }
   // This agent has found a coordinator, which knows whether a master that forms is among those that
@@ -166,235 +132,112 @@ class Master {
   [[nodiscard]] bool belongs() const;
   // Who speaks of an older state of the cluster does not know yet whether it does.
   [[nodiscard]] raft::Index membership_index() const {
-    return std::max(state_->index, engine_->configuration_index());
+    return std::max(state().index, engine_->configuration_index());
   }
 
  private:
-  struct LocalWrite {
-    std::uint64_t request;
-  };
-  struct RemoteWrite {
-    StreamId stream;
-    std::uint64_t id;
-  };
-  struct InBatch {
-    std::uint64_t batch;
-  };
-  struct OwnStep {};      // towards the masters that there should be
-  struct OwnRotation {};  // the next step of one
-  struct OwnExpiry {};    // of a named lease
-  struct OwnUpkeep {};    // of secrets and sets
-  struct OwnAlerting {    // one of the commands of the dispatcher of this term
-    raft::Term term;
-  };
-  struct Issued {  // records a certificate that was signed
-    std::uint64_t number;
-    std::variant<LocalWrite, RemoteWrite> to;
-  };
-  using Origin = std::variant<LocalWrite, RemoteWrite, InBatch, OwnStep, OwnRotation, OwnExpiry,
-                              OwnUpkeep, OwnAlerting, Issued>;
-
   // What it has only while it is the coordinator.
   struct Coordinating {
     failover::NamedLeases leases;
-    std::unique_ptr<alerting::Dispatcher> alerts;  // never null
-    raft::Term term = 0;
-    std::uint32_t version = 0;  // in which alerts are written down; it never falls
-    WallTime since{};
-    std::size_t alerts_open = 0;                     // of its commands that are proposed
-    std::optional<bool> alerts_written{};            // all of those that are done
-    std::uint64_t alerts_asked = 0;                  // the read that answers its question
-    std::optional<bool> alerts_confirmed{};          // by that
-    std::map<std::uint64_t, std::size_t> batches{};  // proposals still open
-    ClockWatch clocks{};
-    Instant clocks_due{};
-    Rotations rotations{};               // as they were at the last look
-    std::vector<NodeName> unwritable{};  // masters with a vote whose disks fail
-    Instant unwritable_since = kNever;   // they are too many
-    Instant disks_due{};                 // to be looked at again
-    std::uint64_t confirming = 0;        // the read that answers ConfirmLead; 0: none
     Instant yield_not_before{};
-    alerting::Notables notables{};
-  };
-  // An empty disk: do the others know a cluster that had this one?
-  struct Forming {
-    std::set<NodeName> blank{};  // whose logs have no word of one either
-    std::set<NodeName> logs{};   // those that have one
-    bool waits_for_coordinator = false;
-    Instant greet_at{};
-    Instant begin_at = kNever;  // with those that there are then
   };
 
+  // master_settle.cpp
   void settle(Instant now);
   bool drain_engine(Instant now);
   bool drain_links(Instant now);
   bool drain_coordinator(Instant now);
-  void expire_leases(Instant now);
-
+  void follow_alerting();
+  void evaluate_alerts(Instant now);
+  [[nodiscard]] std::uint32_t alerts_version() const;
+  bool step_alerts(Instant now);  // false: nothing was proposed
+  void submit_own_commands(Instant now);
   void on(const failover::Applied& applied, Instant now);
   void on(const failover::Restore& restore, Instant now);
-  void resume_planner();
   void on(const failover::WantSnapshot& want);
   void on(const failover::RoleChanged& role, Instant now);
   void on(const failover::ProposalFailed& failed);
+  void on(const failover::EngineFailed& stopped);
+  void measure(const Command& command);
+  void resume_planner();
+  void take_over(raft::Term term, Instant now);
+  void bring_founding();
+  void step_down(Instant now);
+
+  // master_requests.cpp
+  // Who shows this token. Nothing: the peer is believed, and shows none.
+  [[nodiscard]] Result<std::optional<Actor>> authorize(std::string_view authorization, bool vouched,
+                                                       Role role, Instant now) const;
+  void write_from(StreamId stream, const rpc::Write& write, bool vouched, Instant now);
+  void read_from(StreamId stream, const rpc::Read& read, bool vouched, Instant now);
+  void change_from(StreamId stream, const rpc::ChangeMasters& change, bool vouched, Instant now);
+  void join_from(StreamId stream, const rpc::Join& join, bool vouched, Instant now);
+  void rotate_from(StreamId stream, const rpc::Rotate& rotate, bool vouched, Instant now);
+  void certify_from(StreamId stream, const rpc::CertifyUser& ask, bool vouched, Instant now);
+  void issue(const Asker& asker, Result<Issuing::Signed> made, const Actor& by, Instant now);
+  void join(const Asker& asker, const rpc::Join& join, Instant now);
+  void begin_rotation(const Origin& origin, rpc::Rotation rotation, Instant now);
+  void submit(const Origin& origin, Command command, Instant now);
+  // Drops those that cannot be kept in the log. Returns how many were proposed.
+  std::size_t propose_all(const Origin& origin, const std::vector<Command>& commands,
+                          const char* what, Instant now);
+  void propose(std::vector<Proposal> proposals, Instant now);
+  void finish(const Origin& origin, const Result<Outcome>& result);
+  void tell(const Asker& asker, const Result<Outcome>& result);
   void on(const failover::ReadReady& ready, Instant now);
   void on(const failover::ReadFailed& failed);
+  bool on_confirmed(std::uint64_t read, bool leads);  // false: it is another read
+
+  // master_masters.cpp
+  void follow(ClusterFormation::Verdict verdict, Instant now);
+  void on(const LinkRefused& refused, Instant now);
+  [[nodiscard]] bool has_acknowledged(const NodeName& master) const;
+  void refresh_electorate();
+  void learn_leader();
   void on(const failover::ChangeDone& done);
   void on(const failover::ChangeFailed& failed);
   void on(const failover::TransferDone& done);
   void on(const failover::TransferFailed& failed);
-  void on(const failover::EngineFailed& stopped);
-  void on(const LinkAnswered& answered, Instant now);
-  void on(const LinkRefused& refused, Instant now);
-
-  // master_identity.cpp
-  using Asker = std::variant<LocalWrite, RemoteWrite>;
-  void issue(const Asker& asker, Result<Issuing::Signed> made, const Actor& by, Instant now);
-  void join(const Asker& asker, const rpc::Join& join, Instant now);
-  void begin_rotation(const Asker& asker, rpc::Rotation rotation, Instant now);
-  void join_from(StreamId stream, const rpc::Join& join, bool vouched, Instant now);
-  void rotate_from(StreamId stream, const rpc::Rotate& rotate, bool vouched, Instant now);
-  void certify_from(StreamId stream, const rpc::CertifyUser& ask, bool vouched, Instant now);
-  void step_rotation(Instant now);
-  void tell(const Asker& asker, const Result<Outcome>& result);
-  void bring_founding();
-  void look_at_clocks(Instant now);
-
-  // master_masters.cpp
-  void name_log(MasterId id);
-  void form(Instant now);
-  void begin(Instant now);
-  void join_others(Instant now);
-  [[nodiscard]] bool has_acknowledged(const NodeName& master) const;
-  void heed_log(const NodeName& master, const rpc::HelloReply& reply);
-  [[nodiscard]] bool is_without_us(const rpc::HelloReply& reply) const;
-  void refresh_electorate();
-  void learn_leader();
-  [[nodiscard]] NodeName known_leader() const;
-  void step_electorate(Instant now);
-  void change_masters(const Origin& origin, rpc::MasterChange change, const NodeName& name,
-                      Instant now);
-  void hand_over(const Origin& origin, const NodeName& name, Instant now);
-  void publish_facts();
   [[nodiscard]] std::vector<ServerView> servers_view() const;
-  void read(AnswerRead pending, Instant now);
-  void change_from(StreamId stream, const rpc::ChangeMasters& change, bool vouched, Instant now);
-  void read_from(StreamId stream, const rpc::Read& read, bool vouched, Instant now);
-
-  [[nodiscard]] static tl::unexpected<Error> not_coordinator() {
-    return fail(Code::Unavailable, "this master is not the coordinator now: try again");
-  }
-  struct Proposal {
-    Origin origin;
-    std::string bytes;  // until the engine has them
-    Command command;    // as every master will read them
-  };
-  [[nodiscard]] Result<Proposal> proposal_of(const Origin& origin, const Command& command) const;
-  void submit(const Origin& origin, Command command, Instant now);
-  void propose(std::vector<Proposal> proposals, Instant now);
-  void propose_gathered(Instant now);
-  void propose_batch(const ProposeBatch& batch, Instant now);
-  void finish(const Origin& origin, const Result<Outcome>& result);
-  void measure(const Command& command);
-  void write_from(StreamId stream, const rpc::Write& write, bool vouched, Instant now);
-  void take_over(raft::Term term, Instant now);
-  void step_down(Instant now);
-  void watch_disk(Instant now);
-  void watch_disks(Instant now);
-  [[nodiscard]] std::string why_unwritable() const;
-  void watch_leader(Instant now);
-  // master_leases.cpp
-  void confirm_lead(Instant now);
-  bool on_confirmed(std::uint64_t read, bool leads);  // false: it is another read
-  [[nodiscard]] Status check_lease(const WorkloadSpec& spec) const;
+  void publish_facts();
   void yield_lead(Instant now);
-  // master_configuration.cpp
-  [[nodiscard]] const configuration::Vault& vault() const { return options_.coordinator.vault; }
-  // Of a client's command: checks files and says what they name, seals secrets.
-  [[nodiscard]] Status prepare_configuration(Command& command, std::uint32_t version) const;
-  [[nodiscard]] Status prepare_set(PutConfig& put) const;
-  [[nodiscard]] Status prepare_secret(PutSecret& put) const;
-  [[nodiscard]] PutConfig alerts_as_set(const std::string& text) const;
-  [[nodiscard]] std::shared_ptr<const alerting::Document> with_secrets(
-      std::shared_ptr<const alerting::Document> document);
-  void look_at_keys(Instant now);
-  [[nodiscard]] std::optional<CommandBody> next_upkeep() const;
-
-  // master_alerts.cpp
-  void follow_document();
-  void evaluate_alerts(Instant now);
-  [[nodiscard]] std::uint32_t alerts_version() const;
-  bool step_alerts(Instant now);  // false: nothing was proposed
-  void on_alerts_written(const OwnAlerting& origin, bool done);
-  // Of a client's command: refuses a document that cannot be read, gives posted alerts their end.
-  [[nodiscard]] Status prepare_alerts(Command& command) const;
 
   void hint(const NodeName& node, Instant now);
-  void knock(Instant now);
+  void watch_disk(Instant now);
+  void watch_leader(Instant now);
   void emit(Effect effect) { effects_.emplace_back(std::move(effect)); }
-  ClusterState& writable();
+  [[nodiscard]] Emit emitter() {
+    return [this](Effect effect) { emit(std::move(effect)); };
+  }
+  [[nodiscard]] VoterChanges::Context voter_context() { return {state(), *engine_, coordinator_}; }
 
-  MasterOptions options_;
-  NodeName self_;
-  Codec codec_;
+  const MasterOptions options_;
+  const NodeInfo self_;
   Rng rng_;
   const WallAnchor& wall_;
-  bool empty_;  // its disk, when it started
+  std::vector<MasterEffect> effects_;
+  // --- consensus ---
+  rpc::Hello hello_;  // with the id of this log
   Electorate electorate_;
-  Issuing issuing_;
-  Address rpc_;
-  std::string boot_;
-  MasterId id_;                                   // of this log
-  std::unique_ptr<failover::RaftEngine> engine_;  // another one if the log begins anew; never null
-  rpc::Hello hello_;
   MasterLinks links_;
+  std::optional<ClusterFormation> formation_;
+  std::unique_ptr<failover::RaftEngine> engine_;  // another one if the log begins anew; never null
+  Replica replica_;
+  Proposals proposals_;
+  QuorumReads reads_;
+  VoterChanges voters_;
+  LeaderWatch leader_;
+  LogDisk disk_;
+  DiskQuorum disks_;
+  // --- what is decided with it ---
   Coordinator coordinator_;
   AbortBreaker breaker_;
   std::optional<Coordinating> coordinating_;
-  std::optional<Forming> forming_;
-  alerting::DeliveryOptions alerting_;  // in force
-  // Which document that is of: AlertDocument::revision and applied_at. Nothing: it is to be made
-  // anew.
-  std::optional<std::pair<std::uint64_t, WallTime>> document_;
-  alerting::LoneAlert own_alert_{alerting_};  // QuorumLost
-  std::shared_ptr<ClusterState> state_;
-  std::array<std::uint64_t, kCommandKinds> commands_{};  // applied, by kind
-  bool state_changed_ = false;
-  std::vector<Proposal> gathered_;  // not proposed yet
-  Instant gathered_at_ = kNever;    // the first of them
-  std::map<std::uint64_t, Proposal> proposals_;
-  std::uint64_t last_proposal_ = 0;
-  std::map<std::uint64_t, AnswerRead> reads_;  // by their number in the engine
-  std::uint64_t last_read_ = 0;
-  Relays relays_;
-  bool step_due_ = false;           // of the electorate
-  bool rotation_due_ = false;       // a look at the next step of one
-  bool rotating_ = false;           // one is under way
-  std::optional<Origin> changing_;  // the masters: who waits for the step that is under way
-  std::optional<std::pair<Origin, NodeName>> removal_;  // waits for a step of its own to end
-  struct HandOver {
-    Origin origin;
-    NodeName to;  // empty: whoever is furthest
-  };
-  std::optional<HandOver> handing_over_;  // as somebody asked
+  Issuing issuing_;
+  KeyRotation rotation_;
+  SecretUpkeep upkeep_;
+  MasterAlerts alerts_;
   bool facts_due_ = false;
-  bool keys_due_ = false;   // a look at those of secrets
-  bool in_upkeep_ = false;  // a command of it is under way
-  std::string lacks_keys_;  // configuration::lack_of(), as it was said
-  MasterId leader_id_ = 0;
-  NodeName leader_;  // empty: none is known
-  std::optional<Instant> leader_lost_at_;
-  Instant knock_at_ = kNever;  // at the leader's, whose stream broke
-  Instant knock_until_{};
-  Instant leaderless_since_;  // it counts as watched since then
-  // For people: since then, over restarts. To a second: what the history keeps of it is exact then,
-  // whatever time has passed.
-  WallTime leaderless_at_;
-  bool quorum_lost_ = false;
-  LogDisk disk_;
-  std::string disk_why_;  // of its last error; empty: it works, or says nothing
-  Instant next_evaluation_ = kNever;
-  std::vector<MasterEffect> effects_;
 };
 
 }  // namespace muster::agent

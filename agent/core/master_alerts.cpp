@@ -1,138 +1,151 @@
-// The part of Master that keeps the document for alerts in force, and has alerts told.
+#include "agent/core/master_alerts.h"
+
 #include <algorithm>
-#include <utility>
 
 #include "agent/core/common_version.h"
-#include "agent/core/master.h"
 
 namespace muster::agent {
+
 namespace {
 
 constexpr Duration kEvaluateEvery = std::chrono::seconds(1);
 
+alerting::DeliveryOptions alerting_of(const MasterOptions& options) {
+  alerting::DeliveryOptions own = options.alerts;
+  own.whole_match = options.whole_match;
+  own.last_delivery = std::make_shared<std::uint64_t>(0);
+  return own;
+}
+
+std::shared_ptr<const alerting::Document> with_secrets(
+    const ClusterState& state, const configuration::Vault& vault,
+    std::shared_ptr<const alerting::Document> document) {
+  if (document->secrets.empty()) return document;
+  const auto& secrets = state.secrets;
+  return std::make_shared<const alerting::Document>(
+      alerting::with_secrets(*document, [&](const std::string& name) -> Result<Blob> {
+        const auto known = secrets.find(name);
+        if (known == secrets.end()) return fail(Code::NotFound, "there is no secret " + name);
+        return vault.secret(name, known->second.versions.back());
+      }));
+}
+
 }  // namespace
 
-void Master::follow_document() {
-  const AlertDocument& kept = std::as_const(*state_).alerting;
+MasterAlerts::MasterAlerts(const MasterOptions& options, NodeName self, Emit emit)
+    : options_(options),
+      self_(std::move(self)),
+      emit_(std::move(emit)),
+      configured_(options.alerts),
+      in_force_(alerting_of(options)) {}
+
+bool MasterAlerts::follow_configuration(const ClusterState& state) {
+  const AlertDocument& kept = state.alerting;
   const std::pair which(kept.revision, kept.applied_at);
-  if (std::exchange(document_, which) == which) return;
-  const std::shared_ptr<const alerting::Document> before = alerting_.document;
-  alerting_.document = options_.alerts.document;
-  alerting_.external_url = options_.alerts.external_url;
+  if (std::exchange(revision_, which) == which) return false;
+  const std::shared_ptr<const alerting::Document> before = in_force_.document;
+  in_force_.document = configured_.document;
+  in_force_.external_url = configured_.external_url;
   if (!kept.text.empty() && options_.read_document) {
     const auto read = options_.read_document(kept.text, {.stored = true});
-    alerting_.document = read ? with_secrets(*read) : before;
+    in_force_.document = read ? with_secrets(state, options_.coordinator.vault, *read) : before;
     // Not what is wrong with it: that may quote a secret.
     if (!read)
-      emit(Notice{Level::Error,
-                  "this master cannot read the document for alerts, and goes by the one before"});
-    for (const std::string& warning : alerting_.document->warnings)
-      emit(Notice{Level::Error, warning});
+      emit_(Notice{Level::Error,
+                   "this master cannot read the document for alerts, and goes by the one before"});
+    for (const std::string& warning : in_force_.document->warnings)
+      emit_(Notice{Level::Error, warning});
   }
-  own_alert_.configure(alerting_);
-  coordinator_.set_alert_rules(alerting_.document->for_nodes);
-  if (coordinating_) coordinating_->alerts->configure(alerting_);
-}
-
-Status Master::prepare_alerts(Command& command) const {
-  if (auto* posted = std::get_if<PostAlerts>(&command.body)) {
-    const auto lasts = std::chrono::ceil<WallTime::duration>(alerting_.document->resolve_timeout);
-    for (AlertRecord& alert : posted->alerts) {
-      if (alert.ends_at != WallTime{}) continue;
-      alert.ends_at = command.at + lasts;
-      if (alert.starts_at > alert.ends_at)
-        alert.starts_at = command.at;  // by a clock that is ahead
-    }
-  }
-  const auto* put = std::get_if<PutAlertDocument>(&command.body);
-  if (put == nullptr || put->text.empty()) return {};
-  if (!options_.read_document) return fail(Code::Internal, "this master reads no documents");
-  const auto read = options_.read_document(put->text, alerting::reading_for(*state_));
-  if (!read) return tl::unexpected(read.error());
-  if ((*read)->secrets.empty()) return {};
-  return fail(Code::Conflict, "it names secrets, for which a master is too old: upgrade it first");
-}
-
-void Master::evaluate_alerts(Instant now) {
-  next_evaluation_ = now + kEvaluateEvery;
-  step_due_ = true;
-  rotation_due_ = true;
-  const WallTime wall = wall_.wall_at(now);
-  std::optional<alerting::Alert> lost;
-  if (quorum_lost_) lost = alerting::quorum_lost(options_.rules.cluster, self_, leaderless_at_);
-  own_alert_.set(std::move(lost), *state_, wall, now);
-  if (!coordinating_) return;
-  if (now >= coordinating_->clocks_due) look_at_clocks(now);
-  yield_lead(now);
-  options_.rules.brakes = coordinator_.brakes();
-  std::vector<alerting::Alert> alerts =
-      alerting::evaluate(*state_, wall, options_.rules, &coordinating_->notables);
-  if (const AbortHistory* aborts = breaker_.suspension()) {
-    alerts.push_back(alerting::planner_suspended(options_.rules.cluster, aborts->workload,
-                                                 suspension_text(self_, *aborts),
-                                                 coordinating_->since));
-  }
-  coordinating_->alerts->of_cluster(std::move(alerts));
-}
-
-// A master that is new to the record counts as an old one for a moment. But none that is too old
-// for what the log has already can take part.
-std::uint32_t Master::alerts_version() const {
-  return std::max(state_->version, common_version(*state_, electorate_.masters()).version);
-}
-
-bool Master::step_alerts(Instant now) {
-  const WallTime wall = wall_.wall_at(now);
-  for (alerting::Deliver& order : own_alert_.tick(wall, now)) emit(std::move(order));
-  if (!coordinating_) return false;
-  Coordinating& role = *coordinating_;
-  if (role.alerts_open == 0 && role.alerts_written) {
-    role.alerts->on_written(*std::exchange(role.alerts_written, std::nullopt), now);
-  }
-  if (const auto leads = std::exchange(role.alerts_confirmed, std::nullopt))
-    role.alerts->on_confirmed(*leads, now);
-  // One that no quorum answers may have a successor, who has told of an end already.
-  if (role.unwritable_since != kNever && now - role.unwritable_since >= options_.disk_patience &&
-      leader_contact() == kNever) {
-    role.alerts->go_on_unwritten(wall, now);
-  }
-  const std::uint32_t version = role.version = std::max(role.version, alerts_version());
-  role.alerts->step(*state_, version, wall, now);
-  for (alerting::Deliver& order : role.alerts->take_deliveries()) emit(std::move(order));
-  if (role.alerts->take_question(now)) engine_->read(role.alerts_asked = ++last_read_, now);
-  std::vector<CommandBody> bodies = role.alerts->take_commands(now);
-  if (bodies.empty()) return false;
-  role.alerts_written = true;
-  std::vector<Proposal> proposals;
-  for (CommandBody& body : bodies) {
-    Command command{std::move(body), wall};
-    command.version = version_for(command.body, version);
-    Result<Proposal> made = proposal_of(OwnAlerting{role.term}, command);
-    if (made) proposals.push_back(std::move(*made));
-    if (!made) emit(Notice{Level::Error, "a change of alerts was dropped: " + made.error().text});
-  }
-  role.alerts_open = proposals.size();
-  if (!proposals.empty()) propose(std::move(proposals), now);
+  quorum_lost_.configure(in_force_);
+  if (role_) role_->dispatcher->configure(in_force_);
   return true;
 }
 
-void Master::on_alerts_written(const OwnAlerting& origin, bool done) {
-  if (!coordinating_ || coordinating_->term != origin.term || coordinating_->alerts_open == 0)
-    return;
-  --coordinating_->alerts_open;
-  if (!done) coordinating_->alerts_written = false;
+void MasterAlerts::on_secrets_changed() {
+  if (!in_force_.document->secrets.empty()) revision_.reset();
 }
 
-void Master::on_own_rules_evaluated(Instant now) {
-  if (coordinating_) coordinating_->alerts->on_own_rules_evaluated();
-  settle(now);
+void MasterAlerts::on_settings(const alerting::DeliveryOptions& configured,
+                               const ClusterState& state) {
+  configured_ = configured;
+  if (state.alerting.text.empty()) revision_.reset();
 }
 
-void Master::on(const DeliveryEnded& event, Instant now) {
-  const WallTime wall = wall_.wall_at(now);
-  own_alert_.on_delivery(event.id, event.outcome, wall, now);  // each knows its own
-  if (coordinating_) coordinating_->alerts->on_delivery(event.id, event.outcome, wall, now);
-  settle(now);
+void MasterAlerts::evaluate_own(std::optional<WallTime> quorum_lost_since,
+                                const ClusterState& state, WallTime wall, Instant now) {
+  next_evaluation_ = now + kEvaluateEvery;
+  std::optional<alerting::Alert> lost;
+  if (quorum_lost_since)
+    lost = alerting::quorum_lost(options_.rules.cluster, self_, *quorum_lost_since);
+  quorum_lost_.set(std::move(lost), state, wall, now);
+}
+
+void MasterAlerts::deliver_own(WallTime wall, Instant now) {
+  for (alerting::Deliver& order : quorum_lost_.tick(wall, now)) emit_(std::move(order));
+}
+
+void MasterAlerts::on_delivery(const DeliveryEnded& event, WallTime wall, Instant now) {
+  quorum_lost_.on_delivery(event.id, event.outcome, wall, now);  // each knows its own
+  if (role_) role_->dispatcher->on_delivery(event.id, event.outcome, wall, now);
+}
+
+Instant MasterAlerts::deadline() const {
+  return std::min(
+      {next_evaluation_, quorum_lost_.deadline(), role_ ? role_->dispatcher->deadline() : kNever});
+}
+
+void MasterAlerts::begin(raft::Term term, const ClusterState& state, std::uint32_t version,
+                         WallTime wall, Instant now) {
+  role_.emplace(
+      Role{std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, wall, now),
+           term, version, wall});
+}
+
+void MasterAlerts::evaluate_cluster(const ClusterState& state, const Brakes& brakes,
+                                    const AbortHistory* aborts, WallTime wall) {
+  alerting::RuleOptions rules = options_.rules;
+  rules.brakes = brakes;
+  std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);
+  if (aborts != nullptr) {
+    alerts.push_back(alerting::planner_suspended(rules.cluster, aborts->workload,
+                                                 suspension_text(self_, *aborts), role_->since));
+  }
+  role_->dispatcher->of_cluster(std::move(alerts));
+}
+
+void MasterAlerts::on_node_alerts(const NodeName& node, const rpc::NodeAlerts& alerts) {
+  if (role_) role_->dispatcher->of_node(node, alerts);
+}
+
+void MasterAlerts::on_own_rules_evaluated() {
+  if (role_) role_->dispatcher->on_own_rules_evaluated();
+}
+
+MasterAlerts::Step MasterAlerts::step(const ClusterState& state, std::uint32_t version,
+                                      bool unwritable, WallTime wall, Instant now) {
+  Role& role = *role_;
+  alerting::Dispatcher& dispatcher = *role.dispatcher;
+  if (role.open == 0 && role.written)
+    dispatcher.on_written(*std::exchange(role.written, std::nullopt), now);
+  if (const auto leads = std::exchange(role.confirmed, std::nullopt))
+    dispatcher.on_confirmed(*leads, now);
+  if (unwritable) dispatcher.go_on_unwritten(wall, now);
+  role.version = std::max(role.version, version);
+  dispatcher.step(state, role.version, wall, now);
+  for (alerting::Deliver& order : dispatcher.take_deliveries()) emit_(std::move(order));
+  Step next{dispatcher.take_question(now), {}, role.term};
+  for (CommandBody& body : dispatcher.take_commands(now)) {
+    Command& command = next.commands.emplace_back(Command{std::move(body), wall});
+    command.version = version_for(command.body, role.version);
+    role.written = true;
+  }
+  return next;
+}
+
+void MasterAlerts::on_written(raft::Term term, bool done) {
+  if (!role_ || role_->term != term || role_->open == 0) return;
+  --role_->open;
+  if (!done) role_->written = false;
 }
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// The part of Master that carries decisions from one of its cores to the next.
+// Master: carries decisions from one of its cores to the next.
 #include <algorithm>
 #include <cstdio>
 #include <utility>
@@ -8,7 +8,6 @@
 #include "agent/core/master.h"
 #include "base/overloaded.h"
 #include "failover/consensus/state_check.h"
-#include "failover/state/commands.h"
 
 namespace muster::agent {
 namespace {
@@ -39,20 +38,71 @@ void Master::settle(Instant now) {
   do {
     drain_links(now);
     publish_facts();
-    follow_document();
-    if (std::exchange(state_changed_, false)) {
-      coordinator_.on_state(*state_);
+    follow_alerting();
+    if (replica_.take_changed()) {
+      coordinator_.on_state(state());
       if (coordinating_) evaluate_alerts(now);
     }
     proposed = step_alerts(now);
-    step_electorate(now);
-    step_rotation(now);
-    look_at_keys(now);
-    expire_leases(now);
-    coordinator_.write_for(common_version(*state_, electorate_.masters()).version);
-    coordinator_.step(*state_, wall_.wall_at(now), now);
-  } while (drain_coordinator(now) || drain_engine(now) || state_changed_ || proposed);
+    submit_own_commands(now);
+    coordinator_.write_for(common_version(state(), electorate_.masters()).version);
+    coordinator_.step(state(), wall_.wall_at(now), now);
+  } while (drain_coordinator(now) || drain_engine(now) || replica_.is_changed() || proposed);
   drain_links(now);
+}
+
+// Not a part of the coordinator's batches: none of them changes a plan.
+void Master::submit_own_commands(Instant now) {
+  const auto submit_if = [&](const Origin& origin, std::optional<CommandBody> body) {
+    if (body) submit(origin, Command{std::move(*body), wall_.wall_at(now)}, now);
+  };
+  submit_if(OwnStep{}, voters_.step(voter_context(), wall_.wall_at(now), now));
+  submit_if(OwnRotation{}, rotation_.step(state(), now));
+  submit_if(OwnUpkeep{}, upkeep_.step(state(), electorate_, active()));
+  if (!coordinating_) return;
+  coordinating_->leases.on_state(state(), now);
+  for (ExpireLease& over : coordinating_->leases.due(now)) submit_if(OwnExpiry{}, std::move(over));
+}
+
+void Master::follow_alerting() {
+  if (alerts_.follow_configuration(state()))
+    coordinator_.set_alert_rules(alerts_.in_force().document->for_nodes);
+}
+
+// Once a second at least, which also paces whatever else is looked at again.
+void Master::evaluate_alerts(Instant now) {
+  voters_.look_again();
+  rotation_.look_again();
+  const WallTime wall = wall_.wall_at(now);
+  alerts_.evaluate_own(
+      leader_.is_quorum_lost() ? std::optional(leader_.leaderless_since()) : std::nullopt, state(),
+      wall, now);
+  if (!coordinating_) return;
+  rotation_.watch_clocks(now);
+  yield_lead(now);
+  alerts_.evaluate_cluster(state(), coordinator_.brakes(), breaker_.suspension(), wall);
+}
+
+// A master that is new to the record counts as an old one for a moment. But none that is too old
+// for what the log has already can take part.
+std::uint32_t Master::alerts_version() const {
+  return std::max(state().version, common_version(state(), electorate_.masters()).version);
+}
+
+bool Master::step_alerts(Instant now) {
+  const WallTime wall = wall_.wall_at(now);
+  alerts_.deliver_own(wall, now);
+  if (!coordinating_) return false;
+  // One that no quorum answers may have a successor, which has sent the resolved notification
+  // already.
+  const bool unwritable =
+      disks_.is_lost_for(options_.disk_patience, now) && leader_contact() == kNever;
+  const MasterAlerts::Step step = alerts_.step(state(), alerts_version(), unwritable, wall, now);
+  if (step.asks_quorum) engine_->read(reads_.add(QuorumReads::Confirmation::Alerts), now);
+  if (step.commands.empty()) return false;
+  alerts_.on_proposed(
+      propose_all(OwnAlerting{step.term}, step.commands, "a change of alerts", now));
+  return true;
 }
 
 bool Master::drain_engine(Instant now) {
@@ -88,7 +138,7 @@ void Master::on(const failover::EngineFailed& stopped) {
     return emit(Halt{1, "the consensus engine stopped: " + stopped.text +
                             ": restart the agent; it goes on from its log"});
   }
-  emit(Halt{78, stopped.text + ". On another master run `muster masters remove " + self_ +
+  emit(Halt{78, stopped.text + ". On another master run `muster masters remove " + self_.name +
                     "`, then delete consensus.db* in this node's data directory and start it: it "
                     "joins as a new one"});
 }
@@ -98,7 +148,9 @@ bool Master::drain_links(Instant now) {
   for (LinkEffect& effect : effects) {
     std::visit(Overloaded{
                    [&](LinkLost& lost) { hint(lost.master, now); },
-                   [&](LinkAnswered& answered) { on(answered, now); },
+                   [&](LinkAnswered& answered) {
+                     if (formation_) follow(formation_->on(answered, now), now);
+                   },
                    [&](LinkRefused& refused) { on(refused, now); },
                    [&](auto& other) { emit(std::move(other)); },
                },
@@ -111,8 +163,14 @@ bool Master::drain_coordinator(Instant now) {
   std::vector<CoordinatorEffect> effects = coordinator_.take_effects();
   for (CoordinatorEffect& effect : effects) {
     std::visit(Overloaded{
-                   [&](ProposeBatch& batch) { propose_batch(batch, now); },
-                   [&](ConfirmLead&) { confirm_lead(now); },
+                   [&](ProposeBatch& batch) {
+                     if (propose_all(InBatch{batch.batch}, batch.commands, "a decision", now) == 0)
+                       coordinator_.on_batch_done(batch.batch);
+                   },
+                   [&](ConfirmLead&) {
+                     if (coordinating_)
+                       engine_->read(reads_.add(QuorumReads::Confirmation::Leases), now);
+                   },
                    [&](auto& other) { emit(std::move(other)); },
                },
                effect);
@@ -120,62 +178,31 @@ bool Master::drain_coordinator(Instant now) {
   return !effects.empty();
 }
 
-void Master::propose_batch(const ProposeBatch& batch, Instant now) {
-  std::vector<Proposal> proposals;
-  for (const Command& command : batch.commands) {
-    Result<Proposal> proposal = proposal_of(InBatch{batch.batch}, command);
-    if (!proposal) {
-      emit(Notice{Level::Error, "a decision was dropped: " + proposal.error().text});
-      continue;
-    }
-    proposals.push_back(std::move(*proposal));
-  }
-  if (proposals.empty()) return coordinator_.on_batch_done(batch.batch);
-  propose(std::move(proposals), now);
-}
-
-// Not a part of the coordinator's batches: a lease that ends changes no plan.
-void Master::expire_leases(Instant now) {
-  if (!coordinating_) return;
-  coordinating_->leases.on_state(*state_, now);
-  for (ExpireLease& over : coordinating_->leases.due(now)) {
-    submit(OwnExpiry{}, Command{std::move(over), wall_.wall_at(now)}, now);
-  }
-}
-
 void Master::on(const failover::Applied& applied, Instant now) {
-  const auto own = proposals_.extract(applied.proposal);  // none has the number 0
+  std::optional<Proposal> own = proposals_.take(applied.proposal);  // none has the number 0
   Result<Command> command =
-      own ? std::move(own.mapped().command) : codec_.decode_command(*applied.data);
+      own ? std::move(own->command) : proposals_.codec().decode_command(*applied.data);
   if (!command) {
     emit(Halt{78, "log entry " + std::to_string(applied.index) +
                       " cannot be read: " + command.error().text});
     return;
   }
-  ++commands_[command->body.index()];
-  if (!leaves_plan(command->body)) state_changed_ = true;
-  const auto is = [&]<class... Kinds>() {
-    return (std::holds_alternative<Kinds>(command->body) || ...);
-  };
-  keys_due_ = keys_due_ || is.operator()<PutSecret, DeleteSecret, Reseal, PutAuthority,
-                                         RetireAuthority, PutAlertDocument>();
-  if (const auto* up = std::get_if<NodeUp>(&command->body))
-    keys_due_ = keys_due_ || up->info.master;
-  if (is.operator()<PutSecret>() && !alerting_.document->secrets.empty()) document_.reset();
-  const std::size_t events_before = state_->next_event;
+  upkeep_.on_applied(command->body);
+  if (std::holds_alternative<PutSecret>(command->body)) alerts_.on_secrets_changed();
+  const std::size_t events_before = state().next_event;
   breaker_.before_apply(applied.index);
-  const Result<Outcome> result = failover::apply(writable(), applied.index, *command);
-  const bool changed = result && state_->next_event != events_before;
+  const Result<Outcome> result = replica_.apply(applied.index, *command);
+  const bool changed = result && state().next_event != events_before;
   if (changed && breaker_.on_accepted(*command, applied.index, now)) resume_planner();
-  if (coordinating_ && state_->next_event != events_before) {
+  if (coordinating_ && state().next_event != events_before) {
     measure(*command);
-    if (const auto notice = notice_of_decision(*command, *state_)) emit(*notice);
+    if (const auto notice = notice_of_decision(*command, state())) emit(*notice);
   }
   if (changes_facts(command->body)) {
     facts_due_ = true;
     refresh_electorate();
   }
-  if (own) finish(own.mapped().origin, result);
+  if (own) finish(own->origin, result);
 }
 
 // How long a lost copy was missing: from its node's failure to its replacement being ready.
@@ -183,30 +210,29 @@ void Master::measure(const Command& command) {
   const auto* report = std::get_if<ReportInstances>(&command.body);
   if (report == nullptr) return;
   for (const InstanceStatus& status : report->statuses) {
-    const auto ready = state_->placements.find(status.instance);
-    if (status.phase != Phase::Ready || ready == state_->placements.end()) continue;
-    const auto lost = state_->placements.find(ready->second.replaces);
-    if (lost == state_->placements.end() || !lost->second.lost) continue;
-    const auto node = state_->nodes.find(lost->second.node);
-    if (node == state_->nodes.end()) continue;
+    const auto ready = state().placements.find(status.instance);
+    if (status.phase != Phase::Ready || ready == state().placements.end()) continue;
+    const auto lost = state().placements.find(ready->second.replaces);
+    if (lost == state().placements.end() || !lost->second.lost) continue;
+    const auto node = state().nodes.find(lost->second.node);
+    if (node == state().nodes.end()) continue;
     emit(Measured{"muster_replacement_seconds", seconds(status.at - node->second.since)});
   }
 }
 
 void Master::on(const failover::Restore& restore, Instant now) {
-  Result<ClusterState> state = failover::load_state(codec_, *restore.data);
-  if (!state) {
+  Result<ClusterState> loaded = failover::load_state(proposals_.codec(), *restore.data);
+  if (!loaded) {
     emit(Halt{78, "the snapshot at " + std::to_string(restore.index) +
-                      " cannot be read: " + state.error().text});
+                      " cannot be read: " + loaded.error().text});
     return;
   }
-  const bool from_own_disk = state_->index == 0;
-  writable() = std::move(*state);
+  const bool from_own_disk = state().index == 0;
+  replica_.restore(std::move(*loaded));
   breaker_.before_apply(restore.index);
   if (!from_own_disk && breaker_.on_snapshot(restore.index, now)) resume_planner();
-  keys_due_ = true;
-  if (!alerting_.document->secrets.empty()) document_.reset();
-  state_changed_ = true;
+  upkeep_.look_again();
+  alerts_.on_secrets_changed();
   facts_due_ = true;
   refresh_electorate();
 }
@@ -217,54 +243,23 @@ void Master::resume_planner() {
 }
 
 void Master::on(const failover::WantSnapshot& want) {
-  // Whoever encodes it holds the state as it is now: writable() leaves that one alone.
-  emit(EncodeSnapshot{want.index, state_});
+  // Whoever encodes it holds the state as it is now: the replica leaves that one alone.
+  emit(EncodeSnapshot{want.index, replica_.share()});
 }
 
 void Master::on(const failover::RoleChanged& role, Instant now) {
   refresh_electorate();
   const NodeName leader = electorate_.name_of(role.leader);
-  if (leader.empty() && !leader_.empty()) {
-    leaderless_since_ = now;
-    leaderless_at_ = std::chrono::floor<std::chrono::seconds>(wall_.wall_at(now));
-    if (!leader_lost_at_) leader_lost_at_ = now;
-  }
-  const bool changed = leader != leader_;
-  leader_id_ = role.leader;
-  leader_ = leader;
-  if (changed) effects_.emplace_back(LeaderKnown{known_leader()});
+  if (leader_.on_leader(role.leader, leader, wall_.wall_at(now), now))
+    effects_.emplace_back(LeaderKnown{leader_.known_name()});
   watch_leader(now);
   const bool serves = role.role == raft::Role::Leader && role.ready;
   if (serves && !coordinating_) take_over(role.term, now);
   if (!serves && coordinating_) step_down(now);
-  if (!leader.empty()) {
-    // The election is over only when somebody serves.
-    if (leader != self_ || role.ready) leader_lost_at_.reset();
-  }
-  if (leader != self_) {
-    coordinator_.on_leader(known_leader(), electorate_.address_of(known_leader()), role.term);
-  }
-}
-
-// Agents go by names: one that is not known yet helps them no more than none.
-NodeName Master::known_leader() const { return is_unnamed(leader_) ? NodeName() : leader_; }
-
-// Its name may come later than its office.
-void Master::learn_leader() {
-  const NodeName name = leader_id_ == 0 ? NodeName() : electorate_.name_of(leader_id_);
-  if (name.empty() || name == leader_) return;
-  leader_ = name;
-  effects_.emplace_back(LeaderKnown{known_leader()});
-  if (name == self_) return;
-  coordinator_.on_leader(known_leader(), electorate_.address_of(known_leader()), engine_->term());
-}
-
-void Master::on(const SettingsChanged& event, Instant now) {
-  coordinator_.forget_after(event.forget_after, now);
-  coordinator_.set_brakes(event.brakes);
-  options_.alerts = event.alerts;
-  if (std::as_const(*state_).alerting.text.empty()) document_.reset();
-  settle(now);
+  // The election is over only when somebody serves.
+  if (!leader.empty() && (leader != self_.name || role.ready)) leader_.on_election_over();
+  const NodeName known = leader_.known_name();
+  if (leader != self_.name) coordinator_.on_leader(known, electorate_.address_of(known), role.term);
 }
 
 void Master::step_down(Instant now) {
@@ -272,50 +267,64 @@ void Master::step_down(Instant now) {
   emit(Notice{Level::Warning, "this node is not the coordinator any more"});
   coordinator_.end();
   coordinating_.reset();
+  alerts_.end();
+  rotation_.end_term();
+  disks_.end_term();
+  reads_.end_term();
+  proposals_.forget_batches();
 }
 
 void Master::take_over(raft::Term term, Instant now) {
-  if (leader_lost_at_) {
-    emit(Measured{"muster_election_seconds", seconds(now - *leader_lost_at_)});
+  if (const auto lost_at = leader_.lost_at()) {
+    emit(Measured{"muster_election_seconds", seconds(now - *lost_at)});
   }
   emit(Notice{Level::Info, "this node is the coordinator, term " + std::to_string(term)});
   breaker_.set_coordinating(true, now);
   if (const AbortHistory* aborts = breaker_.suspension())
-    emit(Notice{Level::Error, suspension_text(self_, *aborts), {.workload = aborts->workload}});
+    emit(
+        Notice{Level::Error, suspension_text(self_.name, *aborts), {.workload = aborts->workload}});
   // What it tells first must be what it knows now.
   refresh_electorate();
   facts_due_ = true;
   publish_facts();
-  follow_document();
+  follow_alerting();
   coordinator_.begin(term, engine_->election_reason(), now, engine_->handed_over());
   effects_.emplace_back(Leading{term});
-  const std::uint32_t version = alerts_version();
-  coordinating_.emplace(
-      Coordinating{failover::NamedLeases(*state_, now),
-                   std::make_unique<alerting::Dispatcher>(alerting_, self_, *state_, version,
-                                                          wall_.wall_at(now), now),
-                   term, version, wall_.wall_at(now)});
-  if (state_->id.empty()) {
+  coordinating_.emplace(Coordinating{failover::NamedLeases(state(), now)});
+  alerts_.begin(term, state(), alerts_version(), wall_.wall_at(now), now);
+  if (state().id.empty()) {
     char id[33];
     std::snprintf(id, sizeof id, "%016llx%016llx", static_cast<unsigned long long>(rng_.next()),
                   static_cast<unsigned long long>(rng_.next()));
     coordinator_.note(ClusterFormed{id});
   }
   bring_founding();
-  keys_due_ = true;
-  rotation_due_ = true;
-  state_changed_ = true;
-  step_due_ = true;
+  upkeep_.look_again();
+  rotation_.look_again();
+  replica_.mark_changed();
+  voters_.look_again();
   facts_due_ = true;
 }
 
+void Master::bring_founding() {
+  for (CommandBody& body : issuing_.founding(state())) {
+    // The only master that there is reads what is sealed.
+    auto* put = std::get_if<PutAuthority>(&body);
+    if (const Status sealed =
+            put != nullptr ? options_.coordinator.vault.seal(put->authority) : Status();
+        !sealed) {
+      return emit(Halt{78, sealed.error().text});
+    }
+    coordinator_.note(std::move(body));
+  }
+}
+
 void Master::on(const failover::ProposalFailed& failed) {
-  const auto origin = proposals_.find(failed.proposal);
-  if (origin == proposals_.end()) return;
-  const Origin whose = origin->second.origin;
-  proposals_.erase(origin);
-  if (const auto* part = std::get_if<InBatch>(&whose)) coordinator_.on_batch_failed(part->batch);
-  finish(whose, tl::unexpected(failed.error));
+  const std::optional<Proposal> own = proposals_.take(failed.proposal);
+  if (!own) return;
+  if (const auto* part = std::get_if<InBatch>(&own->origin))
+    coordinator_.on_batch_failed(part->batch);
+  finish(own->origin, tl::unexpected(failed.error));
 }
 
 }  // namespace muster::agent

@@ -1,0 +1,36 @@
+// Whether a majority of the masters can write their logs.
+//
+// A core; owned by Master, which asks it while it coordinates. A coordinator whose own disk fails
+// hands over. Where too few disks work nobody could take over, and writes are refused at once.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/api/view.h"
+#include "base/time.h"
+
+namespace muster::agent {
+
+class DiskQuorum {
+ public:
+  [[nodiscard]] bool is_due(Instant now) const { return now >= due_; }
+  void look(const std::vector<ServerView>& servers, Instant now);
+  void on_own_error(std::string why) { own_error_ = std::move(why); }  // empty: it works
+  void end_term();
+
+  [[nodiscard]] bool is_lost() const { return lost_since_ != kNever; }
+  [[nodiscard]] bool is_lost_for(Duration time, Instant now) const {
+    return is_lost() && now - lost_since_ >= time;
+  }
+  [[nodiscard]] std::string why() const;  // for a client whose write is refused
+
+ private:
+  std::vector<NodeName> failing_;  // voters
+  Instant lost_since_ = kNever;
+  Instant due_{};
+  std::string own_error_;
+};
+
+}  // namespace muster::agent

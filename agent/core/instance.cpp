@@ -25,12 +25,7 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
   status_.instance = assignment_.instance;
   status_.restarts = restarts;
   if (lease_of(spec()) != Duration{0}) tenure_.emplace(status_.instance, lease_of(spec()));
-  if (is_configured(spec())) {
-    assignment_.spec = configuration::with_directory(spec(), directory());
-    assignment_.files_seen = 0;
-    files_.emplace(Files{}).gathering.on_change(now);
-    files_->stamp = configuration::stamp_of(context_.stock, pins());
-  }
+  if (is_configured(spec())) files_.emplace(context_, assignment_, status_).begin(now);
   enter(Saving{false}, Phase::Starting, "", now);
   save();
 }
@@ -50,17 +45,11 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   post_start_due_ = running.post_start_due;
   started_ = running.started;
   status_.files.turn = assignment_.turn;
-  if (is_configured(spec())) {
-    files_ = Files{.complete = true,
-                   .touched = true,
-                   .digest = assignment_.files_seen,
-                   .taken_at = started_at_,
-                   .told = status_.files};
-  }
+  if (is_configured(spec())) files_.emplace(context_, assignment_, status_).adopt(started_at_);
   if (post_start_due_) {  // the agent before died meanwhile
     follow(Progress::Up, "", now);
   } else {
-    make_checks(now, true);
+    begin_probes(now, true);
     enter(Up{}, phase_up(), std::string(kAdopted), now);
     listed_ = true;  // the masters keep to that until its probe says otherwise
   }
@@ -93,12 +82,12 @@ std::map<std::string, std::string> Instance::environment() const {
     env[discovery::variable_of(name)] =
         discovery::reached_at(name, used->second.terms, context_.naming);
   }
-  add_files(env);
+  if (files_) files_->add_variables(env);
   if (const std::optional<FloatingAddress>& address = spec().floating_address) {
     env["MUSTER_FLOATING_ADDRESS"] = address->ip.substr(0, address->ip.find('/'));
   }
   if (spec().group) {
-    env["MUSTER_ROLE"] = promoted_ && !hook_ ? "active" : "standby";
+    env["MUSTER_ROLE"] = promoted_ && !hooks_.any() ? "active" : "standby";
     std::string& members = env["MUSTER_MEMBERS"];
     for (const std::string& host : assignment_.members)
       members += (members.empty() ? "" : " ") + host;
@@ -116,9 +105,7 @@ void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
   if (const auto* waiting = std::get_if<Waiting>(&stage_)) {
     status_.next_start = context_.wall.wall_at(waiting->restart_at);
   }
-  status_.probe = unready();
-  unasked_.clear();
-  tell_at_ = kNever;
+  probes_.on_phase(status_, is_up());
   if (over()) save_retry_at_ = kNever;  // nothing is left to be found again
   context_.effects.emplace_back(StatusChanged{status_, spec().name});
 }
@@ -141,7 +128,8 @@ void Instance::on(const InstanceSaved& event, Instant now) {
   if (over()) return;
   saves_ = std::max(saves_ - 1, 0);
   if (saves_ == 0) start_promote_hook(event.saved, now);
-  if (files_ && saves_ == 0 && std::exchange(files_->storing, false)) {
+  if (files_ && saves_ == 0 && files_->is_storing()) {
+    files_->on_stored();
     // Also where the disk fails: it has run, or was stored, before.
     if (std::holds_alternative<Awaiting>(stage_)) launch(now);
   }
@@ -203,8 +191,7 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   if (anew) started_ = false;
   // Every start makes a standby, unless a promote that still runs has reached the new process.
   const bool again = event.progress != Progress::Ending && (anew || progress_ == Progress::Ending);
-  const bool amid =
-      again && event.progress != Progress::Restarting && hook_ && hook_->hook == Hook::Promote;
+  const bool amid = again && event.progress != Progress::Restarting && hooks_.is(Hook::Promote);
   const bool steps_back = again && !amid && promoted_;
   if (steps_back) step_back();
   if (!same || steps_back) save();
@@ -223,10 +210,10 @@ void Instance::on(const ProcessChanged& event, Instant now) {
 void Instance::follow(Progress progress, const std::string& why, Instant now) {
   progress_ = progress;
   remark_ = progress == Progress::Up ? why : "";
-  drop_checks();
+  probes_.drop();
   // Until a member has stepped back, only the end of such a hook says what it is.
-  const bool turns = hook_ && (hook_->hook == Hook::Promote || hook_->hook == Hook::Demote);
-  if (turns ? !promoted_ : progress != Progress::Up) drop_hook();
+  const bool turns = hooks_.is(Hook::Promote) || hooks_.is(Hook::Demote);
+  if (turns ? !promoted_ : progress != Progress::Up) hooks_.drop();
   switch (progress) {
     case Progress::Starting: return enter(Up{}, Phase::Starting, why, now);
     case Progress::Restarting: return enter(Up{}, Phase::Backoff, why, now);
@@ -234,13 +221,13 @@ void Instance::follow(Progress progress, const std::string& why, Instant now) {
     case Progress::Up: break;
   }
   if (!post_start_due_) return serve(now);
-  if (hook_) return;
+  if (hooks_.any()) return;
   enter(Up{}, Phase::Running, "postStart runs", now);
   begin_hook(Hook::PostStart, now + kPostStartMax, now);
 }
 
 void Instance::serve(Instant now) {
-  make_checks(now, false);
+  begin_probes(now, false);
   enter(Up{}, phase_up(), "", now);
 }
 
@@ -282,13 +269,13 @@ void Instance::stop(Instant now) {
   }
   const auto* ending = std::get_if<Ending>(&stage_);
   if (over() || (ending != nullptr && ending->doom.empty())) return;
-  startup_.reset();  // their failures no longer count
-  liveness_.reset();
+  probes_.drop_fatal();  // their failures no longer count
   if (!runs()) return enter(Over{}, Phase::Stopped, "", now);
   if (ending != nullptr && ending->fenced)
     return enter(Ending{ending->kill_at, {}, {}, true}, Phase::Stopping, "", now);
   const Instant kill_at = now + assignment_.spec.stop_grace;
-  const bool told = ending != nullptr && !ending->draining && !hook_;  // its preStop has ended
+  const bool told =
+      ending != nullptr && !ending->draining && !hooks_.any();  // its preStop has ended
   enter(Ending{kill_at, {}}, Phase::Stopping, "", now);
   told ? signal(Signal::Terminate) : terminate(kill_at, now);
 }
@@ -300,8 +287,8 @@ void Instance::on(const ProcessExited& event, Instant now) {
   started_ = false;
   // Else the next agent adopts it until its driver answers. That a process is gone, it sees itself.
   if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
-  drop_checks();
-  drop_hook();
+  probes_.drop();
+  hooks_.drop();
   const auto* ending = std::get_if<Ending>(&stage_);
   const bool demoted = ending == nullptr && status_.standing == Standing::Demoting;  // by its hook
   step_back();
@@ -368,32 +355,29 @@ void Instance::tick(Instant now) {
   }
   if (ending != nullptr && now >= ending->kill_at) {
     ending->kill_at = now + kKillRepeat;  // a process in uninterruptible sleep takes its time
-    drop_hook();
+    hooks_.drop();
     signal(Signal::Kill);
   }
   if (ending == nullptr) {
-    tick_check(startup_, ProbeRole::Startup, now);
-    tick_check(liveness_, ProbeRole::Liveness, now);
+    carry_out(probes_.tick(ProbeRole::Startup, now), now);
+    carry_out(probes_.tick(ProbeRole::Liveness, now), now);
   }
-  tick_check(readiness_, ProbeRole::Readiness, now);
+  carry_out(probes_.tick(ProbeRole::Readiness, now), now);
   tick_hook(now);
   if (now >= fit_at_ && !promoted_) stand(Standing::Standby, "");
-  if (now >= tell_at_) tell_checks(now);
+  if (probes_.is_report_due(now)) report_probes(now);
 }
 
 Instant Instance::deadline() const {
-  Instant next = std::min({save_retry_at_, tell_at_, files_deadline()});
   const auto* ending = std::get_if<Ending>(&stage_);
+  Instant next = std::min({save_retry_at_, probes_.deadline(ending != nullptr), hooks_.deadline()});
+  if (follows_files()) next = std::min(next, files_->deadline());
   if (ending != nullptr) next = std::min(next, ending->kill_at);
   if (ending != nullptr && ending->draining) next = std::min(next, drained_at_);
   if (const auto* waiting = std::get_if<Waiting>(&stage_)) {
     next = std::min(next, waiting->restart_at);
   }
-  if (hook_) next = std::min(next, hook_->overdue_at);
   if (tenure_) next = std::min({next, tenure_->deadline(), promoted_ ? kNever : fit_at_});
-  if (startup_ && ending == nullptr) next = std::min(next, startup_->probe.deadline());
-  if (liveness_ && ending == nullptr) next = std::min(next, liveness_->probe.deadline());
-  if (readiness_) next = std::min(next, readiness_->probe.deadline());
   return next;
 }
 

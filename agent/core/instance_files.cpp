@@ -1,11 +1,8 @@
-// The part of Instance that has the files of a copy written, and its process take them.
-//
-// What the process has seen is a digest, which is stored: whenever that is another one than the
-// files', it is told. No change is missed because it came at a bad moment, and none is told twice.
+#include "agent/core/instance_files.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "agent/core/instance.h"
 #include "base/problem.h"
 #include "failover/state/pins.h"
 
@@ -42,12 +39,26 @@ bool is_text(std::string_view value) {
 
 }  // namespace
 
-std::string Instance::directory() const {
+std::string InstanceFiles::directory() const {
   return context_.files_dir + "/" + std::to_string(assignment_.instance);
 }
 
-std::string Instance::why_no_files() const {
-  if (!files_) return "";
+void InstanceFiles::begin(Instant now) {
+  assignment_.spec = configuration::with_directory(spec(), directory());
+  assignment_.files_seen = 0;
+  gathering_.on_change(now);
+  stamp_ = configuration::stamp_of(context_.stock, pins());
+}
+
+void InstanceFiles::adopt(Instant started_at) {
+  complete_ = true;
+  touched_ = true;
+  digest_ = assignment_.files_seen;
+  taken_at_ = started_at;
+  told_ = status_.files;
+}
+
+std::string InstanceFiles::why_not_ready() const {
   for (const auto& [variable, secret] : spec().secret_env) {
     const Supply* supply =
         configuration::supply_of(context_.stock, pins(), FileSource::Secret, secret);
@@ -63,12 +74,12 @@ std::string Instance::why_no_files() const {
     if ((spec().driver == "systemd" || spec().driver == "podman") && !is_text(*supply->bytes))
       return waits.append(": ").append(variable).append(" must be text in UTF-8; a file need not");
   }
-  if (files_->complete && !files_->writing && !files_->touched) return "";
+  if (complete_ && !writing_ && !touched_) return "";
   const std::string& kept = status_.files.kept;
   return "waits for its files" + (kept.empty() ? "" : ": " + kept);
 }
 
-void Instance::add_files(std::map<std::string, std::string>& env) const {
+void InstanceFiles::add_variables(std::map<std::string, std::string>& env) const {
   for (const auto& [variable, secret] : spec().secret_env) {
     const Supply* supply =
         configuration::supply_of(context_.stock, pins(), FileSource::Secret, secret);
@@ -79,151 +90,129 @@ void Instance::add_files(std::map<std::string, std::string>& env) const {
   env.emplace(configuration::kCredentialsVariable, directory());
 }
 
-void Instance::on_stock(WallTime at, Instant now) {
-  if (files_) {
-    const std::uint64_t stamp = configuration::stamp_of(context_.stock, pins());
-    // What an agent has found at its start may be older than the files.
-    if (std::exchange(files_->stamp, stamp).value_or(stamp) != stamp) {
-      files_->gathering.on_change(now);
-      if (files_->caused_at == WallTime{}) files_->caused_at = at;
-    }
+void InstanceFiles::on_stock(WallTime at, Instant now) {
+  const std::uint64_t stamp = configuration::stamp_of(context_.stock, pins());
+  // What an agent has found at its start may be older than the files.
+  if (std::exchange(stamp_, stamp).value_or(stamp) != stamp) {
+    gathering_.on_change(now);
+    if (caused_at_ == WallTime{}) caused_at_ = at;
   }
-  if (std::holds_alternative<Awaiting>(stage_) && !spec().uses.empty()) launch(now);
 }
 
-void Instance::take_pins(const rpc::Assignment& assignment, Instant now) {
-  if (!files_ || over()) return;
-  if (std::exchange(assignment_.turn, assignment.turn) != assignment.turn)
-    files_->restarted = false;
-  if (!files_->written && !files_->writing) files_->gathering.on_change(now);
-  if (assignment_.pins == assignment.pins) return;
+bool InstanceFiles::take_pins(const rpc::Assignment& assignment, Instant now) {
+  if (std::exchange(assignment_.turn, assignment.turn) != assignment.turn) restarted_ = false;
+  if (!written_ && !writing_) gathering_.on_change(now);
+  if (assignment_.pins == assignment.pins) return false;
   assignment_.pins = assignment.pins;
-  const auto before = files_->stamp;
+  const auto before = stamp_;
   on_stock(context_.wall.wall_at(now), now);
-  files_->renewed = files_->renewed || files_->stamp != before;
-  if (!std::holds_alternative<Saving>(stage_)) save();
+  renewed_ = renewed_ || stamp_ != before;
+  return true;
 }
 
-void Instance::on(const FilesWritten& event, Instant now) {
-  if (!files_ || over()) return;
+void InstanceFiles::on(const FilesWritten& event, bool runs, Instant now) {
   const configuration::Written& written = event.written;
-  files_->writing = false;
-  files_->written = true;
-  files_->complete = written.complete;
-  files_->digest = written.digest;
-  auto shown = files_->shown ? *files_->shown : ShownFiles();
+  writing_ = false;
+  written_ = true;
+  complete_ = written.complete;
+  digest_ = written.digest;
+  auto shown = shown_ ? *shown_ : ShownFiles();
   for (const auto& [name, text] : written.shown) shown[name] = text;
-  files_->shown = std::make_shared<const ShownFiles>(std::move(shown));
+  shown_ = std::make_shared<const ShownFiles>(std::move(shown));
   status_.files.kept = written.whole ? "" : written.whole.error().text;
-  if (!written.whole) files_->failure = written.whole.error().code;
-  if (!written.whole && files_->failure == Code::Internal) files_->retry_at = now + kWriteRetry;
-  if (!written.changed.empty() && runs()) {
+  if (!written.whole) failure_ = written.whole.error().code;
+  if (!written.whole && failure_ == Code::Internal) retry_at_ = now + kWriteRetry;
+  if (!written.changed.empty() && runs) {
     status_.files.changed = names_text(written.changed);
     status_.files.changed_at = context_.wall.wall_at(now);
   } else {
-    files_->caused_at = {};
+    caused_at_ = {};
   }
-  if (std::holds_alternative<Awaiting>(stage_)) launch(now);
 }
 
-// Else an agent that dies as it starts the process would have the next one restart it again.
-bool Instance::begin_with_files(Instant now) {
-  if (!files_) return true;
-  if (std::exchange(assignment_.files_seen, files_->digest) != files_->digest) {
-    files_->storing = true;
-    save();
-  }
-  files_->taken_at = now;
-  files_->renewed = false;
-  files_->touched = !files_->storing;
-  return !files_->storing;
-}
-
-bool Instance::has_come(Instant moment, Instant now) {
-  if (now < moment) files_->look_at = std::min(files_->look_at, moment);
+bool InstanceFiles::has_come(Instant moment, Instant now) {
+  if (now < moment) look_at_ = std::min(look_at_, moment);
   return now >= moment;
 }
 
-void Instance::react(Instant now) {
-  status_.files.stale = false;
-  if (!files_->complete || files_->writing || files_->digest == assignment_.files_seen) return;
-  const bool in_turn = assignment_.turn != status_.files.turn;
-  if (auto* waiting = std::get_if<Waiting>(&stage_)) {
-    if (has_come(files_->taken_at + kTakesFiles, now))
-      waiting->restart_at = std::min(waiting->restart_at, now);
+// Else an agent that dies as it starts the process would have the next one restart it again.
+bool InstanceFiles::on_start(Instant now) {
+  const bool other = std::exchange(assignment_.files_seen, digest_) != digest_;
+  storing_ = storing_ || other;
+  taken_at_ = now;
+  renewed_ = false;
+  touched_ = !storing_;
+  return other;
+}
+
+InstanceFiles::Action InstanceFiles::step(const Process& process, Instant now) {
+  look_at_ = kNever;
+  const bool puts_right = touched_ && !writing_ && process.awaits_start;
+  if (puts_right) touched_ = false;
+  if (puts_right || (!writing_ && now >= deadline())) {
+    writing_ = true;
+    retry_at_ = kNever;
+    if (written_) gathering_.on_passed(now);
+    if (!written_) gathering_ = {};  // the first change is still to come
+    context_.effects.emplace_back(WriteFiles{status_.instance, spec(), pins(), context_.stock});
   }
-  if (!std::holds_alternative<Up>(stage_)) return;
+  return react(process, now);
+}
+
+InstanceFiles::Action InstanceFiles::react(const Process& process, Instant now) {
+  status_.files.stale = false;
+  if (!complete_ || writing_ || digest_ == assignment_.files_seen) return Action::None;
+  const bool in_turn = assignment_.turn != status_.files.turn;
+  if (process.awaits_restart && has_come(taken_at_ + kTakesFiles, now)) return Action::StartNow;
+  if (!process.up) return Action::None;
   const Reaction reaction = failover::reaction_of(spec());
   if (reaction == Reaction::Restart) {
     status_.files.stale = true;
-    if (!in_turn || assignment_.unmanaged) return;
-    if (files_->restarted && (starting() || !has_come(started_at_ + kRestartAgain, now))) return;
-    files_->restarted = true;
+    if (!in_turn || assignment_.unmanaged) return Action::None;
+    if (restarted_ && (process.starting || !has_come(process.started_at + kRestartAgain, now)))
+      return Action::None;
+    restarted_ = true;
     status_.files.stale = false;
-    const std::string why = "restarts for files that have changed";
-    enter(Ending{now + spec().stop_grace, why, {}, false, true}, Phase::Running, why, now);
-    return terminate(now + spec().stop_grace, now);
+    return Action::Restart;
   }
-  if (reaction == Reaction::Signal) {
-    if (progress_ != Progress::Up || starting() || !has_come(started_at_ + kTakesFiles, now))
-      return;
-    context_.effects.emplace_back(
-        NudgeProcess{status_.instance, status_.pid, start_time_, spec().on_file_change.signal});
-  }
-  assignment_.files_seen = files_->digest;
+  const bool signals = reaction == Reaction::Signal;
+  if (signals &&
+      (!process.settled || process.starting || !has_come(process.started_at + kTakesFiles, now)))
+    return Action::None;
+  assignment_.files_seen = digest_;
   // Under steady change a turn would never end.
-  if (!in_turn || std::exchange(files_->renewed, false)) files_->taken_at = now;
-  save();
+  if (!in_turn || std::exchange(renewed_, false)) taken_at_ = now;
+  return signals ? Action::Signal : Action::Store;
 }
 
-void Instance::end_turn(Instant now) {
-  if (assignment_.turn == status_.files.turn || status_.phase != Phase::Ready || !files_->written)
-    return;
+bool InstanceFiles::end_turn(const Process& process, Instant now) {
+  if (assignment_.turn == status_.files.turn || status_.phase != Phase::Ready || !written_)
+    return false;
   if (failover::reaction_of(spec()) == Reaction::Restart) {
-    if (status_.files.stale && !files_->restarted) return;
+    if (status_.files.stale && !restarted_) return false;
   } else {
-    const bool taken = !files_->writing && files_->gathering.due() == kNever &&
-                       files_->digest == assignment_.files_seen;
-    if (!status_.files.kept.empty() || (files_->renewed && !taken)) return;
+    const bool taken = !writing_ && gathering_.due() == kNever && digest_ == assignment_.files_seen;
+    if (!status_.files.kept.empty() || (renewed_ && !taken)) return false;
   }
-  const Instant proven_at = std::max(files_->taken_at, started_at_) + kTakesFiles;
-  if (!has_come(proven_at, now)) return;
+  const Instant proven_at = std::max(taken_at_, process.started_at) + kTakesFiles;
+  if (!has_come(proven_at, now)) return false;
   // Its process has stayed, and so has its being ready, until its probe is asked again.
-  if (readiness_ && files_->taken_at > started_at_) {
-    const bool passed = readiness_->probed && !readiness_->probed->failed;
-    if (!passed || readiness_->answered < proven_at) return;
-  }
+  if (process.ready_at && taken_at_ > process.started_at && *process.ready_at < proven_at)
+    return false;
   status_.files.turn = assignment_.turn;
-  save();
+  return true;
 }
 
-void Instance::heed_files(Instant now) {
-  if (!files_) return;
-  files_->look_at = kNever;
-  if (over() || status_.phase == Phase::Stopping) return;
-  const bool puts_right =
-      files_->touched && !files_->writing && std::holds_alternative<Awaiting>(stage_);
-  if (puts_right) files_->touched = false;
-  if (puts_right || (!files_->writing && now >= files_deadline())) {
-    files_->writing = true;
-    files_->retry_at = kNever;
-    if (files_->written) files_->gathering.on_passed(now);
-    if (!files_->written) files_->gathering = {};  // the first change is still to come
-    context_.effects.emplace_back(WriteFiles{status_.instance, spec(), pins(), context_.stock});
-  }
-  react(now);
-  end_turn(now);
-  if (files_->told == status_.files) return;
-  FilesTold told{status_, spec().name, std::exchange(files_->told, status_.files), files_->failure};
+void InstanceFiles::report() {
+  if (told_ == status_.files) return;
+  FilesTold told{status_, spec().name, std::exchange(told_, status_.files), failure_};
   if (told.before.changed_at != status_.files.changed_at)
-    told.caused_at = std::exchange(files_->caused_at, {});
+    told.caused_at = std::exchange(caused_at_, {});
   context_.effects.emplace_back(std::move(told));
 }
 
-Instant Instance::files_deadline() const {
-  if (!files_ || over() || status_.phase == Phase::Stopping) return kNever;
-  if (files_->writing) return files_->look_at;
-  return std::min({files_->look_at, files_->gathering.due(), files_->retry_at});
+Instant InstanceFiles::deadline() const {
+  return writing_ ? look_at_ : std::min({look_at_, gathering_.due(), retry_at_});
 }
 
 }  // namespace muster::agent

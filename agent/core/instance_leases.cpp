@@ -1,4 +1,4 @@
-// The part of Instance that runs, or is the active one, only under a lease.
+// Instance: runs, or is the active one, only under a lease.
 //
 // An exclusive copy: lease, address, start. One of a group: start as a standby; when it is ready
 // and its turn has come, lease, promote, address; and back again in the reverse order. A member of
@@ -13,7 +13,6 @@ namespace {
 
 // The coordinator has tried the others by then.
 constexpr Duration kUnfitFor = std::chrono::seconds(5);
-constexpr const char* kWaitsForLease = "waits for its lease";
 
 // For a member that has to end before the next one is promoted.
 Duration member_grace(const WorkloadSpec& spec) {
@@ -26,7 +25,10 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   assignment_.token = assignment.token;
   assignment_.active = assignment.active;
   assignment_.members = assignment.members;
-  take_pins(assignment, now);
+  if (files_ && !over() && files_->take_pins(assignment, now)) {
+    if (std::holds_alternative<Awaiting>(stage_) && !spec().uses.empty()) launch(now);
+    if (!std::holds_alternative<Saving>(stage_)) save();
+  }
   // Of a workload that was stopped, nothing is said any more.
   const bool serves_anew =
       assignment.wanted == Wanted::Run && spec().service != assignment.spec.service;
@@ -38,9 +40,9 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   if (std::holds_alternative<Awaiting>(stage_)) return launch(now);
   if (!std::holds_alternative<Up>(stage_) || progress_ != Progress::Up || post_start_due_) return;
   const bool ready = status_.phase == Phase::Ready;
-  make_checks(now, true);
+  begin_probes(now, true);
   // What was ready is taken to be so until its probe says otherwise.
-  if (ready && readiness_) readiness_->probe.adopt(true);
+  if (ready) probes_.assume_ready();
   if (!ready && !assignment_.unmanaged) enter(Up{}, phase_up(), "", now);
 }
 
@@ -75,7 +77,7 @@ void Instance::on(const AddressChanged& event, Instant /*now*/) {
 
 std::string Instance::why_no_lease() const {
   const std::string& refusal = tenure_->refusal();
-  return kWaitsForLease + (refusal.empty() ? "" : ": " + refusal);
+  return "waits for its lease" + (refusal.empty() ? "" : ": " + refusal);
 }
 
 std::string Instance::why_not_yet(Instant now) const {
@@ -84,7 +86,7 @@ std::string Instance::why_not_yet(Instant now) const {
     if (!context_.stock.services.services.contains(name))
       return "waits for service " + name + ": there is none";
   }
-  if (std::string why = why_no_files(); !why.empty()) return why;
+  if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
   if (!spec().exclusive) return "";
   if (!tenure_->held(now)) return why_no_lease();
   if (!spec().floating_address || tenure_->has_address()) return "";
@@ -96,8 +98,8 @@ Tenure::Needs Instance::needs() const {
   if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_};
   const bool candidate = assignment_.active && !assignment_.unmanaged &&
                          status_.standing == Standing::Standby && status_.phase == Phase::Ready;
-  const bool promoting =
-      status_.standing == Standing::Promoting && !hook_ && std::holds_alternative<Up>(stage_);
+  const bool promoting = status_.standing == Standing::Promoting && !hooks_.any() &&
+                         std::holds_alternative<Up>(stage_);
   return {promoted_ || candidate, promoted_ && (promoting || status_.standing == Standing::Active),
           promoted_ && spec().group, status_.pid, start_time_};
 }
@@ -137,8 +139,8 @@ void Instance::fence(Instant now) {
   fenced.fenced = true;
   fenced.draining = false;
   const bool late = fenced.kill_at <= now;
-  drop_hook();
-  drop_checks();
+  hooks_.drop();
+  probes_.drop();
   if (promoted_ && status_.standing != Standing::Unfit) status_.standing = Standing::Demoting;
   enter(fenced, fenced.doom.empty() ? Phase::Stopping : Phase::Running, "its lease has run out",
         now);
@@ -151,12 +153,13 @@ void Instance::heed_turn(Instant now) {
   if (up && !assignment_.active) return demote(now);
   if (standing == Standing::Standby && needs().lease) {
     if (tenure_->held(now)) return promote(now);
-    return stand(standing, tenure_->refusal().empty() ? "" : why_no_lease());
+    lease_remark_ = tenure_->refusal().empty() ? "" : why_no_lease();
+    return stand(standing, lease_remark_);
   }
-  if (standing == Standing::Standby && status_.why.starts_with(kWaitsForLease)) {
+  if (standing == Standing::Standby && !lease_remark_.empty() && status_.why == lease_remark_) {
     return stand(standing, remark_);  // its turn has passed
   }
-  if (!up || hook_) return;
+  if (!up || hooks_.any()) return;
   const std::optional<AddressChanged>& address = tenure_->address();
   if (!spec().floating_address || tenure_->has_address()) {
     if (standing == Standing::Active) return;
@@ -178,21 +181,21 @@ void Instance::promote(Instant now) {
   first.address = false;
   align(first, now);
   // The next agent must know of it too, even if this one and the fencer die together.
-  hook_ = RunningHook{Hook::Promote, ++last_hook_, now + spec().group->timeout, false};
+  hooks_.hold_promote(now + spec().group->timeout);
   save();
 }
 
 void Instance::start_promote_hook(const Status& saved, Instant now) {
-  if (!hook_ || hook_->started) return;
-  hook_.reset();
+  if (!hooks_.is_held()) return;
+  hooks_.drop();
   if (!saved) return unfit("it is not promoted: " + saved.error().text, now);
   begin_hook(Hook::Promote, now + spec().group->timeout, now);
 }
 
 void Instance::demote(Instant now) {
-  const bool half = hook_.has_value();  // its promotion is broken off
-  const bool untouched = half && !hook_->started;
-  drop_hook();
+  const bool half = hooks_.any();  // its promotion is broken off
+  const bool untouched = hooks_.is_held();
+  hooks_.drop();
   if (untouched) return on_group_hook(Hook::Demote, "", now);
   stand(Standing::Demoting, "");
   align(now);  // its address goes first

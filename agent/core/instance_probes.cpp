@@ -1,10 +1,9 @@
-// The part of Instance that has its probes asked, and acts on their verdicts.
+#include "agent/core/instance_probes.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "agent/core/instance.h"
 #include "base/hosts.h"
-#include "base/overloaded.h"
 #include "workloads/container.h"
 
 namespace muster::agent {
@@ -35,20 +34,14 @@ using health::ProbeRole;
 
 }  // namespace
 
-bool Instance::starting() const { return startup_ && !startup_->probe.passing(); }
-
-Phase Instance::phase_up() const {
-  return starting() || readiness_ ? Phase::Running : Phase::Ready;
-}
-
-std::optional<Instance::Check>& Instance::check_of(ProbeRole role) {
+std::optional<InstanceProbes::Check>& InstanceProbes::check_of(ProbeRole role) {
   return role == ProbeRole::Startup    ? startup_
          : role == ProbeRole::Liveness ? liveness_
                                        : readiness_;
 }
 
 // Pre: it has such a probe.
-void Instance::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, bool spread) {
+void InstanceProbes::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, bool spread) {
   ProbeSpec resolved = spec;
   if (resolved.port == 0) resolved.port = assignment_.spec.port;
   if (resolved.host.empty()) {
@@ -58,30 +51,33 @@ void Instance::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, 
       Check{health::Probe(resolved, role, since, context_.rng, spread), resolved});
 }
 
-void Instance::drop_checks() {
+void InstanceProbes::drop_fatal() {
   startup_.reset();
   liveness_.reset();
+}
+
+void InstanceProbes::drop() {
+  drop_fatal();
   readiness_.reset();
 }
 
-void Instance::make_checks(Instant now, bool adopted) {
-  drop_checks();
+void InstanceProbes::begin(Instant since, bool adopted, bool started, Instant now) {
+  drop();
   if (assignment_.unmanaged) return;
   tell_gap_ = kTellFirst;
   tell_not_before_ = now + kTellFirst;
   const std::optional<ProbeSpec>& startup = assignment_.spec.startup;
   // What runs for longer than a start may take has started: else it would have been ended.
-  if (startup && (!adopted || (!started_ && now - started_at_ <= longest_start(*startup)))) {
-    return make_check(*startup, ProbeRole::Startup, started_at_);
+  if (startup && (!adopted || (!started && now - since <= longest_start(*startup)))) {
+    return make_check(*startup, ProbeRole::Startup, since);
   }
-  begin_checks(now, adopted);
+  begin_after_startup(adopted ? now : since, adopted);
 }
 
-void Instance::begin_checks(Instant now, bool adopted) {
+void InstanceProbes::begin_after_startup(Instant since, bool adopted) {
   const WorkloadSpec& spec = assignment_.spec;
   // It ran before this agent did, so it may be ready; but it may have begun just before, so it is
   // not killed. There may be thousands, and they are not asked all at once.
-  const Instant since = adopted ? now : started_at_;
   if (spec.liveness) make_check(*spec.liveness, ProbeRole::Liveness, since, adopted);
   std::optional<ProbeSpec> readiness = readiness_of(spec);
   if (!readiness) return;
@@ -89,9 +85,13 @@ void Instance::begin_checks(Instant now, bool adopted) {
   make_check(*readiness, ProbeRole::Readiness, since, adopted);
 }
 
-void Instance::on(const CheckEnded& event, bool late, Instant now) {
+void InstanceProbes::assume_ready() {
+  if (readiness_) readiness_->probe.adopt(true);
+}
+
+bool InstanceProbes::on(const CheckEnded& event, bool late, Instant now) {
   std::optional<Check>& check = check_of(event.role);
-  if (!check || check->asked != event.id) return;
+  if (!check || check->asked != event.id) return false;
   const CheckResult result = late ? CheckResult::NotMade : event.result;
   if (!late) {
     const bool may_warn = check->resolved.kind == ProbeKind::Http;
@@ -107,11 +107,10 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
   const std::string_view excuse = context_.busy.excuse(check->asked_at);
   check->probe.on_result(check->running, result, now, !excuse.empty());
   check->excuse = check->probe.held() ? excuse : "";
-  take_check_effects(check, event.role, now);
-  tell_checks(now);
+  return true;
 }
 
-std::optional<Probed> Instance::probed() const {
+std::optional<Probed> InstanceProbes::probed() const {
   std::optional<Probed> worst;
   for (const std::optional<Check>* one : {&startup_, &liveness_, &readiness_}) {
     const std::optional<Probed> last = *one ? (*one)->probed : std::nullopt;
@@ -120,16 +119,16 @@ std::optional<Probed> Instance::probed() const {
   return worst;
 }
 
-std::string Instance::unready() const {
-  if (status_.phase != Phase::Running) return "";
+std::string InstanceProbes::unready(Phase phase, bool up) const {
+  if (phase != Phase::Running) return "";
   if (starting()) {
-    const bool said = !startup_->answer.empty() && std::holds_alternative<Up>(stage_);
+    const bool said = !startup_->answer.empty() && up;
     return said ? "startup probe: " + startup_->answer : "";
   }
   return readiness_ ? readiness_->answer : "";
 }
 
-std::string Instance::unasked() const {
+std::string InstanceProbes::unasked() const {
   for (const std::optional<Check>* one : {&startup_, &liveness_}) {
     if (!*one || (*one)->excuse.empty()) continue;
     const std::string_view role =
@@ -146,76 +145,65 @@ std::string Instance::unasked() const {
   return "";
 }
 
-void Instance::tell_checks(Instant now) {
+void InstanceProbes::on_phase(InstanceStatus& status, bool up) {
+  status.probe = unready(status.phase, up);
+  unasked_.clear();
+  tell_at_ = kNever;
+}
+
+bool InstanceProbes::update(InstanceStatus& status, bool up, Instant now) {
   const std::string dark = unasked();
   tell_at_ = kNever;
-  if (unready() == status_.probe && dark == unasked_) return;
+  if (unready(status.phase, up) == status.probe && dark == unasked_) return false;
   if (now < tell_not_before_) {
     tell_at_ = tell_not_before_;
-    return;
+    return false;
   }
   tell_gap_ = std::min(2 * tell_gap_, kTellGapMax);
   tell_not_before_ = now + tell_gap_;
-  status_.probe = unready();
-  if (status_.why == unasked_) status_.why = dark;
+  status.probe = unready(status.phase, up);
+  if (status.why == unasked_) status.why = dark;
   unasked_ = dark;
-  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+  return true;
 }
 
-void Instance::take_check_effects(std::optional<Check>& check, ProbeRole role, Instant now) {
-  for (const health::ProbeEffect& effect : check->probe.take_effects()) {
-    std::visit(Overloaded{[&](const health::StartCheck& start) {
-                            check->running = start.id;
-                            check->asked = ++last_check_;
-                            check->asked_at = now;
-                            RunCheck order{status_.instance,
-                                           role,
-                                           check->asked,
-                                           start.give_up_at - now,
-                                           check->resolved,
-                                           {},
-                                           {}};
-                            if (order.probe.kind == ProbeKind::Exec) {
-                              order.spec = assignment_.spec;
-                              order.env = environment();
-                            }
-                            context_.effects.emplace_back(std::move(order));
-                          },
-                          [&](const health::VerdictChanged& verdict) {
-                            on_verdict(role, verdict.passing, check->answer, now);
-                          }},
-               effect);
-  }
-}
-
-void Instance::on_verdict(ProbeRole role, bool passing, const std::string& answer, Instant now) {
-  if (role == ProbeRole::Readiness) {
-    if (!std::holds_alternative<Up>(stage_)) return;
-    if (status_.phase == Phase::Running && passing) enter(Up{}, Phase::Ready, "", now);
-    if (status_.phase == Phase::Ready && !passing) {
-      enter(Up{}, Phase::Running, "not ready: " + answer, now);
+std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role, Instant now) {
+  Check& check = *check_of(role);
+  std::vector<Action> actions;
+  for (const health::ProbeEffect& effect : check.probe.take_effects()) {
+    if (const auto* verdict = std::get_if<health::VerdictChanged>(&effect)) {
+      actions.emplace_back(
+          Verdict{role, verdict->passing, check.answer, check.resolved.termination_grace});
+      continue;
     }
-    return;
+    const auto& start = std::get<health::StartCheck>(effect);
+    check.running = start.id;
+    check.asked = ++last_check_;
+    check.asked_at = now;
+    actions.emplace_back(RunCheck{
+        assignment_.instance, role, check.asked, start.give_up_at - now, check.resolved, {}, {}});
   }
-  if (!passing) return doom(role, answer, now);
-  if (role != ProbeRole::Startup || !std::holds_alternative<Up>(stage_)) return;
-  started_ = true;
-  save();
-  begin_checks(now, false);
-  if (!readiness_) enter(Up{}, Phase::Ready, "", now);
+  return actions;
 }
 
-void Instance::doom(ProbeRole role, const std::string& answer, Instant now) {
-  if (!runs()) return;
-  const Duration own = check_of(role)->resolved.termination_grace;
-  const Duration grace = own != Duration{0} ? own : assignment_.spec.stop_grace;
-  doom(grace, std::string(to_text(role)) + " probe failed: " + answer, now);
-}
-
-void Instance::tick_check(std::optional<Check>& check, ProbeRole role, Instant now) {
-  if (!check || now < check->probe.deadline()) return;
+std::vector<InstanceProbes::Action> InstanceProbes::tick(ProbeRole role, Instant now) {
+  std::optional<Check>& check = check_of(role);
+  if (!check || now < check->probe.deadline()) return {};
   check->probe.tick(now);
-  take_check_effects(check, role, now);
+  return take_actions(role, now);
+}
+
+Instant InstanceProbes::deadline(bool ending) const {
+  Instant next = tell_at_;
+  if (startup_ && !ending) next = std::min(next, startup_->probe.deadline());
+  if (liveness_ && !ending) next = std::min(next, liveness_->probe.deadline());
+  if (readiness_) next = std::min(next, readiness_->probe.deadline());
+  return next;
+}
+
+Instant InstanceProbes::ready_at() const {
+  const bool passed = readiness_ && readiness_->probed && !readiness_->probed->failed;
+  return passed ? readiness_->answered : Instant::min();
 }
 
 }  // namespace muster::agent

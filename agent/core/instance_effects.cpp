@@ -1,0 +1,23 @@
+#include "agent/core/instance_effects.h"
+
+namespace muster::agent {
+
+std::string_view to_text(Hook hook) {
+  switch (hook) {
+    case Hook::PostStart: return "postStart";
+    case Hook::PreStop: return "preStop";
+    case Hook::Promote: return "promote";
+    case Hook::Demote: return "demote";
+  }
+  return "";
+}
+
+const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook) {
+  static const std::vector<std::string> kNone;
+  if (hook == Hook::PostStart) return spec.post_start;
+  if (hook == Hook::PreStop) return spec.pre_stop;
+  if (!spec.group) return kNone;
+  return hook == Hook::Promote ? spec.group->promote : spec.group->demote;
+}
+
+}  // namespace muster::agent

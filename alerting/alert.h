@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/alert_record.h"
+#include "base/model/alert_record.h"
 #include "base/time.h"
 
 namespace muster::alerting {

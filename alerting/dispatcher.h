@@ -18,9 +18,9 @@
 #include "alerting/mandate.h"
 #include "alerting/muting.h"
 #include "alerting/pipeline.h"
-#include "base/cluster_state.h"
-#include "base/command.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/rpc.h"
 
 namespace muster::alerting {
 

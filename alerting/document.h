@@ -18,7 +18,7 @@
 #include "alerting/node_rule.h"
 #include "alerting/time_intervals.h"
 #include "base/error.h"
-#include "base/key_value.h"
+#include "base/model/key_value.h"
 #include "base/time.h"
 
 namespace muster::alerting {

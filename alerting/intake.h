@@ -13,9 +13,9 @@
 
 #include "alerting/alert.h"
 #include "alerting/document.h"
-#include "base/cluster_state.h"
-#include "base/command.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/rpc.h"
 
 namespace muster::alerting {
 

@@ -10,7 +10,7 @@
 
 #include "alerting/forwarding.h"
 #include "alerting/pipeline.h"
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "alerting/alert.h"
-#include "base/cluster_state.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "alerting/document.h"
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 

@@ -21,8 +21,8 @@
 
 #include "alerting/delivery.h"
 #include "alerting/routing.h"
-#include "base/command.h"
 #include "base/cow_map.h"
+#include "base/model/command.h"
 
 namespace muster::alerting {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "alerting/document.h"
-#include "base/alert_record.h"
+#include "base/model/alert_record.h"
 
 namespace muster::alerting {
 

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <utility>
 
-#include "base/instance_index.h"
-#include "base/ladder.h"
-#include "base/legacy_texts.h"
+#include "base/model/instance_index.h"
+#include "base/model/ladder.h"
+#include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 
 namespace muster::alerting {

@@ -12,8 +12,8 @@
 
 #include "alerting/alert.h"
 #include "alerting/notables.h"
-#include "base/brakes.h"
-#include "base/cluster_state.h"
+#include "base/model/brakes.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 

@@ -7,7 +7,7 @@
 
 #include "alerting/alert.h"
 #include "alerting/matchers.h"
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 

@@ -1,7 +1,7 @@
 // What is wrong with a value that came from outside, and where in it?
 //
 // Pure functions and plain values. A check finds Problems by key and knows no file; who read the
-// file adds its name, line and column (base/yaml_reader.h).
+// file adds its name, line and column (base/io/yaml_reader.h).
 #pragma once
 
 #include <string>

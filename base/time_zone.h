@@ -1,6 +1,6 @@
 // What is a time zone to a core?
 //
-// Plain values; base/absl_zones.h has the real ones.
+// Plain values; base/io/absl_zones.h has the real ones.
 #pragma once
 
 #include <chrono>

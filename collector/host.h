@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/model/workload.h"
 #include "base/sample.h"
 #include "base/time.h"
-#include "base/workload.h"
 #include "collector/collector.h"
 
 namespace muster::collector {

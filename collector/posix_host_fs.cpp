@@ -20,7 +20,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace muster::collector {
 namespace {

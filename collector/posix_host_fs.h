@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "collector/host_fs.h"
 
 namespace muster::collector {

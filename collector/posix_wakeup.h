@@ -3,7 +3,7 @@
 // Driver (poll, eventfd).
 #pragma once
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "base/time.h"
 
 namespace muster::collector {

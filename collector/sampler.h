@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/readings.h"
+#include "base/model/readings.h"
 
 namespace muster::collector {
 
@@ -19,8 +19,8 @@ struct Sampled {
   bool counter = false;
 };
 
-// The sum of the series that a selector (base/selector.h) means, in the text format; 0 where its
-// name is there and none has such labels. NotFound, or InvalidArgument.
+// The sum of the series that a selector (base/model/selector.h) means, in the text format; 0 where
+// its name is there and none has such labels. NotFound, or InvalidArgument.
 [[nodiscard]] Result<Sampled> metric_in(std::string_view exposition, std::string_view selector);
 // Of the answer to /api/v1/query, which is to be one number.
 [[nodiscard]] Result<Sampled> number_in(std::string_view answer);

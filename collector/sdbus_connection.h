@@ -1,7 +1,7 @@
 // What goes over one connection to systemd?
 //
-// Driver (libsystemd's sd-bus, base/sdbus_systemd). Turns messages into calls of a SystemdUnits and
-// its questions into method calls. One thread; a connection that has failed stays so.
+// Driver (libsystemd's sd-bus, base/io/sdbus_systemd). Turns messages into calls of a SystemdUnits
+// and its questions into method calls. One thread; a connection that has failed stays so.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/sdbus_systemd.h"
+#include "base/io/sdbus_systemd.h"
 #include "base/time.h"
 #include "collector/systemd_units.h"
 

@@ -2,7 +2,7 @@
 
 #include <systemd/sd-bus.h>
 
-#include "base/sdbus_systemd.h"
+#include "base/io/sdbus_systemd.h"
 
 namespace muster::collector {
 namespace {

@@ -1,8 +1,8 @@
 // Where does a node keep its history, and what if that place fails?
 //
-// Driver (SQLite, through base/sqlite_database.h; renames files). One thread at a time, never the
-// control thread. The history is worth less than the agent: a file that is damaged is put aside and
-// begun anew, a disk that is full is waited for, and neither stops anything else.
+// Driver (SQLite, through base/io/sqlite_database.h; renames files). One thread at a time, never
+// the control thread. The history is worth less than the agent: a file that is damaged is put aside
+// and begun anew, a disk that is full is waited for, and neither stops anything else.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/sqlite_database.h"
+#include "base/io/sqlite_database.h"
 #include "base/time.h"
 #include "collector/history.h"
 

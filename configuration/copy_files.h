@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/supplies.h"
+#include "base/model/supplies.h"
 #include "configuration/rendering.h"
 
 namespace muster::configuration {

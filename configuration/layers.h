@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::configuration {
 

@@ -5,7 +5,7 @@
 
 #include <openssl/rand.h>
 
-#include "base/openssl_gcm.h"
+#include "base/io/openssl_gcm.h"
 
 namespace muster::configuration {
 

@@ -1,7 +1,7 @@
 // How is a secret sealed?
 //
 // Driver (OpenSSL 3); any thread. A sealed value is 12 random bytes, its nonce, and then what
-// base/openssl_gcm.h makes of it, with whose value it is beside.
+// base/io/openssl_gcm.h makes of it, with whose value it is beside.
 #pragma once
 
 #include <array>

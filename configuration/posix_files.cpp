@@ -13,7 +13,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "base/wire/protobuf_codec.h"
 #include "workloads/posix_user.h"
 
@@ -190,14 +190,14 @@ std::set<InstanceId> PosixFiles::instances() const {
   return ids;
 }
 
-Status PosixFiles::keep(const SupplyNews& news) {
+Status PosixFiles::keep(const ConfigUpdate& news) {
   const auto path_of = [&](const std::string& name) {
     return own(std::string(kSupplyPrefix) + std::to_string(fnv1a64(name)));
   };
   for (const std::string& name : news.gone) ::unlink(path_of(name).c_str());
   Status kept = open();
   for (const auto& [name, supply] : news.changed) {
-    SupplyNews one;
+    ConfigUpdate one;
     one.changed.put(name, supply);
     const std::string path = path_of(name);
     const Status done = write_new(own("new"), path, encode(rpc::Frame(one))).and_then([&] {
@@ -216,7 +216,7 @@ Supplies PosixFiles::kept() const {
     std::string bytes;
     if (!file.starts_with(kSupplyPrefix) || !read_file(own(file), kSetBytesMax, bytes)) continue;
     const Result<rpc::Frame> frame = decode_frame(bytes);
-    const auto* news = frame ? std::get_if<SupplyNews>(&*frame) : nullptr;
+    const auto* news = frame ? std::get_if<ConfigUpdate>(&*frame) : nullptr;
     if (news == nullptr) continue;
     for (const auto& [name, supply] : news->changed) all.put(name, supply);
   }

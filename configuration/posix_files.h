@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "base/supplies.h"
+#include "base/model/supplies.h"
 #include "configuration/copy_files.h"
 #include "workloads/posix_user.h"
 
@@ -48,7 +48,7 @@ class PosixFiles {
   [[nodiscard]] std::uint64_t seen(InstanceId instance) const;
 
   // For the next agent, which may have to go on without masters.
-  [[nodiscard]] Status keep(const SupplyNews& news);
+  [[nodiscard]] Status keep(const ConfigUpdate& news);
   [[nodiscard]] Supplies kept() const;  // what cannot be read is sent again
 
  private:

@@ -5,7 +5,7 @@
 
 #include <unistd.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "base/wire/protobuf_codec.h"
 
 namespace muster::configuration {

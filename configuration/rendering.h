@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
 #include "discovery/service_list.h"
 
 namespace muster::configuration {

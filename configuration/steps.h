@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "base/config_set.h"
+#include "base/model/config_set.h"
 
 namespace muster::configuration {
 

@@ -123,11 +123,11 @@ void Supplier::note_changes(const ClusterState& state, WallTime wall, Instant no
   }
 }
 
-std::vector<std::pair<StreamId, SupplyNews>> Supplier::take_keys(const ClusterState& state,
-                                                                 WallTime wall, Instant now) {
+std::vector<std::pair<StreamId, ConfigUpdate>> Supplier::take_keys(const ClusterState& state,
+                                                                   WallTime wall, Instant now) {
   note_changes(state, wall, now);
-  std::vector<std::pair<StreamId, SupplyNews>> parcels;
-  std::map<StreamId, SupplyNews> news;
+  std::vector<std::pair<StreamId, ConfigUpdate>> parcels;
+  std::map<StreamId, ConfigUpdate> news;
   std::map<StreamId, std::size_t> bytes;  // of `news`
   std::erase_if(changed_, [&](const std::string& key) {
     Watch& one = watches_.at(key);

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/rpc.h"
 #include "configuration/gathering.h"
 #include "configuration/vault.h"
 
@@ -29,8 +29,8 @@ class Supplier {
   void on_closed(StreamId stream);
 
   struct Parcel {
-    SupplyNews before;  // the assignments
-    SupplyNews after;
+    ConfigUpdate before;  // the assignments
+    ConfigUpdate after;
   };
   // The agent is to have these assignments from now on.
   [[nodiscard]] Parcel assign(StreamId stream, const std::vector<rpc::Assignment>& items,
@@ -38,8 +38,9 @@ class Supplier {
   [[nodiscard]] bool owes(StreamId stream) const;  // assign() has more for the same
 
   // Keys that have changed, gathered. Costs nothing while no template names one.
-  [[nodiscard]] std::vector<std::pair<StreamId, SupplyNews>> take_keys(const ClusterState& state,
-                                                                       WallTime wall, Instant now);
+  [[nodiscard]] std::vector<std::pair<StreamId, ConfigUpdate>> take_keys(const ClusterState& state,
+                                                                         WallTime wall,
+                                                                         Instant now);
   [[nodiscard]] Instant deadline() const;
 
  private:

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/config_set.h"
+#include "base/model/config_set.h"
 
 namespace muster::configuration {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/supplies.h"
+#include "base/model/supplies.h"
 #include "base/time.h"
 
 namespace muster::configuration {

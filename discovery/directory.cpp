@@ -21,7 +21,7 @@ std::uint64_t Directory::next_index(WallTime wall) const {
   return std::max(list_.index + 1, static_cast<std::uint64_t>(ms));
 }
 
-void Directory::on_news(const ServiceNews& news, WallTime wall) {
+void Directory::on_news(const ServiceUpdate& news, WallTime wall) {
   take(news, wall);
   stale_since_.reset();
 }
@@ -30,7 +30,7 @@ void Directory::on_coordinator_lost(WallTime wall) {
   if (list_.known() && !stale_since_) stale_since_ = wall;
 }
 
-void Directory::take(const ServiceNews& news, WallTime wall) {
+void Directory::take(const ServiceUpdate& news, WallTime wall) {
   const Services before = list_.services;
   apply_news(list_.services, news);
   if (list_.known() && list_.services.shares_all_with(before)) return;

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "base/gossip.h"
-#include "base/service.h"
+#include "base/model/gossip.h"
+#include "base/model/service.h"
 #include "base/time.h"
 #include "discovery/service_list.h"
 
@@ -41,7 +41,7 @@ class Directory {
  public:
   Directory(const std::optional<StoredServices>& stored, WallTime wall);
 
-  void on_news(const ServiceNews& news, WallTime wall);
+  void on_news(const ServiceUpdate& news, WallTime wall);
   void on_coordinator_lost(WallTime wall);
   void on_member(const MemberNews& news, WallTime wall, Instant now);
   void tick(WallTime wall, Instant now);
@@ -58,7 +58,7 @@ class Directory {
     std::vector<std::shared_ptr<const std::string>> services;
   };
 
-  void take(const ServiceNews& news, WallTime wall);
+  void take(const ServiceUpdate& news, WallTime wall);
   void index(const std::string& service, const Service& was, const Service& is);
   void forget_failures(Instant now);
   void set_down(const NodeName& node, std::optional<gossip::MemberState> state, WallTime wall);

@@ -12,19 +12,19 @@ Herald::Herald(const ClusterState& state) {
   first_digest_ = digest_of(first_);
 }
 
-std::optional<ServiceNews> Herald::take_news(const ClusterState& state, Instant now) {
+std::optional<ServiceUpdate> Herald::take_news(const ClusterState& state, Instant now) {
   listing_.follow(state);
   untold_ = !listing_.services().shares_all_with(told_);
   if (!untold_ || now < not_before_) return std::nullopt;
   untold_ = false;
-  ServiceNews news = news_between(std::exchange(told_, listing_.services()), listing_.services());
+  ServiceUpdate news = news_between(std::exchange(told_, listing_.services()), listing_.services());
   if (says_nothing(news)) return std::nullopt;
   not_before_ = now + kServiceNewsEvery;
   return news;
 }
 
-ServiceNews Herald::greeting(std::uint64_t digest) const {
-  return digest == first_digest_ ? news_between(first_, told_) : ServiceNews{true, told_};
+ServiceUpdate Herald::greeting(std::uint64_t digest) const {
+  return digest == first_digest_ ? news_between(first_, told_) : ServiceUpdate{true, told_};
 }
 
 }  // namespace muster::discovery

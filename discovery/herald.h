@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "base/cluster_state.h"
-#include "base/service.h"
+#include "base/model/cluster_state.h"
+#include "base/model/service.h"
 #include "base/time.h"
 #include "discovery/listing.h"
 
@@ -19,13 +19,13 @@ class Herald {
 
   // For all who were greeted: what has changed since they were last told; at once after a calm, and
   // then every kServiceNewsEvery at most.
-  [[nodiscard]] std::optional<ServiceNews> take_news(const ClusterState& state, Instant now);
+  [[nodiscard]] std::optional<ServiceUpdate> take_news(const ClusterState& state, Instant now);
   [[nodiscard]] Instant deadline() const { return untold_ ? not_before_ : kNever; }
 
   // For an agent that has registered with a list of this digest: what brings it to where the others
   // are. After an election thousands come at once, nearly all with the list that the term began
   // with: they are spared the whole.
-  [[nodiscard]] ServiceNews greeting(std::uint64_t digest) const;
+  [[nodiscard]] ServiceUpdate greeting(std::uint64_t digest) const;
 
  private:
   Listing listing_;

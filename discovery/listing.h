@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
-#include "base/cluster_state.h"
-#include "base/instance_index.h"
-#include "base/service.h"
+#include "base/model/cluster_state.h"
+#include "base/model/instance_index.h"
+#include "base/model/service.h"
 
 namespace muster::discovery {
 

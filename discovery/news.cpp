@@ -22,7 +22,7 @@ class Digest {
   std::uint64_t value_ = kFnvOffset;
 };
 
-void apply_changes(Services& services, const ServiceNews& news) {
+void apply_changes(Services& services, const ServiceUpdate& news) {
   for (const std::string& name : news.ended) services.erase(name);
   for (const auto& [name, id] : news.gone) {
     if (Service* service = services.edit(name)) service->endpoints.erase(id);
@@ -40,8 +40,8 @@ void apply_changes(Services& services, const ServiceNews& news) {
 
 }  // namespace
 
-ServiceNews news_between(const Services& before, const Services& now) {
-  ServiceNews news;
+ServiceUpdate news_between(const Services& before, const Services& now) {
+  ServiceUpdate news;
   now.changes_since(before, [&](const auto* was, const auto* is) {
     if (is == nullptr) return news.ended.push_back(was->first);
     if (was == nullptr) return static_cast<void>(news.changed.put(is->first, is->second));
@@ -60,7 +60,7 @@ ServiceNews news_between(const Services& before, const Services& now) {
   return news;
 }
 
-void apply_news(Services& services, const ServiceNews& news) {
+void apply_news(Services& services, const ServiceUpdate& news) {
   if (!news.whole) return apply_changes(services, news);
   apply_changes(services, news_between(services, news.changed));
 }

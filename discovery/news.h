@@ -5,14 +5,16 @@
 
 #include <cstdint>
 
-#include "base/service.h"
+#include "base/model/service.h"
 
 namespace muster::discovery {
 
-[[nodiscard]] ServiceNews news_between(const Services& before, const Services& now);
-[[nodiscard]] inline bool says_nothing(const ServiceNews& news) { return news == ServiceNews{}; }
+[[nodiscard]] ServiceUpdate news_between(const Services& before, const Services& now);
+[[nodiscard]] inline bool says_nothing(const ServiceUpdate& news) {
+  return news == ServiceUpdate{};
+}
 // What is the same afterwards stays shared with earlier copies of `services`.
-void apply_news(Services& services, const ServiceNews& news);
+void apply_news(Services& services, const ServiceUpdate& news);
 
 // The same for equal lists, in every version that has the same fields; never 0.
 [[nodiscard]] std::uint64_t digest_of(const Services& services);

@@ -6,7 +6,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include "base/posix_route.h"
+#include "base/io/posix_route.h"
 
 namespace muster::discovery {
 

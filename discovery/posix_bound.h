@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
+#include "base/io/posix_file.h"
 #include "base/ip_address.h"
-#include "base/posix_file.h"
 
 namespace muster::discovery {
 

@@ -6,7 +6,7 @@
 
 #include <sys/stat.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "base/wire/protobuf_codec.h"
 
 namespace muster::discovery {
@@ -18,7 +18,7 @@ Result<std::optional<StoredServices>> load_services(const std::string& data_dir)
   std::string bytes;
   auto frame =
       read_file(path, rpc::kFrameBytesMax, bytes) ? decode_frame(bytes) : fail(Code::DataLoss, "");
-  auto* news = frame ? std::get_if<ServiceNews>(&*frame) : nullptr;
+  auto* news = frame ? std::get_if<ServiceUpdate>(&*frame) : nullptr;
   if (news == nullptr || !news->whole) {
     return fail(Code::DataLoss,
                 path + " cannot be read: no service is known until a coordinator is");
@@ -28,7 +28,7 @@ Result<std::optional<StoredServices>> load_services(const std::string& data_dir)
 }
 
 Status save_services(const std::string& data_dir, const ServiceList& list) {
-  ServiceNews news{true, list.services};
+  ServiceUpdate news{true, list.services};
   for (const auto& [node, state] : list.down) news.ended.push_back(node);
   const std::string path = data_dir + "/services";
   if (replace_file(path, encode(rpc::Frame(std::move(news))))) return {};

@@ -1,6 +1,6 @@
 // How does an agent's list of services outlast its restart?
 //
-// A driver (one file: a Frame with whole ServiceNews). Blocks; any thread.
+// A driver (one file: a Frame with whole ServiceUpdate). Blocks; any thread.
 #pragma once
 
 #include <optional>

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/cow_map.h"
-#include "base/gossip.h"
 #include "base/ip_address.h"
-#include "base/service.h"
+#include "base/model/gossip.h"
+#include "base/model/service.h"
 
 namespace muster::discovery {
 

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "failover/feasibility.h"
 #include "failover/placement_copies.h"
 #include "failover/state/revisions.h"

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
-#include "base/instance_index.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/instance_index.h"
 
 namespace muster::failover {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/instance_index.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/instance_index.h"
+#include "base/model/rpc.h"
 
 namespace muster::failover {
 

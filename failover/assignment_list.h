@@ -1,16 +1,16 @@
 // A node's assignments as one frame: each spec once, and never more than a frame holds.
 //
-// Pure. The planner keeps a node within the limits of base/limits.h by assignment_fits(). A state
-// from before those limits may be beyond them, so pack_assignments() makes sure once more.
+// Pure. The planner keeps a node within the limits of base/model/limits.h by assignment_fits(). A
+// state from before those limits may be beyond them, so pack_assignments() makes sure once more.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
-#include "base/instance_index.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/instance_index.h"
+#include "base/model/rpc.h"
 
 namespace muster::failover {
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/model/workload.h"
 #include "base/time.h"
-#include "base/workload.h"
 
 namespace muster::failover {
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::failover {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/feasibility.h"
 

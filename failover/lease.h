@@ -6,8 +6,8 @@
 
 #include <cstdint>
 
+#include "base/model/workload.h"
 #include "base/time.h"
-#include "base/workload.h"
 
 namespace muster::failover {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/floating_ip.h"
+#include "base/model/floating_ip.h"
 #include "failover/lease.h"
 #include "failover/state/revisions.h"
 

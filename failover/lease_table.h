@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster_state.h"
 #include "base/ip_address.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/rpc.h"
 #include "base/time.h"
 
 namespace muster::failover {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 #include "base/time.h"
 
 namespace muster::failover {

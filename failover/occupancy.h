@@ -16,9 +16,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/brakes.h"
-#include "base/cluster_state.h"
-#include "base/instance_index.h"
+#include "base/model/brakes.h"
+#include "base/model/cluster_state.h"
+#include "base/model/instance_index.h"
 #include "failover/by_name.h"
 #include "failover/supposed_instances.h"
 

@@ -18,7 +18,7 @@ namespace muster::failover {
 // - workloads of a higher priority come first, and end copies of a lower one where no node has
 //   room;
 // - a copy that is missing (its node failed, replicas raised) is placed at once, unless it waits
-//   for another workload, or base/brakes.h holds it back;
+//   for another workload, or base/model/brakes.h holds it back;
 // - a copy that its node has given up is moved to another, as often as its spec allows;
 // - a copy too many is stopped only while the wanted number is ready without it: of one that was
 //   replaced while its node was away and its replacement the one that OnReturn does not keep;

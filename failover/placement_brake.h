@@ -1,7 +1,7 @@
 // Have so many nodes failed at once that their work stays where it is?
 //
-// A pure function; the rule is that of base/brakes.h. Nodes that left, were dead long before or are
-// in maintenance count on neither side of the share.
+// A pure function; the rule is that of base/model/brakes.h. Nodes that left, were dead long before
+// or are in maintenance count on neither side of the share.
 #pragma once
 
 #include <chrono>

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/ladder.h"
+#include "base/model/ladder.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {

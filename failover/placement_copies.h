@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
-#include "base/cluster_state.h"
-#include "base/instance_index.h"
+#include "base/model/cluster_state.h"
+#include "base/model/instance_index.h"
 
 namespace muster::failover {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "base/ladder.h"
+#include "base/model/ladder.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {

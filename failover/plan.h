@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/brakes.h"
-#include "base/cluster_state.h"
-#include "base/command.h"
+#include "base/model/brakes.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 
 namespace muster::failover {
 

@@ -6,8 +6,8 @@
 #include <map>
 #include <utility>
 
-#include "base/cluster_state.h"
-#include "base/readings.h"
+#include "base/model/cluster_state.h"
+#include "base/model/readings.h"
 
 namespace muster::failover {
 

@@ -1,6 +1,6 @@
 #include "failover/rebalance.h"
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 
 namespace muster::failover {

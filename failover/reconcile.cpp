@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/instance_index.h"
-#include "base/legacy_texts.h"
+#include "base/model/instance_index.h"
+#include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/state/revisions.h"
 

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
-#include "base/instance_index.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/instance_index.h"
+#include "base/model/rpc.h"
 
 namespace muster::failover {
 

@@ -7,8 +7,8 @@
 #include <set>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 
 namespace muster::failover {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/ladder.h"
+#include "base/model/ladder.h"
 #include "base/quantity.h"
 #include "failover/feasibility.h"
 #include "failover/reading_table.h"

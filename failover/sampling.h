@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
-#include "base/instance_index.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/instance_index.h"
 #include "failover/autoscaler.h"
 #include "failover/reading_table.h"
 

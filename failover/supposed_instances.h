@@ -1,14 +1,14 @@
 // The instances of each workload as a plan supposes them, for Occupancy.
 //
-// Core. Unlike base/instance_index.h it can hold instances that are not in any state yet. It points
-// to the placements, which must stay as they are while they are listed here.
+// Core. Unlike base/model/instance_index.h it can hold instances that are not in any state yet. It
+// points to the placements, which must stay as they are while they are listed here.
 #pragma once
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 #include "failover/by_name.h"
 
 namespace muster::failover {

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 #include "base/time_zone.h"
-#include "failover/placement.h"
+#include "failover/plan.h"
 
 namespace muster::failover {
 

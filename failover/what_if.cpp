@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "base/problem.h"
 #include "failover/lease.h"
 #include "failover/reconcile.h"

@@ -14,8 +14,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
 #include "failover/placement.h"
 
 namespace muster::failover {

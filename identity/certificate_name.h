@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/identity.h"
+#include "base/model/identity.h"
 
 namespace muster::identity {
 

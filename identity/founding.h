@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 #include "identity/joining.h"
 
 namespace muster::identity {

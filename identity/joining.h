@@ -13,10 +13,10 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/error.h"
-#include "base/identity.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/identity.h"
 #include "identity/issue.h"
 
 namespace muster::identity {

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "base/identity.h"
+#include "base/model/identity.h"
 #include "base/time.h"
 #include "identity/openssl_certificate.h"
 

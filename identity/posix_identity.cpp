@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "identity/openssl_certificate.h"
 
 namespace muster::identity {

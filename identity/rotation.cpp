@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/key_value.h"
+#include "base/model/key_value.h"
 
 namespace muster::identity {
 namespace {

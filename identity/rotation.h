@@ -17,10 +17,10 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 #include "base/time.h"
 
 namespace muster::identity {

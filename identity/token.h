@@ -18,7 +18,7 @@
 #include <variant>
 
 #include "base/error.h"
-#include "base/identity.h"
+#include "base/model/identity.h"
 
 namespace muster::identity {
 

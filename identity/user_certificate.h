@@ -6,10 +6,10 @@
 
 #include <string>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/error.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/rpc.h"
 #include "identity/issue.h"
 #include "identity/joining.h"
 

@@ -11,7 +11,8 @@ import sys
 import tempfile
 
 PLAN = json.loads((pathlib.Path(__file__).parent.parent / "cmake/rooms.json").read_text("utf-8"))
-ROOMS = {one["room"]: {one["room"], *one["includes"]} for one in PLAN["rooms"]}
+ROOMS = {one["room"]: {one["room"], *one["includes"],
+                       *(() if one["room"] in PLAN["everywhere"] else PLAN["everywhere"])} for one in PLAN["rooms"]}
 LIBRARIES = {prefix: headers for prefix, headers in PLAN["drivers"].items() if headers}
 DRIVERS = set(PLAN["drivers"])
 TOP = list(dict.fromkeys(room.split("/")[0] for room in ROOMS))
@@ -159,7 +160,7 @@ CASES = [
     ("failover/consensus/raft_engine.cpp", "#include <mutex>", "may not include <mutex>"),
     ("failover/consensus/election.cpp", '#include "failover/consensus/raft_engine.h"', None),
     ("failover/consensus/election.cpp", "#include <raft.h>", "only raft_* files may include"),
-    ("base/raft_types.h", "#include <raft.h>", "only failover/ wraps"),
+    ("base/model/raft_types.h", "#include <raft.h>", "only failover/ wraps"),
     ("base/wire/codec.cpp", '#include "base/wire/wire.pb.h"', "only protobuf_* files may include"),
     ("base/wire/protobuf_codec.cpp", '#include "base/wire/wire.pb.h"', None),
     ("collector/cpu.cpp", "#include <unistd.h>", "only posix_* files may include"),

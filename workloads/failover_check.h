@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/model/workload.h"
 #include "base/problem.h"
 #include "base/time.h"
-#include "base/workload.h"
 
 namespace muster::workloads {
 

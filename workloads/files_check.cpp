@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/config_set.h"
+#include "base/model/config_set.h"
 #include "workloads/workload_check.h"
 
 namespace muster::workloads {

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/workload.h"
+#include "base/model/cluster_state.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

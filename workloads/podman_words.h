@@ -13,7 +13,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
-#include "base/workload.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

@@ -12,7 +12,7 @@
 #include <net/if_arp.h>
 #include <sys/socket.h>
 
-#include "base/posix_netlink.h"
+#include "base/io/posix_netlink.h"
 
 namespace muster::workloads {
 namespace {

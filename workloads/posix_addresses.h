@@ -12,7 +12,7 @@
 
 #include "base/error.h"
 #include "base/ip_address.h"
-#include "base/workload.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "workloads/last_line.h"
 #include "workloads/posix_control_groups.h"
 #include "workloads/posix_lineage.h"

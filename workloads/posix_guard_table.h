@@ -16,9 +16,9 @@
 #include <utility>
 
 #include "base/ids.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
+#include "base/model/workload.h"
 #include "base/time.h"
-#include "base/workload.h"
 #include "workloads/posix_processes.h"
 
 namespace muster::workloads {

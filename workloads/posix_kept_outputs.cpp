@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "workloads/posix_outputs.h"
 
 namespace muster::workloads {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/model/workload.h"
 #include "base/time.h"
-#include "base/workload.h"
 #include "workloads/posix_command.h"
 #include "workloads/posix_limits.h"
 #include "workloads/posix_processes.h"

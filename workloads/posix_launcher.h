@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "workloads/posix_launch.h"
 
 namespace muster::workloads {

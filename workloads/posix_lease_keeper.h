@@ -18,7 +18,7 @@
 #include <sys/types.h>
 
 #include "base/error.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "workloads/posix_guard_table.h"
 
 namespace muster::workloads {

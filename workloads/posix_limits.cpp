@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "base/quantity.h"
 #include "workloads/node_limits.h"
 #include "workloads/posix_control_groups.h"

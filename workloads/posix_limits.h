@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/workload.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

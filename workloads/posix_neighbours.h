@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "base/error.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "workloads/neighbour_packets.h"
 #include "workloads/posix_addresses.h"
 

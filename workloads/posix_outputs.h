@@ -16,7 +16,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "workloads/posix_output_relay.h"
 
 namespace muster::workloads {

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace muster::workloads {
 

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace muster::workloads {
 namespace {

@@ -22,7 +22,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "workloads/posix_proc.h"
 #include "workloads/posix_processes.h"
 #include "workloads/posix_user.h"

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace muster::workloads {
 

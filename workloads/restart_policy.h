@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <deque>
 
+#include "base/model/workload.h"
 #include "base/time.h"
-#include "base/workload.h"
 
 namespace muster::workloads {
 

@@ -1,7 +1,7 @@
 #include "workloads/rules_check.h"
 
+#include "base/model/selector.h"
 #include "base/quantity.h"
-#include "base/selector.h"
 #include "workloads/crontab.h"
 #include "workloads/workload_check.h"
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/model/workload.h"
 #include "base/problem.h"
-#include "base/workload.h"
 
 namespace muster::workloads {
 

@@ -5,7 +5,7 @@
 
 #include <systemd/sd-daemon.h>
 
-#include "base/posix_socket.h"
+#include "base/io/posix_socket.h"
 
 namespace muster::workloads {
 

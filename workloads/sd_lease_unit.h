@@ -5,7 +5,7 @@
 
 #include <chrono>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "base/time.h"
 
 namespace muster::workloads {

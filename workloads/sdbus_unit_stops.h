@@ -1,7 +1,8 @@
 // How is a unit killed so that its Restart= does not bring it back?
 //
-// A driver (base/sdbus_systemd); one thread, and nothing waits. systemd restarts no unit that it is
-// told to stop, but would give it its TimeoutStopSec=: so it is told to stop it, then to kill it.
+// A driver (base/io/sdbus_systemd); one thread, and nothing waits. systemd restarts no unit that it
+// is told to stop, but would give it its TimeoutStopSec=: so it is told to stop it, then to kill
+// it.
 #pragma once
 
 #include <map>
@@ -10,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "base/sdbus_systemd.h"
+#include "base/io/sdbus_systemd.h"
 
 namespace muster::workloads {
 

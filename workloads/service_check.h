@@ -7,8 +7,8 @@
 #include <cstddef>
 #include <vector>
 
+#include "base/model/workload.h"
 #include "base/problem.h"
-#include "base/workload.h"
 
 namespace muster::workloads {
 

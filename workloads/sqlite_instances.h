@@ -1,7 +1,7 @@
 // What was this agent told to run, and which processes run it?
 //
-// A driver (SQLite, through base/sqlite_database.h). Every call blocks until the disk has answered;
-// one thread at a time, never the control thread. It knows no process and signals none.
+// A driver (SQLite, through base/io/sqlite_database.h). Every call blocks until the disk has
+// answered; one thread at a time, never the control thread. It knows no process and signals none.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
-#include "base/sqlite_database.h"
+#include "base/io/sqlite_database.h"
 #include "workloads/stored_instance.h"
 
 namespace muster::workloads {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 
 namespace muster::workloads {
 

@@ -5,8 +5,8 @@
 
 #include <vector>
 
+#include "base/model/workload.h"
 #include "base/problem.h"
-#include "base/workload.h"
 
 namespace muster::workloads {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "base/workload.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

@@ -5,7 +5,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "base/workload.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

@@ -6,7 +6,7 @@
 // Who writes has a const spec.
 #pragma once
 
-#include "base/workload.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

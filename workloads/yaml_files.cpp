@@ -3,7 +3,7 @@
 #include <array>
 #include <charconv>
 
-#include "base/config_set.h"
+#include "base/model/config_set.h"
 #include "workloads/workload_check.h"
 
 namespace muster::workloads {

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <optional>
 
-#include "base/absl_zones.h"
+#include "base/io/absl_zones.h"
 #include "workloads/rules_check.h"
 
 namespace muster::workloads {

@@ -1,13 +1,13 @@
 // How does a workload's YAML say what is measured, and what is tolerated?
 //
-// A driver (base/yaml_reader.h); a part of workloads/yaml_workload.cpp.
+// A driver (base/io/yaml_reader.h); a part of workloads/yaml_workload.cpp.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "base/workload.h"
-#include "base/yaml_reader.h"
+#include "base/io/yaml_reader.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "base/yaml_reader.h"
+#include "base/io/yaml_reader.h"
 #include "workloads/container.h"
 #include "workloads/service_check.h"
 #include "workloads/workload_check.h"

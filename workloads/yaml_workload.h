@@ -1,6 +1,6 @@
 // How does a file of workloads become specs?
 //
-// A driver (yaml-cpp through base/yaml_reader.h). Keys are in camelCase as in Kubernetes, whose
+// A driver (yaml-cpp through base/io/yaml_reader.h). Keys are in camelCase as in Kubernetes, whose
 // probe fields they are (systemd/examples/web.yaml shows all). Any thread. It runs in the command
 // line tool; the coordinator checks a spec again with workloads/workload_check.h.
 #pragma once
@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/workload.h"
-#include "base/yaml_reader.h"
+#include "base/io/yaml_reader.h"
+#include "base/model/workload.h"
 
 namespace muster::workloads {
 

@@ -9,7 +9,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "agent/api/request.h"
-#include "base/command.h"
+#include "base/model/command.h"
 
 namespace muster::agent {
 

@@ -10,7 +10,7 @@
 #include "agent/api/writes.h"
 #include "alerting/payload.h"
 #include "base/json_text.h"
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "base/problem.h"
 #include "identity/json_fields.h"
 

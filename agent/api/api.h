@@ -14,7 +14,7 @@
 
 #include "agent/api/request.h"
 #include "base/error.h"
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 
 namespace muster::agent {
 

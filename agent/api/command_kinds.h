@@ -1,14 +1,15 @@
 // What does a command touch, and who may have it proposed?
 //
-// Core. What holds for all commands of a kind is said beside its struct (base/command.h: kKind).
+// Core. What holds for all commands of a kind is said beside its struct (base/model/command.h:
+// kKind).
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
-#include "base/command.h"
-#include "base/identity.h"
+#include "base/model/command.h"
+#include "base/model/identity.h"
 
 namespace muster::agent {
 

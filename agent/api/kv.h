@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "agent/api/request.h"
-#include "base/command.h"
+#include "base/model/command.h"
 
 namespace muster::agent {
 

@@ -12,7 +12,7 @@
 
 #include "agent/api/live_board.h"
 #include "agent/api/view.h"
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 
 namespace muster::agent {
 

@@ -15,8 +15,8 @@
 #include "agent/api/routes.h"
 #include "agent/api/view.h"
 #include "alerting/matchers.h"
-#include "base/command.h"
 #include "base/error.h"
+#include "base/model/command.h"
 #include "base/time.h"
 
 namespace muster::agent {

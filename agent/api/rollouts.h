@@ -6,7 +6,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "agent/api/request.h"
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 
 namespace muster::agent {
 

@@ -14,7 +14,7 @@
 
 #include "agent/api/query.h"
 #include "agent/api/response.h"
-#include "base/identity.h"
+#include "base/model/identity.h"
 
 namespace muster::agent {
 

@@ -7,7 +7,7 @@
 #include "agent/api/command_kinds.h"
 #include "agent/api/sets.h"
 #include "agent/api/writes.h"
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "base/problem.h"
 
 namespace muster::agent {

@@ -9,7 +9,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::agent {
 

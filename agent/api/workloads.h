@@ -9,8 +9,8 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "agent/api/request.h"
-#include "base/instance_index.h"
-#include "base/workload.h"
+#include "base/model/instance_index.h"
+#include "base/model/workload.h"
 
 namespace muster::agent {
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "alerting/matchers.h"
-#include "base/command.h"
 #include "base/error.h"
-#include "base/rpc.h"
+#include "base/model/command.h"
+#include "base/model/rpc.h"
 #include "base/time.h"
 
 namespace muster::agent {

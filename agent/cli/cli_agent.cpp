@@ -7,7 +7,7 @@
 
 #include "agent/cli/posix_terminal.h"
 #include "agent/cli/text_escape.h"
-#include "base/yaml_reader.h"
+#include "base/io/yaml_reader.h"
 
 namespace muster::agent {
 

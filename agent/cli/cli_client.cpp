@@ -9,7 +9,7 @@
 #include "agent/api/query.h"
 #include "agent/api/response.h"
 #include "agent/api/routes.h"
-#include "base/curl_transfers.h"
+#include "base/io/curl_transfers.h"
 
 namespace muster::agent {
 namespace {

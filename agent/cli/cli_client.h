@@ -1,6 +1,6 @@
 // How does the command line ask an agent?
 //
-// A driver (libcurl through base/curl_transfers.h). Blocks. Knows HTTP and problem bodies,
+// A driver (libcurl through base/io/curl_transfers.h). Blocks. Knows HTTP and problem bodies,
 // not what the answers mean.
 #pragma once
 
@@ -12,8 +12,8 @@
 
 #include "agent/cli/cli_commands.h"
 #include "agent/cli/cli_target.h"
-#include "base/curl_transfers.h"
 #include "base/error.h"
+#include "base/io/curl_transfers.h"
 
 namespace muster::agent {
 

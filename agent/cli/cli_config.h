@@ -10,7 +10,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "agent/cli/cli_groups.h"
-#include "base/config_commands.h"
+#include "base/model/config_commands.h"
 
 namespace muster::agent {
 

@@ -16,9 +16,9 @@
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
 #include "agent/net/posix_clock.h"
-#include "base/alert_record.h"
 #include "base/json_text.h"
-#include "base/legacy_texts.h"
+#include "base/model/alert_record.h"
+#include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 
 namespace muster::agent {

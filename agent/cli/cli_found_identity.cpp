@@ -12,7 +12,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_start.h"
 #include "base/hosts.h"
-#include "base/key_value.h"
+#include "base/model/key_value.h"
 #include "base/quantity.h"
 #include "identity/clock.h"
 #include "identity/joining.h"

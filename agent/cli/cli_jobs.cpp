@@ -18,7 +18,7 @@
 #include "agent/cli/cli_wait.h"
 #include "agent/cli/text_table.h"
 #include "base/json_text.h"
-#include "base/workload_rules.h"
+#include "base/model/workload_rules.h"
 #include "workloads/yaml_workload.h"
 
 namespace muster::agent {

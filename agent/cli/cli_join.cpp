@@ -10,7 +10,7 @@
 #include "agent/config/identity_config.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
-#include "base/posix_route.h"
+#include "base/io/posix_route.h"
 #include "discovery/names/sdbus_avahi.h"
 #include "health/membership/keyring_file.h"
 #include "identity/join_json.h"

@@ -15,10 +15,10 @@
 #include "agent/cli/cli_wait.h"
 #include "base/ids.h"
 #include "base/json_text.h"
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
+#include "base/model/rollout_commands.h"
 #include "base/problem.h"
 #include "base/quantity.h"
-#include "base/rollout_commands.h"
 
 namespace muster::agent {
 namespace {

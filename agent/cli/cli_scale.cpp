@@ -10,7 +10,7 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "base/json_text.h"
-#include "base/workload_rules.h"
+#include "base/model/workload_rules.h"
 
 namespace muster::agent {
 namespace {

@@ -8,7 +8,7 @@
 #include "agent/cli/cli_client.h"
 #include "agent/cli/cli_commands.h"
 #include "agent/config/config.h"
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 #include "failover/consensus/snapshot_file.h"
 
 namespace CLI {

@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "base/curl_transfers.h"
 #include "base/error.h"
+#include "base/io/curl_transfers.h"
 
 namespace muster::agent {
 

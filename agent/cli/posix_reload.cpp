@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 
 #include "agent/net/posix_clock.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "workloads/posix_processes.h"
 
 namespace muster::agent {

@@ -13,7 +13,7 @@
 #include <signal.h>
 #include <termios.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "base/time.h"
 
 namespace muster::agent {

@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/access.h"
-#include "base/identity.h"
 #include "base/ids.h"
+#include "base/model/access.h"
+#include "base/model/identity.h"
 
 namespace muster::agent {
 

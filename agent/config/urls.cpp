@@ -1,7 +1,7 @@
 #include "agent/config/urls.h"
 
-#include "base/brackets.h"
 #include "base/hosts.h"
+#include "base/io/brackets.h"
 #include "base/problem.h"
 
 namespace muster::agent {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "alerting/document.h"
-#include "base/yaml_reader.h"
+#include "base/io/yaml_reader.h"
 
 namespace muster::agent {
 

@@ -7,7 +7,7 @@
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_alert_parts.h"
 #include "alerting/routing.h"
-#include "base/absl_zones.h"
+#include "base/io/absl_zones.h"
 #include "base/quantity.h"
 
 namespace muster::agent {

@@ -5,7 +5,7 @@
 
 #include <malloc.h>
 
-#include "base/yaml_reader.h"
+#include "base/io/yaml_reader.h"
 #include "workloads/yaml_workload.h"
 
 namespace muster::agent {

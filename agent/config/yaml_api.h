@@ -1,14 +1,14 @@
 // What does the body of a write ask for, and what kind of file is this?
 //
-// A driver (yaml-cpp through base/yaml_reader.h). Any thread. JSON is YAML, so both are taken.
+// A driver (yaml-cpp through base/io/yaml_reader.h). Any thread. JSON is YAML, so both are taken.
 #pragma once
 
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/command.h"
 #include "base/error.h"
+#include "base/model/command.h"
 
 namespace muster::agent {
 

@@ -8,7 +8,7 @@
 #include "agent/config/membership_settings.h"
 #include "agent/config/yaml_layers.h"
 #include "base/hosts.h"
-#include "base/yaml_reader.h"
+#include "base/io/yaml_reader.h"
 #include "health/membership/swim_profile.h"
 #include "workloads/workload_check.h"
 

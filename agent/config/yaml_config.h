@@ -1,7 +1,7 @@
 // How does an agent's configuration file become a Config?
 //
-// A driver (yaml-cpp through base/yaml_reader.h, and the file system). Called once, at start and by
-// `muster validate`; any thread. Never guesses: what it does not know, it refuses.
+// A driver (yaml-cpp through base/io/yaml_reader.h, and the file system). Called once, at start and
+// by `muster validate`; any thread. Never guesses: what it does not know, it refuses.
 #pragma once
 
 #include <string>

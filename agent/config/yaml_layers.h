@@ -10,9 +10,9 @@
 
 #include "agent/config/config.h"
 #include "base/error.h"
+#include "base/io/yaml_reader.h"
+#include "base/model/supplies.h"
 #include "base/setting.h"
-#include "base/supplies.h"
-#include "base/yaml_reader.h"
 #include "configuration/layers.h"
 
 namespace muster::agent {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "agent/config/basic_auth.h"
-#include "base/yaml_reader.h"
+#include "base/io/yaml_reader.h"
 #include "identity/openssl_server_tls.h"
 
 namespace muster::agent {

@@ -1,6 +1,6 @@
 // How shall the door for metrics speak TLS, and to whom, by the file that exporters take?
 //
-// A driver (yaml-cpp through base/yaml_reader.h, OpenSSL, files). The file is of the format that
+// A driver (yaml-cpp through base/io/yaml_reader.h, OpenSSL, files). The file is of the format that
 // Prometheus's exporters have for --web.config.file. Blocks for a moment; any thread. Unlike them
 // it never guesses: what it does not know, it refuses, with the file's name, line and column.
 #pragma once

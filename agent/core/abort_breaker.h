@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/command.h"
+#include "base/model/command.h"
 #include "base/time.h"
 
 namespace muster::agent {

@@ -18,7 +18,7 @@
 #include "agent/core/coordinator_options.h"
 #include "agent/core/electorate.h"
 #include "agent/core/sighting.h"
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 

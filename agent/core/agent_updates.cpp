@@ -82,7 +82,7 @@ void AgentUpdates::push_config(const ClusterState& state, StreamId stream,
                            configuration::agents_files(state, wanted.second), rollout.step_at}});
 }
 
-void AgentUpdates::supply(StreamId stream, SupplyNews news) {
+void AgentUpdates::supply(StreamId stream, ConfigUpdate news) {
   if (news.changed.empty() && news.gone.empty()) return;
   effects_.emplace_back(SendFrame{stream, std::move(news)});
 }
@@ -102,7 +102,7 @@ void AgentUpdates::push_supplies(const ClusterState& state, WallTime wall, Insta
 
 void AgentUpdates::push_services(const ClusterState& state, Instant now) {
   if (!herald_) herald_.emplace(state);
-  if (const std::optional<ServiceNews> news = herald_->take_news(state, now)) {
+  if (const std::optional<ServiceUpdate> news = herald_->take_news(state, now)) {
     for (const auto& [stream, sent] : sent_) {
       if (sent.services) effects_.emplace_back(SendFrame{stream, *news});
     }

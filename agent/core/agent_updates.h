@@ -57,7 +57,7 @@ class AgentUpdates {
   void push_config(const ClusterState& state, StreamId stream, const AgentSession& agent,
                    Sent& sent);
   void ask_samples(StreamId stream, const AgentSession& agent, bool anyway = false);
-  void supply(StreamId stream, SupplyNews news);
+  void supply(StreamId stream, ConfigUpdate news);
 
   AgentSessions& sessions_;
   const failover::Sampling& sampling_;

@@ -7,9 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 
 namespace muster::agent {
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 #include "failover/lease_table.h"
 
 namespace muster::agent {

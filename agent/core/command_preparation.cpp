@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/floating_ip.h"
+#include "base/model/floating_ip.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "configuration/template_scan.h"

@@ -9,8 +9,8 @@
 
 #include "agent/core/abort_breaker.h"
 #include "agent/core/streams.h"
-#include "base/brakes.h"
-#include "base/command.h"
+#include "base/model/brakes.h"
+#include "base/model/command.h"
 #include "base/time.h"
 #include "base/time_zone.h"
 #include "configuration/layers.h"

@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
-#include "base/identity.h"
+#include "base/model/cluster_state.h"
+#include "base/model/identity.h"
 #include "base/time.h"
 
 namespace muster::agent {

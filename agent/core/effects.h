@@ -10,15 +10,15 @@
 #include <string>
 #include <variant>
 
-#include "agent/core/instance.h"
+#include "agent/core/instance_effects.h"
 #include "agent/core/streams.h"
 #include "alerting/delivery.h"
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/compiled_once.h"
 #include "base/error.h"
-#include "base/raft_types.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/raft_types.h"
+#include "base/model/rpc.h"
 #include "configuration/trial.h"
 #include "failover/consensus/raft_effects.h"
 #include "health/membership/swim_types.h"
@@ -65,7 +65,7 @@ struct RunRules {    // from now on; answered by a RulesEvaluated for each measu
   std::string text;  // alerting::Document::for_nodes
 };
 struct KeepSupplies {  // for the next agent of this boot; not answered
-  SupplyNews news;
+  ConfigUpdate news;
 };
 struct TakeSamples {  // these alone from now on; answered by a SamplesTaken each kSampleEvery
   SamplesWanted wanted;

@@ -14,11 +14,11 @@
 #include <variant>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/ids.h"
-#include "base/raft_types.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/raft_types.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 

@@ -7,8 +7,8 @@
 #include <memory>
 
 #include "agent/core/electorate.h"
-#include "base/cluster_state.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "agent/core/streams.h"
-#include "base/cluster_state.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/rpc.h"
 #include "failover/lease_table.h"
 
 namespace muster::agent {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "agent/core/effects.h"
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 #include "base/time.h"
 
 namespace muster::agent {

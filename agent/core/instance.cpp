@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/ladder.h"
-#include "base/legacy_texts.h"
+#include "base/model/ladder.h"
+#include "base/model/legacy_texts.h"
 
 namespace muster::agent {
 namespace {
@@ -330,7 +330,7 @@ void Instance::go_on(const workloads::AfterExit& next, const std::string& why, I
       now);
 }
 
-// What follows is the coordinator's: base/ladder.h.
+// What follows is the coordinator's: base/model/ladder.h.
 void Instance::give_up(const std::string& why, Instant now) {
   status_.failed = true;
   enter(Over{}, Phase::Done, "given up " + why, now);

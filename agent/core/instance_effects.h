@@ -12,7 +12,7 @@
 
 #include "agent/core/events.h"
 #include "agent/core/tenure.h"
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 #include "base/rng.h"
 #include "base/time.h"
 #include "configuration/copy_files.h"

@@ -15,11 +15,11 @@
 #include <variant>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/error.h"
-#include "base/identity.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+#include "base/model/identity.h"
+#include "base/model/rpc.h"
 #include "configuration/vault.h"
 #include "identity/founding.h"
 #include "identity/issue.h"

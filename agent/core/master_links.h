@@ -13,8 +13,8 @@
 
 #include "agent/core/streams.h"
 #include "base/ids.h"
-#include "base/raft_types.h"
-#include "base/rpc.h"
+#include "base/model/raft_types.h"
+#include "base/model/rpc.h"
 #include "base/time.h"
 
 namespace muster::agent {

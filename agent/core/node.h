@@ -28,7 +28,7 @@
 #include "agent/core/streams.h"
 #include "agent/core/supervisor.h"
 #include "agent/core/trust.h"
-#include "base/identity.h"
+#include "base/model/identity.h"
 #include "base/rng.h"
 #include "base/time.h"
 #include "base/wire/codec.h"
@@ -184,14 +184,14 @@ class Node {
   // node_services.cpp
   void on(const MastersAnnounced& event, Instant now);
   void on(const PartChanged& event, Instant now);
-  void on_services(const ServiceNews& news, Instant now);
+  void on_services(const ServiceUpdate& news, Instant now);
   void heed_in_services(const health::MemberChanged& change, Instant now);
   void join_masters(Instant now);  // in gossip: those that were last known
 
   // node_configuration.cpp
   void on(const FilesWritten& event, Instant now) { supervisor_.on(event, now); }
   void on(const AgentsConfigUsed& event, Instant now);
-  void on_supplies(const SupplyNews& news, Instant now);
+  void on_supplies(const ConfigUpdate& news, Instant now);
   void tell_files(const FilesTold& told, Instant now);
   void measure_propagation(WallTime caused_at, Instant now);
   bool drain_trial();

@@ -17,7 +17,7 @@ const char* reason_of(Code failure) {
 
 }  // namespace
 
-void Node::on_supplies(const SupplyNews& news, Instant now) {
+void Node::on_supplies(const ConfigUpdate& news, Instant now) {
   supervisor_.on_supplies(news, now);
   drain_supervisor(now);  // files are written first
   emit(KeepSupplies{news});

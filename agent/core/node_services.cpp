@@ -6,7 +6,7 @@
 
 namespace muster::agent {
 
-void Node::on_services(const ServiceNews& news, Instant now) {
+void Node::on_services(const ServiceUpdate& news, Instant now) {
   directory_.on_news(news, wall_.wall_at(now));
   supervisor_.on_services(directory_.list(), now);
 }

@@ -298,9 +298,9 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     on_facts(*facts, now);
   } else if (const auto* rules = std::get_if<rpc::AlertRules>(&frame)) {
     emit(RunRules{rules->text});
-  } else if (const auto* news = std::get_if<ServiceNews>(&frame)) {
+  } else if (const auto* news = std::get_if<ServiceUpdate>(&frame)) {
     on_services(*news, now);
-  } else if (const auto* supplies = std::get_if<SupplyNews>(&frame)) {
+  } else if (const auto* supplies = std::get_if<ConfigUpdate>(&frame)) {
     on_supplies(*supplies, now);
   } else if (const auto* config = std::get_if<AgentsConfig>(&frame)) {
     trial_.on_wanted(*config);

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "base/alert_record.h"
-#include "base/rpc.h"
+#include "base/model/alert_record.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 

@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
-#include "base/command.h"
 #include "base/error.h"
-#include "base/raft_types.h"
+#include "base/model/command.h"
+#include "base/model/raft_types.h"
 #include "base/time.h"
 #include "base/wire/codec.h"
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "agent/core/effects.h"
-#include "base/cluster_state.h"
-#include "base/rpc.h"
+#include "base/model/cluster_state.h"
+#include "base/model/rpc.h"
 #include "base/time.h"
 
 namespace muster::agent {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "agent/api/command_kinds.h"
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 #include "failover/state/commands.h"
 
 namespace muster::agent {

@@ -16,8 +16,8 @@
 
 #include "agent/core/streams.h"
 #include "agent/core/tenure.h"
+#include "base/model/rpc.h"
 #include "base/rng.h"
-#include "base/rpc.h"
 #include "base/time.h"
 #include "failover/lease.h"
 

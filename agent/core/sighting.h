@@ -6,8 +6,8 @@
 #include <map>
 #include <string>
 
-#include "base/gossip.h"
 #include "base/ids.h"
+#include "base/model/gossip.h"
 
 namespace muster::agent {
 

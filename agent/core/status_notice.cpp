@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "base/ladder.h"
-#include "base/legacy_texts.h"
+#include "base/model/ladder.h"
+#include "base/model/legacy_texts.h"
 
 namespace muster::agent {
 namespace {

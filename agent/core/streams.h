@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "base/ids.h"
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 #include "base/time.h"
 
 namespace muster::agent {

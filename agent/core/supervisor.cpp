@@ -81,7 +81,7 @@ void Supervisor::on_services(const discovery::ServiceList& services, Instant now
   tell_stock(context_.wall.wall_at(now), now);
 }
 
-void Supervisor::on_supplies(const SupplyNews& news, Instant now) {
+void Supervisor::on_supplies(const ConfigUpdate& news, Instant now) {
   for (const auto& [name, supply] : news.changed) context_.stock.supplies.put(name, supply);
   for (const std::string& name : news.gone) context_.stock.supplies.erase(name);
   tell_stock(news.at, now);

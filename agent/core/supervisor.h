@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "agent/core/instance.h"
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 
@@ -39,7 +39,7 @@ class Supervisor {
   void begin(configuration::Stock stock, const discovery::Naming& naming, Instant now);
   // What copies are told of those that they use, and wait for.
   void on_services(const discovery::ServiceList& services, Instant now);
-  void on_supplies(const SupplyNews& news, Instant now);
+  void on_supplies(const ConfigUpdate& news, Instant now);
   [[nodiscard]] const configuration::Stock& stock() const { return context_.stock; }
   // Ends everything: this node leaves. Returns when the last one is killed, if it must be.
   Instant stop_all(Instant now);

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "agent/core/events.h"
-#include "base/rpc.h"
+#include "base/model/rpc.h"
+#include "base/model/workload.h"
 #include "base/time.h"
-#include "base/workload.h"
 #include "failover/lease.h"
 
 namespace muster::agent {

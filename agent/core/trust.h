@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "agent/core/streams.h"
-#include "base/identity.h"
 #include "base/ids.h"
-#include "base/rpc.h"
+#include "base/model/identity.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 

@@ -16,7 +16,7 @@
 #include "agent/api/changes.h"
 #include "agent/api/view.h"
 #include "base/ids.h"
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 

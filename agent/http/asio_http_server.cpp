@@ -6,7 +6,7 @@
 #include "agent/api/response.h"
 #include "agent/http/asio_http_connection.h"
 #include "agent/net/posix_clock.h"
-#include "base/asio_sockets.h"
+#include "base/io/asio_sockets.h"
 
 namespace muster::agent {
 namespace {

@@ -14,7 +14,7 @@
 #include "agent/api/page.h"
 #include "agent/api/response.h"
 #include "agent/net/http_head.h"
-#include "base/identity.h"
+#include "base/model/identity.h"
 
 struct mg_connection;
 

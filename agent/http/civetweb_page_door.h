@@ -11,8 +11,8 @@
 #include <memory>
 #include <string>
 
-#include "base/curl_transfers.h"
 #include "base/error.h"
+#include "base/io/curl_transfers.h"
 
 namespace muster::agent {
 

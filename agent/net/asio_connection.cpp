@@ -5,7 +5,7 @@
 
 #include <asio/post.hpp>
 
-#include "base/asio_sockets.h"
+#include "base/io/asio_sockets.h"
 
 namespace muster::agent {
 

@@ -13,7 +13,7 @@
 
 #include "agent/net/asio_connection.h"
 #include "agent/net/frame_head.h"
-#include "base/asio_sockets.h"
+#include "base/io/asio_sockets.h"
 #include "base/wire/protobuf_codec.h"
 #include "identity/openssl_tls.h"
 

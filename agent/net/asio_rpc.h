@@ -14,9 +14,9 @@
 #include <string>
 
 #include "base/error.h"
-#include "base/identity.h"
 #include "base/ids.h"
-#include "base/rpc.h"
+#include "base/model/identity.h"
+#include "base/model/rpc.h"
 
 namespace asio {
 class io_context;

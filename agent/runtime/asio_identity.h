@@ -13,7 +13,7 @@
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/posix_own_identity.h"
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 #include "base/published.h"
 #include "health/membership/openssl_sealer.h"
 #include "identity/openssl_tls.h"

@@ -1,6 +1,6 @@
 // How is podman asked while the control thread goes on?
 //
-// A driver (libcurl, through base/curl_transfers, on podman's own socket). Called on the control
+// A driver (libcurl, through base/io/curl_transfers, on podman's own socket). Called on the control
 // thread, on which answers come too, never from within a call. What to ask, and what is answered,
 // is in workloads/podman_words.h.
 #pragma once
@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/curl_transfers.h"
+#include "base/io/curl_transfers.h"
 #include "base/time.h"
 
 namespace asio {

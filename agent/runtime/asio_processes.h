@@ -14,7 +14,7 @@
 #include "agent/core/node.h"
 #include "agent/runtime/copy_driver.h"
 #include "agent/runtime/posix_surroundings.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace asio {
 class io_context;

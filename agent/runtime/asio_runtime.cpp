@@ -20,7 +20,7 @@
 #include "agent/runtime/sd_notify.h"
 #include "agent/runtime/service_status.h"
 #include "agent/runtime/spdlog_journal.h"
-#include "base/absl_zones.h"
+#include "base/io/absl_zones.h"
 #include "base/wire/protobuf_codec.h"
 #include "configuration/posix_kept_trial.h"
 

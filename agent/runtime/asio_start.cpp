@@ -20,7 +20,7 @@
 #include "agent/runtime/sd_notify.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "base/hosts.h"
-#include "base/sdbus_systemd.h"
+#include "base/io/sdbus_systemd.h"
 #include "collector/host.h"
 #include "configuration/openssl_vault.h"
 #include "configuration/posix_files.h"

@@ -16,7 +16,7 @@
 #include "agent/runtime/sdbus_orders.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "agent/runtime/unit_copies.h"
-#include "base/sdbus_systemd.h"
+#include "base/io/sdbus_systemd.h"
 #include "workloads/posix_processes.h"
 #include "workloads/unit_name.h"
 

@@ -1,9 +1,9 @@
 // Who runs copies as units of systemd: those that a node has, instances of its templates, and
 // commands as transient services?
 //
-// A driver (Asio around base/sdbus_systemd): the connection begins with the first copy, and is made
-// again when it is lost. What is decided is UnitCopies'. Lives on and is called from the control
-// thread, which it never blocks.
+// A driver (Asio around base/io/sdbus_systemd): the connection begins with the first copy, and is
+// made again when it is lost. What is decided is UnitCopies'. Lives on and is called from the
+// control thread, which it never blocks.
 #pragma once
 
 #include <memory>

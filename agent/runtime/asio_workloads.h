@@ -23,7 +23,7 @@
 #include "agent/runtime/copy_driver.h"
 #include "agent/runtime/posix_exec_prober.h"
 #include "agent/runtime/posix_surroundings.h"
-#include "base/curl_transfers.h"
+#include "base/io/curl_transfers.h"
 #include "health/probes/curl_prober.h"
 
 namespace muster::agent {

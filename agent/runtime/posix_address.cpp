@@ -15,9 +15,9 @@
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/posix_held_signals.h"
+#include "base/io/posix_file.h"
+#include "base/io/posix_route.h"
 #include "base/ip_address.h"
-#include "base/posix_file.h"
-#include "base/posix_route.h"
 
 namespace muster::agent {
 namespace {

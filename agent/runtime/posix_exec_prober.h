@@ -14,8 +14,8 @@
 
 #include "agent/core/instance.h"
 #include "agent/runtime/posix_surroundings.h"
-#include "base/posix_file.h"
-#include "base/posix_workers.h"
+#include "base/io/posix_file.h"
+#include "base/io/posix_workers.h"
 #include "health/probes/probe.h"
 #include "workloads/posix_command.h"
 

@@ -4,7 +4,7 @@
 // and leave what runs here to nobody. So they wait in the kernel until the control loop takes them.
 #pragma once
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace muster::agent {
 

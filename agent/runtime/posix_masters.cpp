@@ -7,7 +7,7 @@
 
 #include <fcntl.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace muster::agent {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 
 namespace muster::agent {
 

@@ -13,7 +13,7 @@
 #include "agent/core/issuing.h"
 #include "agent/core/renewing.h"
 #include "base/error.h"
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 #include "base/time.h"
 #include "identity/openssl_tls.h"
 

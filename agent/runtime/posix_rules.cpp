@@ -14,7 +14,7 @@
 #include "alerting/node/openssl_expiry.h"
 #include "alerting/node/remembered.h"
 #include "alerting/receivers/mustache_templates.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "collector/glob.h"
 
 namespace muster::agent {

@@ -9,7 +9,7 @@
 
 #include "agent/api/query.h"
 #include "agent/net/posix_clock.h"
-#include "base/curl_transfers.h"
+#include "base/io/curl_transfers.h"
 #include "collector/posix_host_fs.h"
 #include "collector/sampler.h"
 #include "collector/workloads.h"

@@ -13,8 +13,8 @@
 
 #include "agent/api/view.h"
 #include "agent/core/effects.h"
+#include "base/model/readings.h"
 #include "base/published.h"
-#include "base/readings.h"
 
 namespace muster::agent {
 

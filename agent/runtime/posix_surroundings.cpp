@@ -12,7 +12,7 @@
 
 #include "base/hosts.h"
 #include "base/ids.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "configuration/copy_files.h"
 
 namespace muster::agent {

@@ -10,7 +10,7 @@
 #include "agent/runtime/posix_address.h"
 #include "agent/runtime/spdlog_journal.h"
 #include "base/hosts.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "discovery/traffic/nfct_flows.h"
 #include "discovery/traffic/posix_link.h"
 #include "discovery/traffic/posix_sockets.h"

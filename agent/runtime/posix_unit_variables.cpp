@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "configuration/posix_files.h"
 
 namespace muster::agent {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "agent/api/view.h"
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 #include "collector/prometheus_exposition.h"
 
 namespace muster::agent {

@@ -5,7 +5,7 @@
 
 #include "agent/runtime/posix_surroundings.h"
 #include "agent/runtime/unit_copies.h"
-#include "base/sdbus_systemd.h"
+#include "base/io/sdbus_systemd.h"
 
 namespace muster::agent {
 

@@ -8,7 +8,7 @@
 #include <curl/curl.h>
 
 #include "alerting/receivers/wording.h"
-#include "base/curl_request.h"
+#include "base/io/curl_request.h"
 #include "base/problem.h"
 
 namespace muster::alerting {

@@ -10,8 +10,8 @@
 #include "alerting/document.h"
 #include "alerting/payload.h"
 #include "alerting/receivers/curl_mail.h"
-#include "base/curl_transfers.h"
 #include "base/error.h"
+#include "base/io/curl_transfers.h"
 
 namespace muster::alerting {
 

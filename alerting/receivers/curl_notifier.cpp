@@ -10,8 +10,8 @@
 
 #include "alerting/receivers/curl_mail.h"
 #include "alerting/receivers/curl_messages.h"
+#include "base/io/posix_file.h"
 #include "base/json_text.h"
-#include "base/posix_file.h"
 #include "base/problem.h"
 
 namespace muster::alerting {

@@ -13,8 +13,8 @@
 
 #include "alerting/delivery.h"
 #include "alerting/receivers/curl_mail.h"
-#include "base/curl_transfers.h"
-#include "base/posix_workers.h"
+#include "base/io/curl_transfers.h"
+#include "base/io/posix_workers.h"
 
 namespace muster::alerting {
 

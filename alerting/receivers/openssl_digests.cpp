@@ -6,9 +6,9 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include "base/alert_record.h"
 #include "base/base64.h"
 #include "base/error.h"
+#include "base/model/alert_record.h"
 
 namespace muster::alerting {
 namespace {

@@ -2,7 +2,7 @@
 // base/wire/wire.proto, as lists (base/wire/fields.h).
 #pragma once
 
-#include "base/access.h"
+#include "base/model/access.h"
 #include "base/wire/fields.h"
 #include "base/wire/reader.h"
 #include "base/wire/workload_fields.h"

@@ -2,7 +2,7 @@
 // (base/wire/fields.h).
 #pragma once
 
-#include "base/command.h"
+#include "base/model/command.h"
 #include "base/wire/access_fields.h"
 #include "base/wire/fields.h"
 #include "base/wire/state_fields.h"

@@ -2,9 +2,9 @@
 // (base/wire/fields.h).
 #pragma once
 
-#include "base/config_commands.h"
-#include "base/config_set.h"
-#include "base/supplies.h"
+#include "base/model/config_commands.h"
+#include "base/model/config_set.h"
+#include "base/model/supplies.h"
 #include "base/wire/fields.h"
 #include "base/wire/workload_fields.h"
 
@@ -138,7 +138,7 @@ MESSAGE(HeldSupply,
         "held_supply",
         field(1, "name", &T::name, kLabel),
         field(2, "stamp", &T::stamp, Fixed{}));
-MESSAGE(SupplyNews,
+MESSAGE(ConfigUpdate,
         "supply_news",
         entries(1, "changed", &T::changed, kTextsMax),
         list(2, "gone", &T::gone, kTextsMax, kLabel),

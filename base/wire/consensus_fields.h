@@ -2,8 +2,8 @@
 // (base/wire/fields.h).
 #pragma once
 
-#include "base/raft_types.h"
-#include "base/rpc.h"
+#include "base/model/raft_types.h"
+#include "base/model/rpc.h"
 #include "base/wire/fields.h"
 
 namespace muster::protobuf {

@@ -2,7 +2,7 @@
 // (base/wire/fields.h).
 #pragma once
 
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 #include "base/wire/command_fields.h"
 #include "base/wire/consensus_fields.h"
 #include "base/wire/fields.h"
@@ -264,7 +264,7 @@ MESSAGE(GoneEndpoint,
         field(1, "service", &T::service, Name{}),
         field(2, "id", &T::id));
 
-MESSAGE(ServiceNews,
+MESSAGE(ServiceUpdate,
         "service_news",
         field(1, "whole", &T::whole),
         entries(2, "changed", &T::changed, 2 * kClusterWorkloadsMax),
@@ -296,8 +296,8 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<Parting>(20),
                                                  as<rpc::AlertRules>(21),
                                                  as<rpc::NodeAlerts>(22),
-                                                 as<ServiceNews>(23),
-                                                 as<SupplyNews>(24),
+                                                 as<ServiceUpdate>(23),
+                                                 as<ConfigUpdate>(24),
                                                  as<AgentsConfig>(25),
                                                  as<AgentsReport>(26),
                                                  as<SamplesWanted>(27),

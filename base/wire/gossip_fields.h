@@ -2,7 +2,7 @@
 // (base/wire/fields.h).
 #pragma once
 
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 #include "base/wire/fields.h"
 #include "base/wire/reader.h"
 #include "base/wire/workload_fields.h"

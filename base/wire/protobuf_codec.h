@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "base/gossip.h"
-#include "base/rpc.h"
+#include "base/model/gossip.h"
+#include "base/model/rpc.h"
 #include "base/wire/codec.h"
 
 namespace muster {

@@ -12,7 +12,7 @@
 
 #include <google/protobuf/wire_format_lite.h>
 
-#include "base/alert_texts.h"
+#include "base/model/alert_texts.h"
 #include "base/wire/fields.h"
 #include "base/wire/protobuf_stream.h"
 

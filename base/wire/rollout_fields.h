@@ -2,8 +2,8 @@
 // lists (base/wire/fields.h).
 #pragma once
 
-#include "base/readings.h"
-#include "base/rollout_commands.h"
+#include "base/model/readings.h"
+#include "base/model/rollout_commands.h"
 #include "base/wire/config_fields.h"
 #include "base/wire/fields.h"
 

@@ -1,14 +1,14 @@
 // The size of a workload's spec and pins, estimated without encoding them.
 //
-// Pure. The limits of base/limits.h are counted with these estimates, and apply() must decide alike
-// in every release: so only texts and list elements count, and a new field that is empty changes
-// nothing.
+// Pure. The limits of base/model/limits.h are counted with these estimates, and apply() must decide
+// alike in every release: so only texts and list elements count, and a new field that is empty
+// changes nothing.
 #pragma once
 
 #include <cstdint>
 
-#include "base/config_set.h"
-#include "base/workload.h"
+#include "base/model/config_set.h"
+#include "base/model/workload.h"
 
 namespace muster {
 

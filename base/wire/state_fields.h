@@ -2,7 +2,7 @@
 // (base/wire/fields.h).
 #pragma once
 
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 #include "base/wire/access_fields.h"
 #include "base/wire/config_fields.h"
 #include "base/wire/fields.h"

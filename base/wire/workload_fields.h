@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/ids.h"
+#include "base/model/workload.h"
 #include "base/wire/fields.h"
-#include "base/workload.h"
 
 namespace muster::protobuf {
 

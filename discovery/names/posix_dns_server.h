@@ -14,8 +14,8 @@
 
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/io/posix_file.h"
 #include "base/ip_address.h"
-#include "base/posix_file.h"
 
 namespace muster::discovery {
 

@@ -13,7 +13,7 @@
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack_tcp.h>
 
-#include "base/posix_netlink.h"
+#include "base/io/posix_netlink.h"
 
 namespace muster::discovery {
 namespace {

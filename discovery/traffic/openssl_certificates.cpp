@@ -10,7 +10,7 @@
 #include <openssl/ssl.h>
 
 #include "base/error.h"
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "base/problem.h"
 
 namespace muster::discovery {

@@ -13,8 +13,8 @@
 #include <sys/time.h>
 #include <sys/un.h>
 
-#include "base/posix_file.h"
-#include "base/service.h"
+#include "base/io/posix_file.h"
+#include "base/model/service.h"
 #include "workloads/last_line.h"
 #include "workloads/posix_keeper.h"
 #include "workloads/posix_logs.h"

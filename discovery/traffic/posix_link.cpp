@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 
 #include "base/ids.h"
-#include "base/posix_netlink.h"
+#include "base/io/posix_netlink.h"
 #include "workloads/posix_addresses.h"
 
 namespace muster::discovery {

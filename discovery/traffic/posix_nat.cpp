@@ -8,8 +8,8 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 
-#include "base/posix_file.h"
-#include "base/posix_netlink.h"
+#include "base/io/posix_file.h"
+#include "base/io/posix_netlink.h"
 #include "workloads/posix_command.h"
 
 namespace muster::discovery {

@@ -12,7 +12,7 @@
 #include <malloc.h>
 #include <sys/socket.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "discovery/posix_bound.h"
 #include "discovery/traffic/haproxy_config.h"
 #include "workloads/posix_user.h"

@@ -9,7 +9,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
-#include "base/posix_netlink.h"
+#include "base/io/posix_netlink.h"
 
 namespace muster::discovery {
 namespace {

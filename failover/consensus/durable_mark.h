@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 
 namespace muster::failover {
 

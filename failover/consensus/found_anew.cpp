@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 #include "failover/consensus/raft_check.h"
 #include "failover/consensus/state_check.h"
 #include "failover/state/commands.h"

@@ -7,10 +7,10 @@
 
 #include <string>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
 #include "base/ids.h"
-#include "base/raft_types.h"
+#include "base/model/cluster_state.h"
+#include "base/model/raft_types.h"
 #include "base/time.h"
 #include "base/wire/codec.h"
 #include "failover/consensus/snapshot_file.h"

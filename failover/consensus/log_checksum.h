@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 
 namespace muster::failover {
 

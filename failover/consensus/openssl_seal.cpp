@@ -8,7 +8,7 @@
 #include <openssl/rand.h>
 
 #include "base/ids.h"
-#include "base/openssl_gcm.h"
+#include "base/io/openssl_gcm.h"
 #include "failover/consensus/snapshot_file.h"
 
 namespace muster::failover {

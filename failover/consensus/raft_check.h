@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 
 namespace muster::failover {
 

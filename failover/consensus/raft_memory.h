@@ -9,7 +9,7 @@
 #include <map>
 #include <vector>
 
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 
 namespace muster::failover {
 

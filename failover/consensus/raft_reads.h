@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 
 namespace muster::failover {
 

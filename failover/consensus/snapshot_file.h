@@ -17,7 +17,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 #include "base/time.h"
 
 namespace muster::failover {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/limits.h"
-#include "base/raft_types.h"
+#include "base/model/limits.h"
+#include "base/model/raft_types.h"
 
 namespace muster::failover {
 

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 #include "failover/consensus/sqlite_log_store.h"
 
 namespace muster::failover {

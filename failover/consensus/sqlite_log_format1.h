@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "base/sqlite_database.h"
+#include "base/io/sqlite_database.h"
 
 namespace muster::failover {
 

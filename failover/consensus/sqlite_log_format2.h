@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "base/sqlite_database.h"
+#include "base/io/sqlite_database.h"
 #include "failover/consensus/sqlite_log_rows.h"
 
 namespace muster::failover {

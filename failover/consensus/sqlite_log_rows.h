@@ -1,6 +1,6 @@
 // How do vote, log and snapshot lie in the tables of consensus.db?
 //
-// A driver (SQLite, through base/sqlite_database.h). One object belongs to one thread at a time.
+// A driver (SQLite, through base/io/sqlite_database.h). One object belongs to one thread at a time.
 // Every row carries a checksum over all of its fields and, where it is part of a write, the number
 // of that write. Nothing here begins a transaction.
 #pragma once
@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/raft_types.h"
-#include "base/sqlite_database.h"
+#include "base/io/sqlite_database.h"
+#include "base/model/raft_types.h"
 
 namespace muster::failover {
 

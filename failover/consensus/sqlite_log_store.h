@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/raft_types.h"
-#include "base/sqlite_database.h"
+#include "base/io/sqlite_database.h"
+#include "base/model/raft_types.h"
 #include "failover/consensus/posix_mark_file.h"
 #include "failover/consensus/sqlite_log_rows.h"
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 
 namespace muster::failover {
 namespace {

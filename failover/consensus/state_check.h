@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
 #include "base/wire/codec.h"
 
 namespace muster::failover {

@@ -10,9 +10,9 @@
 #include <set>
 #include <string>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 #include "base/problem.h"
 #include "failover/state/event_writer.h"
 

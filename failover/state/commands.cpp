@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 #include "base/problem.h"
 #include "failover/state/applying.h"
 #include "failover/state/workload_index.h"

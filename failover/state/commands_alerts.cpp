@@ -2,7 +2,7 @@
 #include <map>
 #include <utility>
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"

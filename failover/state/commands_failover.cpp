@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/floating_ip.h"
-#include "base/instance_index.h"
-#include "base/legacy_texts.h"
+#include "base/model/floating_ip.h"
+#include "base/model/instance_index.h"
+#include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
 #include "failover/state/workload_index.h"

@@ -1,4 +1,4 @@
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"

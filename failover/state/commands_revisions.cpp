@@ -1,7 +1,7 @@
 // What the commands about a workload's roll-out do.
 #include <utility>
 
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 #include "failover/state/applying.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"

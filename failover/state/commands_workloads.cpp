@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/instance_index.h"
-#include "base/ladder.h"
+#include "base/model/instance_index.h"
+#include "base/model/ladder.h"
 #include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
 #include "failover/state/limits.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::failover {
 

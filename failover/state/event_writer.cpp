@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 
 namespace muster::failover {
 namespace {

@@ -1,7 +1,7 @@
 // Writes the events and decisions of one command into the state.
 //
 // Core; used by Applying. It stores fields or, while an older master is in the cluster, the frozen
-// sentence of base/legacy_texts.h.
+// sentence of base/model/legacy_texts.h.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 
 namespace muster::failover {
 
@@ -45,7 +45,7 @@ class EventWriter {
 
   [[nodiscard]] bool is_typed() const { return state_.version >= kTypedEventsSince; }
 
-  // `key`: "KIND" or "KIND.VARIANT" of base/event_messages.cpp. `grounds`: Decision::grounds.
+  // `key`: "KIND" or "KIND.VARIANT" of base/model/event_messages.cpp. `grounds`: Decision::grounds.
   void add(std::string_view key, const EventSubject& subject, Fields fields = {},
            std::vector<std::string> grounds = {});
   // Likewise, and returns the answer to the command: the text without its actor and comment.

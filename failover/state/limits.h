@@ -1,4 +1,4 @@
-// Checks of a change against the limits of base/limits.h.
+// Checks of a change against the limits of base/model/limits.h.
 //
 // Pure. Each fails with Exhausted and names the limit. A state can be beyond a limit, because
 // earlier releases enforced none: a change that does not add to the excess is always accepted.
@@ -6,9 +6,9 @@
 
 #include <cstdint>
 
-#include "base/cluster_state.h"
-#include "base/command.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
 
 namespace muster::failover {
 

@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::failover {
 

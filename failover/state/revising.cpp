@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/instance_index.h"
-#include "base/ladder.h"
+#include "base/model/instance_index.h"
+#include "base/model/ladder.h"
 #include "failover/state/applying.h"
 #include "failover/state/limits.h"
 #include "failover/state/pins.h"

@@ -3,7 +3,7 @@
 // Pure functions of the replicated state.
 #pragma once
 
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::failover {
 

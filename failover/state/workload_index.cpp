@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/floating_ip.h"
+#include "base/model/floating_ip.h"
 #include "base/wire/spec_size.h"
 
 namespace muster::failover {

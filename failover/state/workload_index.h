@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster_state.h"
+#include "base/model/cluster_state.h"
 
 namespace muster::failover {
 

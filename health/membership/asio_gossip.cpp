@@ -16,7 +16,7 @@
 #include <asio/steady_timer.hpp>
 #include <asio/write.hpp>
 
-#include "base/asio_sockets.h"
+#include "base/io/asio_sockets.h"
 #include "base/wire/protobuf_codec.h"
 #include "health/membership/asio_names.h"
 #include "health/membership/gossip_frame.h"

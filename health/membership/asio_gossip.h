@@ -20,8 +20,8 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "base/gossip.h"
 #include "base/ids.h"
+#include "base/model/gossip.h"
 #include "base/time.h"
 #include "health/membership/gossip_drop.h"
 

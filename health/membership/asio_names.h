@@ -11,7 +11,7 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 
-#include "base/asio_sockets.h"
+#include "base/io/asio_sockets.h"
 #include "base/time.h"
 
 namespace muster::health {

@@ -11,7 +11,7 @@
 #include <map>
 #include <vector>
 
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 
 namespace muster::health {
 

@@ -1,6 +1,6 @@
 #include "health/membership/gossip_frame.h"
 
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 
 namespace muster::health {
 

@@ -13,8 +13,8 @@
 #include <functional>
 #include <vector>
 
-#include "base/gossip.h"
 #include "base/ids.h"
+#include "base/model/gossip.h"
 #include "base/rng.h"
 #include "base/time.h"
 

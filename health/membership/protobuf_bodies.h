@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 #include "base/wire/protobuf_codec.h"
 #include "health/membership/gossip_frame.h"
 

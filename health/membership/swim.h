@@ -32,7 +32,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 #include "base/rng.h"
 #include "base/time.h"
 #include "health/membership/awareness.h"

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/compiled_once.h"
-#include "base/gossip.h"
 #include "base/ids.h"
+#include "base/model/gossip.h"
 #include "base/time.h"
 #include "health/membership/member_table.h"
 

@@ -1,6 +1,6 @@
 // Does a service answer? Runs one HTTP or TCP check.
 //
-// A driver (libcurl, through base/curl_transfers). `done` runs on the transfers' thread: callers
+// A driver (libcurl, through base/io/curl_transfers). `done` runs on the transfers' thread: callers
 // post from there to their loop. It keeps no counters; health/probes/probe.h does.
 #pragma once
 
@@ -8,8 +8,8 @@
 #include <functional>
 #include <string>
 
-#include "base/curl_transfers.h"
-#include "base/workload.h"
+#include "base/io/curl_transfers.h"
+#include "base/model/workload.h"
 #include "health/probes/probe.h"
 
 namespace muster::health {

@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
+#include "base/model/workload.h"
 #include "base/rng.h"
 #include "base/time.h"
-#include "base/workload.h"
 
 namespace muster::health {
 

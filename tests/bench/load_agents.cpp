@@ -194,9 +194,9 @@ void Agent::open(const agent::OpenStream& order) {
 void Agent::on_frame(StreamId stream, const rpc::Frame& frame) {
   const bool assigned = std::holds_alternative<rpc::Assignments>(frame);
   if (assigned && session_.owns(stream)) be_registered(true);
-  const auto* news = std::get_if<ServiceNews>(&frame);
+  const auto* news = std::get_if<ServiceUpdate>(&frame);
   if (news != nullptr && news->changed.contains(all_.marker)) all_.told();
-  const auto* supplies = std::get_if<SupplyNews>(&frame);
+  const auto* supplies = std::get_if<ConfigUpdate>(&frame);
   if (supplies != nullptr && supplies->changed.contains(key_supply_name(all_.key))) all_.told();
   session_.on_frame(stream, frame, now());
   settle();

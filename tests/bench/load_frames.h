@@ -10,7 +10,7 @@
 #include <asio/awaitable.hpp>
 #include <asio/io_context.hpp>
 
-#include "base/rpc.h"
+#include "base/model/rpc.h"
 #include "load_stream.h"
 
 namespace muster::load {

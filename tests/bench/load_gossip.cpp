@@ -8,7 +8,7 @@
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 #include "health/membership/asio_gossip.h"
 
 namespace muster::load {

@@ -2,7 +2,7 @@
 
 #include <stdexcept>
 
-#include <asio/ssl/impl/src.hpp>  // base/asio_library.cpp has the rest
+#include <asio/ssl/impl/src.hpp>  // base/io/asio_library.cpp has the rest
 #include <asio/use_awaitable.hpp>
 #include <asio/write.hpp>
 

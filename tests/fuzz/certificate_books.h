@@ -12,9 +12,9 @@
 #include <variant>
 #include <vector>
 
-#include "base/cluster_state.h"
 #include "base/error.h"
-#include "base/identity.h"
+#include "base/model/cluster_state.h"
+#include "base/model/identity.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/raft_effects.h"
 #include "identity/joining.h"

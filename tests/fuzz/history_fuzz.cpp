@@ -14,7 +14,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
-#include "base/sqlite_database.h"
+#include "base/io/sqlite_database.h"
 #include "collector/history_block.h"
 #include "collector/sqlite_history.h"
 #include "tests/fuzz/directory.h"

@@ -5,7 +5,7 @@
 #include <fstream>
 #include <string>
 
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 #include "base/wire/protobuf_codec.h"
 #include "health/membership/gossip_frame.h"
 #include "tests/fuzz/certificate_books.h"

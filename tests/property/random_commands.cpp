@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "configuration/template_scan.h"
 #include "failover/reconcile.h"
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 #include "network.h"
 #include "violations.h"
 

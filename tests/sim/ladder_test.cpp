@@ -1,5 +1,5 @@
 // The ladder of a copy that fails wherever it runs, while agents and coordinators die on each rung.
-#include "base/ladder.h"
+#include "base/model/ladder.h"
 
 #include <algorithm>
 #include <map>

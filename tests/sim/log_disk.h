@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "base/raft_types.h"
+#include "base/model/raft_types.h"
 #include "base/rng.h"
 #include "base/time.h"
 #include "failover/consensus/raft_engine.h"

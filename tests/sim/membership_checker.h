@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-#include "base/gossip.h"
+#include "base/model/gossip.h"
 #include "base/time.h"
 #include "health/membership/swim_types.h"
 #include "network.h"

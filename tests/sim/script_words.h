@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/gossip.h"
 #include "base/ids.h"
+#include "base/model/gossip.h"
 #include "base/time.h"
 
 namespace muster::sim {

@@ -48,7 +48,7 @@ void ServiceChecker::observe(HostId id, const agent::Node& node, Instant now) {
   if (!leads) agent.listed.clear();
 }
 
-void ServiceChecker::tells(HostId id, const ServiceNews& news, Instant now) {
+void ServiceChecker::tells(HostId id, const ServiceUpdate& news, Instant now) {
   std::map<InstanceId, Listed>& listed = agents_[id].listed;
   const auto unlist = [&](const std::string& service, InstanceId instance) {
     const auto found = listed.find(instance);

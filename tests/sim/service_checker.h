@@ -22,7 +22,7 @@ class ServiceChecker {
 
   void started(HostId id) { agents_[id] = {}; }
   void arrived(HostId id, const agent::Event& event, Instant now);  // before it is handled
-  void tells(HostId id, const ServiceNews& news, Instant now);
+  void tells(HostId id, const ServiceUpdate& news, Instant now);
   // After every event of an agent.
   void observe(HostId id, const agent::Node& node, Instant now);
   void believes(HostId id, const agent::Node& node, HostId member, const Belief& belief,

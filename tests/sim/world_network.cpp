@@ -170,7 +170,8 @@ void World::connect(HostId from, StreamId stream, HostId to, Duration wait) {
 }
 
 void World::act(HostId id, Host& host, agent::SendFrame& effect) {
-  if (const auto* news = std::get_if<ServiceNews>(&effect.frame)) services_.tells(id, *news, now());
+  if (const auto* news = std::get_if<ServiceUpdate>(&effect.frame))
+    services_.tells(id, *news, now());
   const auto found = ends_.find({id, effect.stream});
   if (found == ends_.end() || found->second.peer_stream == 0) return;
   if (const auto* consensus = std::get_if<rpc::Consensus>(&effect.frame)) {

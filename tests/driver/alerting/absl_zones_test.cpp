@@ -1,4 +1,4 @@
-#include "base/absl_zones.h"
+#include "base/io/absl_zones.h"
 
 #include <gtest/gtest.h>
 

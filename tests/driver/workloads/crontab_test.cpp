@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/absl_zones.h"
+#include "base/io/absl_zones.h"
 #include "base/quantity.h"
 
 namespace muster::workloads {

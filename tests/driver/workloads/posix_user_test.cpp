@@ -6,7 +6,7 @@
 #include <pwd.h>
 #include <sys/resource.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace muster::workloads {
 namespace {

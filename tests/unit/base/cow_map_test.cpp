@@ -12,7 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "base/cow_list.h"
-#include "base/remembered_requests.h"
+#include "base/model/remembered_requests.h"
 #include "base/rng.h"
 #include "base/shared_map.h"
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/ids.h"
-#include "base/workload.h"
+#include "base/model/workload.h"
 
 namespace muster {
 namespace {

@@ -62,7 +62,7 @@ TEST_F(HeraldOfAState, TellsTheFirstChangeAtOnceAndThenFourTimesASecondOnlyWhatH
   EXPECT_FALSE(herald.take_news(state, now + kServiceNewsEvery / 2));
   ASSERT_EQ(herald.deadline(), now + kServiceNewsEvery);
   EXPECT_EQ(herald.take_news(state, herald.deadline()),
-            (ServiceNews{false, {}, {{"web", second}}}));
+            (ServiceUpdate{false, {}, {{"web", second}}}));
 }
 
 TEST_F(HeraldOfAState, GreetsWithTheWholeButWhoHasWhatTheTermBeganWith) {
@@ -71,8 +71,8 @@ TEST_F(HeraldOfAState, GreetsWithTheWholeButWhoHasWhatTheTermBeganWith) {
   Herald herald(state);
   place("web", "n2");
   ASSERT_TRUE(herald.take_news(state, Instant{}));
-  EXPECT_EQ(herald.greeting(0), (ServiceNews{true, listed()}));
-  const ServiceNews little = herald.greeting(digest_of(first));
+  EXPECT_EQ(herald.greeting(0), (ServiceUpdate{true, listed()}));
+  const ServiceUpdate little = herald.greeting(digest_of(first));
   EXPECT_FALSE(little.whole);
   apply_news(first, little);
   EXPECT_TRUE(first == listed());

@@ -1,7 +1,7 @@
 // The coordinator's part of the ladder: what a node has given up is moved, so often and no more.
 #include <set>
 
-#include "base/ladder.h"
+#include "base/model/ladder.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
 namespace muster::failover {

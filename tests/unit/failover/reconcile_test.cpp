@@ -1,6 +1,6 @@
 #include "failover/reconcile.h"
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
 namespace muster::failover {

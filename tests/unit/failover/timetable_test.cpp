@@ -1,7 +1,7 @@
 // Does every scheduled time begin one run, or count as missed? What becomes of a run?
 #include "failover/timetable.h"
 
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "failover/consensus/found_anew.h"
 #include "tests/unit/failover/plan_fixture.h"
 

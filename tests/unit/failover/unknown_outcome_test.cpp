@@ -1,5 +1,5 @@
 // An instance whose exit status nobody saw has failed, also when an older agent reports it.
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "tests/unit/failover/plan_fixture.h"
 
 namespace muster::failover {

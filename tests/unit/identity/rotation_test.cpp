@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/key_value.h"
+#include "base/model/key_value.h"
 
 namespace muster::identity {
 namespace {

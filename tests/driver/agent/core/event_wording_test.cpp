@@ -1,6 +1,6 @@
 // The wording of an event changes nothing but what people read.
 #include "alerting/rules.h"
-#include "base/legacy_texts.h"
+#include "base/model/legacy_texts.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/state/failovers.h"
 #include "tests/driver/failover/state/golden_examples.h"

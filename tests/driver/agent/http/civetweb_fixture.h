@@ -20,7 +20,7 @@
 
 #include "agent/http/asio_tls_front.h"
 #include "agent/http/civetweb_server.h"
-#include "base/curl_transfers.h"
+#include "base/io/curl_transfers.h"
 #include "tests/driver/agent/http/loopback.h"
 
 namespace muster::agent {

@@ -1,7 +1,7 @@
 // What is refused of a log and of a state that only their later versions have?
 #include <gtest/gtest.h>
 
-#include "base/key_value.h"
+#include "base/model/key_value.h"
 #include "base/wire/protobuf_codec.h"
 #include "base/wire/wire.pb.h"
 

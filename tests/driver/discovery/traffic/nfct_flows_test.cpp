@@ -14,7 +14,7 @@
 #include <sched.h>
 #include <sys/ioctl.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 
 namespace muster::discovery {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/command.h"
+#include "base/model/command.h"
 
 namespace muster::golden {
 

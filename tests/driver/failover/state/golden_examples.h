@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/command.h"
+#include "base/model/command.h"
 #include "tests/driver/failover/state/golden_alerts.h"
 #include "tests/driver/failover/state/golden_configuration.h"
 #include "tests/driver/failover/state/golden_failover.h"

@@ -10,7 +10,7 @@
 #include <sched.h>
 #include <sys/ioctl.h>
 
-#include "base/posix_file.h"
+#include "base/io/posix_file.h"
 #include "tests/driver/posix_http_fixture.h"
 
 namespace muster::health {

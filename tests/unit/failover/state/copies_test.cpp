@@ -1,4 +1,4 @@
-#include "base/instance_index.h"
+#include "base/model/instance_index.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
 namespace muster::failover {

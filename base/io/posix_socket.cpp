@@ -1,0 +1,31 @@
+#include "base/io/posix_socket.h"
+
+#include <cstddef>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "base/io/posix_file.h"
+
+namespace muster {
+
+void delay_acknowledgements(int socket) {
+  const int off = 0;
+  ::setsockopt(socket, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
+}
+
+void offer_datagram(std::string_view name, std::string_view bytes) {
+  sockaddr_un to{};
+  if (name.empty() || name.size() > sizeof to.sun_path) return;
+  to.sun_family = AF_UNIX;
+  name.copy(to.sun_path, name.size());
+  if (name.front() == '@') to.sun_path[0] = '\0';
+  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
+  const Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  ::sendto(socket.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL,
+           reinterpret_cast<const sockaddr*>(&to), size);
+}
+
+}  // namespace muster

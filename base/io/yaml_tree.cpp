@@ -1,0 +1,427 @@
+#include "base/io/yaml_tree.h"
+
+#include <algorithm>
+#include <array>
+#include <istream>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include <yaml-cpp/eventhandler.h>
+#include <yaml-cpp/exceptions.h>
+#include <yaml-cpp/mark.h>
+#include <yaml-cpp/parser.h>
+
+#include "base/hosts.h"
+#include "base/io/brackets.h"
+#include "base/io/metered_text.h"
+#include "base/ip_address.h"
+
+namespace muster {
+namespace {
+
+YamlPosition position(const YAML::Mark& mark) {
+  return {std::max(mark.line, 0) + 1, std::max(mark.column, 0) + 1};
+}
+
+YAML::Mark mark_of(YamlPosition at) {
+  YAML::Mark mark;
+  mark.line = at.line - 1;
+  mark.column = at.column - 1;
+  return mark;
+}
+
+YamlPosition position(std::string_view text, std::size_t at) {
+  const std::string_view before = text.substr(0, at);
+  const std::size_t line = before.rfind('\n') + 1;  // the first one begins behind npos
+  return {static_cast<int>(std::count(before.begin(), before.end(), '\n')) + 1,
+          static_cast<int>(at - line) + 1};
+}
+
+constexpr BracketLimits kBracketLimits{kYamlDepthMax, kYamlKeysMax, MeteredText::kMarksMax};
+
+std::string words_of(BracketExcess::Of excess) {
+  switch (excess) {
+    case BracketExcess::Of::Depth:
+      return "nested deeper than " + std::to_string(kYamlDepthMax) + " levels";
+    case BracketExcess::Of::Keys:
+      return "more than " + std::to_string(kYamlKeysMax) + " keys in one mapping";
+    case BracketExcess::Of::Marks: break;
+  }
+  return "too much in one pair of brackets: write it as lines";
+}
+
+// Thrown through yaml-cpp's parser, which has no other way to be stopped; parse_yaml() catches it.
+struct Refusal : YAML::ParserException {
+  using YAML::ParserException::ParserException;
+};
+
+// Follows the parser's events with a stack of the lists and mappings that are still open.
+class TreeBuilder final : public YAML::EventHandler {
+ public:
+  explicit TreeBuilder(YamlTree& tree) : tree_(tree) {}
+
+  void OnDocumentStart(const YAML::Mark& /*mark*/) override {}
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t /*anchor*/) override {
+    refuse_as_key(mark, "nothing");
+    // A comma in front of everything is an empty document to yaml-cpp, again and again.
+    if (open_.empty() && !tree_.documents.empty()) {
+      const YamlTree::Item& last = tree_.items[tree_.documents.back()];
+      const YamlPosition at = position(mark);
+      if (last.kind == YamlTree::Kind::Null && last.at.line == at.line &&
+          last.at.column == at.column) {
+        throw Refusal(mark, "not YAML: nothing can begin so");
+      }
+    }
+    // yaml-cpp marks an empty value with whatever comes after it, so it stands where its key does.
+    add(open_.empty() ? position(mark) : at_of_parent_, YamlTree::Kind::Null);
+  }
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t /*anchor*/) override {
+    throw Refusal(mark, "aliases (*name) are not taken: write the value out");
+  }
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t /*anchor*/,
+                const std::string& value) override {
+    refuse_tag(mark, tag);
+    if (awaits_key()) {
+      if (value == "<<" && tag != "!") {
+        throw Refusal(mark, "merge keys (<<) are not taken: write the entries out");
+      }
+      open_.back().key = YamlTree::Entry{value, position(mark), 0};
+      at_of_parent_ = position(mark);
+      return;
+    }
+    const std::size_t item = add(position(mark), YamlTree::Kind::Scalar);
+    tree_.items[item].text = value;
+    tree_.items[item].quoted = tag == "!";
+  }
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t /*anchor*/,
+                       YAML::EmitterStyle::value /*style*/) override {
+    refuse_as_key(mark, "a list");
+    open(mark, tag, YamlTree::Kind::List);
+  }
+  void OnSequenceEnd() override { close(); }
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t /*anchor*/,
+                  YAML::EmitterStyle::value /*style*/) override {
+    refuse_as_key(mark, "a mapping");
+    open(mark, tag, YamlTree::Kind::Map);
+  }
+  void OnMapEnd() override { close(); }
+
+  [[nodiscard]] YamlPosition innermost() const { return at_of_parent_; }
+  // Of what was being read last: where a parser's error belongs.
+  [[nodiscard]] std::string path() const {
+    std::string path;
+    for (const Open& open : open_) {
+      if (open.key) path = child_path(path, open.key->key);
+      if (tree_.items[open.item].kind == YamlTree::Kind::List) {
+        // The item in progress is the last one that has begun.
+        const std::size_t begun = tree_.items[open.item].items.size();
+        path = child_path(path, begun == 0 ? 0 : begun - 1);
+      }
+    }
+    return path;
+  }
+
+ private:
+  struct Open {
+    std::size_t item;
+    std::optional<YamlTree::Entry> key;  // Map: read, its value is not yet
+  };
+
+  [[nodiscard]] bool awaits_key() const {
+    return !open_.empty() && !open_.back().key &&
+           tree_.items[open_.back().item].kind == YamlTree::Kind::Map;
+  }
+  void refuse_as_key(const YAML::Mark& mark, const char* what) const {
+    if (!awaits_key()) return;
+    const bool braces = std::string_view(what) == "a mapping";
+    throw Refusal(mark, std::string("a key must be a word, found ") + what +
+                            (braces ? ": a text that begins with {{ needs quotes" : ""));
+  }
+  static void refuse_tag(const YAML::Mark& mark, const std::string& tag) {
+    // "?" and "!" are what yaml-cpp gives to values without a tag: plain and quoted ones.
+    if (tag.empty() || tag == "?" || tag == "!") return;
+    throw Refusal(mark, "tags are not taken: remove " + in_quotes(tag));
+  }
+  void open(const YAML::Mark& mark, const std::string& tag, YamlTree::Kind kind) {
+    refuse_tag(mark, tag);
+    if (open_.size() >= kYamlDepthMax) {
+      throw Refusal(mark, words_of(BracketExcess::Of::Depth));
+    }
+    open_.push_back({add(position(mark), kind), std::nullopt});
+    at_of_parent_ = position(mark);
+  }
+  void close() {
+    open_.pop_back();
+    if (!open_.empty()) value_complete();
+  }
+  // Hangs a new item under the innermost open one.
+  std::size_t add(YamlPosition at, YamlTree::Kind kind) {
+    if (tree_.items.size() >= kYamlValuesMax) {
+      throw Refusal(mark_of(at), "more than " + std::to_string(kYamlValuesMax) + " values");
+    }
+    const std::size_t item = tree_.items.size();
+    tree_.items.emplace_back();
+    tree_.items.back().kind = kind;
+    tree_.items.back().at = at;
+    if (open_.empty()) {
+      tree_.documents.push_back(item);
+    } else if (tree_.items[open_.back().item].kind == YamlTree::Kind::List) {
+      tree_.items[open_.back().item].items.push_back(item);
+    } else {
+      add_entry(item);
+    }
+    const bool leaf = kind == YamlTree::Kind::Null || kind == YamlTree::Kind::Scalar;
+    if (leaf && !open_.empty()) value_complete();
+    return item;
+  }
+  void add_entry(std::size_t item) {
+    YamlTree::Entry entry = *open_.back().key;
+    std::vector<YamlTree::Entry>& entries = tree_.items[open_.back().item].entries;
+    if (entries.size() >= kYamlKeysMax) {
+      throw Refusal(mark_of(entry.at), words_of(BracketExcess::Of::Keys));
+    }
+    const auto first = std::find_if(entries.begin(), entries.end(),
+                                    [&](const auto& other) { return other.key == entry.key; });
+    if (first != entries.end()) {
+      tree_.add(entry.at, {path(), "duplicate key, given before at line " +
+                                       std::to_string(first->at.line) + ": remove one of them"});
+      return;  // the item stays in the tree with nothing that leads to it
+    }
+    entry.item = item;
+    entries.push_back(std::move(entry));
+  }
+  void value_complete() {
+    Open& parent = open_.back();
+    parent.key.reset();
+    at_of_parent_ = tree_.items[parent.item].at;
+  }
+
+  YamlTree& tree_;
+  std::vector<Open> open_;
+  YamlPosition at_of_parent_;  // of the key read last, or of the innermost open list or mapping
+};
+
+// Windows' "Unicode" files: a mark of their byte order, or a zero beside each ASCII letter.
+bool is_utf16(std::string_view text) {
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) return true;
+  return text.size() >= 4 && ((text[0] == '\0') != (text[1] == '\0')) &&
+         (text[0] == '\0') == (text[2] == '\0') && (text[1] == '\0') == (text[3] == '\0');
+}
+
+struct BadByte {
+  YamlPosition at;
+  std::string why;
+};
+// yaml-cpp takes byte 4 for the end of the text and guesses UTF-16 from zeros: neither gets in.
+std::optional<BadByte> first_bad_byte(std::string_view text) {
+  if (is_utf16(text)) return BadByte{{}, "this is UTF-16 text: save it as UTF-8"};
+  const auto allowed = [](char c) {
+    return static_cast<unsigned char>(c) >= 0x20 ? c != 0x7f : c == '\n' || c == '\t' || c == '\r';
+  };
+  std::size_t line_start = 0;
+  for (int number = 1; line_start < text.size(); ++number) {
+    const std::size_t line_end = std::min(text.find('\n', line_start), text.size());
+    const std::string_view line = text.substr(line_start, line_end - line_start);
+    const auto control = std::find_if_not(line.begin(), line.end(), allowed);
+    const auto at = static_cast<std::size_t>(control - line.begin());
+    const std::size_t good = utf8_length(line);
+    if (good < std::min(at, line.size())) {
+      return BadByte{
+          {number, static_cast<int>(good) + 1},
+          "not UTF-8 text from " + in_quotes(line.substr(good, 1)) + " on: save it as UTF-8"};
+    }
+    if (at < line.size()) {
+      return BadByte{{number, static_cast<int>(at) + 1},
+                     "a control character, " + in_quotes(line.substr(at, 1)) +
+                         ", has no place in YAML: remove it"};
+    }
+    line_start = line_end + 1;
+  }
+  return std::nullopt;
+}
+
+YamlTree::Odd odd_at(std::size_t at, std::string_view what, bool splits) {
+  const std::string column = std::to_string(at + 1);
+  return {static_cast<int>(at) + 1, "column " + column + " has " + std::string(what), splits};
+}
+
+// What looks like a blank or a quote, and is none to YAML: word processors, web pages and some
+// keyboards write them.
+std::optional<YamlTree::Odd> look_alike(std::string_view line) {
+  struct LookAlike {
+    std::string_view bytes;
+    std::string_view what;
+  };
+  constexpr std::array kAll{
+      LookAlike{"\xc2\xa0", "a no-break space (U+00A0), where YAML takes plain blanks"},
+      LookAlike{"\xe2\x80\xaf", "a narrow no-break space (U+202F), where YAML takes plain blanks"},
+      LookAlike{"\xe2\x80\x83", "an em space (U+2003), where YAML takes plain blanks"},
+      LookAlike{"\xe2\x80\x82", "an en space (U+2002), where YAML takes plain blanks"},
+      LookAlike{"\xe3\x80\x80", "a wide blank (U+3000), where YAML takes plain ones"},
+      LookAlike{"\xe2\x80\x8b", "a blank without width (U+200B), which is text to YAML"},
+      LookAlike{"\xe2\x80\x9c", "a curly quote, which is text to YAML: write \""},
+      LookAlike{"\xe2\x80\x9d", "a curly quote, which is text to YAML: write \""},
+      LookAlike{"\xe2\x80\x9e", "a curly quote, which is text to YAML: write \""},
+      LookAlike{"\xe2\x80\x98", "a curly quote, which is text to YAML: write '"},
+      LookAlike{"\xe2\x80\x99", "a curly quote, which is text to YAML: write '"},
+      LookAlike{"\xef\xbc\x9a", "a wide colon (U+FF1A), which is text to YAML: write :"},
+      LookAlike{"\xe2\x80\x93", "a dash (U+2013), which is text to YAML: write -"},
+      LookAlike{"\xe2\x80\x94", "a dash (U+2014), which is text to YAML: write -"},
+  };
+  for (const LookAlike& one : kAll) {
+    const std::size_t at = line.find(one.bytes);
+    if (at == std::string_view::npos) continue;
+    const std::string_view before = line.substr(0, at);
+    const bool in_indent = before.find_first_not_of(' ') == std::string_view::npos;
+    const bool behind_sign = before.ends_with(':') || before.ends_with('-');
+    const bool blank = one.what.find("plain") != std::string_view::npos;
+    return odd_at(at, one.what, blank && (in_indent || behind_sign));
+  }
+  return std::nullopt;
+}
+
+// To YAML [fd00::1] is a list, and fd00:: a key.
+std::optional<YamlTree::Odd> bare_ipv6(std::string_view line) {
+  constexpr std::string_view kOfAddress = "0123456789abcdefABCDEF:.";
+  constexpr std::size_t kNone = std::string_view::npos;
+  for (std::size_t at = line.find_first_of(kOfAddress), end = 0; at != kNone;
+       at = line.find_first_of(kOfAddress, end)) {
+    end = std::min(line.find_first_not_of(kOfAddress, at), line.size());
+    const std::string_view word = line.substr(at, end - at);
+    if (at < 2 || !is_ipv6(word) || !parse_ip(word)) continue;
+    const bool listed = line[at - 1] == '[' && line.substr(end).starts_with(']');
+    if (!listed && !word.ends_with(':')) continue;
+    const std::size_t begin = listed ? at - 1 : at;
+    const std::size_t sign = line.find_last_not_of(' ', begin - 1);
+    if (sign == kNone || std::string_view(":-,[").find(line[sign]) == kNone) continue;
+    const bool in_brackets = !listed && line[sign] == '[';  // and those in quotes
+    if (!in_brackets) return odd_at(begin, "an address of IPv6, which YAML takes in quotes", false);
+  }
+  return std::nullopt;
+}
+
+std::map<int, YamlTree::Odd> odd_lines(std::string_view text) {
+  constexpr std::size_t kOddMax = 1000;
+  std::map<int, YamlTree::Odd> odd;
+  std::size_t start = 0;
+  for (int number = 1; start < text.size() && odd.size() < kOddMax; ++number) {
+    const std::size_t end = std::min(text.find('\n', start), text.size());
+    std::string_view line = text.substr(start, end - start);
+    start = end + 1;
+    const std::size_t first = std::min(line.find_first_not_of(" \t\r"), line.size());
+    if (first == line.size() || line[first] == '#') continue;
+    line = line.substr(0, line.find(" #"));
+    const std::size_t tab = line.substr(0, first).find('\t');
+    std::optional<YamlTree::Odd> found = look_alike(line);
+    if (!found) found = bare_ipv6(line);
+    if (tab != std::string_view::npos) {
+      found = odd_at(tab, "a tab, where YAML takes only blanks", false);
+    } else if (line.starts_with("```")) {
+      found = odd_at(0, "a mark of Markdown, which is no YAML: remove it", false);
+    }
+    if (found) odd.emplace(number, std::move(*found));
+  }
+  return odd;
+}
+
+// A parser may notice what is wrong a line or two behind its cause.
+std::string cause_before(const std::map<int, YamlTree::Odd>& odd, int line) {
+  constexpr int kLinesBehind = 2;
+  const auto from = odd.lower_bound(line);
+  if (odd.contains(line) || from == odd.begin()) return {};  // or that is said anyway
+  const auto& [number, found] = *std::prev(from);
+  return number + kLinesBehind < line ? "" : "; line " + std::to_string(number) + ", " + found.what;
+}
+
+}  // namespace
+
+void YamlTree::add(YamlPosition at, Problem problem) {
+  if (found.size() < kFoundMax) {
+    found.push_back({at, std::move(problem)});
+  } else {
+    ++found_beyond;
+  }
+}
+
+Error YamlTree::error(YamlPosition at, const Problem& problem) const {
+  constexpr std::size_t kPathShown = 200;
+  Problem shown = problem;
+  if (!one_line_text(shown.path) || shown.path.size() > kPathShown) {
+    shown.path = in_quotes(shown.path);  // a key may hold anything that double quotes allow
+  }
+  if (const auto cause = odd.find(at.line); cause != odd.end())
+    shown.what += "; " + cause->second.what;
+  const Error without_place = to_error(shown);
+  return {without_place.code, file + ":" + std::to_string(at.line) + ":" +
+                                  std::to_string(at.column) + ": " + without_place.text};
+}
+
+std::string child_path(std::string_view path, std::string_view key) {
+  return path.empty() ? std::string(key) : std::string(path) + "." + std::string(key);
+}
+
+std::string child_path(std::string_view path, std::size_t index) {
+  return std::string(path) + "[" + std::to_string(index) + "]";
+}
+
+Status parse_yaml(std::string_view text, YamlTree& tree) {
+  // A carriage return alone once ended the lines of some systems; YAML 1.2, 5.4, takes it too.
+  if (text.size() <= kYamlBytesMax && text.find('\n') == text.npos &&
+      text.find('\r') != text.npos) {
+    std::string lines(text);
+    std::replace(lines.begin(), lines.end(), '\r', '\n');
+    return parse_yaml(lines, tree);
+  }
+  const auto refuse = [&](YamlPosition at, const Problem& problem) {
+    return tl::unexpected<Error>(tree.error(at, problem));
+  };
+  if (text.size() > kYamlBytesMax) {
+    return refuse({}, {"", "larger than " + std::to_string(kYamlBytesMax) + " bytes: split it"});
+  }
+  if (const auto bad = first_bad_byte(text)) {
+    return refuse(bad->at, {"", bad->why});
+  }
+  if (const auto excess = too_much_in_brackets(text, kBracketLimits)) {
+    return refuse(position(text, excess->at), {"", words_of(excess->of)});
+  }
+  tree.odd = odd_lines(text);
+  TreeBuilder builder(tree);
+  // The end marker makes yaml-cpp notice a quote that is still open there; otherwise it closes it.
+  const bool line_open = !text.empty() && text.back() != '\n';
+  try {
+    MeteredText metered(std::string(text) + (line_open ? "\n...\n" : "...\n"),
+                        [&] { return tree.items.size(); });
+    std::istream in(&metered);
+    YAML::Parser parser(in);
+    while (parser.HandleNextDocument(builder)) {
+    }
+  } catch (const Refusal& refusal) {
+    return refuse(position(refusal.mark), {builder.path(), refusal.msg});
+  } catch (const MeteredText::Exceeded&) {
+    return refuse(builder.innermost(), {builder.path(), words_of(BracketExcess::Of::Marks)});
+  } catch (const YAML::Exception& error) {
+    const auto lines = std::count(text.begin(), text.end(), '\n') + (line_open ? 1 : 0);
+    if (error.mark.line >= lines) {  // at the end marker: where it began says more
+      const std::string why = "not YAML: what begins here is never closed (" + error.msg + ")";
+      return refuse(builder.innermost(), {builder.path(), why});
+    }
+    const YamlPosition at = position(error.mark);
+    const auto first =
+        text.substr(std::min(text.size(), static_cast<std::size_t>(error.mark.pos)), 1);
+    if (error.msg.starts_with(YAML::ErrorMsg::INVALID_UNICODE)) {  // as writers of JSON have them
+      return refuse(at,
+                    {builder.path(),
+                     "not YAML: it has no surrogates such as \\ud83d: write the character itself"});
+    }
+    // As a crontab's lines begin.
+    const std::string why = first == "*" || first == "@"
+                                ? "; text that begins with " + std::string(first) + " needs quotes"
+                                : cause_before(tree.odd, at.line);
+    return refuse(at, {builder.path(), "not YAML: " + error.msg + why});
+  }
+  return {};
+}
+
+}  // namespace muster

@@ -1,0 +1,406 @@
+// What do the masters agree on? One plain, ordered, comparable struct.
+//
+// failover/state/commands.h: apply() is its only writer. Everything in it came through the log, so
+// it is the same on every master at the same index. What changes often (heartbeats, metrics) is not
+// here.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/cow_list.h"
+#include "base/cow_map.h"
+#include "base/ids.h"
+#include "base/model/access.h"
+#include "base/model/alert_record.h"
+#include "base/model/config_set.h"
+#include "base/model/event.h"
+#include "base/model/key_value.h"
+#include "base/model/limits.h"
+#include "base/model/remembered_requests.h"
+#include "base/model/revisions.h"
+#include "base/model/workload.h"
+#include "base/shared_map.h"
+#include "base/time.h"
+
+namespace muster {
+
+// The newest format of the state, and of the commands that lead to it, that is read. 1: before
+// keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
+// restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
+// before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
+// kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
+// before kLimitsSince and kTypedEventsSince.
+inline constexpr std::uint32_t kStateVersion = 11;
+// Of every command whose kind is not newer, so that older masters go on beside newer ones.
+inline constexpr std::uint32_t kCommandVersion = 2;
+// What an agent reads that does not say: the first release.
+inline constexpr std::uint32_t kStateVersionUnsaid = 3;
+
+enum class NodeState { Alive, Failed, Left };
+[[nodiscard]] std::string_view to_text(NodeState state);  // "alive", "failed", "left"
+
+// An agent says that it is about to go.
+struct Parting {
+  // It restarts: its workloads run on, and for this long it is waited for. 0: it leaves for good,
+  // and other nodes take its workloads over first.
+  std::uint32_t return_within_ms = 0;
+  [[nodiscard]] bool for_good() const { return return_within_ms == 0; }
+  bool operator==(const Parting&) const = default;
+};
+
+struct NodeInfo {  // what an agent says of itself when it registers
+  NodeName name;
+  std::string zone;
+  std::map<std::string, std::string> labels;
+  Resources capacity;
+  Address gossip;
+  Address rpc;
+  Address http;
+  std::string version;
+  bool master = false;
+  bool takes_workloads = true;
+  bool takes_root_workloads = true;                   // those that would run as root there
+  std::uint32_t state_version = kStateVersionUnsaid;  // its kStateVersion
+  std::string boot;                    // of this agent process: random, new at every start
+  std::vector<std::string> drivers{};  // besides "process", which every agent has
+  // What of WorkloadSpec::limits its kernel keeps: "cpu", "memory", "pids".
+  std::vector<std::string> limits{};
+  // Who ends its leased copies when its agent cannot: "keeper" or "systemd", and "watchdog".
+  std::vector<std::string> fencers{};
+  std::map<std::string, std::string> volumes{};  // data that lies there: directories, by name
+  Duration history_keep{0};                      // 0: it keeps no history, and so runs no rules
+  Address router_metrics{};                // where its router's exporter listens; empty: nowhere
+  std::vector<std::string> secret_keys{};  // ids of those in its secrets.keyring; the first seals
+  std::uint32_t service_ips = 0;  // usable addresses in its services.range; 0: none, or not known
+  bool operator==(const NodeInfo&) const = default;
+};
+
+// A failure of a node, or a move that a failure forced on a workload: what flap budgets count.
+struct Setback {
+  WallTime at{};
+  std::string what;  // for people
+  // These two: since kTypedEventsSince.
+  bool failover = false;  // another member became the active one
+  NodeName moved_off{};   // instances were moved off this node
+  bool operator==(const Setback&) const = default;
+};
+inline constexpr std::size_t kSetbacksMax = 100;  // the newest ones are kept
+
+// What an operator has ordered for a node. It outlasts the node's failures and restarts.
+enum class Maintenance {
+  None,
+  Cordoned,  // nothing new is placed there
+  Draining,  // ... and what runs there goes elsewhere
+};
+[[nodiscard]] std::string_view to_text(Maintenance mode);  // "none", "cordoned", "draining"
+
+// What an admin has said of a node. It outlasts the node's failures and restarts.
+struct NodeMarks {
+  std::map<std::string, std::string> labels{};      // that win; without a value: it has none such
+  std::map<std::string, std::string> own_labels{};  // with those: what its agent says
+  std::vector<Taint> taints{};
+  NodeName successor{};  // while it is drained: where its copies go if they can
+  bool removed = false;  // when it is drained, it is dismissed, revoked and forgotten
+  bool operator==(const NodeMarks&) const = default;
+};
+
+struct NodeRecord {
+  NodeInfo info;  // with NodeMarks::labels
+  NodeState state = NodeState::Alive;
+  WallTime since{};  // of the state
+  // Membership sees it alive, and its agent has had no stream to the coordinator for a while.
+  bool cut_off = false;
+  std::optional<Parting> parting{};  // until an agent registers anew
+  Maintenance maintenance = Maintenance::None;
+  WallTime drain_by{};              // with Draining: what is still there then is stopped
+  std::vector<Setback> setbacks{};  // since they were acknowledged; oldest first
+  NodeMarks marks{};
+  [[nodiscard]] const std::map<std::string, std::string>& own_labels() const {
+    return marks.labels.empty() ? info.labels : marks.own_labels;
+  }
+  [[nodiscard]] bool leaves() const { return parting && parting->for_good(); }
+  // Its work is to go elsewhere, and as a master it is not to lead.
+  [[nodiscard]] bool vacates() const { return leaves() || maintenance == Maintenance::Draining; }
+  bool operator==(const NodeRecord&) const = default;
+};
+
+struct FormerSpec {
+  std::uint64_t revision = 0;
+  WorkloadSpec spec;
+  bool restarted = false;  // its copies are to go, whatever the spec is
+  bool operator==(const FormerSpec&) const = default;
+};
+inline constexpr std::size_t kFormerSpecsMax = 8;
+struct WorkloadRecord {
+  WorkloadSpec spec;
+  std::uint64_t revision = 1;  // raised by every change of the spec, and by every restart
+  WallTime applied_at{};
+  // What copies of earlier revisions run, oldest first; since version 4, at most kFormerSpecsMax.
+  std::vector<FormerSpec> former{};
+  bool unmanaged = false;            // its copies are neither probed, restarted nor moved
+  std::vector<Setback> setbacks{};   // since they were acknowledged; oldest first
+  std::uint32_t address_number = 0;  // ServiceTerms::address_number, where its spec asks for one
+  Pins pins{};                       // of this revision
+  Roll roll{};
+  std::optional<Count> count{};
+  // It runs only once and had no instance in the state that was restored, so it may have run since.
+  // It is not started until its next revision. Since kLimitsSince.
+  bool may_have_run = false;
+  // How many copies it wants, unless it is a job or on every node.
+  [[nodiscard]] std::uint32_t replicas() const { return count ? count->copies : spec.replicas; }
+  bool operator==(const WorkloadRecord&) const = default;
+};
+
+// How one placed copy is, as its agent last said.
+enum class Phase {
+  Pending,   // placed, its agent has not answered yet
+  Starting,  // told to start
+  Running,   // its process runs, readiness has not passed
+  Ready,     // its process runs and is ready
+  Backoff,   // it ended or failed its liveness probe; a restart is due
+  Done,      // it ended and its restart policy says that this is the end
+  Stopping,  // SIGTERM sent
+  Stopped,   // nothing runs any more
+  Refused,   // it cannot run here: no such command, user, directory
+};
+[[nodiscard]] std::string_view to_text(Phase phase);  // "pending", "starting", ...
+
+// How far a copy is with being the active one (has_active()).
+enum class Standing {
+  Standby,    // also every copy of other workloads
+  Promoting,  // it has the lease
+  Active,     // ... is promoted, and has its address
+  Demoting,
+  Unfit,  // it could not be made active, and is no candidate for a while
+};
+[[nodiscard]] std::string_view to_text(Standing standing);  // "standby", "promoting", ...
+
+struct InstanceStatus {
+  InstanceId instance = 0;
+  Phase phase = Phase::Pending;
+  std::int64_t pid = 0;        // 0: none
+  std::uint32_t restarts = 0;  // by the agent, since it was placed
+  WallTime at{};               // when the phase began, by the agent's clock
+  std::string why;             // last exit or failure, for people
+  bool failed = false;         // with Done: it ended badly and is not tried again
+  // What the probe that keeps it from being ready last said, for people; empty: nothing does. The
+  // same words for the same cause: every change of it is a write of the masters.
+  std::string probe{};
+  WallTime next_start{};  // with Backoff and Refused: when it is tried again; 0: unknown
+  Standing standing = Standing::Standby;
+  FilesStatus files{};
+  bool operator==(const InstanceStatus&) const = default;
+};
+
+enum class Wanted { Run, Stop };
+
+struct Placement {
+  InstanceId instance = 0;
+  std::string workload;
+  std::uint64_t revision = 1;
+  NodeName node;
+  std::uint64_t token = 0;  // fencing token: monotonic over the cluster's life
+  Wanted wanted = Wanted::Run;
+  std::uint16_t port = 0;   // service port that it holds on its node; 0: none
+  Resources resources;      // that it holds on its node
+  bool lost = false;        // its node has failed; it may still run there
+  InstanceId replaces = 0;  // the copy whose loss made this one necessary
+  WallTime placed_at{};
+  std::string reason;  // why this node
+  InstanceStatus status;
+  // Where it was given up before it was moved here (RestartSpec::moves), oldest first.
+  std::vector<NodeName> given_up_on{};
+  Duration lease{0};       // lease_of() its spec
+  bool exclusive = false;  // as its spec
+  bool active = false;     // it shall be the active one; of a workload's copies one at most
+  std::uint32_t failed_promotions = 0;  // since one succeeded here
+  Pins pins{};
+  std::uint32_t turn = 0;  // how many it was granted (GrantTurn)
+  // All below: since kRolloutsSince.
+  WallTime ready_at{};  // by the coordinator's clock; 0: it is not ready
+  Proof proof = Proof::None;
+  std::uint32_t restarts_before = 0;  // setbacks() when it came to its revision
+  std::uint64_t run = 0;              // JobRun::number of which it is an attempt; 0: of none
+  WallTime scheduled{};               // JobRun::scheduled of that
+  NodeName moves_to{};                // by a rebalance; empty: it stays
+  // These two: since kLimitsSince.
+  std::uint32_t spec_bytes = 0;  // what its spec adds to the assignments of its node
+  // It runs only once, the state was restored, and its agent has not reported it since. If the
+  // agent does not have it, it may have run already and must not be started.
+  bool unconfirmed = false;
+  // Restarts here, and moves: each was after one restart or more.
+  [[nodiscard]] std::uint32_t setbacks() const {
+    return status.restarts + static_cast<std::uint32_t>(given_up_on.size());
+  }
+  // It runs, or is active, only under a lease.
+  [[nodiscard]] bool leased() const { return exclusive || active; }
+  bool operator==(const Placement&) const = default;
+};
+
+// An event about a node, a workload or an alert, kept for longer and with its grounds.
+struct Decision {
+  EventRecord event;
+  std::string workload;              // that it is about; empty: none
+  std::vector<std::string> grounds;  // such as the other candidates: "n2: port 80 is taken ..."
+  bool operator==(const Decision&) const = default;
+};
+inline constexpr std::size_t kDecisionsMax = 200'000;
+inline constexpr std::chrono::hours kDecisionsKept{7 * 24};
+
+// So many nodes have failed at once that the fault may be elsewhere: their work is not moved.
+struct Brake {
+  WallTime since{};
+  std::vector<NodeName> nodes;  // that had failed then
+  bool operator==(const Brake&) const = default;
+};
+
+// How many masters the coordinator sees to.
+struct MastersKept {
+  std::uint32_t count = 0;  // 0: every node that is set up as one is one
+  Duration after{0};        // one that has failed for so long is replaced by a spare
+  bool operator==(const MastersKept&) const = default;
+};
+
+// Copies are being moved to emptier nodes.
+struct Rebalancing {
+  std::uint32_t moves = 0;  // so far
+  InstanceId moving = 0;    // the last of them; 0: none yet
+  WallTime moved_at{};
+  bool operator==(const Rebalancing&) const = default;
+};
+
+// Which alerts nobody wants to hear of for a while.
+enum class MatchKind {
+  Equal,
+  NotEqual,
+  Like,  // * stands for any text
+  NotLike,
+  Regex,  // RE2, of the whole value; since version 4
+  NotRegex,
+};
+// "==", "!=", "~", "!~", "=~", "!=~".
+[[nodiscard]] std::string_view to_text(MatchKind kind);
+struct Matcher {
+  std::string label;
+  MatchKind kind = MatchKind::Equal;
+  std::string value;
+  bool operator==(const Matcher&) const = default;
+};
+struct SilenceRecord {
+  std::vector<Matcher> matchers;  // all must match; a label that is missing is empty
+  WallTime starts{};
+  WallTime ends{};
+  std::string created_by;
+  std::string comment;
+  bool operator==(const SilenceRecord&) const = default;
+};
+
+// Which placements are of a workload, and which on a node; base/model/instance_index.h keeps it. It
+// is derived: not stored, and no part of what masters agree on.
+struct InstanceIndex {
+  using Instances = CowMap<std::string, std::vector<InstanceId>>;  // each list ascending
+  Instances of_workload;
+  Instances on_node;
+  InstanceId next = 0;  // the placements below it are here
+  bool kept = true;     // false: it stays empty, for a state with only some of the placements
+  bool operator==(const InstanceIndex& /*other*/) const { return true; }
+};
+
+// Totals and look-up tables of the workloads; failover/state/workload_index.h maintains it. It is
+// derived, like InstanceIndex.
+struct WorkloadIndex {
+  // The maps as they were when the index was last updated.
+  CowMap<std::string, WorkloadRecord> workloads;
+  CowMap<std::string, Revisions> revisions;
+  CowMap<std::string, ConfigSet> sets;
+
+  CowMap<std::string, std::vector<std::string>> claims;  // service, route or IP -> sorted workloads
+  CowMap<std::string, std::uint64_t> spec_bytes_of;      // by workload: its largest kept spec
+  std::uint64_t spec_bytes = 0;
+  std::uint64_t replicas = 0;
+  std::uint64_t service_bytes = 0;           // of the service list, but for the next
+  std::uint64_t service_bytes_per_node = 0;  // of workloads that run on every node
+  std::uint64_t file_list_bytes = 0;
+  bool operator==(const WorkloadIndex& /*other*/) const { return true; }
+};
+
+// The size of ClusterState::decisions. It is derived: the decoder adds it up.
+struct DecisionBytes {
+  std::uint64_t total = 0;
+  [[nodiscard]] static std::uint64_t of(const Decision& decision);
+  bool operator==(const DecisionBytes& /*other*/) const { return true; }
+};
+
+// A service IP that no service has now. It is kept for the service that had it last.
+struct FreedServiceIp {
+  std::uint32_t number = 0;  // ServiceTerms::address_number
+  std::uint64_t index = 0;   // of the command that freed it
+  bool operator==(const FreedServiceIp&) const = default;
+};
+
+// Copying it costs some pointers, whatever is in it.
+struct ClusterState {
+  std::uint32_t version = 1;  // the highest of the commands that were applied
+  std::uint64_t index = 0;    // of the last applied command
+  std::string id;             // of the cluster: random, for ever; empty: not formed yet
+  NodeName coordinator;       // the last elected
+  std::uint64_t term = 0;     // of its election
+  SharedMap<NodeName, MasterRecord> masters;
+  CowMap<NodeName, NodeRecord> nodes;
+  CowMap<std::string, WorkloadRecord> workloads;
+  CowMap<InstanceId, Placement> placements;
+  SharedMap<std::string, std::vector<std::string>> unplaceable;  // workload -> "node: reason"
+  CowMap<std::string, AlertRecord> alerts;                       // by fingerprint
+  SharedMap<std::string, SilenceRecord> silences;                // by id
+  CowList<EventRecord> events;                                   // newest last, at most kEventsMax
+  std::uint64_t next_event = 1;
+  InstanceId next_instance = 1;
+  std::uint64_t next_token = 1;  // of placements and of leases
+  CowMap<std::string, KeyRecord> kv;
+  std::uint64_t kv_bytes = 0;         // of all keys and values
+  CowList<KeyChange> kv_changes;      // oldest first, bounded
+  std::uint64_t kv_changes_from = 0;  // every change after this index is in kv_changes
+  CowMap<std::string, LeaseRecord> leases;
+  SharedMap<std::string, TokenRecord> tokens;           // by id
+  SharedMap<std::string, AuthorityRecord> authorities;  // by id
+  SharedMap<NodeName, CertificateRecord> certificates;
+  SharedMap<std::string, UserCertificateRecord> user_certificates;  // by serial
+  SharedMap<std::string, RevokedRecord> revoked;                    // by serial
+  GossipKeys gossip_keys;
+  RememberedRequests requests;  // of clients, done last
+  std::optional<Brake> brake;
+  WallTime brake_released{};    // by an operator: failures until then engage it no more
+  CowList<Decision> decisions;  // oldest first; since version 6
+  AlertDocument alerting;
+  CowMap<std::string, ConfigSet> sets;
+  CowMap<std::string, Content> contents;  // by SHA-256, in hex
+  CowMap<std::string, SecretRecord> secrets;
+  std::uint64_t config_bytes = 0;            // of contents and secrets
+  Rollout rollout;                           // of kAgentsSet
+  CowMap<std::string, Revisions> revisions;  // by workload
+  CowMap<std::string, JobRecord> jobs;       // likewise
+  MastersKept masters_kept;
+  std::optional<Rebalancing> rebalancing;
+  // These three: since kLimitsSince.
+  CowMap<std::string, FreedServiceIp> freed_service_ips;  // by service
+  std::uint32_t highest_service_ip = 0;                   // ever given out; 0: not counted yet
+  WallTime restored_at{};  // by the last restore or recovery: jobs may have run until then
+  InstanceIndex instance_index;
+  WorkloadIndex workload_index;
+  DecisionBytes decision_bytes;
+  bool operator==(const ClusterState&) const = default;
+};
+// These many are remembered however old they are, and more while they are younger than agents go on
+// asking (agent/core/questions.h: kPatience, twice when a master first took it itself); since
+// version 4.
+inline constexpr std::size_t kRequestsMax = 65'536;
+inline constexpr std::uint64_t kRequestsKeptMs = 10'000;
+inline constexpr std::size_t kRequestsInBurst = 8 * kRequestsMax;  // never more
+inline constexpr std::size_t kRequestsOfVersion1 = 4096;
+
+}  // namespace muster

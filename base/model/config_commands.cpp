@@ -1,0 +1,36 @@
+#include "base/model/config_commands.h"
+
+#include <set>
+
+#include "base/problem.h"
+
+namespace muster {
+
+Error no_secrets_here() {
+  return {
+      Code::Conflict,
+      "this cluster is plain and reaches beyond loopback, so that anybody on the way could read "
+      "a secret: make a secured one with `muster init`"};
+}
+
+Status check_files(const std::vector<PutFile>& files) {
+  const auto wrong = [](std::string why) { return fail(Code::InvalidArgument, std::move(why)); };
+  if (files.empty() || files.size() > kFilesMax) {
+    return wrong("a set has 1 to " + std::to_string(kFilesMax) + " files, these are " +
+                 std::to_string(files.size()));
+  }
+  std::set<std::string_view> names;
+  std::size_t bytes = 0;
+  for (const PutFile& file : files) {
+    if (Status named = check_file_name(file.name); !named) return named;
+    if (!names.insert(file.name).second) return wrong(in_quotes(file.name) + " is there twice");
+    if (file.bytes.size() > kFileBytesMax) {
+      return wrong(in_quotes(file.name) + " is too large: a file has at most 512 KiB");
+    }
+    bytes += file.bytes.size();
+  }
+  if (bytes <= kSetBytesMax) return {};
+  return wrong("these files have " + std::to_string(bytes) + " bytes: a set has at most 1 MiB");
+}
+
+}  // namespace muster

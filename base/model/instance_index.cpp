@@ -1,0 +1,57 @@
+#include "base/model/instance_index.h"
+
+namespace muster {
+namespace {
+
+std::vector<const Placement*> listed(const ClusterState& state,
+                                     const InstanceIndex::Instances& index,
+                                     std::string Placement::*by, const std::string& name) {
+  std::vector<const Placement*> copies;
+  if (const auto known = index.find(name); known != index.end()) {
+    for (const InstanceId instance : known->second)
+      copies.push_back(&state.placements.at(instance));
+  }
+  for (auto it = state.placements.lower_bound(state.instance_index.next);
+       it != state.placements.end(); ++it) {
+    if (it->second.*by == name) copies.push_back(&it->second);
+  }
+  return copies;
+}
+
+void unlist(InstanceIndex::Instances& index, const std::string& name, InstanceId instance) {
+  std::vector<InstanceId>* instances = index.edit(name);
+  if (instances == nullptr) return;
+  std::erase(*instances, instance);
+  if (instances->empty()) index.erase(name);
+}
+
+}  // namespace
+
+std::vector<const Placement*> placements_of(const ClusterState& state,
+                                            const std::string& workload) {
+  return listed(state, state.instance_index.of_workload, &Placement::workload, workload);
+}
+
+std::vector<const Placement*> placements_on(const ClusterState& state, const NodeName& node) {
+  return listed(state, state.instance_index.on_node, &Placement::node, node);
+}
+
+void index_placements(ClusterState& state) {
+  InstanceIndex& index = state.instance_index;
+  if (!index.kept || index.next == state.next_instance) return;
+  for (auto it = state.placements.lower_bound(index.next);
+       it != state.placements.end() && it->first < state.next_instance; ++it) {
+    index.of_workload[it->second.workload].push_back(it->first);
+    index.on_node[it->second.node].push_back(it->first);
+  }
+  index.next = state.next_instance;
+}
+
+void erase_placement(ClusterState& state, InstanceId instance) {
+  const Placement& copy = state.placements.at(instance);
+  unlist(state.instance_index.of_workload, copy.workload, instance);
+  unlist(state.instance_index.on_node, copy.node, instance);
+  state.placements.erase(instance);
+}
+
+}  // namespace muster

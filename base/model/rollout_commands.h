@@ -1,0 +1,158 @@
+// What may be proposed to the masters about roll-outs, counts, jobs and the marks of nodes? A part
+// of base/model/command.h, under its rules.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/model/command_kind.h"
+
+namespace muster {
+
+// --- roll-outs. Those of the coordinator: Conflict unless that revision is the one under way ---
+
+struct NoteHealthy {  // Proof::Healthy
+  static constexpr CommandKind kKind{.field = 68, .name = "note-healthy", .since = kRolloutsSince};
+  std::string workload;
+  std::uint64_t revision = 0;
+  InstanceId instance = 0;
+  bool operator==(const NoteHealthy&) const = default;
+};
+enum class RollStep {
+  Await,  // Roll::awaits
+  Promote,
+  Finish,
+  Fail,      // then it is reverted or paused, as it says
+  LackData,  // Pause::NoData
+  PassOver   // Roll::refused_on
+};
+struct StepRollout {
+  static constexpr CommandKind kKind{.field = 69, .name = "step-rollout", .since = kRolloutsSince};
+  std::string workload;
+  std::uint64_t revision = 0;
+  RollStep step = RollStep::Promote;
+  std::string why{};
+  NodeName node{};  // with PassOver
+  bool operator==(const StepRollout&) const = default;
+};
+enum class RollOrder { Pause, Resume, Promote, Revert };
+struct SteerRollout {
+  static constexpr CommandKind kKind{
+      .field = 70, .name = "steer-rollout", .role = Role::Operator, .since = kRolloutsSince};
+  std::string workload;
+  RollOrder order = RollOrder::Pause;
+  std::uint64_t revision = 0;  // with Revert; 0: the last that was healthy as a whole
+  std::string comment{};
+  bool operator==(const SteerRollout&) const = default;
+};
+
+struct ScaleWorkload {
+  static constexpr CommandKind kKind{
+      .field = 71, .name = "scale-workload", .role = Role::Operator, .since = kRolloutsSince};
+  std::string workload;
+  std::optional<std::uint32_t> copies{};  // nothing: as its autoscaler says
+  bool operator==(const ScaleWorkload&) const = default;
+};
+struct Autoscale {  // Conflict unless it has `from` copies, and that is not pinned
+  static constexpr CommandKind kKind{.field = 72, .name = "autoscale", .since = kRolloutsSince};
+  std::string workload;
+  std::uint32_t from = 0;
+  std::uint32_t to = 0;
+  std::string why{};
+  bool operator==(const Autoscale&) const = default;
+};
+
+// --- jobs ---
+
+// Conflict unless the times that it begins or misses are later than JobRecord::last. They are
+// worked out by the coordinator alone: masters may have different tzdata.
+struct KeepSchedule {
+  static constexpr CommandKind kKind{.field = 73, .name = "keep-schedule", .since = kRolloutsSince};
+  std::string workload;
+  std::uint64_t revision = 0;
+  WallTime until{};          // the new JobRecord::last
+  bool begins = false;       // a run begins for that time
+  std::uint32_t missed = 0;  // so many times, up to `missed_at`, begin none
+  WallTime missed_at{};
+  std::string why{};  // they do not
+  WallTime next{};
+  bool operator==(const KeepSchedule&) const = default;
+};
+enum class TaskEnd {
+  Succeeded,
+  Failed,
+  Lost,      // nobody knows how it ended: it is repeated, and uses no retry up
+  Skipped,   // its node is none for this job
+  Abandoned  // its node is gone: it has failed for good
+};
+struct TaskNews {
+  NodeName node;            // RunTask::node
+  InstanceId instance = 0;  // the attempt, which is stopped; 0: there was none
+  TaskEnd end = TaskEnd::Succeeded;
+  std::string why{};
+  bool operator==(const TaskNews&) const = default;
+};
+struct AdvanceRun {  // it ends with its last task
+  static constexpr CommandKind kKind{.field = 74, .name = "advance-run", .since = kRolloutsSince};
+  std::string workload;
+  std::uint64_t run = 0;
+  std::vector<TaskNews> news{};
+  std::string failure{};  // it fails now, for this
+  bool operator==(const AdvanceRun&) const = default;
+};
+enum class JobOrder { Start, Suspend, Resume };
+struct SteerJob {
+  static constexpr CommandKind kKind{
+      .field = 75, .name = "steer-job", .role = Role::Operator, .since = kRolloutsSince};
+  std::string workload;
+  JobOrder order = JobOrder::Start;
+  bool operator==(const SteerJob&) const = default;
+};
+
+// --- nodes ---
+
+inline constexpr std::size_t kMarksMax = 64;  // labels that admins have set on a node, and taints
+
+struct MarkNode {
+  static constexpr CommandKind kKind{
+      .field = 76, .name = "mark-node", .role = Role::Admin, .since = kRolloutsSince};
+  NodeName node;
+  std::map<std::string, std::string> labels{};  // as NodeMarks::labels
+  std::vector<Taint> taints{};                  // each in the place of one with its key and effect
+  std::vector<Toleration> untaints{};           // those that they cover go
+  bool operator==(const MarkNode&) const = default;
+};
+struct RetireNode {  // drains it
+  static constexpr CommandKind kKind{
+      .field = 77, .name = "retire-node", .role = Role::Admin, .since = kRolloutsSince};
+  NodeName node;
+  NodeName successor{};  // gets its labels and taints too; empty: it is removed
+  Duration deadline{0};  // as MaintainNode's
+  bool operator==(const RetireNode&) const = default;
+};
+struct Rebalance {
+  static constexpr CommandKind kKind{
+      .field = 78, .name = "rebalance", .role = Role::Admin, .since = kRolloutsSince};
+  bool stop = false;
+  bool operator==(const Rebalance&) const = default;
+};
+struct StepRebalance {
+  static constexpr CommandKind kKind{
+      .field = 79, .name = "step-rebalance", .since = kRolloutsSince};
+  InstanceId instance = 0;  // that moves next; 0: it is over
+  NodeName to{};
+  std::string why{};
+  bool balanced = false;  // it ends because no move would help
+  bool operator==(const StepRebalance&) const = default;
+};
+struct KeepMasters {
+  static constexpr CommandKind kKind{
+      .field = 80, .name = "keep-masters", .role = Role::Admin, .since = kRolloutsSince};
+  MastersKept kept{};
+  bool operator==(const KeepMasters&) const = default;
+};
+
+}  // namespace muster

@@ -1,0 +1,100 @@
+#include "base/model/workload.h"
+
+#include <algorithm>
+
+#include "base/hosts.h"
+#include "base/model/config_set.h"
+
+namespace muster {
+namespace {
+
+constexpr std::uint32_t kAlways = 1;
+constexpr std::uint32_t kWithDrivers = 5;
+constexpr std::uint32_t kWithFailover = 6;
+
+bool is_new(const std::optional<ProbeSpec>& probe) {
+  return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0});
+}
+
+// An older agent would leave such a port unpublished.
+bool names_ipv6(const WorkloadSpec& spec) {
+  const auto probed = [](const std::optional<ProbeSpec>& one) { return one && is_ipv6(one->host); };
+  return probed(spec.startup) || probed(spec.liveness) || probed(spec.readiness) ||
+         std::any_of(spec.ports.begin(), spec.ports.end(),
+                     [](const std::string& port) { return port.starts_with('['); });
+}
+
+}  // namespace
+
+const UpdateSpec& update_of(const WorkloadSpec& spec) {
+  static const UpdateSpec kUsual;
+  return spec.update ? *spec.update : kUsual;
+}
+
+bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
+  WorkloadSpec counted = one;
+  counted.replicas = other.replicas;
+  counted.on_return = other.on_return;
+  counted.priority = other.priority;
+  counted.strategy = other.strategy;
+  counted.affinity = other.affinity;
+  counted.after = other.after;
+  counted.service = other.service;
+  counted.external = other.external;
+  counted.update = other.update;
+  counted.scale = other.scale;
+  counted.tolerations = other.tolerations;
+  if (counted.job && other.job) counted.job = other.job;
+  if (counted.group && other.group) {
+    counted.group->standbys = other.group->standbys;
+    counted.group->prefer = other.group->prefer;
+    counted.group->failback = other.group->failback;
+  }
+  return counted == other;
+}
+
+std::string_view why_not_scalable(const WorkloadSpec& spec) {
+  if (spec.on_every_node) return "it runs on every node";
+  if (spec.job) return "it is a job";
+  if (spec.exclusive) return "it is exclusive";
+  if (spec.group) return "group.standbys says how many members it has";
+  const bool runs = !spec.command.empty() || !spec.unit.empty() || !spec.image.empty();
+  return runs ? "" : "it runs nothing";
+}
+
+std::string_view service_of(const WorkloadSpec& spec) {
+  if (spec.port == 0 && !spec.auto_port && spec.external.empty()) return {};
+  return spec.service && !spec.service->name.empty() ? spec.service->name : spec.name;
+}
+
+std::uint16_t service_port(const WorkloadSpec& spec) {
+  const bool own = spec.port != 0 || spec.auto_port || spec.external.empty();
+  return own ? spec.port : spec.external.front().port;
+}
+
+std::uint32_t read_since(const WorkloadSpec& spec) {
+  const auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port,
+               resources, labels, constraints, restart, startup, liveness, readiness, stop_grace,
+               limits, post_start, pre_stop, unit, dynamic_user, delegate, image, ports, volumes,
+               prefetch, exclusive, lease, floating_address, group, on_return, priority, strategy,
+               affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses,
+               files, secret_env, on_file_change, update, scale, job, tolerations] = spec;
+  if (update || scale || job || !tolerations.empty()) return kRolloutsSince;
+  if (is_configured(spec) || on_file_change != OnFileChange{}) return kConfigSince;
+  if (service || auto_port || !external.empty() || !uses.empty()) return kServicesSince;
+  if (exclusive || lease != Duration{0} || floating_address || group ||
+      on_return != OnReturn::KeepReplacement || priority != 0 || strategy != Strategy::Spread ||
+      !affinity.empty() || !anti_affinity.empty() || !host_volumes.empty() || !after.empty()) {
+    return kWithFailover;
+  }
+  if (names_ipv6(spec)) return kWithFailover;
+  const auto& [when, initial, cap, attempts, interval, moves] = restart;
+  const bool drivers = driver != "process" || attempts != 0 || interval != Duration{0} ||
+                       moves != 0 || startup || is_new(liveness) || is_new(readiness) ||
+                       limits != Limits{} || !post_start.empty() || !pre_stop.empty() ||
+                       !unit.empty() || dynamic_user || delegate || !image.empty() ||
+                       !ports.empty() || !volumes.empty() || prefetch;
+  return drivers ? kWithDrivers : kAlways;
+}
+
+}  // namespace muster

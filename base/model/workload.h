@@ -1,0 +1,223 @@
+// What did an operator ask to be run?
+//
+// Plain values, already validated (workloads/yaml_workload.h says how). Field names and defaults of
+// probes are those of Kubernetes; those of restart are SEMANTICS.md's back-off (10 s, x2, cap 300
+// s).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/model/service.h"
+#include "base/model/workload_rules.h"
+#include "base/time.h"
+
+namespace muster {
+
+enum class ProbeKind { Http, Tcp, Exec, Grpc };
+[[nodiscard]] std::string_view to_text(ProbeKind kind);  // "http", "tcp", "exec", "grpc"
+
+struct ProbeSpec {
+  ProbeKind kind = ProbeKind::Tcp;
+  std::string host;             // empty: the node's own address
+  std::uint16_t port = 0;       // 0: the workload's port
+  std::string path = "/";       // Http
+  std::string scheme = "http";  // Http: http or https (certificates are not verified)
+  std::vector<std::pair<std::string, std::string>> headers;  // Http
+  std::vector<std::string> command;                          // Exec: argv
+  std::string service;  // Grpc: of which grpc.health.v1 is asked; empty: the server as a whole
+  Duration initial_delay{0};
+  Duration period = std::chrono::seconds(10);  // between the starts of two checks
+  Duration timeout = std::chrono::seconds(1);  // no answer by then is a failure
+  int success_threshold = 1;                   // in a row; always 1 but for readiness
+  int failure_threshold = 3;                   // in a row
+  // SIGTERM to SIGKILL after this probe has failed; 0: the workload's stop_grace. Not of readiness.
+  Duration termination_grace{0};
+  bool operator==(const ProbeSpec&) const = default;
+};
+
+enum class RestartWhen { Always, OnFailure, Never };
+[[nodiscard]] std::string_view to_text(RestartWhen when);  // "always", "on-failure", "never"
+
+struct RestartSpec {
+  RestartWhen when = RestartWhen::Always;
+  Duration initial = std::chrono::seconds(10);  // first wait; doubles
+  Duration cap = std::chrono::seconds(300);     // longest wait; 2 x cap of running starts over
+  // The ladder: after so many restarts on one node within `interval` it is given up there, and
+  // after so many moves to other nodes it is given up everywhere.
+  std::uint32_t attempts = 0;  // 0: it is restarted there without end
+  Duration interval{0};        // 0: since it was placed there
+  std::uint32_t moves = 0;
+  bool operator==(const RestartSpec&) const = default;
+};
+
+struct Resources {
+  std::uint32_t cpu_millis = 0;    // thousandths of a core
+  std::uint64_t memory_bytes = 0;  // reserved by placement; Limits are what is enforced
+  auto operator<=>(const Resources&) const = default;
+};
+
+// What the kernel lets a copy have, with all that it starts. 0: no limit.
+struct Limits {
+  std::uint32_t cpu_millis = 0;  // thousandths of a core
+  std::uint64_t memory_bytes = 0;
+  std::uint32_t pids = 0;  // processes and threads
+  auto operator<=>(const Limits&) const = default;
+};
+
+struct Constraint {
+  std::string label;  // "node" and "zone" are always there; others come from the node's labels
+  bool equal = true;  // == or !=
+  std::string value;
+  auto operator<=>(const Constraint&) const = default;
+};
+[[nodiscard]] std::string to_text(const Constraint& constraint);  // "disk == ssd"
+
+// An address that one node has at a time.
+struct FloatingAddress {
+  std::string ip;         // IPv4 or IPv6 with the length of its prefix: "10.0.0.50/24"
+  std::string interface;  // of the node: "eth0"
+  auto operator<=>(const FloatingAddress&) const = default;
+};
+
+// Of a service with state: every copy starts as a standby, and one is made the active member.
+struct GroupSpec {
+  std::uint32_t standbys = 1;        // WorkloadSpec::replicas is one more
+  std::vector<std::string> promote;  // argv: makes a standby active; empty: nothing to do
+  std::vector<std::string> demote;   // argv: the reverse
+  std::vector<std::string> check;    // argv: is this member well? In place of `readiness`
+  Duration timeout = std::chrono::seconds(30);  // of each of the three; then it is killed
+  std::string prefer;                           // a node; empty: none
+  bool failback = false;  // the preferred one is made active when it is well again
+  bool operator==(const GroupSpec&) const = default;
+};
+
+// Which of two copies stays, when a node is back with one that was replaced.
+enum class OnReturn { KeepReplacement, KeepOriginal, BestScore, LongestRunning };
+// "keep-replacement", "keep-original", "best-score", "longest-running"
+[[nodiscard]] std::string_view to_text(OnReturn rule);
+
+enum class Strategy { Spread, Binpack };
+[[nodiscard]] std::string_view to_text(Strategy strategy);  // "spread", "binpack"
+
+enum class FileSource { Config, Template, Secret };
+[[nodiscard]] std::string_view to_text(FileSource source);  // "config", "template", "secret"
+
+struct FileSpec {
+  FileSource source = FileSource::Config;
+  std::string from;          // "SET/FILE", or the name of a secret
+  std::uint32_t mode = 0;    // as chmod's; 0: 0400 where a secret is in it, else 0644
+  bool allow_empty = false;  // Template: it is rendered also with a service that has no copy
+  bool operator==(const FileSpec&) const = default;
+};
+
+enum class Reaction { Restart, None, Signal };
+
+struct OnFileChange {
+  Reaction reaction = Reaction::Restart;
+  std::string signal{};  // with Signal: "SIGHUP"
+  bool operator==(const OnFileChange&) const = default;
+};
+
+inline constexpr Duration kLeaseUsual = std::chrono::seconds(2);
+
+struct WorkloadSpec {
+  std::string name;            // valid_name()
+  std::uint32_t replicas = 1;  // ignored when on_every_node
+  bool on_every_node = false;
+  std::string driver = "process";    // or "systemd", "podman"
+  std::vector<std::string> command;  // argv; no shell. Empty: `unit` or `image` says what runs
+  std::map<std::string, std::string> env;
+  std::string user;         // empty: the agent's own
+  std::string working_dir;  // empty: /
+  std::uint16_t port = 0;   // service port, reserved on the node; 0: none
+  Resources resources;
+  std::map<std::string, std::string> labels;
+  std::vector<Constraint> constraints;
+  RestartSpec restart;
+  std::optional<ProbeSpec> startup;  // until it passes, the others are not asked
+  std::optional<ProbeSpec> liveness;
+  std::optional<ProbeSpec> readiness;
+  Duration stop_grace = std::chrono::seconds(10);  // SIGTERM to SIGKILL
+  Limits limits;
+  std::vector<std::string> post_start;  // argv, run beside a copy that was started; empty: none
+  std::vector<std::string> pre_stop;    // argv, run before SIGTERM, within stop_grace
+  // Driver systemd. A unit of the node, or a template such as web@.service, of which every copy is
+  // an instance; empty: `command` runs as a transient service.
+  std::string unit;
+  bool dynamic_user = false;  // of a transient service
+  bool delegate = false;      // likewise
+  // Driver podman.
+  std::string image;
+  std::vector<std::string> ports;    // "8080:80": of the node, of the container
+  std::vector<std::string> volumes;  // "/srv/data:/data" or "/srv/data:/data:ro"
+  bool prefetch = false;             // nodes that may take a copy over pull the image ahead
+  bool exclusive = false;            // at most one copy runs, whatever fails
+  Duration lease{0};                 // as lease_of(); 0: kLeaseUsual
+  std::optional<FloatingAddress> floating_address{};
+  std::optional<GroupSpec> group{};
+  OnReturn on_return = OnReturn::KeepReplacement;
+  std::uint32_t priority = 0;  // copies of a lower one make room for it
+  Strategy strategy = Strategy::Spread;
+  // Wishes for a node. The label "workload" is met by a node that has a copy of that one.
+  std::vector<Constraint> affinity{};
+  std::vector<std::string> anti_affinity{};  // workloads that it shares no node with; may be itself
+  std::vector<std::string> host_volumes{};   // of NodeInfo::volumes: it runs only where they are
+  std::vector<std::string> after{};          // workloads that are ready before a copy is placed
+  std::optional<ServiceSpec> service{};
+  bool auto_port = false;           // each copy is given a port: its assignment has that in `port`
+  std::vector<Address> external{};  // endpoints of its service that muster does not run
+  std::vector<std::string> uses{};  // services that its copies are told of in their environment
+  std::map<std::string, FileSpec> files{};          // by their names in a copy's directory
+  std::map<std::string, std::string> secret_env{};  // variables, and the secret that each holds
+  OnFileChange on_file_change{};
+  std::optional<UpdateSpec> update{};  // as update_of()
+  std::optional<ScaleSpec> scale{};    // then `replicas` is only the first count
+  std::optional<JobSpec> job{};        // then `replicas` is 1, and `restart` says never
+  std::vector<Toleration> tolerations{};
+  bool operator==(const WorkloadSpec&) const = default;
+};
+
+[[nodiscard]] const UpdateSpec& update_of(const WorkloadSpec& spec);
+
+// No copy could tell the two apart: they differ only in how many there are, or in wishes for the
+// next.
+[[nodiscard]] bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other);
+
+inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on every node
+// Why nobody can say how many copies it has but its file; empty: `scale` can.
+[[nodiscard]] std::string_view why_not_scalable(const WorkloadSpec& spec);
+
+// It takes something from the masters' sets or secrets.
+[[nodiscard]] inline bool is_configured(const WorkloadSpec& spec) {
+  return !spec.files.empty() || !spec.secret_env.empty();
+}
+
+// One of its copies is the active one: that of a group, or the one that has the address.
+[[nodiscard]] inline bool has_active(const WorkloadSpec& spec) {
+  return spec.group || (spec.floating_address && !spec.exclusive);
+}
+// For how long one renewal lets an exclusive copy run, or a copy be active; 0: it has neither.
+[[nodiscard]] inline Duration lease_of(const WorkloadSpec& spec) {
+  if (!spec.exclusive && !has_active(spec)) return Duration{0};
+  return spec.lease == Duration{0} ? kLeaseUsual : spec.lease;
+}
+
+// Of those that `port: auto` gives out: below the ones that Linux takes for outgoing connections.
+inline constexpr std::uint16_t kAutoPortFirst = 20000;
+inline constexpr std::uint16_t kAutoPortLast = 31999;
+
+// The name of its service; empty: it has no port, and so none.
+[[nodiscard]] std::string_view service_of(const WorkloadSpec& spec);
+// That every endpoint of it has; 0: each has its own.
+[[nodiscard]] std::uint16_t service_port(const WorkloadSpec& spec);
+
+// The least kStateVersion (base/model/cluster_state.h) of an agent that reads all of it.
+[[nodiscard]] std::uint32_t read_since(const WorkloadSpec& spec);
+
+}  // namespace muster

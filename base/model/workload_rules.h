@@ -1,0 +1,138 @@
+// How is a workload changed, counted and timed? Its keys `update`, `scale`, `job`, `tolerations`.
+//
+// Plain values, a part of base/model/workload.h. docs/ROLLOUTS.md has each rule with its source.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/time.h"
+
+namespace muster {
+
+inline constexpr std::uint32_t kRolloutsSince = 10;  // kStateVersion
+
+struct Portion {  // so many, or so many of a hundred
+  std::uint32_t value = 0;
+  bool percent = false;
+  [[nodiscard]] std::uint32_t rounded_down(std::uint64_t of) const {
+    return percent ? static_cast<std::uint32_t>(of * value / 100) : value;
+  }
+  [[nodiscard]] std::uint32_t rounded_up(std::uint64_t of) const {
+    return percent ? static_cast<std::uint32_t>((of * value + 99) / 100) : value;
+  }
+  bool operator==(const Portion&) const = default;
+};
+[[nodiscard]] std::string to_text(const Portion& portion);  // "25%", "3"
+
+// What is measured, and what it is held against, is the same number on every master.
+using Millionths = std::uint64_t;
+inline constexpr Millionths kMillion = 1'000'000;
+inline constexpr double kMeasuredMax = 1e12;
+// Nothing: it is negative, or no number. What is more counts as kMeasuredMax.
+[[nodiscard]] std::optional<Millionths> millionths_of(double value);
+[[nodiscard]] inline double from_millionths(Millionths value) {
+  return static_cast<double>(value) / kMillion;
+}
+[[nodiscard]] std::string decimal_text(double value);  // "0.25", "100"
+
+enum class MeasureKind {
+  Cpu,        // in percent of what a copy reserves
+  Memory,     // likewise
+  Metric,     // that a copy shows; of a counter its rate per second
+  Prometheus  // one number for all copies
+};
+struct Measure {
+  MeasureKind kind = MeasureKind::Cpu;
+  std::string query{};     // Metric: a name, perhaps with labels; Prometheus: PromQL
+  std::string place{};     // Metric: the path; Prometheus: the server's URL
+  std::uint16_t port = 0;  // Metric; 0: the workload's
+  auto operator<=>(const Measure&) const = default;
+};
+[[nodiscard]] std::string to_text(const Measure& measure);  // "cpu", "http_requests_total"
+// "80%" of cpu and memory, else the number.
+[[nodiscard]] std::string measured_text(const Measure& measure, double value);
+
+struct Gate {
+  Measure measure;
+  std::optional<Millionths> min{};
+  std::optional<Millionths> max{};
+  bool operator==(const Gate&) const = default;
+};
+
+enum class Promotion { Auto, Manual };
+[[nodiscard]] std::string_view to_text(Promotion promotion);  // "auto", "manual"
+enum class OnFailure { Revert, Pause };
+[[nodiscard]] std::string_view to_text(OnFailure rule);  // "revert", "pause"
+
+struct UpdateSpec {
+  std::uint32_t canary = 1;
+  Promotion promote = Promotion::Auto;
+  Portion max_surge{25, true};
+  std::optional<Portion> max_unavailable{};  // nothing: 0, and on every node 10%
+  Duration min_ready = std::chrono::seconds(10);
+  Duration deadline = std::chrono::minutes(10);
+  OnFailure on_failure = OnFailure::Revert;
+  std::vector<Gate> gates{};
+  bool make_room = true;
+  bool operator==(const UpdateSpec&) const = default;
+};
+
+struct ScaleTarget {
+  Measure measure;
+  Millionths target = 0;  // for each copy
+  bool operator==(const ScaleTarget&) const = default;
+};
+struct ScaleSpec {
+  std::uint32_t min = 1;
+  std::uint32_t max = 0;
+  std::vector<ScaleTarget> metrics{};
+  bool operator==(const ScaleSpec&) const = default;
+};
+
+enum class Overlap { Forbid, Allow, Replace };
+[[nodiscard]] std::string_view to_text(Overlap rule);  // "forbid", "allow", "replace"
+
+struct JobSpec {
+  std::string schedule{};   // crontab(5); empty: once, when it is applied
+  std::string time_zone{};  // empty: UTC
+  Overlap overlap = Overlap::Forbid;
+  Duration starting_deadline{0};      // 0: none
+  Duration timeout{0};                // of a run with its retries; 0: none
+  std::uint32_t retries = 6;          // on every node: for each
+  std::optional<Portion> parallel{};  // on every node; nothing: 10%
+  bool operator==(const JobSpec&) const = default;
+};
+
+enum class TaintEffect {
+  NoSchedule,  // nothing new is placed there
+  NoExecute    // ... and what runs there moves
+};
+[[nodiscard]] std::string_view to_text(TaintEffect effect);  // "NoSchedule", "NoExecute"
+
+struct Taint {
+  std::string key;
+  std::string value{};
+  TaintEffect effect = TaintEffect::NoSchedule;
+  bool operator==(const Taint&) const = default;
+};
+[[nodiscard]] std::string to_text(const Taint& taint);  // "gpu=yes:NoSchedule"
+
+struct Toleration {  // what is empty stands for any
+  std::string key{};
+  std::string value{};
+  std::string effect{};  // to_text() of one
+  [[nodiscard]] bool covers(const Taint& taint) const {
+    return (key.empty() || key == taint.key) && (value.empty() || value == taint.value) &&
+           (effect.empty() || effect == to_text(taint.effect));
+  }
+  bool operator==(const Toleration&) const = default;
+};
+[[nodiscard]] std::string to_text(const Toleration& toleration);  // "gpu=yes:NoSchedule", "*"
+// The reverse. It checks nothing.
+[[nodiscard]] Toleration toleration_of(std::string_view text);
+
+}  // namespace muster

@@ -80,7 +80,7 @@ def problems():
     if not (ROOT / "debian/changelog").read_text(encoding="utf-8").startswith(f"muster ({version}) "):
         yield f"debian/changelog does not begin with version {version}"
     metrics = (ROOT / "docs/METRICS.md").read_text(encoding="utf-8")
-    declared = (ROOT / "collector/declarations.cpp").read_text(encoding="utf-8")
+    declared = (ROOT / "collector/exposition/declarations.cpp").read_text(encoding="utf-8")
     for name in re.findall(r'"(muster_\w+)"', declared):
         if not re.search(rf"`{name}\b", metrics):
             yield f"docs/METRICS.md does not have {name}"

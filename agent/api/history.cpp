@@ -9,7 +9,7 @@
 #include "agent/api/json.h"
 #include "base/problem.h"
 #include "base/quantity.h"
-#include "collector/history_series.h"
+#include "collector/history/history_series.h"
 
 namespace muster::agent {
 namespace {

@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "collector/history_block.h"
+#include "collector/history/history_block.h"
 
 namespace muster::agent {
 

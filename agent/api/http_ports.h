@@ -25,7 +25,7 @@
 #include "base/model/identity.h"
 #include "base/model/rpc.h"
 #include "base/setting.h"
-#include "collector/scrape.h"
+#include "collector/exposition/scrape.h"
 
 namespace muster::agent {
 

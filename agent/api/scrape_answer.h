@@ -8,7 +8,7 @@
 
 #include "agent/api/response.h"
 #include "base/error.h"
-#include "collector/scrape.h"
+#include "collector/exposition/scrape.h"
 
 namespace muster::agent {
 

@@ -11,7 +11,7 @@
 
 #include "base/time.h"
 #include "base/value_text.h"
-#include "collector/history_block.h"
+#include "collector/history/history_block.h"
 
 namespace muster::agent {
 

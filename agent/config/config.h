@@ -19,7 +19,7 @@
 #include "base/model/workload.h"
 #include "base/problem.h"
 #include "base/time.h"
-#include "collector/history.h"
+#include "collector/history/history.h"
 #include "discovery/options.h"
 #include "health/membership/swim_types.h"
 #include "identity/issue.h"

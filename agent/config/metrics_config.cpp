@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/quantity.h"
-#include "collector/collectors.h"
+#include "collector/node/collectors.h"
 
 namespace muster::agent {
 namespace {

@@ -8,7 +8,7 @@
 #include "alerting/receivers/mustache_templates.h"
 #include "alerting/rules.h"
 #include "base/quantity.h"
-#include "collector/history_series.h"
+#include "collector/history/history_series.h"
 
 namespace muster::agent {
 namespace {

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "collector/scrape.h"
+#include "collector/exposition/scrape.h"
 
 namespace muster::agent {
 

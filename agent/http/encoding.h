@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "agent/api/response.h"
-#include "collector/isal_gzip.h"
+#include "collector/exposition/isal_gzip.h"
 
 namespace muster::agent {
 

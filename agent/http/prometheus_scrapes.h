@@ -1,8 +1,8 @@
 // What does a scrape of this agent get?
 //
-// Driver by its neighbours collector/posix_gathering and collector/prometheus_exposition. Any
-// thread, several at once: those that come together share one collection, and one text of each
-// format.
+// Driver by its neighbours collector/node/posix_gathering and
+// collector/exposition/prometheus_exposition. Any thread, several at once: those that come together
+// share one collection, and one text of each format.
 #pragma once
 
 #include <array>
@@ -12,11 +12,11 @@
 #include <string>
 
 #include "base/error.h"
-#include "collector/host.h"
-#include "collector/isal_gzip.h"
-#include "collector/posix_gathering.h"
-#include "collector/prometheus_exposition.h"
-#include "collector/scrape.h"
+#include "collector/exposition/isal_gzip.h"
+#include "collector/exposition/prometheus_exposition.h"
+#include "collector/exposition/scrape.h"
+#include "collector/node/host.h"
+#include "collector/node/posix_gathering.h"
 
 namespace muster::agent {
 

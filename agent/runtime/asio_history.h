@@ -1,8 +1,8 @@
 // Who records this node's history?
 //
-// A driver (Asio's timer and a thread of its own; SQLite through collector/sqlite_history.h). What
-// takes time happens on that thread: the control thread only starts it. Started and stopped by the
-// control thread; read from any.
+// A driver (Asio's timer and a thread of its own; SQLite through
+// collector/history/sqlite_history.h). What takes time happens on that thread: the control thread
+// only starts it. Started and stopped by the control thread; read from any.
 #pragma once
 
 #include <atomic>
@@ -21,8 +21,8 @@
 #include "base/error.h"
 #include "base/sample.h"
 #include "base/time.h"
-#include "collector/history_series.h"
-#include "collector/sqlite_history.h"
+#include "collector/history/history_series.h"
+#include "collector/history/sqlite_history.h"
 
 namespace muster::agent {
 

@@ -36,7 +36,7 @@
 #include "agent/runtime/asio_plans.h"
 #include "agent/runtime/posix_audit.h"
 #include "base/published.h"
-#include "collector/prometheus_exposition.h"
+#include "collector/exposition/prometheus_exposition.h"
 
 namespace muster::agent {
 

@@ -9,8 +9,8 @@
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/history_families.h"
 #include "agent/runtime/spdlog_journal.h"
-#include "collector/collectors.h"
-#include "collector/sdbus_units.h"
+#include "collector/node/collectors.h"
+#include "collector/systemd/sdbus_units.h"
 
 namespace muster::agent {
 namespace {

@@ -19,13 +19,13 @@
 #include "agent/runtime/posix_rules.h"
 #include "agent/runtime/prometheus_measures.h"
 #include "base/published.h"
-#include "collector/own_process.h"
-#include "collector/posix_gathering.h"
+#include "collector/exposition/prometheus_exposition.h"
+#include "collector/history/sqlite_history.h"
+#include "collector/node/own_process.h"
+#include "collector/node/posix_gathering.h"
 #include "collector/posix_host_fs.h"
 #include "collector/posix_watched_host.h"
-#include "collector/prometheus_exposition.h"
-#include "collector/sdbus_failed_units.h"
-#include "collector/sqlite_history.h"
+#include "collector/systemd/sdbus_failed_units.h"
 
 namespace muster::agent {
 

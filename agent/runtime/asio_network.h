@@ -20,7 +20,7 @@
 #include "agent/runtime/drop_notices.h"
 #include "agent/runtime/prometheus_measures.h"
 #include "base/error.h"
-#include "collector/prometheus_exposition.h"
+#include "collector/exposition/prometheus_exposition.h"
 #include "health/membership/asio_gossip.h"
 #include "health/membership/openssl_sealer.h"
 #include "identity/openssl_tls.h"

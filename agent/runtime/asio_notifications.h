@@ -12,7 +12,7 @@
 #include "agent/api/view.h"
 #include "agent/core/events.h"
 #include "alerting/receivers/curl_notifier.h"
-#include "collector/prometheus_exposition.h"
+#include "collector/exposition/prometheus_exposition.h"
 
 namespace muster::agent {
 

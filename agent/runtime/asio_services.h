@@ -18,7 +18,7 @@
 #include "agent/runtime/posix_follower.h"
 #include "agent/runtime/posix_traffic.h"
 #include "base/published.h"
-#include "collector/prometheus_exposition.h"
+#include "collector/exposition/prometheus_exposition.h"
 #include "discovery/names/posix_dns_server.h"
 
 namespace muster::agent {

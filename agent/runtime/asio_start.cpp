@@ -21,7 +21,7 @@
 #include "agent/runtime/spdlog_journal.h"
 #include "base/hosts.h"
 #include "base/io/sdbus_systemd.h"
-#include "collector/host.h"
+#include "collector/node/host.h"
 #include "configuration/openssl_vault.h"
 #include "configuration/posix_files.h"
 #include "discovery/posix_stored_services.h"

@@ -4,8 +4,8 @@
 #include <numeric>
 #include <utility>
 
-#include "collector/cpu.h"
-#include "collector/pressure.h"
+#include "collector/node/cpu.h"
+#include "collector/node/pressure.h"
 
 namespace muster::agent {
 namespace {

@@ -1,6 +1,6 @@
 // What of the agent itself belongs into its node's history?
 //
-// Pure: a View in, families out, as collector/history_series.h takes them.
+// Pure: a View in, families out, as collector/history/history_series.h takes them.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 #include "agent/api/view.h"
 #include "base/sample.h"
 #include "base/time.h"
-#include "collector/history.h"
+#include "collector/history/history.h"
 
 namespace muster::agent {
 

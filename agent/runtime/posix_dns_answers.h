@@ -14,7 +14,7 @@
 #include "agent/api/view.h"
 #include "base/published.h"
 #include "base/rng.h"
-#include "collector/prometheus_exposition.h"
+#include "collector/exposition/prometheus_exposition.h"
 #include "discovery/names/zone.h"
 
 namespace muster::agent {

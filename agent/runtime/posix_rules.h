@@ -15,7 +15,7 @@
 
 #include "agent/config/config.h"
 #include "alerting/node/evaluator.h"
-#include "collector/history.h"
+#include "collector/history/history.h"
 #include "collector/host_fs.h"
 
 namespace muster::agent {

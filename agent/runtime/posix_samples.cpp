@@ -10,9 +10,9 @@
 #include "agent/api/query.h"
 #include "agent/net/posix_clock.h"
 #include "base/io/curl_transfers.h"
+#include "collector/exposition/sampler.h"
+#include "collector/node/workloads.h"
 #include "collector/posix_host_fs.h"
-#include "collector/sampler.h"
-#include "collector/workloads.h"
 
 namespace muster::agent {
 namespace {

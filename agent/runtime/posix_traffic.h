@@ -14,7 +14,7 @@
 
 #include "agent/api/view.h"
 #include "agent/config/config.h"
-#include "collector/prometheus_exposition.h"
+#include "collector/exposition/prometheus_exposition.h"
 #include "discovery/traffic/endings.h"
 #include "discovery/traffic/posix_nat.h"
 #include "discovery/traffic/posix_router.h"

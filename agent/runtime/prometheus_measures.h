@@ -1,6 +1,6 @@
 // What does muster measure of itself at the moment of a scrape?
 //
-// A driver by its neighbour collector/prometheus_exposition. Any thread, one at a time.
+// A driver by its neighbour collector/exposition/prometheus_exposition. Any thread, one at a time.
 #pragma once
 
 #include <array>
@@ -9,7 +9,7 @@
 
 #include "agent/api/view.h"
 #include "base/model/gossip.h"
-#include "collector/prometheus_exposition.h"
+#include "collector/exposition/prometheus_exposition.h"
 
 namespace muster::agent {
 

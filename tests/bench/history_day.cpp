@@ -12,7 +12,7 @@
 
 #include <sys/resource.h>
 
-#include "collector/sqlite_history.h"
+#include "collector/history/sqlite_history.h"
 
 namespace {
 

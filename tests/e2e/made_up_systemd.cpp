@@ -5,7 +5,7 @@
 #include <iostream>
 #include <string>
 
-#include "tests/driver/collector/sdbus_fake.h"
+#include "tests/driver/collector/systemd/sdbus_fake.h"
 
 int main() {
   using muster::collector::FakeSystemd;

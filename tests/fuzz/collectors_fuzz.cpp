@@ -8,11 +8,11 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "collector/collectors.h"
-#include "collector/host.h"
-#include "collector/pressure.h"
-#include "collector/process.h"
-#include "collector/scrape.h"
+#include "collector/exposition/scrape.h"
+#include "collector/node/collectors.h"
+#include "collector/node/host.h"
+#include "collector/node/pressure.h"
+#include "collector/node/process.h"
 #include "tests/fuzz/collectors_host.h"
 #include "tests/fuzz/fit_to_be_shown.h"
 

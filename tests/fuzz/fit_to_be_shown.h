@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "base/sample.h"
-#include "collector/exposition.h"
+#include "collector/exposition/exposition.h"
 
 namespace muster::fuzz {
 

@@ -15,8 +15,8 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/io/sqlite_database.h"
-#include "collector/history_block.h"
-#include "collector/sqlite_history.h"
+#include "collector/history/history_block.h"
+#include "collector/history/sqlite_history.h"
 #include "tests/fuzz/directory.h"
 
 namespace {

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "collector/sampler.h"
+#include "collector/exposition/sampler.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace muster;

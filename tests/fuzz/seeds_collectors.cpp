@@ -1,6 +1,6 @@
 #include "tests/fuzz/seeds_collectors.h"
 
-#include "collector/collectors.h"
+#include "collector/node/collectors.h"
 #include "collector/posix_host_fs.h"
 #include "tests/fuzz/collectors_host.h"
 #include "tests/unit/collector/made_up_host.h"

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <initializer_list>
 
-#include "collector/history_block.h"
+#include "collector/history/history_block.h"
 
 namespace muster::fuzz {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "collector/systemd_units.h"
+#include "collector/systemd/systemd_units.h"
 #include "tests/fuzz/fit_to_be_shown.h"
 
 namespace {

@@ -14,7 +14,7 @@
 
 #include "agent/core/node.h"
 #include "base/time.h"
-#include "collector/history.h"
+#include "collector/history/history.h"
 #include "log_disk.h"
 #include "membership_checker.h"
 #include "network.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "agent/runtime/history_families.h"
-#include "collector/history_series.h"
+#include "collector/history/history_series.h"
 #include "world.h"
 
 namespace muster::sim {

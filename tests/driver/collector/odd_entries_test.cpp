@@ -8,9 +8,9 @@
 
 #include <gtest/gtest.h>
 
-#include "collector/collectors.h"
-#include "collector/exposition.h"
-#include "collector/host.h"
+#include "collector/exposition/exposition.h"
+#include "collector/node/collectors.h"
+#include "collector/node/host.h"
 #include "collector/posix_host_fs.h"
 
 namespace muster::collector {

@@ -16,9 +16,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "collector/collectors.h"
-#include "collector/host.h"
-#include "collector/posix_gathering.h"
+#include "collector/node/collectors.h"
+#include "collector/node/host.h"
+#include "collector/node/posix_gathering.h"
 #include "tests/driver/temp_dir.h"
 
 namespace muster::collector {

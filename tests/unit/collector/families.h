@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/sample.h"
-#include "collector/exposition.h"
+#include "collector/exposition/exposition.h"
 #include "tests/unit/collector/complaints.h"
 
 namespace muster::collector {

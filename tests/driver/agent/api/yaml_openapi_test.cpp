@@ -8,7 +8,7 @@
 
 #include "agent/api/page.h"
 #include "agent/api/routes.h"
-#include "collector/isal_gzip.h"
+#include "collector/exposition/isal_gzip.h"
 
 namespace muster::agent {
 namespace {

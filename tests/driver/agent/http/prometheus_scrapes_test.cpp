@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/driver/collector/exposition/gunzip.h"
 #include "tests/driver/collector/gate.h"
-#include "tests/driver/collector/gunzip.h"
 #include "tests/unit/collector/made_up_host.h"
 
 namespace muster::agent {

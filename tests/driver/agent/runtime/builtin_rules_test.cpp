@@ -14,7 +14,7 @@
 
 #include "alerting/node/evaluator.h"
 #include "base/json_text.h"
-#include "collector/history_series.h"
+#include "collector/history/history_series.h"
 
 namespace muster::alerting {
 namespace {

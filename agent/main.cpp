@@ -4,9 +4,9 @@
 #include <string_view>
 
 #include "agent/cli/cli_commands.h"
-#include "workloads/posix_keeper.h"
-#include "workloads/posix_lease_keeper.h"
-#include "workloads/posix_output_relay.h"
+#include "workloads/fencing/posix_lease_keeper.h"
+#include "workloads/logs/posix_output_relay.h"
+#include "workloads/process/posix_keeper.h"
 
 int main(int argc, char** argv) {
   // What is begun for an agent, and for nobody else: no commands of the command line.

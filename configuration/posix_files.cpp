@@ -15,7 +15,7 @@
 
 #include "base/io/posix_file.h"
 #include "base/wire/protobuf_codec.h"
-#include "workloads/posix_user.h"
+#include "workloads/process/posix_user.h"
 
 namespace muster::configuration {
 namespace {

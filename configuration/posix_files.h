@@ -16,7 +16,7 @@
 
 #include "base/model/supplies.h"
 #include "configuration/copy_files.h"
-#include "workloads/posix_user.h"
+#include "workloads/process/posix_user.h"
 
 namespace muster::configuration {
 

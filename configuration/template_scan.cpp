@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/problem.h"
-#include "workloads/workload_check.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::configuration {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "workloads/node_limits.h"
-#include "workloads/workload_check.h"
+#include "workloads/spec/node_limits.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::failover {
 namespace {

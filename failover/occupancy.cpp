@@ -7,7 +7,7 @@
 #include "failover/feasibility.h"
 #include "failover/state/limits.h"
 #include "failover/state/revisions.h"
-#include "workloads/unit_name.h"
+#include "workloads/spec/unit_name.h"
 
 namespace muster::failover {
 namespace {

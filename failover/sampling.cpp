@@ -5,7 +5,7 @@
 
 #include "failover/placement_copies.h"
 #include "failover/state/revisions.h"
-#include "workloads/container.h"
+#include "workloads/spec/container.h"
 
 namespace muster::failover {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/quantity.h"
-#include "workloads/crontab.h"
+#include "workloads/spec/crontab.h"
 
 namespace muster::failover {
 namespace {

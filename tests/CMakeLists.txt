@@ -45,14 +45,14 @@ target_compile_definitions(driver_base PRIVATE WIRE_PROTO="${PROJECT_SOURCE_DIR}
 target_compile_definitions(driver_failover
   PRIVATE GOLDEN_LOG="${CMAKE_CURRENT_SOURCE_DIR}/driver/failover/state/golden_log.txt"
           SCALING_LOADS="${CMAKE_CURRENT_SOURCE_DIR}/fixtures/scaling/loads.txt")
-add_executable(output_relay driver/workloads/output_relay.cpp)
+add_executable(output_relay driver/workloads/logs/output_relay.cpp)
 target_link_libraries(output_relay PRIVATE workloads)
 add_dependencies(driver_workloads output_relay)
 target_compile_definitions(driver_workloads PRIVATE OUTPUT_RELAY="$<TARGET_FILE:output_relay>")
 target_compile_definitions(driver_collector PRIVATE FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/fixtures")
 # The examples are read where they lie; __FILE__ may be relative to a directory of the compiler's.
 set_source_files_properties(
-  driver/agent/config/yaml_config_test.cpp driver/workloads/yaml_workload_test.cpp
+  driver/agent/config/yaml_config_test.cpp driver/workloads/spec/yaml_workload_test.cpp
   PROPERTIES COMPILE_DEFINITIONS EXAMPLES="${PROJECT_SOURCE_DIR}/systemd")
 # The built-in rules are held against Prometheus' own.
 target_compile_definitions(driver_agent PRIVATE PROMETHEUS_RULES="${PROJECT_SOURCE_DIR}/dashboards/prometheus")

@@ -86,8 +86,8 @@ def problems():
             yield f"docs/METRICS.md does not have {name}"
     keys = (ROOT / "docs/WORKLOADS.md").read_text(encoding="utf-8")
     keys = keys.split("\n## Every key\n")[1].split("\n## ")[0]
-    rows = (ROOT / "workloads/workload_keys.h").read_text(encoding="utf-8")
-    reader = (ROOT / "workloads/yaml_workload.cpp").read_text(encoding="utf-8")
+    rows = (ROOT / "workloads/spec/workload_keys.h").read_text(encoding="utf-8")
+    reader = (ROOT / "workloads/spec/yaml_workload.cpp").read_text(encoding="utf-8")
     example = (ROOT / "systemd/examples/web.yaml").read_text(encoding="utf-8")
     for name in sorted({*re.findall(r'\b(?:keys|in)\.\w+\("(\w+)"', rows), *re.findall(r'\bkey\("(\w+)"\)', reader)}):
         for page, text in (("docs/WORKLOADS.md", keys), ("systemd/examples/web.yaml", example)):

@@ -16,8 +16,9 @@ namespace muster::workloads {
 
 class SqliteInstances {
  public:
-  // Opens or makes the file. `kernel_boot` (workloads/posix_processes.h: kernel_boot_id()) tells
-  // apart process ids from before and after a reboot. Errors are those of SqliteDatabase::open().
+  // Opens or makes the file. `kernel_boot` (workloads/process/posix_processes.h: kernel_boot_id())
+  // tells apart process ids from before and after a reboot. Errors are those of
+  // SqliteDatabase::open().
   [[nodiscard]] static Result<SqliteInstances> open(const std::string& path,
                                                     std::string kernel_boot);
 

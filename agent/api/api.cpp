@@ -14,7 +14,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "configuration/vault.h"
-#include "workloads/node_limits.h"
+#include "workloads/spec/node_limits.h"
 
 namespace muster::agent {
 namespace {

@@ -8,8 +8,8 @@
 #include "agent/api/changing.h"
 #include "agent/api/json.h"
 #include "agent/api/writes.h"
-#include "workloads/rules_check.h"
-#include "workloads/workload_check.h"
+#include "workloads/spec/rules_check.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::agent {
 namespace {

@@ -9,7 +9,7 @@
 #include "agent/api/writes.h"
 #include "failover/placement.h"
 #include "failover/state/revisions.h"
-#include "workloads/workload_json.h"
+#include "workloads/spec/workload_json.h"
 
 namespace muster::agent {
 namespace {

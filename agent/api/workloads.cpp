@@ -16,7 +16,7 @@
 #include "failover/reconcile.h"
 #include "failover/state/decisions.h"
 #include "failover/state/revisions.h"
-#include "workloads/workload_json.h"
+#include "workloads/spec/workload_json.h"
 
 namespace muster::agent {
 namespace {

@@ -20,8 +20,8 @@
 #include "agent/cli/text_difference.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
-#include "workloads/unit_name.h"
-#include "workloads/yaml_workload.h"
+#include "workloads/spec/unit_name.h"
+#include "workloads/spec/yaml_workload.h"
 
 namespace muster::agent {
 namespace {

@@ -19,7 +19,7 @@
 #include "agent/cli/text_table.h"
 #include "base/json_text.h"
 #include "base/model/workload_rules.h"
-#include "workloads/yaml_workload.h"
+#include "workloads/spec/yaml_workload.h"
 
 namespace muster::agent {
 namespace {

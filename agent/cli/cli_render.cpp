@@ -15,7 +15,7 @@
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "configuration/mustache_render.h"
-#include "workloads/yaml_workload.h"
+#include "workloads/spec/yaml_workload.h"
 
 namespace muster::agent {
 namespace {

@@ -21,7 +21,7 @@
 #include "agent/runtime/spdlog_journal.h"
 #include "base/hosts.h"
 #include "base/version.h"
-#include "workloads/yaml_workload.h"
+#include "workloads/spec/yaml_workload.h"
 
 namespace muster::agent {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "agent/net/posix_clock.h"
 #include "base/io/posix_file.h"
-#include "workloads/posix_processes.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 namespace {

@@ -13,7 +13,7 @@
 #include "base/ip_address.h"
 #include "base/quantity.h"
 #include "health/membership/swim_profile.h"
-#include "workloads/workload_check.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::agent {
 namespace {

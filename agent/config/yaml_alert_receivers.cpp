@@ -12,7 +12,7 @@
 #include "alerting/receivers/wording.h"
 #include "alerting/routing.h"
 #include "base/problem.h"
-#include "workloads/workload_check.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::agent {
 namespace {

@@ -6,7 +6,7 @@
 #include <malloc.h>
 
 #include "base/io/yaml_reader.h"
-#include "workloads/yaml_workload.h"
+#include "workloads/spec/yaml_workload.h"
 
 namespace muster::agent {
 namespace {

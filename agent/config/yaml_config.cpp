@@ -10,7 +10,7 @@
 #include "base/hosts.h"
 #include "base/io/yaml_reader.h"
 #include "health/membership/swim_profile.h"
-#include "workloads/workload_check.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::agent {
 namespace {

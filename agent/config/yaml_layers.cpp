@@ -7,8 +7,8 @@
 #include "agent/config/re2_filters.h"
 #include "agent/config/shared_keys.h"
 #include "base/quantity.h"
-#include "workloads/workload_check.h"
-#include "workloads/yaml_workload.h"
+#include "workloads/spec/workload_check.h"
+#include "workloads/spec/yaml_workload.h"
 
 namespace muster::agent {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "configuration/template_scan.h"
-#include "workloads/workload_check.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::agent {
 

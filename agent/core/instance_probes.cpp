@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/hosts.h"
-#include "workloads/container.h"
+#include "workloads/spec/container.h"
 
 namespace muster::agent {
 namespace {

@@ -17,8 +17,8 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/posix_urgency.h"
 #include "agent/runtime/spdlog_journal.h"
-#include "workloads/posix_addresses.h"
-#include "workloads/posix_neighbours.h"
+#include "workloads/addresses/posix_addresses.h"
+#include "workloads/addresses/posix_neighbours.h"
 
 namespace muster::agent {
 

@@ -10,9 +10,9 @@
 #include "agent/runtime/spdlog_journal.h"
 #include "configuration/mustache_render.h"
 #include "configuration/posix_kept_trial.h"
-#include "workloads/files_check.h"
-#include "workloads/posix_processes.h"
-#include "workloads/workload_check.h"
+#include "workloads/process/posix_processes.h"
+#include "workloads/spec/files_check.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::agent {
 namespace {

@@ -8,10 +8,10 @@
 #include <asio/post.hpp>
 
 #include "agent/runtime/posix_exec_prober.h"
-#include "workloads/posix_command.h"
-#include "workloads/posix_control_groups.h"
-#include "workloads/posix_lineage.h"
-#include "workloads/posix_processes.h"
+#include "workloads/process/posix_command.h"
+#include "workloads/process/posix_control_groups.h"
+#include "workloads/process/posix_lineage.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 namespace {

@@ -15,7 +15,7 @@
 #include "agent/core/instance.h"
 #include "agent/runtime/asio_podman.h"
 #include "health/probes/probe.h"
-#include "workloads/podman_words.h"
+#include "workloads/podman/podman_api.h"
 
 namespace muster::agent {
 

@@ -10,7 +10,7 @@
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/spdlog_journal.h"
-#include "workloads/posix_limits.h"
+#include "workloads/process/posix_limits.h"
 
 namespace muster::agent {
 namespace {

@@ -25,8 +25,8 @@
 #include "agent/runtime/asio_processes.h"
 #include "agent/runtime/copy_driver.h"
 #include "agent/runtime/posix_surroundings.h"
-#include "workloads/podman_words.h"
-#include "workloads/posix_processes.h"
+#include "workloads/podman/podman_api.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 

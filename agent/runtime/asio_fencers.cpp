@@ -19,9 +19,9 @@
 #include "agent/runtime/asio_processes.h"
 #include "agent/runtime/posix_fencing.h"
 #include "agent/runtime/spdlog_journal.h"
-#include "workloads/posix_lease_keeper.h"
-#include "workloads/posix_proc.h"
-#include "workloads/unit_name.h"
+#include "workloads/fencing/posix_lease_keeper.h"
+#include "workloads/process/posix_proc.h"
+#include "workloads/spec/unit_name.h"
 
 namespace muster::agent {
 namespace {

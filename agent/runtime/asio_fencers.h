@@ -1,9 +1,9 @@
 // Who ends leased copies when this agent cannot?
 //
-// A driver (Asio around workloads/posix_guard_table and posix_lease_keeper). Called on the control
-// thread, on which its Events come too, never from within a call. A guard is in the table when the
-// call returns. There is a keeper while anything is guarded: systemd's, or else a child that a
-// thread begins. Guards that an earlier agent left run out, unless they are said anew.
+// A driver (Asio around workloads/fencing/posix_guard_table and posix_lease_keeper). Called on the
+// control thread, on which its Events come too, never from within a call. A guard is in the table
+// when the call returns. There is a keeper while anything is guarded: systemd's, or else a child
+// that a thread begins. Guards that an earlier agent left run out, unless they are said anew.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@
 #include "agent/core/events.h"
 #include "agent/core/tenure.h"
 #include "agent/runtime/posix_surroundings.h"
-#include "workloads/posix_processes.h"
+#include "workloads/process/posix_processes.h"
 
 namespace asio {
 class io_context;

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "agent/runtime/spdlog_journal.h"
-#include "workloads/podman_words.h"
-#include "workloads/posix_machine.h"
+#include "workloads/podman/podman_api.h"
+#include "workloads/process/posix_machine.h"
 
 namespace muster::agent {
 namespace {

@@ -9,9 +9,9 @@
 #include <asio/post.hpp>
 
 #include "agent/net/posix_clock.h"
-#include "workloads/posix_kept_outputs.h"
-#include "workloads/posix_outputs.h"
-#include "workloads/sd_unit_log.h"
+#include "workloads/logs/posix_kept_outputs.h"
+#include "workloads/logs/posix_outputs.h"
+#include "workloads/logs/sd_unit_log.h"
 
 namespace muster::agent {
 namespace {

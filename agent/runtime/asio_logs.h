@@ -16,7 +16,7 @@
 #include "agent/api/logs.h"
 #include "agent/api/view.h"
 #include "base/error.h"
-#include "workloads/posix_log_reader.h"
+#include "workloads/logs/posix_log_reader.h"
 
 namespace muster::agent {
 

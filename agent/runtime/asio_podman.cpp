@@ -6,7 +6,7 @@
 #include <asio/local/stream_protocol.hpp>
 #include <asio/post.hpp>
 
-#include "workloads/podman_words.h"
+#include "workloads/podman/podman_api.h"
 
 namespace muster::agent {
 namespace {

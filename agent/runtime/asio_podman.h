@@ -2,7 +2,7 @@
 //
 // A driver (libcurl, through base/io/curl_transfers, on podman's own socket). Called on the control
 // thread, on which answers come too, never from within a call. What to ask, and what is answered,
-// is in workloads/podman_words.h.
+// is in workloads/podman/podman_api.h.
 #pragma once
 
 #include <cstdint>

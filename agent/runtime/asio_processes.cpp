@@ -15,12 +15,12 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/posix_fencing.h"
 #include "agent/runtime/spdlog_journal.h"
-#include "workloads/posix_control_groups.h"
-#include "workloads/posix_keeper.h"
-#include "workloads/posix_lineage.h"
-#include "workloads/posix_outputs.h"
-#include "workloads/posix_proc.h"
-#include "workloads/posix_processes.h"
+#include "workloads/logs/posix_outputs.h"
+#include "workloads/process/posix_control_groups.h"
+#include "workloads/process/posix_keeper.h"
+#include "workloads/process/posix_lineage.h"
+#include "workloads/process/posix_proc.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 namespace {

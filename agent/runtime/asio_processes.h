@@ -1,7 +1,7 @@
 // Who starts, watches and signals the workloads' processes for the control thread?
 //
-// A driver (Asio around workloads/posix_processes and posix_lineage). What blocks runs on two
-// threads, one for what starts and one for what ends; the end of a process is seen through its
+// A driver (Asio around workloads/process/posix_processes and posix_lineage). What blocks runs on
+// two threads, one for what starts and one for what ends; the end of a process is seen through its
 // pidfd on the control thread's io_context. Lives on and is called from the control thread; answers
 // are Events.
 #pragma once
@@ -35,8 +35,8 @@ class AsioProcesses : public CopyDriver {
   void signal(const SignalProcess& order) override;
   // Of a copy of another driver: `unit` is where systemd's journal has its output.
   void refer_output(const StartProcess& order, const std::string& unit);
-  // For a copy that conmon writes for: the other end of N.pipe (workloads/posix_outputs.h), which
-  // is to be held until conmon has opened that; null: there is none.
+  // For a copy that conmon writes for: the other end of N.pipe (workloads/logs/posix_outputs.h),
+  // which is to be held until conmon has opened that; null: there is none.
   using Opened = std::function<void(const std::shared_ptr<Descriptor>&)>;
   void open_output(InstanceId instance, const std::string& workload, Opened then);
   // From now on processes are marked as this cluster's.

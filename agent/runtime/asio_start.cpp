@@ -28,9 +28,9 @@
 #include "failover/consensus/sqlite_log_store.h"
 #include "health/membership/posix_keyring.h"
 #include "identity/openssl_authority.h"
-#include "workloads/node_limits.h"
-#include "workloads/posix_processes.h"
-#include "workloads/posix_user.h"
+#include "workloads/process/posix_processes.h"
+#include "workloads/process/posix_user.h"
+#include "workloads/spec/node_limits.h"
 
 namespace muster::agent {
 namespace {

@@ -14,7 +14,7 @@
 #include "configuration/posix_files.h"
 #include "failover/consensus/sqlite_log_store.h"
 #include "failover/consensus/state_check.h"
-#include "workloads/posix_logs.h"
+#include "workloads/logs/posix_logs.h"
 
 namespace muster::agent {
 

@@ -17,8 +17,8 @@
 #include "agent/runtime/spdlog_journal.h"
 #include "agent/runtime/unit_copies.h"
 #include "base/io/sdbus_systemd.h"
-#include "workloads/posix_processes.h"
-#include "workloads/unit_name.h"
+#include "workloads/process/posix_processes.h"
+#include "workloads/spec/unit_name.h"
 
 namespace muster::agent {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
-#include "workloads/posix_guard_table.h"
+#include "workloads/fencing/posix_guard_table.h"
 
 namespace muster::agent {
 namespace {

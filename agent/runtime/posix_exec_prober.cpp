@@ -9,8 +9,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "workloads/posix_command.h"
-#include "workloads/posix_control_groups.h"
+#include "workloads/process/posix_command.h"
+#include "workloads/process/posix_control_groups.h"
 
 namespace muster::agent {
 namespace {

@@ -1,8 +1,8 @@
 // What does a program say that runs beside a copy? Runs exec probes and hooks.
 //
-// A driver (threads around workloads/posix_command). Each program under way has a thread: starting
-// one may take long and must delay neither another's answer nor a workload's start. `done` runs on
-// that thread: callers post from there to their loop.
+// A driver (threads around workloads/process/posix_command). Each program under way has a thread:
+// starting one may take long and must delay neither another's answer nor a workload's start. `done`
+// runs on that thread: callers post from there to their loop.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 #include "base/io/posix_file.h"
 #include "base/io/posix_workers.h"
 #include "health/probes/probe.h"
-#include "workloads/posix_command.h"
+#include "workloads/process/posix_command.h"
 
 namespace muster::agent {
 

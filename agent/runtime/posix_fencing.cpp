@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "agent/runtime/spdlog_journal.h"
-#include "workloads/posix_lease_keeper.h"
+#include "workloads/fencing/posix_lease_keeper.h"
 
 namespace muster::agent {
 namespace {

@@ -10,7 +10,7 @@
 #include "agent/core/supervisor.h"
 #include "agent/runtime/posix_surroundings.h"
 #include "base/io/posix_file.h"
-#include "workloads/posix_guard_table.h"
+#include "workloads/fencing/posix_guard_table.h"
 
 namespace muster::agent {
 

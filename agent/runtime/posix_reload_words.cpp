@@ -5,7 +5,7 @@
 
 #include "base/json_text.h"
 #include "failover/consensus/posix_snapshots.h"
-#include "workloads/posix_processes.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 namespace {

@@ -51,8 +51,8 @@ std::string lease_unit_directory() {
   return directory != nullptr && ::geteuid() == 0 ? directory : "";
 }
 
-workloads::Seclusion seclusion(const Config& config) {
-  workloads::Seclusion made;
+workloads::MountIsolation seclusion(const Config& config) {
+  workloads::MountIsolation made;
   const std::string data = real(config.data_dir);
   const auto hide = [&](const std::string& directory) {
     if (directory.empty()) return;
@@ -98,9 +98,9 @@ std::map<std::string, std::string> present_volumes(const Config& config) {
   return volumes;
 }
 
-workloads::Seclusion seclusion_for(const Surroundings& around,
-                                   const std::map<std::string, std::string>& env) {
-  workloads::Seclusion made = around.seclusion;
+workloads::MountIsolation seclusion_for(const Surroundings& around,
+                                        const std::map<std::string, std::string>& env) {
+  workloads::MountIsolation made = around.seclusion;
   const auto files = env.find(configuration::kFilesVariable);
   if (files != env.end()) made.shown.push_back(files->second);
   return made;

@@ -10,10 +10,10 @@
 
 #include "agent/config/config.h"
 #include "base/error.h"
-#include "workloads/posix_kept_outputs.h"
-#include "workloads/posix_launcher.h"
-#include "workloads/posix_output_relay.h"
-#include "workloads/posix_seclusion.h"
+#include "workloads/logs/posix_kept_outputs.h"
+#include "workloads/logs/posix_output_relay.h"
+#include "workloads/process/posix_launcher.h"
+#include "workloads/process/posix_mount_isolation.h"
 
 namespace muster::agent {
 
@@ -31,7 +31,7 @@ struct Surroundings {
   std::string cluster_id;                  // empty: not known yet
   std::map<std::string, std::string> env;  // how workloads reach this agent
   std::shared_ptr<workloads::Launcher> launcher = std::make_shared<workloads::Launcher>();
-  workloads::Seclusion seclusion;
+  workloads::MountIsolation seclusion;
   bool as_root = true;  // workloads may be root
   workloads::RelayOptions outputs;
   workloads::OutputLimits ended_outputs;
@@ -46,8 +46,8 @@ struct Surroundings {
 };
 
 // Surroundings::seclusion for a program with these variables: it sees the files of its own copy.
-[[nodiscard]] workloads::Seclusion seclusion_for(const Surroundings& around,
-                                                 const std::map<std::string, std::string>& env);
+[[nodiscard]] workloads::MountIsolation seclusion_for(
+    const Surroundings& around, const std::map<std::string, std::string>& env);
 
 // Those of node.volumes whose directory is there.
 [[nodiscard]] std::map<std::string, std::string> present_volumes(const Config& config);

@@ -154,7 +154,7 @@ void add_limits(Properties& out, const WorkloadSpec& spec) {
 
 // Empty directories over what is hidden, and in them what is shown nevertheless.
 void add_seclusion(Properties& out, const StartProcess& order, const Surroundings& around) {
-  const workloads::Seclusion seclusion = seclusion_for(around, order.env);
+  const workloads::MountIsolation seclusion = seclusion_for(around, order.env);
   const auto there = [](const std::string& path) {
     std::error_code error;
     return std::filesystem::exists(path, error);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "workloads/unit_name.h"
+#include "workloads/spec/unit_name.h"
 
 namespace muster::agent {
 namespace {

@@ -1,8 +1,8 @@
 // What did an operator ask to be run?
 //
-// Plain values, already validated (workloads/yaml_workload.h says how). Field names and defaults of
-// probes are those of Kubernetes; those of restart are SEMANTICS.md's back-off (10 s, x2, cap 300
-// s).
+// Plain values, already validated (workloads/spec/yaml_workload.h says how). Field names and
+// defaults of probes are those of Kubernetes; those of restart are SEMANTICS.md's back-off (10 s,
+// x2, cap 300 s).
 #pragma once
 
 #include <cstdint>

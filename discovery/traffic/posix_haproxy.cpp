@@ -15,9 +15,9 @@
 
 #include "base/io/posix_file.h"
 #include "base/model/service.h"
-#include "workloads/last_line.h"
-#include "workloads/posix_keeper.h"
-#include "workloads/posix_logs.h"
+#include "workloads/logs/last_line.h"
+#include "workloads/logs/posix_logs.h"
+#include "workloads/process/posix_keeper.h"
 
 namespace muster::discovery {
 namespace {

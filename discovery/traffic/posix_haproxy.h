@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "workloads/posix_launcher.h"
-#include "workloads/posix_processes.h"
+#include "workloads/process/posix_launcher.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::discovery {
 

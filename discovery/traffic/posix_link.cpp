@@ -11,7 +11,7 @@
 
 #include "base/ids.h"
 #include "base/io/posix_netlink.h"
-#include "workloads/posix_addresses.h"
+#include "workloads/addresses/posix_addresses.h"
 
 namespace muster::discovery {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "base/io/posix_file.h"
 #include "base/io/posix_netlink.h"
-#include "workloads/posix_command.h"
+#include "workloads/process/posix_command.h"
 
 namespace muster::discovery {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/io/posix_file.h"
 #include "discovery/posix_bound.h"
 #include "discovery/traffic/haproxy_config.h"
-#include "workloads/posix_user.h"
+#include "workloads/process/posix_user.h"
 
 namespace muster::discovery {
 namespace {

@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "discovery/traffic/haproxy_config.h"
-#include "workloads/service_check.h"
+#include "workloads/spec/service_check.h"
 
 namespace muster::discovery {
 namespace {

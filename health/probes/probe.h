@@ -43,10 +43,10 @@ using ProbeEffect = std::variant<StartCheck, VerdictChanged>;
 
 class Probe {
  public:
-  // Pre: `spec` is valid (workloads/yaml_workload.h says how); period and timeout > 0. The first
-  // check starts after the initial delay. `spread`: the agent itself has just started, and must not
-  // hit every service at once. That adds a random part of one period; a readiness probe answers
-  // within a second all the same, and only its second check comes sooner by a random part.
+  // Pre: `spec` is valid (workloads/spec/yaml_workload.h says how); period and timeout > 0. The
+  // first check starts after the initial delay. `spread`: the agent itself has just started, and
+  // must not hit every service at once. That adds a random part of one period; a readiness probe
+  // answers within a second all the same, and only its second check comes sooner by a random part.
   Probe(const ProbeSpec& spec, ProbeRole role, Instant now, Rng& rng, bool spread = false);
 
   // Drops a check whose driver owes an answer, starts a due one. Pre: `now` never goes back.

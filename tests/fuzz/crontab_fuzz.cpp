@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "workloads/crontab.h"
+#include "workloads/spec/crontab.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace muster;

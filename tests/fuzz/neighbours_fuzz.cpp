@@ -6,7 +6,7 @@
 #include <span>
 
 #include "base/error.h"
-#include "workloads/neighbour_packets.h"
+#include "workloads/addresses/neighbour_packets.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace muster;

@@ -1,6 +1,6 @@
 // Random workload specs that `muster apply` accepts.
 #include "tests/property/random_commands.h"
-#include "workloads/workload_check.h"
+#include "workloads/spec/workload_check.h"
 
 namespace muster::property {
 

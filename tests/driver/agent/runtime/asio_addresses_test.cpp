@@ -15,7 +15,7 @@
 #include <sys/syscall.h>
 
 #include "agent/net/posix_clock.h"
-#include "workloads/posix_addresses.h"
+#include "workloads/addresses/posix_addresses.h"
 
 namespace muster::agent {
 namespace {

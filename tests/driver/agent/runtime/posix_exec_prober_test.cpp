@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "tests/driver/temp_dir.h"
-#include "workloads/posix_processes.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 namespace {

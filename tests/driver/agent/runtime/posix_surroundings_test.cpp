@@ -72,7 +72,7 @@ TEST_F(SurroundingsOfWorkloads, HideWhatTheAgentKeeps) {
   config_.snapshots.dir = dir_.file("snapshots");
   config_.metrics.textfile_directory = config_.data_dir + "/textfiles";
   const Surroundings around = surroundings(config_);
-  const workloads::Seclusion& made = around.seclusion;
+  const workloads::MountIsolation& made = around.seclusion;
   EXPECT_EQ(made.hidden, (std::vector<std::string>{config_.data_dir, config_.identity.dir,
                                                    config_.snapshots.dir, around.files_dir}));
   EXPECT_EQ(made.shown, (std::vector<std::string>{config_.data_dir + "/public",

@@ -1,4 +1,0 @@
-// The relay of output as a program of its own, for tests that have no agent's binary.
-#include "workloads/posix_output_relay.h"
-
-int main(int argc, char** argv) { return muster::workloads::relay_main(argc - 2, argv + 2); }

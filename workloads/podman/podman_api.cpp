@@ -1,0 +1,332 @@
+#include "workloads/podman/podman_api.h"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "base/json_text.h"
+#include "base/problem.h"
+#include "workloads/logs/last_line.h"
+#include "workloads/spec/container.h"
+
+namespace muster::workloads {
+namespace {
+
+using nlohmann::json;
+
+constexpr const char* kAgent = "muster.agent";
+constexpr const char* kCluster = "muster.cluster";
+constexpr const char* kWorkload = "muster.workload";
+constexpr const char* kInstance = "muster.instance";
+constexpr const char* kToken = "muster.token";
+constexpr std::uint64_t kPeriodMicros = 100'000;  // of a CPU quota, the kernel's own
+constexpr std::size_t kErrorBytesMax = 400;
+constexpr std::size_t kTailBytes = 4096;
+constexpr std::size_t kHeadBytes = 8;
+// At log_size_max of containers.conf conmon would put a file in the pipe's place. Only another size
+// overrides that.
+constexpr std::int64_t kEndlessBytes = std::int64_t{1} << 62;
+constexpr int kSignalled = 128;
+constexpr int kSignalMax = 64;
+// What is said where the node has no room now, or where what has it may be about to end.
+constexpr std::array kPassing{"address already in use",           "port is already allocated",
+                              "no space left on device",          "cannot allocate memory",
+                              "resource temporarily unavailable", "too many open files"};
+
+// Every value is an outsider's: what is not there, or of another kind, is empty.
+const json& at(const json& from, const char* key) {
+  static const json nothing;
+  const auto found = from.is_object() ? from.find(key) : from.end();
+  return from.is_object() && found != from.end() ? *found : nothing;
+}
+std::string text(const json& from, const char* key) {
+  const json& value = at(from, key);
+  if (value.is_number_integer()) return std::to_string(value.get<std::int64_t>());
+  return value.is_string() ? value.get<std::string>() : std::string();
+}
+std::int64_t number(const json& from, const char* key) {
+  const json& value = at(from, key);
+  return value.is_number_integer() ? value.get<std::int64_t>() : 0;
+}
+int small(const json& from, const char* key) {
+  return static_cast<int>(std::clamp<std::int64_t>(number(from, key), -1, 1 << 16));
+}
+bool flag(const json& from, const char* key) { return at(from, key) == true; }
+
+InstanceId instance_of(const json& labels) {
+  const std::string value = text(labels, kInstance);
+  const bool digits = !value.empty() && value.size() < 20 &&
+                      value.find_first_not_of("0123456789") == std::string::npos;
+  return digits ? std::stoull(value) : 0;
+}
+
+json limits_of(const Limits& limits) {
+  json out = json::object();
+  if (limits.memory_bytes != 0) {
+    // "swap" is memory and swap together; podman would make it twice the limit.
+    out["memory"] = {{"limit", limits.memory_bytes}, {"swap", limits.memory_bytes}};
+  }
+  if (limits.cpu_millis != 0) {
+    out["cpu"] = {{"period", kPeriodMicros}, {"quota", limits.cpu_millis * kPeriodMicros / 1000}};
+  }
+  if (limits.pids != 0) out["pids"] = {{"limit", limits.pids}};
+  return out;
+}
+
+json ports_of(const WorkloadSpec& spec) {
+  json out = json::array();
+  for (const PublishedPort& port : published_ports(spec)) {
+    out.push_back({{"host_ip", port.address},
+                   {"host_port", port.node},
+                   {"container_port", port.container},
+                   {"protocol", port.udp ? "udp" : "tcp"}});
+  }
+  return out;
+}
+
+json mounts_of(const WorkloadSpec& spec) {
+  json out = json::array();
+  for (const std::string& text : spec.volumes) {
+    const auto volume = parse_volume(text);
+    if (!volume) continue;
+    json options = volume->options;
+    options.push_back("rbind");
+    out.push_back({{"type", "bind"},
+                   {"source", volume->source},
+                   {"destination", volume->target},
+                   {"options", std::move(options)}});
+  }
+  return out;
+}
+
+// Ids are drawn again with each try, and would make the same cause look like another.
+std::string without_ids(std::string_view text) {
+  constexpr std::size_t kIdLength = 32;
+  std::string out;
+  std::size_t run = 0;
+  for (const char c : text) {
+    const bool hex = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+    if (!hex && run >= kIdLength) out.replace(out.size() - run, run, "ID");
+    run = hex ? run + 1 : 0;
+    out += c;
+  }
+  if (run >= kIdLength) out.replace(out.size() - run, run, "ID");
+  return out;
+}
+
+std::string for_people(std::string_view said) {
+  std::string line = without_ids(said);
+  std::replace_if(
+      line.begin(), line.end(), [](char c) { return c == '\n' || c == '\t' || c == '\r'; }, ' ');
+  line.erase(0, line.find_first_not_of(' '));
+  line.resize(std::min(line.size(), kErrorBytesMax));
+  line.resize(utf8_length(line));
+  line.erase(line.find_last_not_of(" .") + 1);
+  return one_line_text(line) ? line : in_quotes(line);
+}
+
+}  // namespace
+
+std::string container_name(const std::string& agent, const std::string& workload,
+                           InstanceId instance) {
+  return "muster-" + workload + "-" + std::to_string(instance) + "-" + agent;
+}
+
+std::string create_container(const WorkloadSpec& spec, const ContainerMark& mark,
+                             const std::map<std::string, std::string>& env,
+                             const std::string& output) {
+  json body{{"name", container_name(mark.agent, mark.workload, mark.instance)},
+            {"image", spec.image},
+            {"env", env},
+            {"labels",
+             {{kAgent, mark.agent},
+              {kCluster, mark.cluster},
+              {kWorkload, mark.workload},
+              {kInstance, std::to_string(mark.instance)},
+              {kToken, mark.token}}},
+            {"portmappings", ports_of(spec)},
+            {"mounts", mounts_of(spec)},
+            {"resource_limits", limits_of(spec.limits)},
+            // The workload's probes are those that count.
+            {"healthconfig", {{"Test", {"NONE"}}}}};
+  if (!spec.command.empty()) body["command"] = spec.command;
+  if (!spec.user.empty()) body["user"] = spec.user;
+  if (!spec.working_dir.empty()) body["work_dir"] = spec.working_dir;
+  if (output.empty()) {
+    body["log_configuration"] = {{"driver", "none"}};
+  } else {
+    body["log_configuration"] = {{"driver", "k8s-file"}, {"path", output}, {"size", kEndlessBytes}};
+  }
+  return write_json(body);
+}
+
+std::optional<Container> read_container(std::string_view text_of) {
+  const json read = read_json(text_of);
+  const json& state = at(read, "State");
+  const json& config = at(read, "Config");
+  const json& labels = at(config, "Labels");
+  Container out;
+  out.id = text(read, "Id");
+  out.status = text(state, "Status");
+  if (out.id.empty() || out.status.empty()) return std::nullopt;
+  out.mark = {text(labels, kAgent), text(labels, kCluster), text(labels, kWorkload),
+              instance_of(labels), text(labels, kToken)};
+  out.pid = std::max<std::int64_t>(number(state, "Pid"), 0);
+  out.exit_code = small(state, "ExitCode");
+  out.oom_killed = flag(state, "OOMKilled");
+  out.stop_signal = text(config, "StopSignal");
+  return out;
+}
+
+ContainerEnd how_it_ended(int code, int signal) {
+  if (signal != 0) return {true, "signal " + std::to_string(signal)};
+  std::string how = "exit " + std::to_string(code);
+  if (code > kSignalled && code <= kSignalled + kSignalMax) {
+    how += " (as after signal " + std::to_string(code - kSignalled) + ")";
+  }
+  return {code != 0, std::move(how)};
+}
+
+std::string own_containers_query(const std::string& agent) {
+  const json filters{{"label", {std::string(kAgent) + "=" + agent}}};
+  return "all=true&filters=" + url_part(write_json(filters));
+}
+
+std::optional<std::vector<ListedContainer>> read_containers(std::string_view text_of) {
+  const json read = read_json(text_of);
+  if (!read.is_array()) return std::nullopt;
+  std::vector<ListedContainer> out;
+  for (const json& one : read) {
+    if (std::string id = text(one, "Id"); !id.empty()) {
+      out.push_back({std::move(id), instance_of(at(one, "Labels"))});
+    }
+  }
+  return out;
+}
+
+std::string image_architecture(std::string_view text_of) {
+  return text(read_json(text_of), "Architecture");
+}
+
+bool runs_on(std::string_view architecture, std::string_view machine) {
+  using Pair = std::pair<std::string_view, std::string_view>;
+  constexpr std::array kRuns{
+      Pair{"amd64", "x86_64"},  Pair{"386", "x86_64"},         Pair{"386", "i686"},
+      Pair{"arm64", "aarch64"}, Pair{"arm", "aarch64"},        Pair{"arm", "armv7l"},
+      Pair{"arm", "armv6l"},    Pair{"riscv64", "riscv64"},    Pair{"ppc64le", "ppc64le"},
+      Pair{"s390x", "s390x"},   Pair{"loong64", "loongarch64"}};
+  const bool known = std::any_of(kRuns.begin(), kRuns.end(),
+                                 [&](const Pair& one) { return one.second == machine; });
+  return architecture.empty() || !known ||
+         std::find(kRuns.begin(), kRuns.end(), Pair{architecture, machine}) != kRuns.end();
+}
+
+Error pull_error(std::string said) {
+  constexpr std::array kPassing{
+      "dial tcp", "connection refused", "connection reset", "timeout",         "deadline exceeded",
+      "EOF",      "status: 5",          "from registry 5",  "toomanyrequests", "no space left"};
+  const bool passes = std::any_of(kPassing.begin(), kPassing.end(), [&](const char* words) {
+    return said.find(words) != std::string::npos;
+  });
+  return {passes ? Code::Exhausted : Code::NotFound, std::move(said)};
+}
+
+Status read_pull(std::string_view lines) {
+  bool there = false;
+  while (!lines.empty()) {
+    const std::size_t end = std::min(lines.find('\n'), lines.size());
+    const json step = read_json(lines.substr(0, end));
+    lines.remove_prefix(std::min(end + 1, lines.size()));
+    if (const std::string error = text(step, "error"); !error.empty()) {
+      return tl::unexpected(pull_error(for_people(error)));
+    }
+    there = there || !text(step, "id").empty();
+  }
+  if (there) return {};
+  return fail(Code::Exhausted, "podman's answer broke off");
+}
+
+std::string create_exec(const std::vector<std::string>& command,
+                        const std::map<std::string, std::string>& env) {
+  json variables = json::array();
+  for (const auto& [name, value] : env) {
+    std::string variable = name;
+    variable += "=" + value;
+    variables.push_back(std::move(variable));
+  }
+  return write_json({{"Cmd", command},
+                     {"Env", std::move(variables)},
+                     {"AttachStdout", true},
+                     {"AttachStderr", true}});
+}
+
+std::string read_id(std::string_view text_of) { return text(read_json(text_of), "Id"); }
+
+std::optional<Exec> read_exec(std::string_view text_of) {
+  const json read = read_json(text_of);
+  if (!at(read, "Running").is_boolean()) return std::nullopt;
+  return Exec{flag(read, "Running"), std::max<std::int64_t>(number(read, "Pid"), 0),
+              small(read, "ExitCode"), flag(read, "CanRemove")};
+}
+
+std::string podman_error(int status, std::string_view body) {
+  const std::string said = for_people(text(read_json(body), "message"));
+  return said.empty() ? "podman answers " + std::to_string(status) : said;
+}
+
+Error start_error(const std::string& said) {
+  const bool passing = std::any_of(kPassing.begin(), kPassing.end(), [&](const char* words) {
+    return said.find(words) != std::string::npos;
+  });
+  return {passing ? Code::Exhausted : Code::InvalidArgument, said};
+}
+
+std::string url_part(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string out;
+  for (const char c : text) {
+    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                       c == '-' || c == '_' || c == '.' || c == '~';
+    const auto byte = static_cast<unsigned char>(c);
+    if (plain) {
+      out += c;
+    } else {
+      out += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
+    }
+  }
+  return out;
+}
+
+void ExecOutput::append(std::string_view bytes) {
+  while (!bytes.empty()) {
+    if (left_ == 0) {
+      const std::size_t missing = std::min(kHeadBytes - head_.size(), bytes.size());
+      head_.append(bytes.substr(0, missing));
+      bytes.remove_prefix(missing);
+      if (head_.size() < kHeadBytes) return;
+      for (std::size_t i = 4; i < kHeadBytes; ++i) {
+        left_ = left_ << 8 | static_cast<unsigned char>(head_[i]);
+      }
+      head_.clear();
+      continue;
+    }
+    const std::size_t taken = std::min<std::size_t>(left_, bytes.size());
+    tail_.append(bytes.substr(0, taken));
+    if (tail_.size() > kTailBytes) tail_.erase(0, tail_.size() - kTailBytes);
+    left_ -= static_cast<std::uint32_t>(taken);
+    bytes.remove_prefix(taken);
+  }
+}
+
+std::string ExecOutput::refusal() const {
+  const std::size_t by_runtime = tail_.find(": OCI ");
+  if (!tail_.starts_with("Error: ") || by_runtime == tail_.npos) return {};
+  return workloads::last_line(std::string_view(tail_).substr(0, by_runtime));
+}
+
+std::string ExecOutput::last_line() const { return workloads::last_line(tail_); }
+
+}  // namespace muster::workloads

@@ -1,0 +1,175 @@
+#include "workloads/process/posix_command.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <filesystem>
+#include <optional>
+#include <string_view>
+#include <system_error>
+#include <thread>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/io/posix_file.h"
+#include "workloads/logs/last_line.h"
+#include "workloads/process/posix_control_groups.h"
+#include "workloads/process/posix_lineage.h"
+
+namespace muster::workloads {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::size_t kKeptBytes = 4096;  // of what it wrote: enough for a line
+constexpr int kReadsMax = 64;             // in a row, when there is no end of it
+// What is killed leaves its control group a moment later, unless it hangs in the kernel.
+constexpr int kRemovalsMax = 100;
+constexpr auto kRemovalInterval = std::chrono::milliseconds(10);
+constexpr Duration kDying = kRemovalsMax * kRemovalInterval;
+
+struct Pipe {
+  Descriptor out;  // read end, does not block
+  Descriptor in;
+};
+
+Result<Pipe> open_pipe(const ProcessStart& start) {
+  int ends[2] = {-1, -1};
+  if (::pipe2(ends, O_CLOEXEC) != 0 || ::fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0) {
+    return fail(Code::Exhausted, "cannot open a pipe for " + start.command.front() + ": " +
+                                     std::error_code(errno, std::generic_category()).message());
+  }
+  return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
+}
+
+// False: there is nothing more to come.
+bool read_tail(int from, std::string& tail) {
+  char buffer[16384];
+  for (int i = 0; i < kReadsMax; ++i) {
+    const ssize_t got = ::read(from, buffer, sizeof buffer);
+    if (got < 0 && errno == EINTR) continue;
+    if (got <= 0) return got < 0 && errno == EAGAIN;
+    tail.append(buffer, static_cast<std::size_t>(got));
+    if (tail.size() > kKeptBytes) tail.erase(0, tail.size() - kKeptBytes);
+  }
+  return true;
+}
+
+struct Child {
+  std::int64_t pid = 0;
+  Descriptor end;  // a pidfd; none: the kernel has none for us
+};
+
+// For the child's end, which `all` begins with, for the others in it, and at most so long.
+void await_any(const Child& child, std::array<pollfd, 3>& all, std::int64_t milliseconds) {
+  constexpr std::int64_t kLookEvery = 20;
+  const std::int64_t most = child.end.good() ? 60'000 : kLookEvery;
+  all[0] = {child.end.get(), POLLIN, 0};
+  if (::poll(all.data(), all.size(), static_cast<int>(std::min(milliseconds, most))) < 0) {
+    for (pollfd& one : all) one.revents = 0;
+  }
+  if (child.end.good()) return;
+  siginfo_t info{};
+  const int left =
+      ::waitid(P_PID, static_cast<id_t>(child.pid), &info, WEXITED | WNOHANG | WNOWAIT);
+  if (left == 0 ? info.si_pid != 0 : errno == ECHILD) all[0].revents = POLLIN;
+}
+
+// Whether it ended by itself within `timeout`. Reads its output meanwhile, or it would wait for us.
+bool await_end(const Child& child, int output, int stop, Duration timeout, std::string& tail) {
+  const Clock::time_point up = Clock::now() + timeout;
+  for (;;) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(up - Clock::now()).count();
+    if (left <= 0) return false;
+    std::array<pollfd, 3> all{{{}, {output, POLLIN, 0}, {stop, POLLIN, 0}}};
+    await_any(child, all, left);
+    if (all[2].revents != 0) return false;
+    if (all[0].revents != 0) return true;
+    if (all[1].revents != 0 && !read_tail(output, tail)) output = -1;
+  }
+}
+
+void remove_when_empty(const std::string& group) {
+  std::error_code error;
+  for (int i = 0; i < kRemovalsMax && std::filesystem::exists(group, error); ++i) {
+    if (i > 0) std::this_thread::sleep_for(kRemovalInterval);
+    remove_control_group(group);
+  }
+}
+
+void remove_groups(const ProcessStart& start) {
+  if (!start.control_group.empty()) remove_when_empty(start.control_group);
+  for (const std::string& group : start.limiting_groups) remove_when_empty(group);
+}
+
+// The leader is not reaped yet, so its id is nobody else's. `inside`: it was let into `group`, so
+// that this knows all that it started.
+void kill_what_is_left(const Process& leader, const std::string& group, bool inside,
+                       std::map<std::string, std::string> marks) {
+  (void)signal_group(leader.pid, leader.start_time, SIGKILL);
+  Lineage lineage;
+  lineage.leader = leader;
+  lineage.marks = std::move(marks);
+  lineage.marks[std::string(kLeaderVariable)] = std::to_string(leader.pid);
+  lineage.control_group = group;
+  if (!group.empty()) kill_all(lineage);
+  lineage.control_group.clear();
+  if (!inside) kill_all(lineage);
+}
+
+}  // namespace
+
+Result<CommandEnd> run_command(ProcessStart start, Duration timeout, int stop,
+                               const std::map<std::string, std::string>& marks) {
+  if (start.command.empty()) return fail(Code::InvalidArgument, "the command is empty");
+  Result<Pipe> pipe = open_pipe(start);
+  if (!pipe) return tl::unexpected(pipe.error());
+  start.output = pipe->in.get();
+  const Result<Process> process = start_process(start);
+  const std::string& group = start.control_group;
+  if (!process) {
+    remove_groups(start);  // they were made first
+    return tl::unexpected(process.error());
+  }
+  pipe->in.reset();
+  const std::string name = std::filesystem::path(group).filename();
+  const bool inside = !group.empty() && !control_groups_of(process->pid, name).empty();
+  const Child child{process->pid,
+                    Descriptor(open_pidfd(process->pid, process->start_time).value_or(-1))};
+  std::string tail;
+  CommandEnd end;
+  end.in_time = await_end(child, pipe->out.get(), stop, timeout, tail);
+  kill_what_is_left(*process, group, inside, marks);
+  read_tail(pipe->out.get(), tail);
+  // What sits in the kernel dies when that lets it go.
+  std::array<pollfd, 3> last{{{}, {-1, 0, 0}, {stop, POLLIN, 0}}};
+  while (last[0].revents == 0 && last[2].revents == 0) await_any(child, last, 60'000);
+  // Also when nobody wants to know: it would stay a zombie.
+  if (last[0].revents == 0) await_end(child, -1, -1, kDying, tail);
+  const std::optional<Exit> exit = reap(process->pid);
+  remove_groups(start);
+  if (exit) end.exit = *exit;
+  if (!exit && end.in_time) return fail(Code::Internal, "the kernel does not say how it ended");
+  end.last_line = last_line(tail);
+  return end;
+}
+
+void end_left_commands(const std::map<std::string, std::string>& marks,
+                       const std::vector<std::string>& control_groups) {
+  for (const std::string& group : control_groups) {
+    Lineage lineage;
+    lineage.control_group = group;
+    kill_all(lineage);
+    remove_when_empty(group);
+  }
+  Lineage lineage;
+  lineage.marks = marks;
+  kill_all(lineage);
+}
+
+}  // namespace muster::workloads

@@ -1,0 +1,194 @@
+#include "workloads/process/posix_control_groups.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <filesystem>
+#include <set>
+#include <system_error>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/io/posix_file.h"
+#include "workloads/process/posix_proc.h"
+
+namespace muster::workloads {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int kDepthMax = 16;  // groups that a workload made below its own
+
+std::string text_of(const std::string& path) { return read_proc(path).value_or(""); }
+
+// Calls `take` with each line, without its end.
+template <class Take>
+void for_lines(std::string_view text, const Take& take) {
+  while (!text.empty()) {
+    const auto end = std::min(text.find('\n'), text.size());
+    take(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+}
+
+std::vector<std::string_view> words_of(std::string_view line, char separator) {
+  std::vector<std::string_view> words;
+  while (!line.empty()) {
+    const auto space = std::min(line.find(separator), line.size());
+    if (space > 0) words.push_back(line.substr(0, space));
+    line.remove_prefix(std::min(space + 1, line.size()));
+  }
+  return words;
+}
+
+// proc(5): blanks, tabs, line ends and backslashes in paths of mountinfo are \ and three octal
+// digits.
+std::string unescaped(std::string_view text) {
+  std::string plain;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    unsigned code = 0;
+    const char* const digits = text.data() + at + 1;
+    if (text[at] == '\\' && at + 3 < text.size() &&
+        std::from_chars(digits, digits + 3, code, 8).ptr == digits + 3) {
+      plain += static_cast<char>(code);
+      at += 3;
+    } else {
+      plain += text[at];
+    }
+  }
+  return plain;
+}
+
+// `path` below the mount at `point`, which shows `root` of the hierarchy.
+std::string placed(const std::string& path, const std::string& root, const std::string& point) {
+  if (path.empty() || path.starts_with("/..")) return {};
+  std::string_view rest = path;
+  if (root != "/") {
+    if (!rest.starts_with(root)) return {};
+    rest.remove_prefix(root.size());
+    if (!rest.empty() && rest.front() != '/') return {};
+  }
+  return rest == "/" ? point : point + std::string(rest);
+}
+
+bool writable(const std::string& path) { return ::access(path.c_str(), W_OK) == 0; }
+
+// cgroups(7): whoever puts a process elsewhere must be able to write where it comes from, too.
+bool takes_groups(const std::string& directory, const std::string& name) {
+  const std::string tried = directory + "/" + name;
+  if (::mkdir(tried.c_str(), 0755) != 0 && errno != EEXIST) return false;
+  const bool can = writable(tried + "/cgroup.procs") && writable(directory + "/cgroup.procs");
+  ::rmdir(tried.c_str());
+  return can;
+}
+
+std::string name_of(const std::string& directory) { return fs::path(directory).filename(); }
+
+void add_members(const std::string& group, int depth, std::set<std::int64_t>& members) {
+  for_lines(text_of(group + "/cgroup.procs"), [&](std::string_view line) {
+    std::int64_t pid = 0;
+    const auto parsed = std::from_chars(line.data(), line.data() + line.size(), pid);
+    if (parsed.ec == std::errc() && pid > 0) members.insert(pid);  // 0: of a foreign namespace
+  });
+  if (depth == kDepthMax) return;
+  for (const std::string& below : control_groups_below(group, "")) {
+    add_members(below, depth + 1, members);
+  }
+}
+
+}  // namespace
+
+ControlGroupPaths control_group_paths(std::string_view cgroup) {
+  ControlGroupPaths paths;
+  for_lines(cgroup, [&](std::string_view line) {  // cgroups(7): ID:CONTROLLERS:PATH
+    const auto first = line.find(':');
+    const auto second = line.find(':', first + 1);
+    if (first == std::string_view::npos || second == std::string_view::npos) return;
+    const std::string_view controllers = line.substr(first + 1, second - first - 1);
+    const std::string path(line.substr(second + 1));
+    if (controllers.empty() && line.substr(0, first) == "0") paths.emplace(kUnified, path);
+    for (const std::string_view one : words_of(controllers, ',')) paths.emplace(one, path);
+  });
+  return paths;
+}
+
+ControlGroupPaths control_group_directories(const ControlGroupPaths& paths,
+                                            std::string_view mountinfo) {
+  ControlGroupPaths directories;
+  for_lines(mountinfo, [&](std::string_view line) {
+    const std::vector<std::string_view> words = words_of(line, ' ');
+    const auto dash = std::find(words.begin(), words.end(), "-");
+    if (words.size() < 6 || words.end() - dash < 4) return;
+    const auto place = [&](std::string_view hierarchy) {
+      const auto path = paths.find(std::string(hierarchy));
+      if (path == paths.end() || directories.contains(path->first)) return;
+      const std::string found = placed(path->second, unescaped(words[3]), unescaped(words[4]));
+      if (!found.empty()) directories[path->first] = found;
+    };
+    if (dash[1] == "cgroup2") place(kUnified);
+    if (dash[1] != "cgroup") return;
+    for (const std::string_view option : words_of(dash[3], ',')) place(option);
+  });
+  return directories;
+}
+
+ControlGroupPaths own_control_groups(const std::string& name) {
+  const std::string mountinfo = text_of("/proc/self/mountinfo");
+  const ControlGroupPaths paths = control_group_paths(text_of("/proc/self/cgroup"));
+  const ControlGroupPaths own = control_group_directories(paths, mountinfo);
+  ControlGroupPaths found;
+  for (const char* const hierarchy : {kUnified, kNamed, "cpu", "memory", "pids"}) {
+    const auto directory = own.find(hierarchy);
+    if (directory != own.end() && takes_groups(directory->second, name)) found.insert(*directory);
+  }
+  return found;
+}
+
+std::vector<std::string> control_groups_of(std::int64_t pid, const std::string& name) {
+  std::vector<std::string> groups;
+  const ControlGroupPaths paths =
+      control_group_paths(text_of("/proc/" + std::to_string(pid) + "/cgroup"));
+  for (const auto& [hierarchy, directory] :
+       control_group_directories(paths, text_of("/proc/self/mountinfo"))) {
+    // A workload may have gone on into a group below its own.
+    for (fs::path path = directory; path.has_relative_path(); path = path.parent_path()) {
+      if (name_of(path) != name) continue;
+      groups.push_back(path);
+      break;
+    }
+  }
+  return groups;
+}
+
+// cgroups(7): a list may name a process twice, and groups come and go while it is read.
+std::vector<std::int64_t> control_group_members(const std::string& directory) {
+  std::set<std::int64_t> members;
+  add_members(directory, 0, members);
+  return {members.begin(), members.end()};
+}
+
+bool kill_control_group(const std::string& directory) {
+  const Descriptor file(::open((directory + "/cgroup.kill").c_str(), O_WRONLY | O_CLOEXEC));
+  return file.good() && write_all(file.get(), "1");
+}
+
+void remove_control_group(const std::string& directory) {
+  for (const std::string& group : control_groups_below(directory, "")) remove_control_group(group);
+  ::rmdir(directory.c_str());
+}
+
+std::vector<std::string> control_groups_below(const std::string& directory,
+                                              std::string_view prefix) {
+  std::vector<std::string> groups;
+  std::error_code error;
+  fs::directory_iterator entry(directory, error);
+  for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
+    const bool meant = name_of(entry->path()).starts_with(prefix);
+    if (meant && entry->is_directory(error) && !error) groups.push_back(entry->path());
+  }
+  return groups;
+}
+
+}  // namespace muster::workloads

@@ -1,0 +1,154 @@
+#include "workloads/process/posix_keeper.h"
+
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <string>
+#include <utility>
+
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/io/posix_passing.h"
+#include "workloads/process/posix_launch.h"
+#include "workloads/process/posix_lineage.h"
+#include "workloads/process/posix_proc.h"
+#include "workloads/process/protobuf_launch.h"
+#include "workloads/systemd/sdbus_scope.h"
+
+namespace muster::workloads {
+namespace {
+
+constexpr const char* kKeeperName = "muster-keeper";
+// For an agent to see that an instance has ended: twice the longest stopGracePeriod.
+constexpr timespec kKeepFor{7200, 0};
+
+sigset_t dismissal() {
+  sigset_t signals;
+  ::sigemptyset(&signals);
+  ::sigaddset(&signals, SIGTERM);
+  return signals;
+}
+
+// Without a scope the instance runs all the same, in groups below the launcher's.
+ControlGroups groups_for_copy(const Launch& launch, const ControlGroups& launchers) {
+  const std::string instance = std::to_string(launch.start.instance);
+  // With the keeper's id, as systemd may not have forgotten the scope of the attempt before.
+  const Status entered = enter_scope(
+      "muster-" + launch.workload + "-" + instance + "-" + std::to_string(::getpid()) + ".scope",
+      "instance " + instance + " of " + launch.workload + ", a workload of muster", launch.timeout);
+  if (entered) return find_control_groups(launch.group, Delegated::Yes);
+  std::fprintf(stderr, "instance %s of %s gets no scope of its own: %s\n", instance.c_str(),
+               launch.workload.c_str(), entered.error().text.c_str());
+  return launchers;
+}
+
+// Until the instance has ended, and somebody has seen that. False: nobody came.
+bool await_dismissal(const Process& copy) {
+  siginfo_t info{};
+  while (::waitid(P_PID, static_cast<id_t>(copy.pid), &info, WEXITED | WNOWAIT) != 0 &&
+         errno == EINTR)
+    continue;
+  const sigset_t signals = dismissal();
+  while (::sigtimedwait(&signals, nullptr, &kKeepFor) < 0) {
+    if (errno != EINTR) return false;
+  }
+  return true;
+}
+
+void run_keeper(Descriptor agent, const ControlGroups& launchers) {
+  std::optional<Parcel> order = receive_parcel(agent.get());
+  if (!order) return;  // the agent has died
+  Result<Launch> launch = decode_launch(order->bytes);
+  const bool copy = launch && !launch->workload.empty();
+  const ControlGroups here = copy ? groups_for_copy(*launch, launchers) : launchers;
+  if (copy && launch->start.command.empty()) {  // Launcher::prepare()
+    order = receive_parcel(agent.get());
+    if (!order) return;
+    launch = decode_launch(order->bytes);
+  }
+  const sigset_t signals = dismissal();
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  const Result<Launched> launched = launch.and_then([&](Launch& what) {
+    what.start.output = order->descriptor.get();
+    return launch_child(here, std::move(what), agent.get());
+  });
+  order.reset();  // the output ends when the instance's last writer does
+  const bool told = send_parcel(agent.get(), encode_launched(launched));
+  agent.reset();
+  if (!launched || launched->process.pid == 0) return;
+  // Untold, it may have begun after the next agent looked for it, and would run twice.
+  if (!told || !await_dismissal(launched->process)) {
+    Lineage lineage;
+    lineage.leader = launched->process;
+    if (!launched->groups.empty()) lineage.control_group = launched->groups.front();
+    kill_all(lineage);
+  }
+  ::waitpid(static_cast<pid_t>(launched->process.pid), nullptr, 0);
+}
+
+[[noreturn]] void become_keeper(Descriptor agent, const ControlGroups& launchers) {
+  ::dup2(STDERR_FILENO, STDIN_FILENO);  // else the agent would not notice that the launcher is gone
+  ::prctl(PR_SET_NAME, kKeeperName, 0, 0, 0);
+  ::signal(SIGCHLD, SIG_DFL);
+  run_keeper(std::move(agent), launchers);
+  ::_exit(0);
+}
+
+// LimitNOFILE= and its like in the agent's unit hold for workloads, as where it starts them itself.
+void take_resource_limits(pid_t agent) {
+  for (int number = 0; number < RLIM_NLIMITS; ++number) {
+    const auto resource = static_cast<decltype(RLIMIT_NOFILE)>(number);
+    rlimit limit{};
+    if (::prlimit(agent, resource, nullptr, &limit) != 0 || ::setrlimit(resource, &limit) != 0) {
+      std::perror("workloads do not get one of the agent's resource limits");
+    }
+  }
+}
+
+std::optional<ProcStat> keeper_of(const Process& process) {
+  const auto stat = read_stat(process.pid);
+  if (!stat || stat->start_time != process.start_time || stat->runs()) return std::nullopt;
+  const auto name = read_proc("/proc/" + std::to_string(stat->parent) + "/comm");
+  return name == std::string(kKeeperName) + "\n" ? read_stat(stat->parent) : std::nullopt;
+}
+
+}  // namespace
+
+int launcher_main() {
+  ucred agent{};
+  socklen_t size = sizeof agent;
+  if (::getsockopt(STDIN_FILENO, SOL_SOCKET, SO_PEERCRED, &agent, &size) != 0 ||
+      agent.uid != ::geteuid()) {
+    std::fputs("muster: launch-workloads is what systemd begins for an agent of the same user\n",
+               stderr);
+    return 2;
+  }
+  ::prctl(PR_SET_NAME, "muster-launcher", 0, 0, 0);
+  take_resource_limits(agent.pid);
+  const ControlGroups here =
+      find_control_groups("muster-" + std::to_string(::getpid()), Delegated::Yes);
+  if (!send_parcel(STDIN_FILENO, encode_shortcomings(shortcomings_of(here)))) return 0;
+  ::signal(SIGCHLD, SIG_IGN);  // keepers leave no zombies
+  while (std::optional<Parcel> call = receive_parcel(STDIN_FILENO)) {
+    const pid_t keeper = ::fork();
+    if (keeper == 0) become_keeper(std::move(call->descriptor), here);
+    if (keeper < 0) std::perror("cannot make a process");
+  }
+  return 0;
+}
+
+bool is_kept(const Process& process) { return keeper_of(process).has_value(); }
+
+std::optional<Exit> reap_kept(const Process& process) {
+  const std::optional<ProcStat> keeper = keeper_of(process);
+  if (!keeper) return std::nullopt;
+  const std::optional<int> status = wait_status_of(process.pid);
+  signal_each({*keeper}, SIGTERM);
+  return status ? std::optional(exit_from(*status)) : std::nullopt;
+}
+
+}  // namespace muster::workloads

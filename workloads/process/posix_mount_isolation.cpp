@@ -1,0 +1,126 @@
+#include "workloads/process/posix_mount_isolation.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+
+#include <fcntl.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace muster::workloads {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr unsigned long kCoverFlags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
+
+bool is_below(const std::string& path, const std::string& directory) {
+  return path.size() > directory.size() && path.starts_with(directory) &&
+         path[directory.size()] == '/';
+}
+
+// A view of its own, into which the machine's later mounts come and out of which none go.
+int leave_view() noexcept {
+  if (::unshare(CLONE_NEWNS) != 0) return errno;
+  return ::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0 ? 0 : errno;
+}
+
+// What was opened before something was laid over it, at `path` again. proc(5) names it still, where
+// open_tree(2) would take Linux 5.2 and a container that knows the call.
+void show_again(int opened, const char* path) noexcept {
+  constexpr std::string_view kDescriptors = "/proc/self/fd/";
+  std::array<char, 32> source{};  // ends with a zero
+  char* const number = std::copy(kDescriptors.begin(), kDescriptors.end(), source.begin());
+  std::to_chars(number, source.end() - 1, opened);
+  ::mount(source.data(), path, nullptr, MS_BIND | MS_REC, nullptr);
+}
+
+}  // namespace
+
+SecludedView::SecludedView(const MountIsolation& seclusion, const std::vector<std::string>& used) {
+  std::error_code error;
+  for (const std::string& directory : seclusion.hidden) {
+    // A cover over / would be in the way of everything.
+    if (directory != "/" && fs::is_directory(directory, error)) hidden_.push_back(directory);
+  }
+  for (const std::string& path : seclusion.shown) show(path);
+  for (const std::string& path : used) {
+    const std::string real = fs::weakly_canonical(path, error);
+    for (const std::string& directory : hidden_) {
+      if (error || !is_below(real, directory)) continue;
+      const std::string top = real.substr(0, real.find('/', directory.size() + 1));
+      const bool kept = std::any_of(seclusion.kept.begin(), seclusion.kept.end(),
+                                    [&](const std::string& own) { return top.starts_with(own); });
+      if (!kept) show(top);
+    }
+  }
+  // What is shown below something else that is shown comes after it.
+  std::sort(shown_.begin(), shown_.end(),
+            [](const Shown& a, const Shown& b) { return a.path < b.path; });
+}
+
+void SecludedView::show(const std::string& path) {
+  std::error_code error;
+  Shown shown;
+  shown.path = path;
+  const fs::file_status status = fs::status(path, error);
+  if (error || !fs::exists(status)) return;
+  shown.directory = fs::is_directory(status);
+  for (const std::string& directory : hidden_) {
+    if (!is_below(path, directory)) continue;
+    shown.parents.clear();
+    for (auto end = path.find('/', directory.size() + 1); end != std::string::npos;
+         end = path.find('/', end + 1)) {
+      shown.parents.push_back(path.substr(0, end));
+    }
+    shown_.push_back(shown);
+    return;
+  }
+}
+
+int SecludedView::enter() noexcept {
+  if (const int error = leave_view(); error != 0) return error;
+  for (Shown& one : shown_) one.tree = ::open(one.path.c_str(), O_PATH | O_CLOEXEC);
+  for (const std::string& directory : hidden_) {
+    const char* const path = directory.c_str();
+    if (::mount("muster", path, "tmpfs", kCoverFlags, "mode=0755,size=64k") == 0) continue;
+    if (errno != ENOENT) return errno;
+  }
+  for (const Shown& one : shown_) {
+    if (one.tree < 0) continue;
+    for (const std::string& parent : one.parents) ::mkdir(parent.c_str(), 0755);
+    if (one.directory) {
+      ::mkdir(one.path.c_str(), 0755);
+    } else {
+      ::close(::open(one.path.c_str(), O_CREAT | O_WRONLY | O_CLOEXEC, 0644));
+    }
+    show_again(one.tree, one.path.c_str());
+  }
+  for (const std::string& directory : hidden_) {
+    ::mount(nullptr, directory.c_str(), nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY | kCoverFlags,
+            nullptr);
+  }
+  // As systemd does: containers that the program begins get its mounts.
+  ::mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr);
+  return 0;
+}
+
+Status can_seclude() {
+  const pid_t child = ::fork();
+  if (child == 0) ::_exit(leave_view());
+  int status = 0;
+  while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
+  const int error = child < 0 ? errno : WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
+  if (error == 0) return {};
+  return fail(Code::PermissionDenied, std::error_code(error, std::generic_category()).message());
+}
+
+}  // namespace muster::workloads

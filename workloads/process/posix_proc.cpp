@@ -1,0 +1,175 @@
+#include "workloads/process/posix_proc.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <ctime>
+#include <filesystem>
+#include <limits>
+#include <system_error>
+#include <thread>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/io/posix_file.h"
+
+namespace muster::workloads {
+namespace {
+
+// An environment is at most a quarter of the stack limit; more than this is not looked at.
+constexpr std::size_t kProcFileBytesMax = std::size_t{4} << 20;
+
+template <class T>
+bool parse_number(std::string_view text, T& number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc{} && end == text.data() + text.size();
+}
+
+std::vector<std::int64_t> ids_in(const std::string& directory) {
+  std::vector<std::int64_t> ids;
+  std::error_code error;
+  std::filesystem::directory_iterator entry(directory, error);
+  for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
+    std::int64_t id = 0;
+    if (parse_number(std::string_view(entry->path().filename().native()), id)) ids.push_back(id);
+  }
+  return ids;
+}
+
+std::string directory_of_process(std::int64_t pid) { return "/proc/" + std::to_string(pid); }
+
+// At most `count` of proc(5)'s, from its third on. The second is the command's name in parentheses
+// and may hold anything, so what follows its last ')' counts.
+std::vector<std::string_view> stat_fields(std::string_view text, std::size_t count) {
+  std::vector<std::string_view> fields;
+  const auto close = text.rfind(") ");
+  if (close == std::string_view::npos) return fields;
+  text.remove_prefix(close + 2);
+  while (!text.empty() && fields.size() < count) {
+    const auto end = std::min(text.find_first_of(" \n"), text.size());
+    fields.push_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return fields;
+}
+
+// Within execve(2) a process shows none: the file that was opened is of the memory that it has
+// left, or its new one is not filled in yet. Then it has memory (vsize), but no startcode so far.
+std::optional<std::string> environment_after_exec(const std::string& process) {
+  constexpr std::size_t kVsize = 20;
+  constexpr std::size_t kStartCode = 23;
+  constexpr int kTriesMax = 250;  // 50 ms; one that waits for its disk takes longer
+  constexpr auto kPause = std::chrono::microseconds(200);
+  auto environment = read_proc(process + "/environ");
+  for (int tries = 0, settled = 0;
+       environment && environment->empty() && settled < 2 && tries < kTriesMax; ++tries) {
+    const std::string stat = read_proc(process + "/stat").value_or("");
+    const std::vector<std::string_view> fields = stat_fields(stat, kStartCode + 1);
+    if (fields.size() <= kStartCode || fields[kVsize] == "0") break;
+    settled = fields[kStartCode] == "0" ? 0 : settled + 1;
+    if (settled == 0) std::this_thread::sleep_for(kPause);
+    environment = read_proc(process + "/environ");
+  }
+  return environment;
+}
+
+// A first thread that has ended has given its memory back; the others of the process still show it.
+std::optional<std::string> environment_of(std::int64_t pid) {
+  const std::string process = directory_of_process(pid);
+  auto environment = environment_after_exec(process);
+  if (environment && !environment->empty()) return environment;
+  const auto stat = read_stat(pid);
+  if (!stat || stat->state != 'Z' || !stat->runs()) return environment;
+  for (const std::int64_t thread : ids_in(process + "/task")) {
+    if (thread == pid) continue;
+    environment = read_proc(process + "/task/" + std::to_string(thread) + "/environ");
+    if (environment && !environment->empty()) break;
+  }
+  return environment;
+}
+
+}  // namespace
+
+// Files of /proc are whole only when read in one go, and say nothing of their size.
+std::optional<std::string> read_proc(const std::string& path) {
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.good()) return std::nullopt;
+  std::string text;
+  char buffer[16384];
+  ssize_t got = 0;
+  while (text.size() < kProcFileBytesMax &&
+         ((got = ::read(file.get(), buffer, sizeof buffer)) > 0 || (got < 0 && errno == EINTR))) {
+    if (got > 0) text.append(buffer, static_cast<std::size_t>(got));
+  }
+  if (got < 0) return std::nullopt;  // it ended meanwhile
+  return text;
+}
+
+std::optional<ProcStat> read_stat(std::int64_t pid) {
+  if (pid <= 0 || pid > std::numeric_limits<pid_t>::max()) return std::nullopt;
+  const std::string text = read_proc(directory_of_process(pid) + "/stat").value_or("");
+  const std::vector<std::string_view> fields = stat_fields(text, 20);
+  ProcStat stat;
+  stat.pid = pid;
+  if (fields.size() < 20 || fields[0].size() != 1 || !parse_number(fields[1], stat.parent) ||
+      !parse_number(fields[2], stat.group) || !parse_number(fields[3], stat.session) ||
+      !parse_number(fields[17], stat.threads) || !parse_number(fields[19], stat.start_time)) {
+    return std::nullopt;
+  }
+  stat.state = fields[0][0];
+  // The kernel forgets it now. It reads the state first, so a group can be gone (-1) beside any.
+  if (stat.state == 'X' || stat.group < 0) return std::nullopt;
+  return stat;
+}
+
+std::optional<int> wait_status_of(std::int64_t pid) {
+  constexpr std::size_t kUpToExitCode = 50;  // field 52
+  // Who may not trace it is shown 0, as for a success. The same right guards this link.
+  std::error_code error;
+  const std::string process = directory_of_process(pid);
+  if (std::filesystem::read_symlink(process + "/ns/pid", error).empty()) return std::nullopt;
+  const std::string text = read_proc(process + "/stat").value_or("");
+  const std::vector<std::string_view> fields = stat_fields(text, kUpToExitCode);
+  int status = 0;
+  if (fields.size() < kUpToExitCode || !parse_number(fields.back(), status)) return std::nullopt;
+  return status;
+}
+
+std::vector<std::int64_t> process_ids() { return ids_in("/proc"); }
+
+bool read_environment(std::int64_t pid,
+                      const std::function<void(std::string_view, std::string_view)>& take) {
+  const auto environment = environment_of(pid);
+  if (!environment) return false;
+  std::string_view rest = *environment;
+  while (!rest.empty()) {
+    const auto end = std::min(rest.find('\0'), rest.size());
+    const std::string_view entry = rest.substr(0, end);
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+    const auto equals = entry.find('=');
+    if (equals != std::string_view::npos) take(entry.substr(0, equals), entry.substr(equals + 1));
+  }
+  return true;
+}
+
+Duration age(std::uint64_t start_time) {
+  timespec now{};
+  CHECK(::clock_gettime(CLOCK_BOOTTIME, &now) == 0);
+  const auto ticks = static_cast<std::uint64_t>(::sysconf(_SC_CLK_TCK));
+  const Duration since_boot =
+      std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
+  return std::max(since_boot - std::chrono::milliseconds(start_time * 1000 / ticks), Duration{0});
+}
+
+bool in_our_pid_namespace(std::int64_t pid) {
+  struct stat ours {};
+  struct stat its {};
+  return ::stat("/proc/self/ns/pid", &ours) == 0 &&
+         ::stat((directory_of_process(pid) + "/ns/pid").c_str(), &its) == 0 &&
+         ours.st_ino == its.st_ino && ours.st_dev == its.st_dev;
+}
+
+}  // namespace muster::workloads

@@ -1,0 +1,142 @@
+#include "workloads/spec/failover_check.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ids.h"
+#include "base/ip_address.h"
+#include "base/quantity.h"
+
+namespace muster::workloads {
+namespace {
+
+constexpr std::size_t kNamesMax = 32;
+constexpr std::uint32_t kStandbysMax = 15;
+constexpr std::size_t kInterfaceBytesMax = 15;  // IFNAMSIZ
+
+// Why no host can have it; empty: one can.
+std::string why_no_host(const IpPrefix& prefix) {
+  const auto& bytes = prefix.ip.bytes;
+  if (prefix.ip == IpAddress{prefix.ip.six, {}}) return "it stands for any address";
+  if (prefix.ip.six) {
+    const bool link_local = bytes[0] == 0xfe && (bytes[1] & 0xc0) == 0x80;
+    if (link_local || prefix.ip.text() == "::1") return "it belongs to one link or one machine";
+    return bytes[0] == 0xff ? "it is for multicast" : "";
+  }
+  if (bytes[0] == 127) return "it belongs to one machine";
+  if (bytes[0] == 0 || bytes[0] >= 224) return "it is for multicast, or reserved";
+  if (prefix.length > 30) return "";  // RFC 3021
+  std::uint32_t number = 0;
+  for (std::size_t i = 0; i < 4; ++i) number = number << 8 | bytes[i];
+  const std::uint32_t hosts = UINT32_MAX >> prefix.length;
+  if ((number & hosts) == 0) return "it is the network's own";
+  return (number & hosts) == hosts ? "it is the network's broadcast address" : "";
+}
+
+void check_group(const WorkloadSpec& spec, const GroupSpec& group, std::vector<Problem>& out) {
+  const auto add = [&](const char* path, std::string what) {
+    out.push_back({path, std::move(what)});
+  };
+  if (group.standbys < 1 || group.standbys > kStandbysMax) {
+    add("group.standbys",
+        std::to_string(group.standbys) + " is not between 1 and " + std::to_string(kStandbysMax));
+  } else if (spec.on_every_node) {
+    add("on", "contradicts group, which has one active member and group.standbys others");
+  } else if (spec.replicas != 0 && spec.replicas != group.standbys + 1) {
+    add("replicas", "contradicts group, which has one active member and " +
+                        std::to_string(group.standbys) + " more: remove it");
+  }
+  if (spec.exclusive) add("exclusive", "contradicts group, whose standbys run too: remove it");
+  if (spec.restart.when != RestartWhen::Always) {
+    add("restart.policy", "must be always: the members of a group are no jobs");
+  }
+  if (!group.check.empty() && spec.readiness) {
+    add("group.check", "says what readiness says, whether a member is well: remove one of the two");
+  }
+  if (group.timeout < std::chrono::milliseconds(100) || group.timeout > std::chrono::hours(1)) {
+    add("group.timeout", duration_text(group.timeout) + " is not between 100ms and 1h");
+  }
+  if (!group.prefer.empty() && !valid_name(group.prefer)) {
+    add("group.prefer", in_quotes(group.prefer) + " is not a node's name");
+  }
+  if (group.failback && group.prefer.empty()) {
+    add("group.failback", "needs group.prefer: the node to which it goes back");
+  }
+}
+
+void check_lease(const WorkloadSpec& spec, std::vector<Problem>& out) {
+  const auto add = [&](const char* path, std::string what) {
+    out.push_back({path, std::move(what)});
+  };
+  if (spec.exclusive && spec.on_every_node) {
+    add("on", "contradicts exclusive, of which one copy runs at most: remove one of the two");
+  } else if (spec.exclusive && spec.replicas > 1 && !spec.group) {
+    add("replicas", std::to_string(spec.replicas) +
+                        " contradicts exclusive, of which one copy runs at most: write 1, or make "
+                        "it a group");
+  }
+  if (spec.on_return != OnReturn::KeepReplacement && (spec.exclusive || spec.group)) {
+    add("onReturn", "must be keep-replacement: a copy that has lost its lease has been ended");
+  }
+  if (spec.lease == Duration{0}) return;
+  if (lease_of(spec) == Duration{0}) {
+    add("lease", "has no meaning without exclusive, group or floatingAddress");
+  } else if (spec.lease < kLeaseMin || spec.lease > kLeaseMax) {
+    add("lease", duration_text(spec.lease) + " is not between " + duration_text(kLeaseMin) +
+                     " and " + duration_text(kLeaseMax));
+  }
+}
+
+}  // namespace
+
+void check_names(const char* path, const std::vector<std::string>& names,
+                 std::vector<Problem>& out) {
+  if (names.size() > kNamesMax)
+    return out.push_back({path, "more than " + std::to_string(kNamesMax)});
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (valid_name(names[i])) continue;
+    out.push_back({path + ("[" + std::to_string(i) + "]"), in_quotes(names[i]) + " is not a name"});
+  }
+}
+
+std::vector<Problem> address_problems(const std::string& path, const FloatingAddress& address) {
+  std::vector<Problem> out;
+  const auto prefix = parse_prefix(address.ip);
+  if (!prefix) {
+    out.push_back(
+        {path + ".ip", (address.ip.empty() ? "is missing" : in_quotes(address.ip) + " is not one") +
+                           std::string(": write an address with the length of its prefix, such as "
+                                       "10.0.0.50/24 or 2001:db8::50/64")});
+  } else if (const std::string why = why_no_host(*prefix); !why.empty()) {
+    out.push_back({path + ".ip", in_quotes(address.ip) + " cannot float: " + why});
+  }
+  const std::string& name = address.interface;  // as dev_valid_name() of Linux
+  const bool plain = std::all_of(
+      name.begin(), name.end(), [](char c) { return c > ' ' && c <= '~' && c != '/' && c != ':'; });
+  if (name.empty()) {
+    out.push_back({path + ".interface", "is missing: write that of the nodes, such as eth0"});
+  } else if (!plain || name.size() > kInterfaceBytesMax || name == "." || name == "..") {
+    out.push_back({path + ".interface", in_quotes(name) + " is not the name of an interface"});
+  }
+  return out;
+}
+
+std::vector<Problem> failover_problems(const WorkloadSpec& spec) {
+  std::vector<Problem> out;
+  if (spec.floating_address) out = address_problems("floatingAddress", *spec.floating_address);
+  if (spec.group) check_group(spec, *spec.group, out);
+  check_lease(spec, out);
+  if (spec.priority > kPriorityMax) {
+    out.push_back({"priority", std::to_string(spec.priority) + " is not between 0 and " +
+                                   std::to_string(kPriorityMax)});
+  }
+  check_names("antiAffinity", spec.anti_affinity, out);
+  check_names("hostVolumes", spec.host_volumes, out);
+  check_names("after", spec.after, out);
+  if (std::find(spec.after.begin(), spec.after.end(), spec.name) != spec.after.end()) {
+    out.push_back({"after", "names this workload itself, which would never start"});
+  }
+  return out;
+}
+
+}  // namespace muster::workloads

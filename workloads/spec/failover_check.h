@@ -1,0 +1,30 @@
+// Can this workload be exclusive, a group, or have an address, as it is written?
+//
+// Pure: the part of workload_check.h that concerns leases, and where and when instances are placed.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/model/workload.h"
+#include "base/problem.h"
+#include "base/time.h"
+
+namespace muster::workloads {
+
+inline constexpr Duration kLeaseMin = std::chrono::seconds(1);  // addresses live for whole seconds
+inline constexpr Duration kLeaseMax = std::chrono::minutes(10);
+inline constexpr std::uint32_t kPriorityMax = 1000;
+
+[[nodiscard]] std::vector<Problem> failover_problems(const WorkloadSpec& spec);
+// `path`: of the mapping that has ip and interface.
+[[nodiscard]] std::vector<Problem> address_problems(const std::string& path,
+                                                    const FloatingAddress& address);
+
+// Of a short list of names at `path`.
+void check_names(const char* path, const std::vector<std::string>& names,
+                 std::vector<Problem>& out);
+
+}  // namespace muster::workloads

@@ -1,0 +1,71 @@
+#include "workloads/spec/files_check.h"
+
+#include <algorithm>
+
+#include "base/model/config_set.h"
+#include "workloads/spec/workload_check.h"
+
+namespace muster::workloads {
+namespace {
+
+// Each of these three is empty when nothing is wrong.
+std::string secret_problem(const std::string& name) {
+  return valid_name(name) ? ""
+                          : in_quotes(name) + " is no name of a secret: write a-z, 0-9, - and .";
+}
+
+std::string source_problem(const FileSpec& file) {
+  if (file.source == FileSource::Secret) return secret_problem(file.from);
+  const std::string set(set_of(file.from));
+  if (set == file.from || !valid_name(set)) {
+    return in_quotes(file.from) + " is no file of a set: write SET/FILE, such as web/nginx.conf";
+  }
+  if (is_own_set(set)) return "set " + set + " is muster's own: no workload gets it";
+  const Status named = check_file_name(std::string_view(file.from).substr(set.size() + 1));
+  return named ? "" : named.error().text;
+}
+
+std::string file_problem(const WorkloadSpec& spec, const std::string& name, const FileSpec& file) {
+  if (const Status named = check_file_name(name); !named) return named.error().text;
+  const auto below = spec.files.lower_bound(name + "/");
+  if (below != spec.files.end() && below->first.starts_with(name + "/")) {
+    return "is a file, and the directory of " + in_quotes(below->first);
+  }
+  if (file.mode > 0777) return "its mode is beyond \"0777\"";
+  if (file.allow_empty && file.source != FileSource::Template) return "allowEmpty is for templates";
+  return "";
+}
+
+}  // namespace
+
+std::vector<Problem> file_problems(const WorkloadSpec& spec) {
+  std::vector<Problem> found;
+  const auto add = [&](std::string path, std::string what) {
+    if (!what.empty()) found.push_back({std::move(path), std::move(what)});
+  };
+  if (spec.files.size() > kFilesMax) add("files", "more than " + std::to_string(kFilesMax));
+  for (const auto& [name, file] : spec.files) {
+    add("files." + name, file_problem(spec, name, file));
+    add("files." + name + "." + std::string(to_text(file.source)), source_problem(file));
+  }
+  for (const auto& [variable, secret] : spec.secret_env) {
+    add("env." + variable, spec.env.contains(variable) ? "is there twice" : secret_problem(secret));
+  }
+  const auto& [reaction, signal] = spec.on_file_change;
+  if (reaction != Reaction::Restart && spec.files.empty())
+    add("onFileChange", "there are no files");
+  if (reaction == Reaction::Signal &&
+      std::count(kFileSignals.begin(), kFileSignals.end(), signal) == 0) {
+    std::string all;
+    for (const std::string_view one : kFileSignals) all.append(all.empty() ? "" : ", ").append(one);
+    add("onFileChange.signal", in_quotes(signal) + " is not one of " + all);
+  }
+  return found;
+}
+
+std::string mode_text(std::uint32_t mode) {
+  return "0" + std::to_string(mode >> 6 & 7) + std::to_string(mode >> 3 & 7) +
+         std::to_string(mode & 7);
+}
+
+}  // namespace muster::workloads

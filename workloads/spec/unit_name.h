@@ -1,0 +1,29 @@
+// Which unit of systemd is an instance whose driver is systemd?
+//
+// Pure functions. Only services: of other units nobody can say whether they are well.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/ids.h"
+#include "base/model/workload.h"
+
+namespace muster::workloads {
+
+// As systemd.unit(5) has it: "postgresql.service", "web@blue.service", "web@.service".
+[[nodiscard]] bool valid_service(std::string_view unit);
+
+// "web@.service": every instance is an instance of its own, so a node may run several.
+[[nodiscard]] bool is_template(std::string_view unit);
+
+// Why no workload may be this unit; empty: one may. A node must keep those whatever the masters
+// want, and the agent with them: stopped, moved or restarted, they would take it along.
+[[nodiscard]] std::string why_reserved(std::string_view unit);
+
+// Of the instance `instance`: the unit itself, the template's instance of that number, or for a
+// command "muster-CLUSTER-WORKLOAD-INSTANCE.service".
+[[nodiscard]] std::string unit_of(const WorkloadSpec& spec, std::string_view cluster,
+                                  InstanceId instance);
+
+}  // namespace muster::workloads

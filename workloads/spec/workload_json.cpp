@@ -1,0 +1,206 @@
+#include "workloads/spec/workload_json.h"
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "base/quantity.h"
+#include "base/time.h"
+#include "workloads/spec/files_check.h"
+#include "workloads/spec/workload_keys.h"
+
+namespace muster::workloads {
+namespace {
+
+using nlohmann::json;
+
+json measure_json(const Measure& measure, const char* key, std::optional<Millionths> amount) {
+  const double value = from_millionths(amount.value_or(0));
+  if (measure.kind <= MeasureKind::Memory)
+    return {{to_text(measure), measured_text(measure, value)}};
+  json out = measure.kind == MeasureKind::Metric
+                 ? json{{"metric", measure.query}, {"path", measure.place}}
+                 : json{{"prometheus", {{"url", measure.place}, {"query", measure.query}}}};
+  if (measure.port != 0) out["port"] = measure.port;
+  if (amount) out[key] = value;
+  return out;
+}
+
+// What workloads/spec/workload_keys.h asks for, written into one object.
+struct JsonKeys {
+  json out = json::object();
+
+  void name(const char* key, const std::string& value) { out[key] = value; }
+  void text(const char* key, const std::string& value) {
+    if (!value.empty()) out[key] = value;
+  }
+  void word(const char* key, const std::string& value) { text(key, value); }
+  void port(const char* key, std::uint16_t value) {
+    if (value != 0) out[key] = value;
+  }
+  void port_or_auto(const char* key, std::uint16_t value, bool chosen) {
+    chosen ? automatic(key, true) : port(key, value);
+  }
+  void automatic(const char* key, bool value) {
+    if (value) out[key] = "auto";
+  }
+  void weight(const char* key, std::uint32_t value) { count(key, value); }
+  void addresses(const char* key, const std::vector<Address>& value) {
+    for (const Address& one : value) out[key].push_back(one.text());
+  }
+  void routes(const char* key, const std::vector<HttpRoute>& value) {
+    for (const HttpRoute& one : value) {
+      json& route = out[key].emplace_back(json{{"path", one.path}});
+      if (!one.host.empty()) route["host"] = one.host;
+    }
+  }
+  void count(const char* key, int value) { out[key] = value; }
+  void count(const char* key, std::uint32_t value) { out[key] = value; }
+  void optional_number(const char* key, std::uint32_t value) { optional_count(key, value); }
+  template <class Enum>
+  void choice(const char* key, Enum value, Enum /*last*/) {
+    if (value != Enum{}) out[key] = to_text(value);
+  }
+  void optional_count(const char* key, std::uint32_t value) {
+    if (value != 0) out[key] = value;
+  }
+  void flag(const char* key, bool value) {
+    if (value) out[key] = value;
+  }
+  void duration(const char* key, Duration value) { out[key] = duration_text(value); }
+  void optional_duration(const char* key, Duration value) {
+    if (value != Duration::zero()) duration(key, value);
+  }
+  void seconds(const char* key, Duration value) { out[key] = muster::seconds(value); }
+  void grace(const char* key, Duration value) {
+    if (value != Duration::zero()) seconds(key, value);
+  }
+  void cpu(const char* key, std::uint32_t millis) { out[key] = std::to_string(millis) + "m"; }
+  void size(const char* key, std::uint64_t bytes) { out[key] = size_text(bytes); }
+  void policy(const char* key, RestartWhen value) { out[key] = to_text(value); }
+  void command(const char* key, const std::vector<std::string>& value) { out[key] = value; }
+  void optional_command(const char* key, const std::vector<std::string>& value) {
+    if (!value.empty()) out[key] = value;
+  }
+  void texts(const char* key, const std::vector<std::string>& value) {
+    optional_command(key, value);
+  }
+  void environment(const char* key, const std::map<std::string, std::string>& value,
+                   const std::map<std::string, std::string>& secrets) {
+    out[key] = value;
+    for (const auto& [variable, secret] : secrets) out[key][variable] = {{"secret", secret}};
+  }
+  void files(const char* key, const std::map<std::string, FileSpec>& value) {
+    for (const auto& [called, file] : value) {
+      json& one = out[key][called] = {{to_text(file.source), file.from}};
+      if (file.mode != 0) one["mode"] = mode_text(file.mode);
+      if (file.allow_empty) one["allowEmpty"] = true;
+    }
+  }
+  void reaction(const char* key, const OnFileChange& value) {
+    if (value.reaction == Reaction::None) out[key] = "none";
+    if (value.reaction == Reaction::Signal) out[key] = {{"signal", value.signal}};
+  }
+  void number(const char* key, std::uint32_t value) { out[key] = value; }
+  void usual_flag(const char* key, bool value) { out[key] = value; }
+  void portion(const char* key, const std::optional<Portion>& value) {
+    if (value) out[key] = value->percent ? json(to_text(*value)) : json(value->value);
+  }
+  void gates(const char* key, const std::vector<Gate>& value) {
+    for (const Gate& one : value) {
+      json& gate = out[key].emplace_back(measure_json(one.measure, "max", one.max));
+      if (one.min) gate["min"] = from_millionths(*one.min);
+    }
+  }
+  void targets(const char* key, const std::vector<ScaleTarget>& value) {
+    for (const ScaleTarget& one : value)
+      out[key].push_back(measure_json(one.measure, "target", one.target));
+  }
+  void zone(const char* key, const std::string& value) { text(key, value); }
+  void tolerations(const char* key, const std::vector<Toleration>& value) {
+    for (const Toleration& one : value) out[key].push_back(to_text(one));
+  }
+  void labels(const char* key, const std::map<std::string, std::string>& value) {
+    out[key] = value;
+  }
+  void constraints(const char* key, const std::vector<Constraint>& value) {
+    out[key] = json::array();
+    for (const Constraint& one : value) out[key].push_back(to_text(one));
+  }
+  void optional_constraints(const char* key, const std::vector<Constraint>& value) {
+    if (!value.empty()) constraints(key, value);
+  }
+  void headers(const char* key, const std::vector<std::pair<std::string, std::string>>& value) {
+    out[key] = json::array();
+    for (const auto& [field, text] : value) out[key].push_back({{"name", field}, {"value", text}});
+  }
+
+  void copies(std::uint32_t replicas, bool on_every_node) {
+    if (on_every_node) {
+      out["on"] = "every node";
+    } else {
+      out["replicas"] = replicas;
+    }
+  }
+  template <class Part, class Members>
+  void part(const char* key, const std::optional<Part>& value, Members members) {
+    if (!value) return;
+    JsonKeys in;
+    members(*value, in);
+    out[key] = std::move(in.out);
+  }
+  void resources(const char* key, const Resources& value) {
+    JsonKeys in;
+    resource_keys(value, in);
+    out[key] = std::move(in.out);
+  }
+  void limits(const char* key, const Limits& value) {
+    if (value == Limits{}) return;
+    JsonKeys in;
+    limit_keys(value, in);
+    out[key] = std::move(in.out);
+  }
+  void restart(const char* key, const RestartSpec& value) {
+    JsonKeys in;
+    restart_keys(value, in);
+    out[key] = std::move(in.out);
+  }
+  void deadly_probe(const char* key, const std::optional<ProbeSpec>& value) {
+    probe(key, value);
+    if (!value) return;
+    JsonKeys in;
+    deadly_probe_keys(*value, in);
+    out[key].update(in.out);
+  }
+  void probe(const char* key, const std::optional<ProbeSpec>& value) {
+    if (!value) return;
+    JsonKeys in;
+    probe_kinds(*value, in);
+    probe_keys(*value, in);
+    out[key] = std::move(in.out);
+  }
+  template <class Members>
+  void kind(const char* key, ProbeKind its, const ProbeSpec& value, Members members) {
+    if (value.kind != its) return;
+    JsonKeys in;
+    members(value, in);
+    out[key] = std::move(in.out);
+  }
+};
+
+}  // namespace
+
+json to_json(const WorkloadSpec& spec) {
+  JsonKeys keys;
+  workload_keys(spec, keys);
+  if (spec.job) {  // it says both
+    keys.out.erase("replicas");
+    keys.out.erase("restart");
+  }
+  return std::move(keys.out);
+}
+
+}  // namespace muster::workloads

@@ -1,0 +1,202 @@
+// Which keys has a workload in its file, and which member is each?
+//
+// Pure: one row for each key, for both directions. workloads/spec/yaml_workload.cpp reads by these
+// rows, workloads/spec/workload_json.cpp writes by them. `keys` has a function for each kind of
+// value: a row with a kind that one of the two lacks does not compile, nor does a member that is
+// not named here. Who writes has a const spec.
+#pragma once
+
+#include "base/model/workload.h"
+
+namespace muster::workloads {
+
+template <class Part, class Keys>
+void service_keys(Part& part, Keys& keys) {
+  auto& [name, weight, balance, address, port, routes, protocol, slow_start, drain] = part;
+  keys.text("name", name);
+  keys.weight("weight", weight);
+  keys.choice("balance", balance, Balance::IpHash);
+  keys.automatic("address", address);
+  keys.port("port", port);
+  keys.routes("routes", routes);
+  keys.choice("protocol", protocol, HttpVersion::Http2);
+  keys.optional_duration("slowStart", slow_start);
+  keys.duration("drain", drain);
+}
+
+template <class Part, class Keys>
+void update_keys(Part& part, Keys& keys) {
+  auto& [canary, promote, max_surge, max_unavailable, min_ready, deadline, on_failure, gates,
+         make_room] = part;
+  keys.number("canary", canary);
+  keys.choice("promote", promote, Promotion::Manual);
+  keys.portion("maxSurge", max_surge);
+  keys.portion("maxUnavailable", max_unavailable);
+  keys.duration("minReady", min_ready);
+  keys.duration("deadline", deadline);
+  keys.choice("onFailure", on_failure, OnFailure::Pause);
+  keys.gates("gates", gates);
+  keys.usual_flag("makeRoom", make_room);
+}
+
+template <class Part, class Keys>
+void scale_keys(Part& part, Keys& keys) {
+  auto& [min, max, metrics] = part;
+  keys.number("min", min);
+  keys.number("max", max);
+  keys.targets("metrics", metrics);
+}
+
+template <class Part, class Keys>
+void job_keys(Part& part, Keys& keys) {
+  auto& [schedule, time_zone, overlap, starting_deadline, timeout, retries, parallel] = part;
+  keys.text("schedule", schedule);
+  keys.zone("timeZone", time_zone);
+  keys.choice("overlap", overlap, Overlap::Replace);
+  keys.optional_duration("startingDeadline", starting_deadline);
+  keys.optional_duration("timeout", timeout);
+  keys.number("retries", retries);
+  keys.portion("parallel", parallel);
+}
+
+template <class Spec, class Keys>
+void workload_keys(Spec& spec, Keys& keys) {
+  auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port, resources,
+         labels, constraints, restart, startup, liveness, readiness, stop_grace, limits, post_start,
+         pre_stop, unit, dynamic_user, delegate, image, ports, volumes, prefetch, exclusive, lease,
+         floating_address, group, on_return, priority, strategy, affinity, anti_affinity,
+         host_volumes, after, service, auto_port, external, uses, files, secret_env, on_file_change,
+         update, scale, job, tolerations] = spec;
+  keys.name("name", name);
+  keys.copies(replicas, on_every_node);
+  keys.text("driver", driver);
+  keys.text("unit", unit);
+  keys.text("image", image);
+  keys.optional_command("command", command);
+  keys.optional_command("postStart", post_start);
+  keys.optional_command("preStop", pre_stop);
+  keys.environment("env", env, secret_env);
+  keys.files("files", files);
+  keys.reaction("onFileChange", on_file_change);
+  keys.text("user", user);
+  keys.flag("dynamicUser", dynamic_user);
+  keys.flag("delegate", delegate);
+  keys.text("workingDir", working_dir);
+  keys.port_or_auto("port", port, auto_port);
+  keys.texts("ports", ports);
+  keys.texts("volumes", volumes);
+  keys.flag("prefetch", prefetch);
+  keys.resources("resources", resources);
+  keys.limits("limits", limits);
+  keys.labels("labels", labels);
+  keys.constraints("constraints", constraints);
+  keys.restart("restart", restart);
+  keys.deadly_probe("startup", startup);
+  keys.deadly_probe("liveness", liveness);
+  keys.probe("readiness", readiness);
+  keys.duration("stopGracePeriod", stop_grace);
+  keys.flag("exclusive", exclusive);
+  keys.optional_duration("lease", lease);
+  keys.part("floatingAddress", floating_address, [](auto& part, auto& in) {
+    auto& [ip, interface] = part;
+    in.text("ip", ip);
+    in.text("interface", interface);
+  });
+  keys.part("group", group, [](auto& part, auto& in) {
+    auto& [standbys, promote, demote, check, timeout, prefer, failback] = part;
+    in.count("standbys", standbys);
+    in.optional_command("promote", promote);
+    in.optional_command("demote", demote);
+    in.optional_command("check", check);
+    in.duration("timeout", timeout);
+    in.text("prefer", prefer);
+    in.flag("failback", failback);
+  });
+  keys.choice("onReturn", on_return, OnReturn::LongestRunning);
+  keys.optional_number("priority", priority);
+  keys.choice("strategy", strategy, Strategy::Binpack);
+  keys.optional_constraints("affinity", affinity);
+  keys.texts("antiAffinity", anti_affinity);
+  keys.texts("hostVolumes", host_volumes);
+  keys.texts("after", after);
+  keys.part("service", service, [](auto& part, auto& in) { service_keys(part, in); });
+  keys.addresses("external", external);
+  keys.texts("uses", uses);
+  keys.part("update", update, [](auto& part, auto& in) { update_keys(part, in); });
+  keys.part("scale", scale, [](auto& part, auto& in) { scale_keys(part, in); });
+  keys.part("job", job, [](auto& part, auto& in) { job_keys(part, in); });
+  keys.tolerations("tolerations", tolerations);
+}
+
+template <class Part, class Keys>
+void resource_keys(Part& part, Keys& keys) {
+  auto& [cpu_millis, memory_bytes] = part;
+  keys.cpu("cpu", cpu_millis);
+  keys.size("memory", memory_bytes);
+}
+
+template <class Part, class Keys>
+void limit_keys(Part& part, Keys& keys) {
+  auto& [cpu_millis, memory_bytes, pids] = part;
+  keys.cpu("cpu", cpu_millis);
+  keys.size("memory", memory_bytes);
+  keys.optional_count("pids", pids);
+}
+
+template <class Part, class Keys>
+void restart_keys(Part& part, Keys& keys) {
+  auto& [when, initial, cap, attempts, interval, moves] = part;
+  keys.policy("policy", when);
+  keys.duration("initialDelay", initial);
+  keys.duration("maxDelay", cap);
+  keys.optional_count("attempts", attempts);
+  keys.optional_duration("interval", interval);
+  keys.optional_count("moves", moves);
+}
+
+// `reschedule`: the second step of the ladder, in other words. Only read.
+template <class Keys>
+void reschedule_keys(RestartSpec& part, Keys& keys) {
+  keys.optional_count("after", part.attempts);
+  keys.optional_duration("within", part.interval);
+  keys.optional_count("max", part.moves);
+}
+
+// One of these says what kind of probe it is.
+template <class Probe, class Keys>
+void probe_kinds(Probe& probe, Keys& keys) {
+  keys.kind("httpGet", ProbeKind::Http, probe, [](auto& http, auto& in) {
+    in.text("path", http.path);
+    in.word("scheme", http.scheme);
+    in.headers("httpHeaders", http.headers);
+    in.port("port", http.port);
+    in.text("host", http.host);
+  });
+  keys.kind("tcpSocket", ProbeKind::Tcp, probe, [](auto& tcp, auto& in) {
+    in.port("port", tcp.port);
+    in.text("host", tcp.host);
+  });
+  keys.kind("exec", ProbeKind::Exec, probe,
+            [](auto& exec, auto& in) { in.command("command", exec.command); });
+  keys.kind("grpc", ProbeKind::Grpc, probe, [](auto& grpc, auto& in) {
+    in.port("port", grpc.port);
+    in.text("service", grpc.service);
+  });
+}
+
+template <class Probe, class Keys>
+void probe_keys(Probe& probe, Keys& keys) {
+  keys.seconds("initialDelaySeconds", probe.initial_delay);
+  keys.seconds("periodSeconds", probe.period);
+  keys.seconds("timeoutSeconds", probe.timeout);
+  keys.count("successThreshold", probe.success_threshold);
+  keys.count("failureThreshold", probe.failure_threshold);
+}
+
+// Of those probes whose failure ends an instance.
+template <class Probe, class Keys>
+void deadly_probe_keys(Probe& probe, Keys& keys) {
+  keys.grace("terminationGracePeriodSeconds", probe.termination_grace);
+}
+
+}  // namespace muster::workloads

@@ -1,0 +1,21 @@
+// How does a workload's YAML say what its instances are given: `env`, `files`, `onFileChange`?
+//
+// A driver (base/io/yaml_reader.h); a part of workloads/spec/yaml_workload.cpp.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "base/io/yaml_reader.h"
+#include "base/model/workload.h"
+
+namespace muster::workloads {
+
+// A mapping of names to values, or a list: of {name, value} as Kubernetes has it, or of NAME=VALUE
+// as Compose has it. A value is text, or {secret: NAME}.
+void read_env(const YamlNode& from, std::map<std::string, std::string>& out,
+              std::map<std::string, std::string>& secrets);
+void read_files(const YamlNode& from, std::map<std::string, FileSpec>& out);
+void read_reaction(const YamlNode& from, OnFileChange& out);
+
+}  // namespace muster::workloads

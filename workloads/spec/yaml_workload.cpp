@@ -1,0 +1,486 @@
+#include "workloads/spec/yaml_workload.h"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/io/yaml_reader.h"
+#include "workloads/spec/container.h"
+#include "workloads/spec/service_check.h"
+#include "workloads/spec/workload_check.h"
+#include "workloads/spec/workload_keys.h"
+#include "workloads/spec/yaml_files.h"
+#include "workloads/spec/yaml_rules.h"
+
+namespace muster::workloads {
+namespace {
+
+constexpr std::uint16_t kPortMin = 1;
+constexpr std::uint16_t kPortMax = std::numeric_limits<std::uint16_t>::max();
+constexpr std::uint32_t kCountMax = 1'000'000;
+constexpr std::uint32_t kRescheduleMoves = 5;  // without reschedule.max
+
+// What Kubernetes, Compose, Nomad and systemd call what has another name here.
+constexpr std::array kForeign{
+    ForeignKey{"true", "another tool has read `on` as a truth value: write \"on\": in quotes"},
+    ForeignKey{"args", "write the program and its arguments as one list in command"},
+    ForeignKey{"entrypoint", "write command"},
+    ForeignKey{"exec", "write command"},
+    ForeignKey{"ExecStart", "write command, a list"},
+    ForeignKey{"environment", "write env"},
+    ForeignKey{"Environment", "write env"},
+    ForeignKey{"envFrom", "write env, with {secret: NAME} for each secret"},
+    ForeignKey{"env_file", "write env"},
+    ForeignKey{"template", "write files: {NAME: {template: SET/FILE}}"},
+    ForeignKey{"configs", "write files: {NAME: {config: SET/FILE}}"},
+    ForeignKey{"volumeMounts", "write files, or volumes for a container"},
+    ForeignKey{"secrets", "write files: {NAME: {secret: SECRET}}"},
+    ForeignKey{"change_mode", "write onFileChange"},
+    ForeignKey{"livenessProbe", "write liveness"},
+    ForeignKey{"readinessProbe", "write readiness"},
+    ForeignKey{"startupProbe", "write startup"},
+    ForeignKey{"healthcheck", "write liveness or readiness"},
+    ForeignKey{"check", "write liveness or readiness"},
+    ForeignKey{"restartPolicy", "write restart: {policy: ...}"},
+    ForeignKey{"restart_policy", "write restart: {policy: ...}"},
+    ForeignKey{"Restart", "write restart: {policy: ...}"},
+    ForeignKey{"terminationGracePeriodSeconds", "write stopGracePeriod, with a unit: 30s"},
+    ForeignKey{"stop_grace_period", "write stopGracePeriod"},
+    ForeignKey{"kill_timeout", "write stopGracePeriod"},
+    ForeignKey{"TimeoutStopSec", "write stopGracePeriod, with a unit: 30s"},
+    ForeignKey{"working_dir", "write workingDir"},
+    ForeignKey{"work_dir", "write workingDir"},
+    ForeignKey{"WorkingDirectory", "write workingDir"},
+    ForeignKey{"User", "write user"},
+    ForeignKey{"runAsUser", "write user"},
+    ForeignKey{"securityContext", "write user"},
+    ForeignKey{"lifecycle", "write postStart and preStop, each a command"},
+    ForeignKey{"restart_attempts", "write restart: {attempts: ...}"},
+    ForeignKey{"pids_limit", "write limits: {pids: ...}"},
+    ForeignKey{"MemoryMax", "write limits: {memory: ...}"},
+    ForeignKey{"CPUQuota", "write limits: {cpu: ...}"},
+    ForeignKey{"TasksMax", "write limits: {pids: ...}"},
+    ForeignKey{"DynamicUser", "write dynamicUser"},
+    ForeignKey{"Delegate", "write delegate"},
+    ForeignKey{"count", "write replicas"},
+    ForeignKey{"schedule", "write job: {schedule: ...}"},
+    ForeignKey{"periodic", "write job: {schedule: ...}"},
+    ForeignKey{"OnCalendar", "write job: {schedule: ...}, as in a crontab"},
+    ForeignKey{"update_config", "write update"},
+    ForeignKey{"scaling", "write scale"},
+    ForeignKey{"deploy", "write replicas and resources"},
+    ForeignKey{"nodeSelector", "write constraints, such as [\"disk == ssd\"]"},
+    ForeignKey{"ingress", "write service: {routes: [{host: ..., path: ...}]}"},
+    ForeignKey{"routes", "write service: {routes: [{host: ..., path: ...}]}"},
+    ForeignKey{"upstreams", "write uses, a list of services"},
+    ForeignKey{"endpoints", "write external, a list of address:port"},
+    ForeignKey{"depends_on", "write after"},
+    ForeignKey{"disconnect", "write exclusive, or onReturn"},
+    ForeignKey{"spread", "copies are spread over zones and nodes unless strategy is binpack"},
+    ForeignKey{"distinct_hosts", "write antiAffinity with the workload's own name"},
+    ForeignKey{"host_volume", "write hostVolumes, a list of names"},
+    ForeignKey{"After", "write after"},
+    ForeignKey{"priorityClassName", "write priority, a number"},
+    ForeignKey{"virtual_ipaddress", "write floatingAddress: {ip: ..., interface: ...}"},
+    ForeignKey{"constraint", "write constraints, such as [\"disk == ssd\"]"},
+    ForeignKey{"apiVersion",
+               "this is a file for Kubernetes: a workload begins with name and command"},
+    ForeignKey{"kind",
+               "this is a file for Kubernetes: a workload begins with name and command; for a "
+               "ConfigMap there is `muster config put`, for a Secret `muster secret put`"},
+    ForeignKey{"metadata", "write name and labels"},
+    ForeignKey{"spec", "write what is in it without it"},
+    ForeignKey{"services", "this is a file for Compose: write one document for each service"},
+};
+constexpr std::array kForeignResources{
+    ForeignKey{"requests", "write cpu and memory without it"},
+    ForeignKey{"limits", "write limits beside resources, which are reserved"},
+    ForeignKey{"reservations", "write cpu and memory without it"},
+    ForeignKey{"cpus", "write cpu"},
+    ForeignKey{"mem", "write memory"},
+    ForeignKey{"mem_limit", "write limits: {memory: ...}"},
+};
+constexpr std::array kForeignLimits{
+    ForeignKey{"cpus", "write cpu"},
+    ForeignKey{"mem", "write memory"},
+    ForeignKey{"tasks", "write pids"},
+    ForeignKey{"ephemeral-storage", "no limit of space on disks is kept"},
+};
+constexpr std::array kForeignRestart{
+    ForeignKey{"condition", "write policy"},
+    ForeignKey{"delay", "write initialDelay"},
+    ForeignKey{"max_attempts", "write attempts"},
+    ForeignKey{"window", "write interval"},
+};
+constexpr std::array kForeignService{
+    ForeignKey{"targetPort", "write port beside service; service.port is that of its address"},
+    ForeignKey{"ports", "write port beside service: a service has one"},
+    ForeignKey{"clusterIP", "write address: auto"},
+    ForeignKey{"type", "write address: auto for clients within the cluster, routes for others"},
+    ForeignKey{"sessionAffinity", "write balance: ip-hash"},
+    ForeignKey{"selector", "give several workloads the same service.name"},
+    ForeignKey{"tags", "an endpoint's one tag is the name of its workload"},
+    ForeignKey{"check", "write readiness beside service"},
+};
+constexpr std::array kForeignProbe{
+    ForeignKey{"http", "write httpGet"},
+    ForeignKey{"tcp", "write tcpSocket"},
+    ForeignKey{"test", "write exec: {command: [...]}"},
+    ForeignKey{"interval", "write periodSeconds, a number"},
+    ForeignKey{"timeout", "write timeoutSeconds, a number"},
+    ForeignKey{"retries", "write failureThreshold"},
+    ForeignKey{"start_period", "write initialDelaySeconds, a number"},
+    ForeignKey{"terminationGracePeriodSeconds", "no copy ends because it is not ready: remove it"},
+};
+
+void read_items(const YamlNode& from, std::string_view expected, std::vector<std::string>& out) {
+  if (!from.present()) return;
+  for (const YamlNode& item : from.items(kArgumentsMax, expected)) item.read(out.emplace_back());
+}
+
+void read_command(const YamlNode& from, std::vector<std::string>& out) {
+  constexpr std::string_view kExpected =
+      "a list, such as [\"/usr/bin/web\", \"--port\", \"8080\"] (no shell splits it)";
+  if (!from.present()) {
+    from.wrong("is missing: expected " + std::string(kExpected));
+    return;
+  }
+  read_items(from, kExpected, out);
+}
+
+void read_texts(const YamlNode& from, std::size_t max, std::map<std::string, std::string>& out) {
+  for (const auto& [name, value] : from.entries(max)) value.read(out[name]);
+}
+
+void read_port(const YamlNode& from, std::uint16_t& out) {
+  std::string text;
+  if (from.is_text() && from.read(text)) {
+    const bool named = !text.empty() && text.find_first_not_of("0123456789-") != std::string::npos;
+    if (named && text.find('/') != std::string::npos) {
+      return from.wrong("every port is of TCP: write the number alone, found " + in_quotes(text));
+    }
+    if (named)
+      return from.wrong("ports have no names here: write the number, found " + in_quotes(text));
+  }
+  from.read_number(out, kPortMin, kPortMax);
+}
+
+void read_copies(const YamlNode& document, std::uint32_t& out, bool& on_every_node) {
+  const YamlNode replicas = document.key("replicas");
+  const YamlNode on = document.key("on");
+  replicas.read_number<std::uint32_t>(out, 0, kReplicasMax);
+  std::string where;
+  if (!on.read(where)) return;
+  if (where != "every node") on.wrong("expected \"every node\", found " + in_quotes(where));
+  if (replicas.present()) {
+    on.wrong(
+        "contradicts replicas: a workload runs on every node or as so many copies, remove one");
+  }
+  on_every_node = true;
+}
+
+// Kubernetes, Compose and systemd: Always, OnFailure, unless-stopped, no. Who stops a workload here
+// takes it away, so that "unless stopped" is always.
+std::optional<RestartWhen> policy_of(const std::string& text) {
+  const std::string word = lower_case(text);
+  if (word == "always" || word == "unless-stopped") return RestartWhen::Always;
+  if (word == "on-failure" || word == "onfailure") return RestartWhen::OnFailure;
+  if (word == "never" || word == "no") return RestartWhen::Never;
+  return std::nullopt;
+}
+
+void read_policy(const YamlNode& from, RestartWhen& out) {
+  std::string when;
+  if (!from.read(when)) return;
+  const std::optional<RestartWhen> known = policy_of(when);
+  if (known) out = *known;
+  if (!known) from.wrong("expected always, on-failure or never, found " + in_quotes(when));
+}
+
+void read_headers(const YamlNode& from, std::vector<std::pair<std::string, std::string>>& out) {
+  for (const YamlNode& item : from.items(kHeadersMax, "a list of {name, value}")) {
+    auto& [name, value] = out.emplace_back();
+    item.key("name").read(name);
+    item.key("value").read(value);
+  }
+}
+
+// What workloads/spec/workload_keys.h asks for, read from one mapping.
+class YamlKeys {
+ public:
+  explicit YamlKeys(YamlNode from) : from_(std::move(from)) {}
+
+  void name(const char* key, std::string& out) {
+    const YamlNode at = from_.key(key);
+    if (!at.present()) at.wrong("is missing: every workload has one");
+    at.read(out);
+  }
+  void text(const char* key, std::string& out) { from_.key(key).read(out); }
+  // In which capital letters say nothing.
+  void word(const char* key, std::string& out) {
+    if (from_.key(key).read(out)) out = lower_case(out);
+  }
+  void port(const char* key, std::uint16_t& out) { read_port(from_.key(key), out); }
+  void port_or_auto(const char* key, std::uint16_t& out, bool& chosen) {
+    const YamlNode at = from_.key(key);
+    std::string written;
+    chosen = at.is_text() && at.read(written) && lower_case(written) == "auto";
+    if (!chosen) read_port(at, out);
+  }
+  void automatic(const char* key, bool& out) {
+    const YamlNode at = from_.key(key);
+    std::string written;
+    if (!at.read(written)) return;
+    out = lower_case(written) == "auto";
+    if (!out && lower_case(written) != "none")
+      at.wrong("expected auto or none, found " + in_quotes(written));
+  }
+  void weight(const char* key, std::uint32_t& out) {
+    from_.key(key).read_number(out, 1U, kWeightMax);
+  }
+  void addresses(const char* key, std::vector<Address>& out) {
+    for (const YamlNode& item : from_.key(key).items(kExternalMax, "a list of address:port")) {
+      item.read_address(out.emplace_back());
+    }
+  }
+  void routes(const char* key, std::vector<HttpRoute>& out) {
+    for (const YamlNode& item : from_.key(key).items(kHttpRoutesMax, "a list of {host, path}")) {
+      auto& [host, path] = out.emplace_back();
+      YamlKeys(item).word("host", host);
+      item.key("path").read(path);
+      if (host == "*") host.clear();
+      if (path.size() > 2 && path.ends_with('/')) path.pop_back();
+    }
+  }
+  void count(const char* key, int& out) { from_.key(key).read_number(out, 1, 1000); }
+  void optional_count(const char* key, std::uint32_t& out) {
+    from_.key(key).read_number<std::uint32_t>(out, 1, kCountMax);
+  }
+  void count(const char* key, std::uint32_t& out) { optional_count(key, out); }
+  void optional_number(const char* key, std::uint32_t& out) {
+    from_.key(key).read_number<std::uint32_t>(out, 0, kCountMax);
+  }
+  // One of the enumerators up to `last`; Nomad writes them with underscores.
+  template <class Enum>
+  void choice(const char* key, Enum& out, Enum last) {
+    const YamlNode at = from_.key(key);
+    std::string written;
+    if (!at.read(written)) return;
+    std::string word = lower_case(written);
+    std::replace(word.begin(), word.end(), '_', '-');
+    std::string all;
+    for (int i = 0; i <= static_cast<int>(last); ++i) {
+      out = static_cast<Enum>(i);
+      if (to_text(out) == word) return;
+      all += (i == 0 ? "" : out == last ? " or " : ", ") + std::string(to_text(out));
+    }
+    at.wrong("expected " + all + ", found " + in_quotes(written));
+  }
+  void flag(const char* key, bool& out) { from_.key(key).read(out); }
+  void duration(const char* key, Duration& out) { from_.key(key).read_duration(out); }
+  void optional_duration(const char* key, Duration& out) { duration(key, out); }
+  void seconds(const char* key, Duration& out) { from_.key(key).read_seconds(out); }
+  void grace(const char* key, Duration& out) {
+    const YamlNode at = from_.key(key);
+    if (at.read_seconds(out) && out == Duration::zero()) at.wrong("is 0: write 1 or more");
+  }
+  void cpu(const char* key, std::uint32_t& out) { from_.key(key).read_cpu(out); }
+  void size(const char* key, std::uint64_t& out) { from_.key(key).read_size(out); }
+  void policy(const char* key, RestartWhen& out) { read_policy(from_.key(key), out); }
+  void command(const char* key, std::vector<std::string>& out) {
+    read_command(from_.key(key), out);
+  }
+  void optional_command(const char* key, std::vector<std::string>& out) {
+    if (from_.key(key).present()) read_command(from_.key(key), out);
+  }
+  void texts(const char* key, std::vector<std::string>& out) {
+    read_items(from_.key(key), "a list of texts", out);
+  }
+  void environment(const char* key, std::map<std::string, std::string>& out,
+                   std::map<std::string, std::string>& secrets) {
+    read_env(from_.key(key), out, secrets);
+  }
+  void files(const char* key, std::map<std::string, FileSpec>& out) {
+    read_files(from_.key(key), out);
+  }
+  void reaction(const char* key, OnFileChange& out) { read_reaction(from_.key(key), out); }
+  void number(const char* key, std::uint32_t& out) { optional_number(key, out); }
+  void usual_flag(const char* key, bool& out) { flag(key, out); }
+  void portion(const char* key, Portion& out) { read_portion(from_.key(key), out); }
+  void portion(const char* key, std::optional<Portion>& out) {
+    if (from_.key(key).present()) portion(key, out.emplace());
+  }
+  void gates(const char* key, std::vector<Gate>& out) { read_gates(from_.key(key), out); }
+  void targets(const char* key, std::vector<ScaleTarget>& out) {
+    read_targets(from_.key(key), out);
+  }
+  void zone(const char* key, std::string& out) { read_zone(from_.key(key), out); }
+  void tolerations(const char* key, std::vector<Toleration>& out) {
+    read_tolerations(from_.key(key), out);
+  }
+  void labels(const char* key, std::map<std::string, std::string>& out) {
+    read_texts(from_.key(key), kLabelsMax, out);
+  }
+  void constraints(const char* key, std::vector<Constraint>& out) {
+    read_constraints(from_.key(key), out);
+  }
+  void optional_constraints(const char* key, std::vector<Constraint>& out) {
+    constraints(key, out);
+  }
+  void headers(const char* key, std::vector<std::pair<std::string, std::string>>& out) {
+    read_headers(from_.key(key), out);
+  }
+
+  void copies(std::uint32_t& replicas, bool& on_every_node) {
+    read_copies(from_, replicas, on_every_node);
+  }
+  template <class Part, class Members>
+  void part(const char* key, std::optional<Part>& out, Members members) {
+    YamlKeys in(from_.key(key));
+    if (in.from_.present()) members(out.emplace(), in);
+  }
+  void resources(const char* key, Resources& out) {
+    const YamlNode at = from_.key(key);
+    at.foreign(kForeignResources);
+    YamlKeys in(at);
+    resource_keys(out, in);
+  }
+  void limits(const char* key, Limits& out) {
+    const YamlNode at = from_.key(key);
+    at.foreign(kForeignLimits);
+    YamlKeys in(at);
+    limit_keys(out, in);
+  }
+  void restart(const char* key, RestartSpec& out) {
+    const YamlNode at = from_.key(key);
+    if (at.is_text()) return read_policy(at, out.when);  // restart: always
+    YamlKeys in(at);
+    at.foreign(kForeignRestart);
+    restart_keys(out, in);
+  }
+  void deadly_probe(const char* key, std::optional<ProbeSpec>& out) {
+    probe(key, out);
+    ProbeSpec unused;  // its keys are known also where the rest is wrong
+    YamlKeys in(from_.key(key));
+    if (in.from_.present()) deadly_probe_keys(out ? *out : unused, in);
+  }
+  void probe(const char* key, std::optional<ProbeSpec>& out) {
+    const YamlNode at = from_.key(key);
+    if (!at.present()) return;
+    at.foreign(kForeignProbe);
+    YamlKeys in(at);
+    ProbeSpec spec;
+    probe_kinds(spec, in);
+    const bool known = in.kinds_ == 1;
+    if (!known) {
+      at.wrong(std::string(in.kinds_ == 0 ? "has no check" : "has more than one check") +
+               ": write one of httpGet, tcpSocket, exec and grpc");
+    }
+    probe_keys(spec, in);
+    if (known) out = std::move(spec);
+  }
+  template <class Members>
+  void kind(const char* key, ProbeKind its, ProbeSpec& out, Members members) {
+    const YamlNode at = from_.key(key);
+    if (!at.present()) return;
+    ++kinds_;
+    out.kind = its;
+    YamlKeys in(at);
+    members(out, in);
+  }
+
+ private:
+  YamlNode from_;
+  int kinds_ = 0;  // of a probe, that are there
+};
+
+void read_reschedule(const YamlNode& from, RestartSpec& out) {
+  if (!from.present()) return;
+  if (out.attempts != 0 || out.interval != Duration{0} || out.moves != 0) {
+    from.wrong("says what restart.attempts, .interval and .moves say: remove one of the two");
+  }
+  if (!from.key("after").present()) from.wrong("has no after: write after how many restarts");
+  out.moves = kRescheduleMoves;
+  YamlKeys keys(from);
+  reschedule_keys(out, keys);
+}
+
+// By a probe of its own port.
+bool speaks_grpc(const WorkloadSpec& spec) {
+  const auto does = [&](const std::optional<ProbeSpec>& probe) {
+    return probe && probe->kind == ProbeKind::Grpc &&
+           (probe->port == 0 || probe->port == spec.port);
+  };
+  return does(spec.startup) || does(spec.liveness) || does(spec.readiness);
+}
+
+WorkloadSpec read_workload(const YamlNode& document) {
+  WorkloadSpec spec;
+  document.foreign(kForeign);
+  document.key("service").foreign(kForeignService);
+  name_foreign_rules(document);
+  YamlKeys keys(document);
+  workload_keys(spec, keys);
+  complete_job(document, spec);
+  read_reschedule(document.key("reschedule"), spec.restart);
+  if (spec.group && !document.key("replicas").present()) spec.replicas = spec.group->standbys + 1;
+  if (spec.port == 0 && !spec.auto_port) spec.port = first_port(spec.ports);
+  if (spec.service && !document.key("service").key("protocol").present() && speaks_grpc(spec)) {
+    spec.service->protocol = HttpVersion::Http2;
+  }
+  if (runs_nothing(spec) && !document.key("replicas").present()) spec.replicas = 0;
+  const bool runs = spec.driver == "podman" || document.key("command").present() ||
+                    !spec.unit.empty() || !spec.image.empty() || document.key("external").present();
+  if (!runs) read_command(document.key("command"), spec.command);  // says that it is missing
+  return spec;
+}
+
+}  // namespace
+
+void read_constraints(const YamlNode& from, std::vector<Constraint>& out) {
+  for (const YamlNode& item :
+       from.items(kConstraintsMax, "a list of constraints, such as [\"zone == a\"]")) {
+    std::string text;
+    if (!item.read(text)) continue;
+    if (auto constraint = parse_constraint(text)) {
+      out.push_back(std::move(*constraint));
+    } else {
+      item.wrong(constraint.error().text);
+    }
+  }
+}
+
+Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text, const std::string& file) {
+  auto yaml = YamlFile::parse(text, file);
+  if (!yaml) return tl::unexpected<Error>(yaml.error());
+  const std::vector<YamlNode> documents = yaml->documents();
+  if (documents.empty())
+    yaml->document().wrong("no workload in it: write at least name and command");
+  if (documents.size() > kDocumentsMax) {
+    documents[kDocumentsMax].wrong("more than " + std::to_string(kDocumentsMax) + " workloads");
+  }
+  std::vector<WorkloadSpec> specs;
+  std::set<std::string> names;
+  for (const YamlNode& document : documents) {
+    const std::size_t before = yaml->problem_count();
+    specs.push_back(read_workload(document));
+    if (yaml->problem_count() == before) yaml->add(document, problems(specs.back()));
+    if (yaml->problem_count() == before && !names.insert(specs.back().name).second) {
+      yaml->add(document, {{"name", in_quotes(specs.back().name) + " is in this file twice"}});
+    }
+  }
+  const std::vector<Error> errors = yaml->finish();
+  if (!errors.empty()) return tl::unexpected<Error>(joined(errors));
+  return specs;
+}
+
+Result<std::vector<WorkloadSpec>> load_workloads(const std::string& path) {
+  const auto text = read_yaml_text(path);
+  if (!text) return tl::unexpected<Error>(text.error());
+  return parse_workloads(*text, path);
+}
+
+}  // namespace muster::workloads

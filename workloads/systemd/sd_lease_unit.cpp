@@ -1,0 +1,24 @@
+#include "workloads/systemd/sd_lease_unit.h"
+
+#include <cstdlib>
+#include <string>
+
+#include <systemd/sd-daemon.h>
+
+#include "base/io/posix_socket.h"
+
+namespace muster::workloads {
+
+Descriptor socket_from_systemd() {
+  return Descriptor(sd_listen_fds(0) == 1 ? SD_LISTEN_FDS_START : -1);
+}
+
+// Not by sd_notify(3), which waits without end while systemd reads nothing and its queue is full.
+void promise_systemd(Duration time) {
+  const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(time).count();
+  const std::string lines = "WATCHDOG_USEC=" + std::to_string(micros) + "\nWATCHDOG=1";
+  const char* const named = ::secure_getenv("NOTIFY_SOCKET");
+  if (named != nullptr) offer_datagram(named, lines);  // when it is lost, the one before holds
+}
+
+}  // namespace muster::workloads

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "failover/feasibility.h"
+#include "failover/placement/feasibility.h"
 
 namespace muster::configuration {
 

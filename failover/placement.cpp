@@ -4,15 +4,15 @@
 #include <tuple>
 #include <utility>
 
-#include "failover/actives.h"
-#include "failover/every_node_planner.h"
-#include "failover/file_turns.h"
-#include "failover/job_planner.h"
-#include "failover/placer.h"
-#include "failover/rebalance.h"
-#include "failover/rollout_judge.h"
-#include "failover/surge_planner.h"
-#include "failover/trimmer.h"
+#include "failover/jobs/job_planner.h"
+#include "failover/leases/actives.h"
+#include "failover/placement/placer.h"
+#include "failover/placement/rebalance.h"
+#include "failover/placement/trimmer.h"
+#include "failover/rollout/every_node_planner.h"
+#include "failover/rollout/file_turns.h"
+#include "failover/rollout/judge.h"
+#include "failover/rollout/surge_planner.h"
 
 namespace muster::failover {
 namespace {

@@ -3,14 +3,14 @@
 // Core; a plan follows from the cluster's state. Order of the rules for one copy: constraints and
 // volumes, then what is free on the node (anti-affinity, port, cpu, memory), then its record of
 // failures, affinity, and spread: fewest copies in the zone, fewest on the node, lowest load, name;
-// with binpack the highest load. Every node that is not taken has a reason. failover/occupancy.h
-// chooses.
+// with binpack the highest load. Every node that is not taken has a reason.
+// failover/placement/occupancy.h chooses.
 #pragma once
 
-#include "failover/occupancy.h"
-#include "failover/placement_agenda.h"
-#include "failover/plan.h"
-#include "failover/reading_table.h"
+#include "failover/autoscale/reading_table.h"
+#include "failover/placement/agenda.h"
+#include "failover/placement/occupancy.h"
+#include "failover/placement/plan.h"
 
 namespace muster::failover {
 
@@ -25,7 +25,7 @@ namespace muster::failover {
 // - a copy on a node that is vacated ends when others are ready without it; when no node can take
 //   it, at once on a node that leaves, and at the deadline of a drain;
 // - the successor of an exclusive copy is placed without waiting for anything: its lease does that;
-// - the active copy ends last, when another has taken over (failover/actives.h);
+// - the active copy ends last, when another has taken over (failover/leases/actives.h);
 // - a workload that is not managed is left alone;
 // - a changed spec goes out as its UpdateSpec says (docs/ROLLOUTS.md); without a Roll copy by copy,
 //   the new one ready before an old one is stopped, unless only the old one's port is in the way;

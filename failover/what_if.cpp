@@ -5,7 +5,7 @@
 
 #include "base/model/legacy_texts.h"
 #include "base/problem.h"
-#include "failover/lease.h"
+#include "failover/leases/lease.h"
 #include "failover/reconcile.h"
 #include "failover/state/commands.h"
 

@@ -23,7 +23,7 @@
 #include "base/model/supplies.h"
 #include "base/time.h"
 #include "discovery/service_list.h"
-#include "failover/autoscaler.h"
+#include "failover/autoscale/autoscaler.h"
 #include "health/membership/member_history.h"
 #include "health/membership/swim_types.h"
 

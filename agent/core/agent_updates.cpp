@@ -4,8 +4,8 @@
 
 #include "configuration/layers.h"
 #include "configuration/steps.h"
-#include "failover/assignment_list.h"
-#include "failover/prefetch.h"
+#include "failover/placement/assignment_list.h"
+#include "failover/placement/prefetch.h"
 
 namespace muster::agent {
 

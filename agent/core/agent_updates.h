@@ -15,7 +15,7 @@
 #include "configuration/supplier.h"
 #include "discovery/herald.h"
 #include "failover/assigning.h"
-#include "failover/sampling.h"
+#include "failover/autoscale/sampling.h"
 
 namespace muster::agent {
 

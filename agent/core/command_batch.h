@@ -10,7 +10,7 @@
 
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
-#include "failover/lease_table.h"
+#include "failover/leases/lease_table.h"
 
 namespace muster::agent {
 

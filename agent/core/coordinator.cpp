@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "agent/core/settings_rollout.h"
-#include "failover/lease.h"
+#include "failover/leases/lease.h"
 #include "failover/removal.h"
 #include "identity/clock.h"
 
@@ -185,9 +185,9 @@ void Coordinator::on_batch_done(std::uint64_t batch) {
 void Coordinator::grant_leases(const ClusterState& state, Instant now) {
   if (!term_->granting)
     term_->granting.emplace(state, self_, sessions_.term(), options_.own_lease, now);
-  Granting& granting = *term_->granting;
-  for (SendFrame& frame : granting.take_answers(state, now))
-    effects_.emplace_back(std::move(frame));
+  failover::LeaseGrantor& granting = *term_->granting;
+  for (auto& [stream, answer] : granting.take_answers(state, now))
+    effects_.emplace_back(SendFrame{stream, std::move(answer)});
   if (granting.take_question()) effects_.emplace_back(ConfirmLead{});
   // Its leased instances have ended, however well membership sees it: they go elsewhere at once.
   for (const NodeName& node : granting.take_lapsed(now)) {

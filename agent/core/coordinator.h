@@ -19,10 +19,10 @@
 #include "agent/core/agent_updates.h"
 #include "agent/core/coordinator_options.h"
 #include "agent/core/failure_verdicts.h"
-#include "agent/core/granting.h"
+#include "failover/autoscale/sampling.h"
+#include "failover/jobs/cron_scheduler.h"
+#include "failover/leases/lease_grantor.h"
 #include "failover/placement.h"
-#include "failover/sampling.h"
-#include "failover/timetable.h"
 
 namespace muster::agent {
 
@@ -122,8 +122,8 @@ class Coordinator {
     failover::Planner planner;
     failover::Sampling sampling;
     AgentUpdates updates;
-    std::optional<Granting> granting;  // from the first step(), and the next two
-    std::optional<failover::Timetable> timetable;
+    std::optional<failover::LeaseGrantor> granting;  // from the first step(), and the next two
+    std::optional<failover::CronScheduler> timetable;
     WallAnchor steady;  // since then its clock has not been set
     bool clock_set = false;
     std::optional<CoordinatorElected> announcement;  // until it is committed

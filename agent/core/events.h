@@ -25,6 +25,7 @@
 #include "base/time.h"
 #include "configuration/copy_files.h"
 #include "discovery/announcements.h"
+#include "failover/leases/workload_lease.h"
 #include "health/probes/probe.h"
 #include "health/probes/strain.h"
 
@@ -167,16 +168,7 @@ struct HookEnded {  // of a RunHook
   bool passed = false;
   std::string text;  // for people: how it ended, or why it did not run
 };
-struct AddressChanged {  // of a HoldAddress, until its DropAddress; repeats do nothing
-  enum class State {
-    Held,        // it is on its interface, and the neighbours are told
-    Waiting,     // another host answers it, or the link is down: the driver tries on
-    Impossible,  // no such interface, or this agent may not: likewise, but less often
-  };
-  InstanceId instance = 0;
-  State state = State::Held;
-  std::string why{};  // for people; the same words for the same cause
-};
+using failover::AddressChanged;
 struct FencersChanged {  // NodeInfo::fencers
   std::vector<std::string> fencers;
 };

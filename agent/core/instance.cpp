@@ -24,7 +24,7 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
       policy_(assignment_.spec.restart, restarts) {
   status_.instance = assignment_.instance;
   status_.restarts = restarts;
-  if (lease_of(spec()) != Duration{0}) tenure_.emplace(status_.instance, lease_of(spec()));
+  if (lease_of(spec()) != Duration{0}) lease_.emplace(status_.instance, lease_of(spec()));
   if (is_configured(spec())) files_.emplace(context_, assignment_, status_).begin(now);
   enter(Saving{false}, Phase::Starting, "", now);
   save();
@@ -145,7 +145,7 @@ void Instance::on(const InstanceSaved& event, Instant now) {
 
 void Instance::launch(Instant now) {
   if (const std::string why = why_not_yet(now); !why.empty()) {
-    const auto& address = tenure_ ? tenure_->address() : std::nullopt;
+    const auto& address = lease_ ? lease_->address() : std::nullopt;
     const bool never = address && address->state == AddressChanged::State::Impossible;
     if (std::holds_alternative<Awaiting>(stage_) && status_.why == why) return;
     return enter(Awaiting{}, never ? Phase::Refused : Phase::Starting, why, now);
@@ -158,7 +158,7 @@ void Instance::launch(Instant now) {
   align(now);  // its fencer knows of it first
   context_.effects.emplace_back(StartProcess{status_.instance, ++attempt_, assignment_.spec,
                                              environment(),
-                                             spec().exclusive ? tenure_->ends() : kNever});
+                                             spec().exclusive ? lease_->ends() : kNever});
 }
 
 void Instance::on(const ProcessStarted& event, Instant now) {
@@ -172,7 +172,7 @@ void Instance::on(const ProcessStarted& event, Instant now) {
   post_start_due_ = !spec().post_start.empty();
   save();
   if (unwanted) return stop(now);
-  if (spec().exclusive && !tenure_->held(now)) return fence(now);
+  if (spec().exclusive && !lease_->held(now)) return fence(now);
   follow(event.progress, "", now);
 }
 
@@ -377,7 +377,7 @@ Instant Instance::deadline() const {
   if (const auto* waiting = std::get_if<Waiting>(&stage_)) {
     next = std::min(next, waiting->restart_at);
   }
-  if (tenure_) next = std::min({next, tenure_->deadline(), promoted_ ? kNever : fit_at_});
+  if (lease_) next = std::min({next, lease_->deadline(), promoted_ ? kNever : fit_at_});
   return next;
 }
 

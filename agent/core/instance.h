@@ -17,7 +17,7 @@
 #include "agent/core/instance_files.h"
 #include "agent/core/instance_hooks.h"
 #include "agent/core/instance_probes.h"
-#include "agent/core/tenure.h"
+#include "failover/leases/workload_lease.h"
 #include "workloads/restart_policy.h"
 
 namespace muster::agent {
@@ -49,7 +49,7 @@ class Instance {
   // Does what its lease asks for now. Before and after everything else that it is told.
   void heed_lease(Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
-  void doubt_lease(Instant now);  // as Tenure::doubt()
+  void doubt_lease(Instant now);  // as WorkloadLease::doubt()
   // InstanceContext::stock may have changed, by something that happened `at`.
   void on_stock(WallTime at, Instant now);
   void heed_files(Instant now);  // does what they ask for now; after everything that it is told
@@ -147,9 +147,9 @@ class Instance {
   // instance_leases.cpp
   [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may
   [[nodiscard]] std::string why_no_lease() const;
-  [[nodiscard]] Tenure::Needs needs() const;
+  [[nodiscard]] failover::WorkloadLease::Needs needs() const;
   void align(Instant now);
-  void align(const Tenure::Needs& wanted, Instant now);
+  void align(const failover::WorkloadLease::Needs& wanted, Instant now);
   void adopt_lease(std::optional<Instant> guarded_until, bool may_be_active, Instant now);
   void fence(Instant now);
   void heed_turn(Instant now);  // whether it shall be the active one
@@ -175,10 +175,10 @@ class Instance {
   int saves_ = 0;  // that are not answered
   InstanceProbes probes_{context_, assignment_};
   InstanceHooks hooks_{context_, assignment_};
-  bool post_start_due_ = false;   // of its present process, and it has not ended well yet
-  bool started_ = false;          // its present process has passed its startup probe
-  std::optional<Tenure> tenure_;  // where lease_of() its spec is not 0
-  std::string lease_remark_;      // what status_.why last said of a lease that it waits for
+  bool post_start_due_ = false;  // of its present process, and it has not ended well yet
+  bool started_ = false;         // its present process has passed its startup probe
+  std::optional<failover::WorkloadLease> lease_;  // where lease_of() its spec is not 0
+  std::string lease_remark_;  // what status_.why last said of a lease that it waits for
   // It was promoted, or may have been, and is no standby before it is demoted or has ended.
   bool promoted_ = false;
   Instant fit_at_ = kNever;              // of one that is Unfit

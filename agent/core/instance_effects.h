@@ -11,17 +11,23 @@
 #include <vector>
 
 #include "agent/core/events.h"
-#include "agent/core/tenure.h"
 #include "base/model/cluster_state.h"
 #include "base/rng.h"
 #include "base/time.h"
 #include "configuration/copy_files.h"
 #include "discovery/service_list.h"
+#include "failover/leases/workload_lease.h"
 #include "health/probes/probe.h"
 #include "health/probes/strain.h"
 #include "workloads/stored_instance.h"
 
 namespace muster::agent {
+
+using failover::DropAddress;
+using failover::Guard;
+using failover::HoldAddress;
+using failover::Unguard;
+using failover::WantLease;
 
 struct SaveInstance {  // answered by one InstanceSaved
   workloads::StoredInstance stored;

@@ -48,8 +48,8 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
 
 void Instance::adopt_lease(std::optional<Instant> guarded_until, bool may_be_active, Instant now) {
   if (lease_of(spec()) == Duration{0}) return;
-  tenure_.emplace(status_.instance, lease_of(spec()));
-  if (guarded_until) tenure_->resume(*guarded_until);
+  lease_.emplace(status_.instance, lease_of(spec()));
+  if (guarded_until) lease_->resume(*guarded_until);
   if (spec().exclusive || !(guarded_until || assignment_.active || may_be_active)) return;
   promoted_ = true;
   if (spec().group && !assignment_.active) {
@@ -61,22 +61,22 @@ void Instance::adopt_lease(std::optional<Instant> guarded_until, bool may_be_act
 }
 
 void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
-  if (!tenure_) return;
+  if (!lease_) return;
   // Another's turn may have come and gone since its assignment.
   assignment_.token = std::max(assignment_.token, answer.token);
-  tenure_->on_answer(answer, sent_at, now);
+  lease_->on_answer(answer, sent_at, now);
 }
 
 void Instance::doubt_lease(Instant now) {
-  if (tenure_) tenure_->doubt(now);
+  if (lease_) lease_->doubt(now);
 }
 
 void Instance::on(const AddressChanged& event, Instant /*now*/) {
-  if (tenure_) tenure_->on(event);
+  if (lease_) lease_->on(event);
 }
 
 std::string Instance::why_no_lease() const {
-  const std::string& refusal = tenure_->refusal();
+  const std::string& refusal = lease_->refusal();
   return "waits for its lease" + (refusal.empty() ? "" : ": " + refusal);
 }
 
@@ -88,12 +88,12 @@ std::string Instance::why_not_yet(Instant now) const {
   }
   if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
   if (!spec().exclusive) return "";
-  if (!tenure_->held(now)) return why_no_lease();
-  if (!spec().floating_address || tenure_->has_address()) return "";
-  return "waits for its address" + (tenure_->address() ? ": " + tenure_->address()->why : "");
+  if (!lease_->held(now)) return why_no_lease();
+  if (!spec().floating_address || lease_->has_address()) return "";
+  return "waits for its address" + (lease_->address() ? ": " + lease_->address()->why : "");
 }
 
-Tenure::Needs Instance::needs() const {
+failover::WorkloadLease::Needs Instance::needs() const {
   const bool there = runs() || std::holds_alternative<Launching>(stage_);
   if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_};
   const bool candidate = assignment_.active && !assignment_.unmanaged &&
@@ -105,18 +105,18 @@ Tenure::Needs Instance::needs() const {
 }
 
 void Instance::align(Instant now) {
-  if (tenure_) align(needs(), now);
+  if (lease_) align(needs(), now);
 }
 
-void Instance::align(const Tenure::Needs& wanted, Instant now) {
-  for (TenureEffect& effect : tenure_->align(wanted, spec(), now)) {
+void Instance::align(const failover::WorkloadLease::Needs& wanted, Instant now) {
+  for (failover::LeaseEffect& effect : lease_->align(wanted, spec(), now)) {
     std::visit([&](auto& what) { context_.effects.emplace_back(std::move(what)); }, effect);
   }
 }
 
 void Instance::heed_lease(Instant now) {
-  if (!tenure_) return;
-  if (!tenure_->held(now)) {
+  if (!lease_) return;
+  if (!lease_->held(now)) {
     if (runs() && needs().processes) fence(now);
     if (promoted_ && !spec().group) {
       promoted_ = false;
@@ -135,7 +135,7 @@ void Instance::fence(Instant now) {
   const auto* ending = std::get_if<Ending>(&stage_);
   if (ending != nullptr && ending->fenced) return;
   Ending fenced = ending != nullptr ? *ending : Ending{kNever, "its lease has run out"};
-  fenced.kill_at = std::min(fenced.kill_at, std::max(tenure_->kill_at(), now));
+  fenced.kill_at = std::min(fenced.kill_at, std::max(lease_->kill_at(), now));
   fenced.fenced = true;
   fenced.draining = false;
   const bool late = fenced.kill_at <= now;
@@ -152,16 +152,16 @@ void Instance::heed_turn(Instant now) {
   const bool up = standing == Standing::Promoting || standing == Standing::Active;
   if (up && !assignment_.active) return demote(now);
   if (standing == Standing::Standby && needs().lease) {
-    if (tenure_->held(now)) return promote(now);
-    lease_remark_ = tenure_->refusal().empty() ? "" : why_no_lease();
+    if (lease_->held(now)) return promote(now);
+    lease_remark_ = lease_->refusal().empty() ? "" : why_no_lease();
     return stand(standing, lease_remark_);
   }
   if (standing == Standing::Standby && !lease_remark_.empty() && status_.why == lease_remark_) {
     return stand(standing, remark_);  // its turn has passed
   }
   if (!up || hooks_.any()) return;
-  const std::optional<AddressChanged>& address = tenure_->address();
-  if (!spec().floating_address || tenure_->has_address()) {
+  const std::optional<AddressChanged>& address = lease_->address();
+  if (!spec().floating_address || lease_->has_address()) {
     if (standing == Standing::Active) return;
     stand(Standing::Active, "");
     save();
@@ -177,7 +177,7 @@ void Instance::promote(Instant now) {
   stand(Standing::Promoting, "");
   if (command_of(spec(), Hook::Promote).empty()) return heed_turn(now);
   // Its fencer knows of it first, and its address comes last.
-  Tenure::Needs first = needs();
+  failover::WorkloadLease::Needs first = needs();
   first.address = false;
   align(first, now);
   // The next agent must know of it too, even if this one and the fencer die together.

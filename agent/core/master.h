@@ -30,7 +30,7 @@
 #include "agent/core/secret_upkeep.h"
 #include "agent/core/voter_changes.h"
 #include "failover/consensus/raft_engine.h"
-#include "failover/named_leases.h"
+#include "failover/leases/named_leases.h"
 
 namespace muster::agent {
 

@@ -243,11 +243,11 @@ class Node {
   configuration::Trial trial_;
   Instant last_heard_{};  // of any other member, by gossip
   discovery::Announcements announcements_;
-  bool tried_announced_ = false;              // since it was last registered
-  std::map<std::string, std::string> parts_;  // View::parts
-  std::optional<Tenure> own_address_;         // NodeOptions::coordinator_address
-  std::vector<std::string> images_;           // that the coordinator wants to be pulled ahead
-  std::unique_ptr<Master> master_;            // null on other agents
+  bool tried_announced_ = false;                        // since it was last registered
+  std::map<std::string, std::string> parts_;            // View::parts
+  std::optional<failover::WorkloadLease> own_address_;  // NodeOptions::coordinator_address
+  std::vector<std::string> images_;  // that the coordinator wants to be pulled ahead
+  std::unique_ptr<Master> master_;   // null on other agents
   std::map<StreamId, Peer> peers_;
   std::set<std::pair<Instant, StreamId>> strangers_;  // the nameless of them, by hello_due
   struct Refusal {

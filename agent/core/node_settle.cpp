@@ -224,8 +224,8 @@ bool Node::hold_own_address(Instant now) {
   WorkloadSpec spec;
   spec.floating_address = options_.coordinator_address;
   const bool leads = master_->active() && !leaving_;
-  std::vector<TenureEffect> effects = own_address_->align({leads, leads}, spec, now);
-  for (TenureEffect& effect : effects) {
+  std::vector<failover::LeaseEffect> effects = own_address_->align({leads, leads}, spec, now);
+  for (failover::LeaseEffect& effect : effects) {
     std::visit(Overloaded{[&](WantLease& lease) { session_.want(lease, now); },
                           [&](auto& other) { emit(std::move(other)); }},
                effect);

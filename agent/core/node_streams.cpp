@@ -5,7 +5,7 @@
 #include "agent/api/routes.h"
 #include "agent/core/common_version.h"
 #include "agent/core/node.h"
-#include "failover/assignment_list.h"
+#include "failover/placement/assignment_list.h"
 
 namespace muster::agent {
 namespace {

@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "agent/core/streams.h"
-#include "agent/core/tenure.h"
 #include "base/model/rpc.h"
 #include "base/rng.h"
 #include "base/time.h"
-#include "failover/lease.h"
+#include "failover/leases/lease.h"
+#include "failover/leases/workload_lease.h"
 
 namespace muster::agent {
 
@@ -102,7 +102,7 @@ class Session {
   void set_cluster_id(const std::string& id) { hello_.cluster_id = id; }
 
   // A heartbeat is due at once when a lease is newly wanted or given back.
-  void want(const WantLease& lease, Instant now);
+  void want(const failover::WantLease& lease, Instant now);
   void beat_now(Instant now);
 
   // Sends on the registered stream; false, and nothing sent, when there is none.
@@ -183,7 +183,7 @@ class Session {
   WallAnchor wall_;
   std::optional<Clocks> clocks_;
   failover::LeaseHolder lease_;
-  std::map<InstanceId, WantLease> wanted_;
+  std::map<InstanceId, failover::WantLease> wanted_;
   std::vector<SessionEffect> effects_;
 };
 

@@ -57,7 +57,7 @@ class Supervisor {
   void on(const FilesWritten& event, Instant now);
   void on(const AddressChanged& event, Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
-  void doubt_leases(Instant now);  // as Tenure::doubt()
+  void doubt_leases(Instant now);  // as WorkloadLease::doubt()
 
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;

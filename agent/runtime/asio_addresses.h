@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "agent/core/events.h"
-#include "agent/core/tenure.h"
+#include "failover/leases/workload_lease.h"
 
 namespace asio {
 class io_context;
@@ -21,9 +21,9 @@ class AsioAddresses {
   AsioAddresses(asio::io_context& io, Happened happened);
   ~AsioAddresses();
 
-  void hold(const HoldAddress& order);
+  void hold(const failover::HoldAddress& order);
   // Waits until the address is gone, for its lease is given back next.
-  void drop(const DropAddress& order);
+  void drop(const failover::DropAddress& order);
 
  private:
   class Impl;

@@ -11,8 +11,8 @@
 #include <string>
 
 #include "agent/core/events.h"
-#include "agent/core/tenure.h"
 #include "agent/runtime/posix_surroundings.h"
+#include "failover/leases/workload_lease.h"
 #include "workloads/process/posix_processes.h"
 
 namespace asio {
@@ -37,7 +37,7 @@ class AsioFencers {
 
   // At once; while a keeper is being begun, when that is over, and in the order of the calls.
   void when_kept(std::function<void()> then);
-  // Tenure::ends() of a copy whose processes are guarded; else kNever.
+  // WorkloadLease::ends() of a copy whose processes are guarded; else kNever.
   [[nodiscard]] Instant lease_ends(InstanceId instance) const;
 
  private:

@@ -177,8 +177,8 @@ struct ReleaseLease {
   std::uint64_t token = 0;
   bool operator==(const ReleaseLease&) const = default;
 };
-// By the coordinator, when the time is over for certain (failover/named_leases.h). Conflict when it
-// was renewed or granted again meanwhile.
+// By the coordinator, when the time is over for certain (failover/leases/named_leases.h). Conflict
+// when it was renewed or granted again meanwhile.
 struct ExpireLease {
   static constexpr CommandKind kKind{.field = 29, .name = "expire-lease", .leaves_plan = true};
   std::string name;

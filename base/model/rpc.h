@@ -127,7 +127,7 @@ struct Assignment {
   // Only as an agent stores it: the digest of the files that its process has seen; 0: not known.
   std::uint64_t files_seen = 0;
   // Only in Assignments, to agents of kLimitsSince: `spec` has only what differs from the spec of
-  // this earlier item (failover/assignment_list.h). 0: `spec` is complete.
+  // this earlier item (failover/placement/assignment_list.h). 0: `spec` is complete.
   InstanceId spec_of = 0;
   bool operator==(const Assignment&) const = default;
 };

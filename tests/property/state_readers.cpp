@@ -7,8 +7,8 @@
 #include "agent/api/request.h"
 #include "alerting/rules.h"
 #include "base/wire/protobuf_codec.h"
-#include "failover/assignment_list.h"
-#include "failover/prefetch.h"
+#include "failover/placement/assignment_list.h"
+#include "failover/placement/prefetch.h"
 #include "failover/removal.h"
 #include "failover/what_if.h"
 

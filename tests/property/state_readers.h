@@ -14,9 +14,9 @@
 #include "base/rng.h"
 #include "discovery/listing.h"
 #include "failover/assigning.h"
+#include "failover/autoscale/sampling.h"
+#include "failover/jobs/cron_scheduler.h"
 #include "failover/placement.h"
-#include "failover/sampling.h"
-#include "failover/timetable.h"
 
 namespace muster::property {
 
@@ -38,7 +38,7 @@ class StateReaders {
 
   std::uint32_t version_;
   failover::Planner planner_;
-  failover::Timetable timetable_{{}};
+  failover::CronScheduler timetable_{{}};
   failover::Sampling sampling_;
   failover::Assigning assigning_;
   alerting::Notables notables_;

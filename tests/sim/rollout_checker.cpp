@@ -4,7 +4,7 @@
 
 #include "base/quantity.h"
 #include "failover/placement.h"
-#include "failover/placement_copies.h"
+#include "failover/placement/instances.h"
 #include "failover/state/revisions.h"
 
 namespace muster::sim {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "failover/placement.h"
-#include "failover/placement_copies.h"
+#include "failover/placement/instances.h"
 #include "views.h"
 #include "world.h"
 

@@ -12,8 +12,8 @@
 
 #include <gtest/gtest.h>
 
-#include "failover/occupancy.h"
 #include "failover/placement.h"
+#include "failover/placement/occupancy.h"
 #include "failover/reconcile.h"
 #include "failover/state/commands.h"
 #include "failover/state/revisions.h"

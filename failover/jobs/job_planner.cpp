@@ -1,0 +1,172 @@
+#include "failover/jobs/job_planner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/model/legacy_texts.h"
+#include "base/quantity.h"
+#include "failover/placement/feasibility.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr Portion kParallelUsual{10, true};
+constexpr std::uint32_t kUnknownEndsMax = 2;  // that use no retry up
+
+}  // namespace
+
+void JobPlanner::run_job(const WorkloadRecord& record) {
+  const std::string& name = record.spec.name;
+  const JobRecord& job = draft_.state().jobs.at(name);
+  std::map<std::uint64_t, Attempts> attempts;
+  for (const Placement* copy : Placements(draft_.occupancy().copies_of(name))) {
+    if (copy->wanted == Wanted::Stop) continue;
+    const JobRun* run = job.find(copy->run);
+    if (run == nullptr || run->state != RunState::Running) {
+      draft_.stop(*copy, copy->run == 0 ? "it is a job now" : "its run is over");
+    } else {
+      const bool anywhere = !run->tasks.empty() && run->tasks.front().node.empty();
+      attempts[run->number][anywhere ? "" : copy->node] = copy;
+    }
+  }
+  for (const JobRun& run : job.runs) {
+    if (run.state != RunState::Running) continue;
+    draft_.keep_on_agenda();
+    if (!advance(record, run, attempts[run.number])) attempt(record, run, attempts[run.number]);
+  }
+  if (!draft_.is_stuck()) draft_.placeable(name);
+}
+
+std::optional<TaskNews> JobPlanner::news_of(const WorkloadRecord& record, const RunTask& task,
+                                            const Placement* attempt) {
+  const auto found = draft_.state().nodes.find(attempt != nullptr ? attempt->node : task.node);
+  const bool gone = found == draft_.state().nodes.end() ||
+                    found->second.state != NodeState::Alive || found->second.cut_off;
+  if (attempt == nullptr) {
+    if (task.node.empty()) return std::nullopt;
+    auto why = found == draft_.state().nodes.end() ? std::nullopt
+                                                   : why_unsuited(found->second, record.spec);
+    if (!why && gone) return TaskNews{task.node, 0, TaskEnd::Abandoned, task.node + " is gone"};
+    if (!why) why = why_closed(found->second);
+    if (!why) return std::nullopt;
+    const NodeInfo& node = found->second.info;
+    const bool meant = node.takes_workloads && unmet_constraint(node, record.spec) == nullptr;
+    return TaskNews{task.node, 0, TaskEnd::Skipped,
+                    meant ? "not on " + task.node + ": " + *why : ""};
+  }
+  const Placement& copy = *attempt;
+  const auto news = [&](TaskEnd end, std::string why) {
+    return TaskNews{task.node, copy.instance, end, std::move(why)};
+  };
+  const bool unknown = done(copy) && copy.status.why == kUnwatched;
+  if (succeeded(copy) && !unknown) return news(TaskEnd::Succeeded, "");
+  if (copy.unconfirmed && (done(copy) || gone || draft_.nodes().has_lost(copy))) {
+    return news(TaskEnd::Abandoned, instance_text(copy) + ": " +
+                                        (done(copy) ? copy.status.why : kOutcomeLostInRestore));
+  }
+  if (going_nowhere(copy) && !unknown)
+    return news(TaskEnd::Failed, instance_text(copy) + ": " + copy.status.why);
+  std::string why;
+  if (unknown) {
+    why = kUnwatched;
+  } else if (draft_.nodes().has_lost(copy) || (gone && copy.status.phase == Phase::Pending)) {
+    why = "is lost with its node";
+  } else if (draft_.nodes().ousted.contains(copy.instance)) {
+    why = "was ended, for " + draft_.nodes().ousted.at(copy.instance);
+  } else if (!gone && found->second.maintenance == Maintenance::Draining) {
+    draft_.look_again(found->second.drain_by);  // until then it may finish
+    if (draft_.now() >= found->second.drain_by) why = "was ended at the deadline of a drain";
+  }
+  if (why.empty()) return std::nullopt;
+  why = instance_text(copy) + " " + why;
+  if (!task.node.empty() && !unknown) return news(TaskEnd::Abandoned, std::move(why));
+  // It may be what restarts its agent.
+  if (unknown &&
+      task.failed_on.size() >= std::min<std::size_t>(task.failures + kUnknownEndsMax, kFailedOnMax))
+    return news(TaskEnd::Failed, why + ", again and again");
+  std::string held = holds_.why_not_replaced(record, copy);
+  if (held.empty()) return news(TaskEnd::Lost, std::move(why));
+  draft_.wait(record, std::move(held));
+  return std::nullopt;
+}
+
+// True: the run has changed, and the rest waits for the next plan.
+bool JobPlanner::advance(const WorkloadRecord& record, const JobRun& run,
+                         const Attempts& attempts) {
+  AdvanceRun command{record.spec.name, run.number};
+  Placements ended;
+  for (const RunTask& task : run.tasks) {
+    const auto found = attempts.find(task.node);
+    const Placement* copy = found == attempts.end() ? nullptr : found->second;
+    std::optional<TaskNews> news = news_of(record, task, copy);
+    if (!news) continue;
+    command.news.push_back(std::move(*news));
+    if (copy != nullptr) ended.push_back(copy);
+  }
+  if (const Duration timeout = record.spec.job->timeout; timeout != Duration{0}) {
+    const WallTime due = draft_.since(run.began) + in_ms(timeout);
+    draft_.look_again(due);
+    if (draft_.now() >= due && draft_.circumstances().clock_doubted)
+      draft_.look_again(draft_.now() + std::chrono::seconds(1));
+    if (draft_.now() >= due && !draft_.circumstances().clock_doubted)
+      command.failure = "it has not ended within its timeout of " + duration_text(timeout);
+  }
+  for (const auto& [node, copy] : command.failure.empty() ? Attempts() : attempts) {
+    if (std::count(ended.begin(), ended.end(), copy) != 0) continue;
+    command.news.push_back({node, copy->instance, TaskEnd::Abandoned, command.failure});
+    ended.push_back(copy);
+  }
+  if (command.news.empty() && command.failure.empty() && !run.tasks.empty()) return false;
+  draft_.decide(std::move(command), ended);
+  return true;
+}
+
+void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
+                         const Attempts& attempts) {
+  const WorkloadSpec& spec = record.spec;
+  const std::string which = "run " + std::to_string(run.number);
+  if (std::string why = holds_.why_not_yet(spec); !why.empty())
+    return draft_.wait(record, std::move(why));
+  std::set<NodeName> ending;  // what was replaced, or ran out of time, ends first
+  for (const Placement* copy : draft_.copies_of(record).stopping) {
+    if (!done(*copy) && spec.job->overlap != Overlap::Allow) ending.insert(copy->node);
+  }
+  const std::size_t most =
+      std::max(1U, spec.job->parallel.value_or(kParallelUsual)
+                       .rounded_down(run.tasks.size() + run.succeeded + run.failed));
+  std::size_t running = attempts.size();
+  for (auto task = run.tasks.begin(); task != run.tasks.end() && running < most; ++task) {
+    if (attempts.contains(task->node)) continue;
+    if (task->not_before > draft_.now() && task->not_before <= draft_.now() + kRetryMax) {
+      draft_.look_again(task->not_before);
+      draft_.wait(record, which + " is tried again at " + utc_text(task->not_before) +
+                              (task->node.empty() ? ", after " + run.why : " on " + task->node));
+      continue;
+    }
+    if (task->node.empty() ? !ending.empty() : ending.contains(task->node)) {
+      draft_.wait(record, which + " starts when the copy before it has ended");
+      continue;
+    }
+    Choice choice{task->node, "once on every node"};
+    if (task->node.empty()) {
+      choice = draft_.occupancy().choose_for(
+          spec, {.given_up_on = task->failed_on, .with_grounds = true});
+      if (choice.node.empty() && !placer_.preempt(record)) placer_.find_no_room(record);
+      if (choice.node.empty()) return;
+    } else if (const auto why =
+                   draft_.occupancy().why_not(draft_.state().nodes.at(task->node), spec)) {
+      if (!placer_.preempt(record, task->node)) draft_.wait(record, task->node + ": " + *why);
+      continue;
+    }
+    draft_.decide(PlaceInstance{.workload = spec.name,
+                                .revision = record.revision,
+                                .node = std::move(choice.node),
+                                .reason = which + "; " + choice.reason,
+                                .grounds = std::move(choice.grounds),
+                                .run = run.number},
+                  spec.exclusive ? draft_.occupancy().copies_of(spec.name) : Placements());
+    ++running;
+  }
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,33 @@
+// Plans the runs of a job: an instance for each task, and a record of how each has ended.
+//
+// Core; lives while that job is planned.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "failover/placement/placer.h"
+
+namespace muster::failover {
+
+class JobPlanner {
+ public:
+  JobPlanner(PlanDraft& draft, PlacementHolds& holds, Placer& placer)
+      : draft_(draft), holds_(holds), placer_(placer) {}
+
+  void run_job(const WorkloadRecord& record);
+
+ private:
+  using Attempts = std::map<NodeName, const Placement*>;  // by RunTask::node
+  [[nodiscard]] bool advance(const WorkloadRecord& record, const JobRun& run,
+                             const Attempts& attempts);
+  [[nodiscard]] std::optional<TaskNews> news_of(const WorkloadRecord& record, const RunTask& task,
+                                                const Placement* attempt);
+  void attempt(const WorkloadRecord& record, const JobRun& run, const Attempts& attempts);
+
+  PlanDraft& draft_;
+  PlacementHolds& holds_;
+  Placer& placer_;
+};
+
+}  // namespace muster::failover

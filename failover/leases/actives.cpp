@@ -1,0 +1,147 @@
+#include "failover/leases/actives.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/model/legacy_texts.h"
+#include "failover/placement/feasibility.h"
+#include "failover/placement/instances.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+namespace {
+
+bool vacated(const ClusterState& state, const Placement& copy) {
+  const auto node = state.nodes.find(copy.node);
+  if (node == state.nodes.end()) return false;
+  const WorkloadSpec& spec = spec_of(state.workloads.at(copy.workload), copy.revision);
+  return node->second.vacates() ||
+         (state.version >= kRolloutsSince && why_ousted(node->second, spec));
+}
+
+// The newest revision, once it may have more than canaries; else an earlier one; else that.
+int rank_of_revision(const WorkloadRecord& record, const Placement& copy) {
+  if (copy.revision != record.revision) return 1;
+  const bool proven = record.roll.free() && (!record.roll.open() || copy.proof == Proof::Healthy);
+  return proven || copy.pins != record.pins ? 0 : 2;
+}
+
+// What keeps it from serving; empty: nothing.
+std::string trouble_of(const ClusterState& state, const Placement& copy) {
+  const auto node = state.nodes.find(copy.node);
+  if (copy.lost || node == state.nodes.end()) return "is lost with its node";
+  if (node->second.cut_off) return "is on a node that cannot renew a lease";
+  if (copy.wanted == Wanted::Stop) return "is ending";
+  if (copy.lease == Duration{0} || copy.exclusive) return "is of a revision without standbys";
+  const InstanceStatus& status = copy.status;
+  const std::string why = status.why.empty() ? "" : ": " + status.why;
+  if (status.standing == Standing::Unfit) return "could not be made active" + why;
+  if (status.phase == Phase::Ready) return "";
+  // An agent that has only begun again has asked nothing yet.
+  if (copy.active && status.standing != Standing::Standby && status.probe.empty() &&
+      status.why == kAdopted) {
+    return "";
+  }
+  return "is not ready (" + std::string(to_text(status.phase)) + why + ")";
+}
+
+std::string why_no_candidate(const ClusterState& state, const Placement& copy) {
+  if (std::string trouble = trouble_of(state, copy); !trouble.empty()) return trouble;
+  if (copy.status.standing != Standing::Standby) return "is not a standby yet";
+  return "";
+}
+
+// And nothing has been said against it yet.
+bool first_starts(const ClusterState& state, const Placement& copy) {
+  const InstanceStatus& status = copy.status;
+  const auto node = state.nodes.find(copy.node);
+  const bool heard = !copy.lost && node != state.nodes.end() && !node->second.cut_off;
+  return heard && status.probe.empty() && copy.wanted == Wanted::Run && status.restarts == 0 &&
+         (status.phase == Phase::Pending || status.phase == Phase::Starting ||
+          (status.phase == Phase::Running && status.why.empty()));
+}
+
+// Why an instance that serves gives way to `next`; empty: it does not.
+std::string why_give_way(const ClusterState& state, const WorkloadRecord& record,
+                         const Placement& active, const Placement& next) {
+  if (vacated(state, next)) return "";
+  if (vacated(state, active)) return active.node + " is being vacated";
+  if (next.failed_promotions != 0 || rank_of_revision(record, next) != 0) return "";
+  if (active.revision != record.revision) {
+    return "it is of revision " + std::to_string(record.revision) + ", and " +
+           instance_text(active) + " is not";
+  }
+  if (next.status.files.stale || next.turn != next.status.files.turn) return "";
+  if (active.status.files.stale) return instance_text(active) + " is to restart for new files";
+  const std::optional<GroupSpec>& group = record.spec.group;
+  const bool back = group && group->failback && group->prefer == next.node;
+  return back ? next.node + " is preferred, and well again" : "";
+}
+
+}  // namespace
+
+Succession succession(const ClusterState& state, const WorkloadRecord& record,
+                      const Placements& copies, WallTime at) {
+  const std::string preferred = record.spec.group ? record.spec.group->prefer : "";
+  const auto rank = [&](const Placement* copy) {
+    return std::tuple(copy->failed_promotions, vacated(state, *copy),
+                      rank_of_revision(record, *copy), copy->node != preferred, copy->instance);
+  };
+  const Placement* active = nullptr;
+  const Placement* best = nullptr;
+  const Placement* awaited = nullptr;  // the best of those that start for the first time
+  for (const Placement* copy : copies) {
+    if (copy->active) active = copy;
+    if (first_starts(state, *copy) && (awaited == nullptr || rank(copy) < rank(awaited))) {
+      awaited = copy;
+    }
+    if (copy->active || !why_no_candidate(state, *copy).empty()) continue;
+    if (best == nullptr || rank(copy) < rank(best)) best = copy;
+  }
+  const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
+  if (active == nullptr && awaited != nullptr) {
+    if (awaited->node == preferred) {
+      return {{}, "the copy on " + preferred + ", which is preferred, starts"};
+    }
+    const WallTime until = awaited->placed_at + kFirstInLineFor;
+    if (best != nullptr && rank(awaited) < rank(best) && at >= awaited->placed_at && at < until) {
+      return {{}, instance_text(*awaited) + ", which is first in line, starts", until};
+    }
+  }
+  if (best == nullptr && active == nullptr) {
+    return {{}, record.replicas() == 0 ? "" : "no copy is ready to be made active"};
+  }
+  if (best == nullptr && !trouble.empty()) {
+    return {{}, instance_text(*active) + " " + trouble + ", and no standby is ready"};
+  }
+  if (active != nullptr && trouble.empty() && active->status.files.stale) {
+    const WallTime changed = active->status.files.changed_at;
+    const WallTime until = changed + kOthersChangeWithin;
+    if (at > changed - kOthersChangeWithin && at < until) return {{}, "", until};
+  }
+  const std::string reason = active == nullptr  ? "none is active"
+                             : !trouble.empty() ? instance_text(*active) + " " + trouble
+                             : best != nullptr  ? why_give_way(state, record, *active, *best)
+                                                : "";
+  if (active != nullptr && reason.empty()) {
+    const InstanceStatus& status = active->status;
+    if (status.standing == Standing::Active) return {};
+    return {{},
+            instance_text(*active) + " is being made active" +
+                (status.why.empty() ? "" : ": " + status.why)};
+  }
+  Activate activate{
+      best->instance, reason,
+      active != nullptr && !trouble.empty() && (active->lost || active->wanted == Wanted::Run)};
+  for (const Placement* copy : copies) {
+    constexpr std::size_t kGroundsMax = 16;
+    if (copy == best || copy == active || activate.grounds.size() == kGroundsMax) continue;
+    const std::string why = why_no_candidate(state, *copy);
+    activate.grounds.push_back(instance_text(*copy) + " " +
+                               (why.empty() ? "is a candidate of lower rank" : why));
+  }
+  return {std::move(activate), instance_text(*best) + " is being made active"};
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,133 @@
+#include "failover/leases/lease_grantor.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "failover/leases/lease.h"
+
+namespace muster::failover {
+
+LeaseGrantor::LeaseGrantor(const ClusterState& state, NodeName self, std::uint64_t term,
+                           Duration own_lease, Instant now)
+    : self_(std::move(self)),
+      term_(term),
+      began_(now),
+      own_free_at_(now + LeaseTimes{own_lease}.wait()),
+      table_(state, now) {
+  on_state(state);
+}
+
+void LeaseGrantor::on_heard(const NodeName& node, Instant now) {
+  if (std::exchange(heard_[node], now) == kNever) lapse_check_ = now;
+}
+
+bool LeaseGrantor::on_heartbeat(StreamId stream, const Asker& asker, const rpc::Heartbeat& beat,
+                                Instant now) {
+  on_heard(asker.node, now);
+  refused_.erase(stream);
+  waiting_.erase(stream);
+  if (!beat.leases.empty()) waiting_[stream] = {asker, beat, now};
+  // What it has given back since is not to be granted because an earlier heartbeat asked.
+  std::set<InstanceId> wanted;
+  for (const rpc::LeaseAsk& ask : beat.leases) wanted.insert(ask.instance);
+  for (Asks* earlier : {&confirming_, &confirmed_}) {
+    const auto found = earlier->find(stream);
+    if (found == earlier->end()) continue;
+    std::erase_if(found->second.beat.leases,
+                  [&](const auto& ask) { return !wanted.contains(ask.instance); });
+  }
+  if (!table_.keep_only(asker, beat.leases)) return false;
+  if (!refused_.empty()) retry_at_ = now;
+  return true;
+}
+
+void LeaseGrantor::on_closed(StreamId stream) {
+  for (Asks* asks : {&waiting_, &confirming_, &confirmed_, &refused_}) asks->erase(stream);
+}
+
+void LeaseGrantor::on_state(const ClusterState& state) {
+  if (state.placements.shares_all_with(seen_)) return;
+  seen_ = state.placements;
+  shortest_.clear();
+  for (const auto& [id, copy] : state.placements) {
+    const bool needs = copy.leased() && copy.wanted == Wanted::Run && !copy.lost &&
+                       copy.status.phase != Phase::Done && copy.node != self_;
+    if (!needs) continue;
+    Duration& shortest = shortest_.try_emplace(copy.node, copy.lease).first->second;
+    shortest = std::min(shortest, copy.lease);
+  }
+  lapse_check_ = shortest_.empty() ? kNever : began_;
+  if (!refused_.empty()) retry_at_ = began_;
+}
+
+bool LeaseGrantor::take_question() {
+  if (question_open_ || waiting_.empty()) return false;
+  confirming_ = std::exchange(waiting_, {});
+  question_open_ = true;
+  return true;
+}
+
+void LeaseGrantor::on_confirmed(bool leads) {
+  question_open_ = false;
+  for (auto& [stream, asked] : std::exchange(confirming_, {})) {
+    if (leads) confirmed_[stream] = std::move(asked);  // else the next heartbeat asks again
+  }
+}
+
+rpc::HeartbeatAck LeaseGrantor::answer(const ClusterState& state, Asked& asked, bool again,
+                                       Instant now) {
+  rpc::HeartbeatAck ack{asked.beat.sequence, asked.beat.sent_at_ns, term_, 0};
+  std::erase_if(asked.beat.leases, [&](const rpc::LeaseAsk& ask) {
+    rpc::LeaseAnswer said{ask.instance, ""};
+    Instant free_at = own_free_at_;
+    if (ask.instance != 0) {
+      said = table_.answer(state, asked.asker, ask, asked.received, now);
+      const auto copy = state.placements.find(ask.instance);
+      free_at = copy == state.placements.end() ? now : table_.free_at(copy->second);
+    } else if (asked.asker.node != self_ || now < own_free_at_) {
+      said.refusal = "an earlier coordinator may have it";
+    }
+    const bool granted = said.refusal.empty();
+    if (!granted && free_at > now) retry_at_ = std::min(retry_at_, free_at);
+    if (granted || !again) ack.leases.push_back(std::move(said));
+    return granted;
+  });
+  return ack;
+}
+
+LeaseGrantor::Answers LeaseGrantor::take_answers(const ClusterState& state, Instant now) {
+  Answers frames;
+  const auto answer_all = [&](Asks asks, bool again) {
+    for (auto& [stream, asked] : asks) {
+      rpc::HeartbeatAck ack = answer(state, asked, again, now);
+      if (!ack.leases.empty()) frames.push_back({stream, std::move(ack)});
+      if (!asked.beat.leases.empty()) refused_[stream] = std::move(asked);
+    }
+  };
+  answer_all(std::exchange(confirmed_, {}), false);
+  if (now >= retry_at_) {
+    retry_at_ = kNever;
+    answer_all(std::exchange(refused_, {}), true);
+  }
+  return frames;
+}
+
+std::vector<NodeName> LeaseGrantor::take_lapsed(Instant now) {
+  std::vector<NodeName> lapsed;
+  if (now < lapse_check_) return lapsed;
+  lapse_check_ = kNever;
+  for (const auto& [node, lease] : shortest_) {
+    Instant& heard = heard_.try_emplace(node, began_).first->second;
+    if (heard == kNever) continue;
+    if (now - heard < lease) {
+      lapse_check_ = std::min(lapse_check_, heard + lease);
+      continue;
+    }
+    heard = kNever;
+    lapsed.push_back(node);
+  }
+  return lapsed;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,125 @@
+#include "failover/placement/holds.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/quantity.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr std::chrono::minutes kMinute{1};
+
+}  // namespace
+
+// Lost instances stay on record when they are replaced: no more count than are missing.
+PlacementHolds::Held PlacementHolds::held_back(const WorkloadRecord& record, const Copies& copies) {
+  Held held;
+  const auto count = [&](const Placement& copy) {
+    std::string why = why_not_replaced(record, copy);
+    if (why.empty()) return;
+    ++held.copies;
+    held.why = std::move(why);
+  };
+  const std::size_t there = copies.current.size() + copies.old.size() + copies.moving.size();
+  for (const Placement* copy : copies.lost) {
+    if (there + held.copies >= record.replicas()) break;
+    if (!copies.replaced.contains(copy->instance)) count(*copy);
+  }
+  for (const Placement* copy : copies.moving) count(*copy);
+  return held;
+}
+
+// `copy` has failed, or is lost.
+std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
+  if (draft_.nodes().has_lost(copy) && !done(copy) && braking_.holds(copy.node))
+    return braking_.why;
+  if (copy.unconfirmed && !record.spec.job)
+    return instance_text(copy) + ": " + kOutcomeLostInRestore;
+  const Brakes& brakes = draft_.circumstances().brakes;
+  const WallTime until = flapping_until(record.setbacks, brakes, draft_.now());
+  if (until <= draft_.now()) return "";
+  draft_.look_again(until);
+  return "its flap budget of " + std::to_string(brakes.flaps) + " within " +
+         duration_text(brakes.flaps_within) +
+         " is spent: it is not moved until that time is over, or `muster acknowledge workload " +
+         record.spec.name + "`";
+}
+
+// What a wrong clock dated ahead does not count.
+PlacementHolds::PlacementHolds(PlanDraft& draft, const std::multiset<WallTime>& moves)
+    : draft_(draft),
+      braking_(braking(draft.state(), draft.occupancy(), draft.now(), draft.circumstances())) {
+  if (draft_.circumstances().brakes.moves_per_minute == 0) return;
+  std::for_each(moves.upper_bound(draft_.now() - kMinute), moves.upper_bound(draft_.now()),
+                [this](WallTime at) { count_move(at); });
+}
+
+void PlacementHolds::count_move(WallTime at) {
+  ++moves_;
+  first_move_ = std::min(first_move_, at);
+}
+
+// A node that leaves would not wait.
+std::string PlacementHolds::why_no_move(const Placement& replaced) {
+  const std::uint32_t most = draft_.circumstances().brakes.moves_per_minute;
+  if (most == 0 || moves_ < most) return "";
+  const auto node = draft_.state().nodes.find(replaced.node);
+  if (node != draft_.state().nodes.end() && node->second.leaves()) return "";
+  draft_.look_again(first_move_ + kMinute);
+  return instance_text(replaced) +
+         " waits for its turn to be moved: failover.moves_per_minute is " + std::to_string(most);
+}
+
+// A job that only runs has not done what others wait for.
+bool PlacementHolds::serves(const WorkloadRecord& record) const {
+  if (record.spec.job) {
+    const JobRecord& runs = draft_.state().jobs.at(record.spec.name);
+    const JobRun* last = runs.last_ended();
+    const bool again = record.spec.job->schedule.empty() && runs.running() != 0;
+    return last != nullptr && last->state == RunState::Succeeded && !again;
+  }
+  const bool job = record.spec.restart.when != RestartWhen::Always;
+  bool any = false;
+  for (const Placement* copy : draft_.occupancy().copies_of(record.spec.name)) {
+    if (copy->wanted == Wanted::Stop || (draft_.nodes().has_lost(*copy) && !done(*copy))) continue;
+    if (job) {
+      if (copy->revision != record.revision || !succeeded(*copy)) return false;
+      any = true;
+    } else if (copy->status.phase == Phase::Ready || succeeded(*copy)) {
+      if (!has_active(record.spec)) return true;
+      if (copy->active && copy->status.standing == Standing::Active) return true;
+    }
+  }
+  return any;
+}
+
+std::string PlacementHolds::why_not_yet(const WorkloadSpec& spec) {
+  for (const std::string& name : spec.after) {
+    const auto other = draft_.state().workloads.find(name);
+    const bool known = other != draft_.state().workloads.end();
+    if (known && serves(other->second)) continue;
+    if (!known || draft_.is_unplaceable(name)) draft_.set_stuck();
+    const char* how = !known                                                   ? "is not applied"
+                      : other->second.spec.restart.when != RestartWhen::Always ? "has not succeeded"
+                      : has_active(other->second.spec) ? "has no active copy"
+                                                       : "has no ready copy";
+    return "it starts after " + name + ", which " + how;
+  }
+  return "";
+}
+
+// Until the next one is active, the one before may be needed again.
+std::string why_spared(const WorkloadRecord& record, const Copies& copies, const Placement& copy) {
+  const WorkloadSpec& spec = record.spec;
+  if (!has_active(spec) || (record.replicas() == 0 && !spec.on_every_node)) return "";
+  if (copy.active) return instance_text(copy) + " is the active one until a standby takes over";
+  const bool turns = std::any_of(copies.current.begin(), copies.current.end(), [](const auto* one) {
+    return one->active && one->status.standing != Standing::Active;
+  });
+  // The next one waits for the lease of an exclusive instance, from before this became a group.
+  if (!turns || going_nowhere(copy) || copy.exclusive) return "";
+  return instance_text(copy) + " goes on until another is active";
+}
+
+}  // namespace muster::failover

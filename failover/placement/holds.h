@@ -1,0 +1,45 @@
+// Why an instance is not placed, replaced or stopped, although it could be.
+//
+// Core; lives for one plan. It has the mass-failure brake, flap budgets, the rate limit of moves
+// and `after`. Reasons are for people, and empty when nothing is held back.
+#pragma once
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "failover/placement/brake.h"
+#include "failover/placement/plan_draft.h"
+
+namespace muster::failover {
+
+class PlacementHolds {
+ public:
+  // `moves`: when each instance that replaces another was placed.
+  PlacementHolds(PlanDraft& draft, const std::multiset<WallTime>& moves);
+
+  [[nodiscard]] const Braking& brake() const { return braking_; }
+  struct Held {
+    std::size_t copies = 0;  // of those that are missing
+    std::string why{};
+  };
+  [[nodiscard]] Held held_back(const WorkloadRecord& record, const Copies& copies);
+  [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record, const Placement& copy);
+  [[nodiscard]] std::string why_no_move(const Placement& replaced);
+  [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec);  // WorkloadSpec::after
+  void count_move(WallTime at);
+
+ private:
+  [[nodiscard]] bool serves(const WorkloadRecord& record) const;
+
+  PlanDraft& draft_;
+  Braking braking_;
+  std::size_t moves_ = 0;                  // within the last minute
+  WallTime first_move_ = WallTime::max();  // of those
+};
+
+// Why a member of a group is not stopped yet.
+[[nodiscard]] std::string why_spared(const WorkloadRecord& record, const Copies& copies,
+                                     const Placement& copy);
+
+}  // namespace muster::failover

@@ -1,0 +1,232 @@
+// What does each node hold, and which one takes the next instance?
+//
+// Core; the rules are those of failover/placement.h. An index of a state for whoever chooses many
+// times; it goes from one state to the next at the cost of what has changed. Nodes are kept in the
+// order of their load, so a choice looks at few of them unless constraints or ports rule out most.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/model/brakes.h"
+#include "base/model/cluster_state.h"
+#include "base/model/instance_index.h"
+#include "failover/placement/by_name.h"
+#include "failover/placement/supposed_instances.h"
+
+namespace muster::failover {
+
+struct Rejection {
+  NodeName node;
+  std::string reason;
+  bool operator==(const Rejection&) const = default;
+};
+
+// What counts for one instance beside its spec.
+struct PlacementRequest {
+  // It goes back to one of these only when no other node can take it, and then to the rarest.
+  std::vector<NodeName> given_up_on{};
+  NodeName gone{};  // is taken for a node that has failed
+  NodeName
+      last{};  // where the instance before it was: of nodes that only their load tells apart, this
+  bool with_grounds = false;
+  std::uint64_t revision = 0;  // whose instances are spread first; 0: the newest
+  bool after_loss = false;     // it replaces one whose node has failed: see distrust_silent()
+};
+
+struct Choice {
+  NodeName node;                       // empty: no node can take it
+  std::string reason;                  // why this one
+  std::vector<std::string> grounds{};  // why not the others: kOthersTold of them, and their number
+};
+inline constexpr std::size_t kOthersTold = 8;
+
+// What has to end on a node before an instance fits there.
+struct Eviction {
+  NodeName node;
+  Placements victims;  // empty: only what is ending already
+};
+
+struct Move {
+  const Placement* copy = nullptr;
+  NodeName to;
+  std::string reason;
+};
+
+class Occupancy {
+ public:
+  Occupancy() = default;
+  explicit Occupancy(const ClusterState& state) { follow(state); }
+  Occupancy(const Occupancy&) = delete;
+  Occupancy& operator=(const Occupancy&) = delete;
+
+  // It is the index of `state` from now on, and nothing else.
+  void follow(const ClusterState& state);
+
+  // These hold until the next follow().
+  // In the place of the instance with its number, if there is one. That stays where it is in
+  // memory.
+  void suppose(Placement copy);
+  void suppose_gone(const Placement& copy);
+  // Keeps room for an instance that is to come: nothing else is placed in it.
+  void promise(const WorkloadSpec& spec, const NodeName& node);
+  // A node whose flap budget is spent `at` that time gets an instance only when no other can take
+  // that.
+  void distrust_flapping(const Brakes& brakes, WallTime at);
+  // So do these, of instances that come after a loss: they may have gone with that node.
+  void distrust_silent(const std::set<NodeName>& nodes);
+
+  // Of the commands that all masters read: it says how many placements the state may have.
+  void set_version(std::uint32_t version) { version_ = version; }
+
+  // What `look` returns while these instances are not there.
+  template <class Look>
+  [[nodiscard]] auto without(const Placements& copies, const Look& look) {
+    for (const Placement* copy : copies) remove(*copy);
+    auto seen = look();
+    for (const Placement* copy : copies) add(*copy);
+    return seen;
+  }
+
+  // Both until the next change. Of a node: those that hold something there.
+  [[nodiscard]] const Placements& copies_of(const std::string& workload) const {
+    return by_workload_.of(workload);
+  }
+  [[nodiscard]] const Placements& copies_on(const NodeName& node) const {
+    return loads_.at(node).copies;
+  }
+  // The nodes that take no instances at all, by name. All others are alive and as usual.
+  [[nodiscard]] std::vector<const NodeRecord*> closed() const;
+
+  // Why a node of the state cannot take one more instance; nothing: it can. And that of all nodes.
+  [[nodiscard]] std::optional<std::string> why_not(const NodeRecord& node,
+                                                   const WorkloadSpec& spec) const;
+  [[nodiscard]] std::vector<Rejection> rejections(const WorkloadSpec& spec) const;
+  // For `port: auto`: one that no instance there has. Each `turn` begins to look at another, so
+  // that the port of an instance that has just ended is not given out again at once.
+  [[nodiscard]] std::uint16_t free_port(const NodeName& node, std::uint64_t turn) const;
+
+  // occupancy_choice.cpp
+  // Where the next instance goes.
+  [[nodiscard]] Choice choose_for(const WorkloadSpec& spec, const PlacementRequest& request) const;
+  [[nodiscard]] Choice choose(const WorkloadSpec& spec,
+                              const std::vector<NodeName>& given_up_on = {},
+                              std::string_view gone = {}) const {
+    return choose_for(spec, {given_up_on, NodeName(gone)});
+  }
+  // Whether the next instance would rather go to `one` than to `other`, but for their names.
+  [[nodiscard]] bool is_better(const WorkloadSpec& spec, const NodeName& one,
+                               const NodeName& other) const;
+
+  // occupancy_eviction.cpp
+  // Where instances of a lower priority can make room: the lowest ones, then the fewest. Nothing:
+  // nowhere. `only`: no other node is looked at; empty: all are.
+  [[nodiscard]] std::optional<Eviction> eviction_for(const WorkloadSpec& spec,
+                                                     std::string_view only = {}) const;
+
+  // occupancy_balance.cpp
+  // Of the fullest node that has one, the move that helps most; nothing: none helps. One does when
+  // both nodes have a lower share reserved after it than the fuller had before, so there is an end;
+  // an instance that reserves nothing, when they differ less in their numbers of instances. None
+  // makes a workload's spread or affinity worse, or moves an instance that has a lease or data on
+  // its node.
+  [[nodiscard]] std::optional<Move> best_move() const;
+
+ private:
+  class Choosing;
+  class Balancing;
+  struct Load;
+  // Thousandths reserved of what is scarcer, instances, name.
+  using Rank = std::tuple<std::uint64_t, std::size_t, std::string>;
+  using Ranking = std::map<Rank, const Load*>;
+  struct Load {  // 64 bits for both: a sum of what outsiders wrote must not wrap
+    const NodeRecord* node = nullptr;  // null: it is not on record, and instances name it
+    std::uint64_t cpu_millis = 0;
+    std::uint64_t memory_bytes = 0;
+    Placements copies{};
+    std::uint64_t assignment_bytes = 0;  // of its instances, with a spec for each
+    InstanceId highest = 0;  // no instance here has had a higher number: a new one need read none
+    bool open = false;       // it takes instances at all
+    mutable bool silent = false;
+    std::vector<std::uint16_t> ports{};  // of its instances, which a choice then need not read
+    mutable std::uint64_t unmet = 0;  // bits: those of constraints_ that it was found not to meet
+    Ranking::iterator place{};        // while it is open
+  };
+  // The first thing that keeps an instance off a node, without words.
+  struct Obstacle {
+    enum class Kind {
+      None,
+      Unit,
+      Port,
+      Member,
+      Neighbour,
+      Cpu,
+      Memory,
+      Instances,
+      Assignments,
+      Cluster
+    };
+    Kind kind = Kind::None;
+    const Placement* copy = nullptr;  // with Unit, Port, Member and Neighbour
+  };
+
+  [[nodiscard]] static std::uint64_t reserved(const Load& load);  // as in Rank
+  [[nodiscard]] static bool fulfils(const Load& load, const Constraint& wish);
+  [[nodiscard]] static std::ptrdiff_t unmet_wishes(const Load& load, const WorkloadSpec& spec);
+  [[nodiscard]] std::size_t placement_count() const { return state_.placements.size() + added_; }
+  [[nodiscard]] bool flaps(const Load& load) const;
+  void take_back();  // what was supposed
+  void follow_node(const NodeName& name, const NodeRecord* record);
+  void note_rules(const WorkloadRecord& record, bool holds);
+  void add(const Placement& copy);
+  void remove(const Placement& copy);
+  template <class Change>
+  void change_load(const NodeName& node, const Change& change);
+  static void hold(Load& load, const Placement& copy);
+  static void release(Load& load, const Placement& copy);
+  [[nodiscard]] const Placement* bad_neighbour(const Load& load, const WorkloadSpec& spec) const;
+  [[nodiscard]] Obstacle obstacle(const Load& load, const WorkloadSpec& spec) const;
+  [[nodiscard]] bool has_room(const Load& load, const WorkloadSpec& spec) const {
+    return obstacle(load, spec).kind == Obstacle::Kind::None;
+  }
+  [[nodiscard]] std::optional<std::string> why_no_room(const Load& load,
+                                                       const WorkloadSpec& spec) const;
+  [[nodiscard]] std::uint32_t priority_of(const Placement& copy) const;
+  [[nodiscard]] std::optional<Placements> victims_on(const Load& load,
+                                                     const WorkloadSpec& spec) const;
+
+  ClusterState state_;  // its nodes, workloads and placements, into which all below points
+  SupposedInstances by_workload_;
+  ByName<Load> loads_;
+  Ranking open_;                                    // nodes that take instances at all
+  std::map<std::string_view, const Load*> closed_;  // the others
+  std::map<std::string, std::size_t> zones_;        // how many open ones each has
+  // Of the few workloads that have them:
+  std::map<std::string, std::uint32_t> priorities_;
+  std::map<std::string, std::multiset<std::string>> apart_;  // anti-affinity, both ways
+  std::set<std::string> unmanaged_;
+  std::uint32_t version_ = kStateVersion;
+  // The first 64 that a choice has asked for. Nodes that they rule out stay the emptiest, so each
+  // choice would read their labels again.
+  mutable std::vector<Constraint> constraints_;
+  // Since follow():
+  std::deque<Placement> supposed_;
+  std::size_t added_ = 0;         // of those, the new placements
+  InstanceId next_instance_ = 0;  // after them
+  std::vector<std::pair<const Placement*, const Placement*>> swapped_;  // was, is; null: none
+  std::deque<Placement> promised_;
+  std::optional<Brakes> brakes_;  // by which nodes are distrusted
+  std::vector<const Load*> silent_;
+  std::map<std::string, std::size_t> heard_zones_;  // zones_ without those, if there are any
+  WallTime at_{};
+};
+
+}  // namespace muster::failover

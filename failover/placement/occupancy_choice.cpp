@@ -1,0 +1,292 @@
+// The part of Occupancy that ranks the nodes for one instance, and says why.
+#include <algorithm>
+#include <compare>
+#include <limits>
+#include <utility>
+
+#include "failover/placement/feasibility.h"
+#include "failover/placement/occupancy.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr std::size_t kClosedGroundsMin = 2;  // of kOthersTold, however many nodes are open
+
+// How the instances of a workload are spread.
+class Spread {
+ public:
+  using Neighbours = std::pair<std::uint32_t, std::uint32_t>;  // in a node's zone, and on it
+
+  void add(const NodeInfo& node) {
+    ++in_zone_[node.zone];
+    ++on_node_[node.name];
+  }
+  [[nodiscard]] Neighbours around(const NodeInfo& node) const {
+    return {count(in_zone_, node.zone), count(on_node_, node.name)};
+  }
+  // No node of these zones has fewer.
+  [[nodiscard]] Neighbours fewest(const std::map<std::string, std::size_t>& zones) const {
+    std::uint32_t least = UINT32_MAX;
+    for (auto zone = zones.begin(); zone != zones.end() && least > 0; ++zone) {
+      least = std::min(least, count(in_zone_, zone->first));
+    }
+    return {least, 0};
+  }
+
+ private:
+  using Counts = std::map<std::string_view, std::uint32_t>;
+  static std::uint32_t count(const Counts& counts, std::string_view name) {
+    const auto found = counts.find(name);
+    return found == counts.end() ? 0 : found->second;
+  }
+  Counts in_zone_;
+  Counts on_node_;
+};
+
+// What counts before the load, in whose order nodes come. The lower, the better.
+struct Score {
+  bool silent = false;
+  std::ptrdiff_t given_up = 0;
+  bool flaps = false;
+  std::ptrdiff_t unmet_wishes = 0;
+  Spread::Neighbours present{};  // of the wanted revision: those that a rollout leaves
+  Spread::Neighbours all{};
+  auto operator<=>(const Score&) const = default;
+};
+
+}  // namespace
+
+bool Occupancy::fulfils(const Load& load, const Constraint& wish) {
+  if (wish.label != "workload") return meets(load.node->info, wish);
+  return wish.equal == std::any_of(load.copies.begin(), load.copies.end(), [&](const auto* copy) {
+           return copy->workload == wish.value && copy->wanted == Wanted::Run;
+         });
+}
+
+std::ptrdiff_t Occupancy::unmet_wishes(const Load& load, const WorkloadSpec& spec) {
+  return std::count_if(spec.affinity.begin(), spec.affinity.end(),
+                       [&](const Constraint& wish) { return !fulfils(load, wish); });
+}
+
+class Occupancy::Choosing {
+ public:
+  Choosing(const Occupancy& nodes, const WorkloadSpec& spec, const PlacementRequest& request)
+      : nodes_(nodes),
+        spec_(spec),
+        errand_(request),
+        packs_(spec.strategy == Strategy::Binpack),
+        shuns_silent_(request.after_loss && !nodes.silent_.empty() && !nodes.heard_zones_.empty()) {
+    for (const Constraint& one : spec.constraints) constraints_ |= bit_of(one);
+    const Placements& copies = nodes.copies_of(spec.name);
+    if (copies.empty()) return;
+    const auto record = nodes.state_.workloads.find(spec.name);
+    for (const Placement* copy : copies) {
+      const Load* load = nodes.loads_.find(copy->node);
+      if (copy->lost || copy->node == request.gone || load == nullptr || load->node == nullptr)
+        continue;
+      all_.add(load->node->info);
+      if (record == nodes.state_.workloads.end() ||
+          copy->revision == (request.revision != 0 ? request.revision : record->second.revision)) {
+        present_.add(load->node->info);
+      }
+    }
+  }
+
+  Choice run() {
+    Score ideal;
+    if (!packs_) {
+      const auto& zones = shuns_silent_ ? nodes_.heard_zones_ : nodes_.zones_;
+      ideal.present = present_.fewest(zones);
+      ideal.all = all_.fewest(zones);
+    }
+    if (!takes_preferred()) {
+      consider(errand_.last);
+      in_order([&](const Load& load) {
+        consider(load);
+        return chosen_ == nullptr || best_ != ideal;
+      });
+    }
+    if (chosen_ == nullptr) return {};
+    return {chosen_->node->info.name, reason(),
+            errand_.with_grounds ? grounds() : std::vector<std::string>()};
+  }
+
+  [[nodiscard]] bool is_better(const Load& one, const Load& other) const {
+    const auto worth = [&](const Load& load) {
+      const bool unfit = !load.open || why_unsuited(*load.node, spec_);
+      const std::size_t copies = load.copies.size();
+      return std::tuple(unfit, score_of(load), packs_ ? ~reserved(load) : reserved(load),
+                        packs_ ? ~copies : copies);
+    };
+    return worth(one) < worth(other);
+  }
+
+ private:
+  // The open nodes, the one with the best load first, for as long as `visit` says true.
+  template <class Visit>
+  void in_order(const Visit& visit) const {
+    const auto walk = [&](auto next, const auto end) {
+      while (next != end) {
+        const Load& load = *next->second;
+        // Of a thousand nodes, the next one is seldom in the CPU's cache.
+        if (++next != end) {
+          const Load& ahead = *next->second;
+          __builtin_prefetch(&ahead.node->info.labels);
+          __builtin_prefetch(&ahead.node->info.capacity);
+          __builtin_prefetch(&ahead.node->info.takes_root_workloads);
+          __builtin_prefetch(ahead.ports.data());
+        }
+        if (!visit(load)) return;
+      }
+    };
+    if (packs_) return walk(nodes_.open_.rbegin(), nodes_.open_.rend());
+    walk(nodes_.open_.begin(), nodes_.open_.end());
+  }
+
+  [[nodiscard]] Score score_of(const Load& load) const {
+    const NodeInfo& node = load.node->info;
+    Score score{shuns_silent_ && load.silent,
+                std::count(errand_.given_up_on.begin(), errand_.given_up_on.end(), node.name),
+                nodes_.flaps(load), unmet_wishes(load, spec_)};
+    if (packs_) return score;
+    score.present = present_.around(node);
+    score.all = all_.around(node);
+    return score;
+  }
+
+  // As in Load::unmet; 0: there are too many.
+  [[nodiscard]] std::uint64_t bit_of(const Constraint& constraint) const {
+    std::vector<Constraint>& known = nodes_.constraints_;
+    const auto nth = std::find(known.begin(), known.end(), constraint) - known.begin();
+    if (nth == std::numeric_limits<std::uint64_t>::digits) return 0;
+    if (nth == std::ssize(known)) known.push_back(constraint);
+    return std::uint64_t{1} << nth;
+  }
+
+  // Of equals the first is the best. Who is ruled out gets no words here.
+  void consider(const Load& load) {
+    if ((load.unmet & constraints_) != 0) return;
+    if (shuns_silent_ && load.silent && chosen_ != nullptr && !best_.silent) return;
+    const NodeInfo& node = load.node->info;
+    if (const Constraint* unmet = unmet_constraint(node, spec_)) {
+      load.unmet |= bit_of(*unmet);
+      return;
+    }
+    if (node.name == errand_.gone || missing_volume(node, spec_) != nullptr) return;
+    const Score score = score_of(load);
+    if (chosen_ != nullptr && best_ <= score) return;
+    if (!nodes_.has_room(load, spec_) || why_unsuited(*load.node, spec_)) return;
+    best_ = score;
+    chosen_ = &load;
+  }
+
+  void consider(const NodeName& name) {
+    if (name.empty()) return;
+    const Load* load = nodes_.loads_.find(name);
+    if (load != nullptr && load->open) consider(*load);
+  }
+
+  // A group has a member on the node that it prefers, unless that has let it down.
+  bool takes_preferred() {
+    if (spec_.group) consider(spec_.group->prefer);
+    preferred_ = chosen_ != nullptr && !best_.silent && best_.given_up == 0 && !best_.flaps;
+    return preferred_;
+  }
+
+  [[nodiscard]] std::string reason() const {
+    const NodeInfo& node = chosen_->node->info;
+    const auto [in_zone, on_node] = present_.around(node);
+    std::string text = std::to_string(in_zone) + " copies in zone \"" + node.zone + "\", " +
+                       std::to_string(on_node) + " on " + node.name + ", " +
+                       std::to_string(reserved(*chosen_) / 10) + " % reserved";
+    if (packs_) text += ", the fullest that has room";
+    if (const auto wishes = std::ssize(spec_.affinity); wishes != 0) {
+      text += ", meets " + std::to_string(wishes - best_.unmet_wishes) + " of " +
+              std::to_string(wishes) + " of affinity";
+    }
+    if (preferred_) text += ", preferred by the group";
+    if (node.name == errand_.last) text += ", the last copy was there";
+    if (best_.flaps) text += ", though it fails often";
+    if (best_.silent) text += ", though its agent is silent";
+    return text;
+  }
+
+  // Pre: it could take the instance.
+  [[nodiscard]] std::string why_lower(const Load& load) const {
+    if (preferred_) return "the group prefers another";
+    const Score score = score_of(load);
+    if (score.silent != best_.silent) return "its agent is silent";
+    if (score.given_up != best_.given_up) return "the copy was given up there";
+    if (score.flaps != best_.flaps) return "it fails often";
+    for (const Constraint& wish : spec_.affinity) {
+      if (score.unmet_wishes == best_.unmet_wishes || fulfils(load, wish)) continue;
+      return "affinity " + to_text(wish) + " is not met";
+    }
+    if (score != best_) {
+      const auto [in_zone, on_node] = score.present != best_.present ? score.present : score.all;
+      return "more copies are near: " + std::to_string(in_zone) + " in its zone, " +
+             std::to_string(on_node) + " on it";
+    }
+    if (chosen_->node->info.name == errand_.last) return "the last copy was not there";
+    if (reserved(load) != reserved(*chosen_)) {
+      return (packs_ ? "less is reserved: " : "more is reserved: ") +
+             std::to_string(reserved(load) / 10) + " %";
+    }
+    if (load.copies.size() == chosen_->copies.size()) return "as good, but for its name";
+    return packs_ ? "it runs fewer copies in all" : "it runs more copies in all";
+  }
+
+  [[nodiscard]] std::string ground(const Load& load) const {
+    const NodeInfo& node = load.node->info;
+    std::optional<std::string> why =
+        load.open ? why_unsuited(*load.node, spec_) : why_closed(*load.node);
+    if (!why) why = nodes_.why_no_room(load, spec_);
+    const std::string words = why ? std::move(*why) : why_lower(load);
+    std::string line;
+    line.reserve(node.name.size() + 2 + words.size());
+    line.append(node.name).append(": ").append(words);
+    return line;
+  }
+
+  // Of the nodes that were looked at first, and of some that take nothing.
+  [[nodiscard]] std::vector<std::string> grounds() const {
+    std::vector<std::string> lines;
+    lines.reserve(kOthersTold + 1);
+    const std::size_t open = kOthersTold - std::min(nodes_.closed_.size(), kClosedGroundsMin);
+    in_order([&](const Load& load) {
+      if (&load != chosen_) lines.push_back(ground(load));
+      return lines.size() < open;
+    });
+    for (const auto& [name, load] : nodes_.closed_) {
+      if (lines.size() == kOthersTold) break;
+      lines.push_back(ground(*load));
+    }
+    const std::size_t more = nodes_.state_.nodes.size() - 1 - lines.size();
+    if (more != 0) lines.push_back("and " + std::to_string(more) + " more");
+    return lines;
+  }
+
+  const Occupancy& nodes_;
+  const WorkloadSpec& spec_;
+  const PlacementRequest& errand_;
+  const bool packs_;
+  const bool shuns_silent_;        // not where all are
+  std::uint64_t constraints_ = 0;  // as in Load::unmet
+  Spread present_;
+  Spread all_;
+  const Load* chosen_ = nullptr;
+  Score best_;  // of that
+  bool preferred_ = false;
+};
+
+Choice Occupancy::choose_for(const WorkloadSpec& spec, const PlacementRequest& request) const {
+  return Choosing(*this, spec, request).run();
+}
+
+bool Occupancy::is_better(const WorkloadSpec& spec, const NodeName& one,
+                          const NodeName& other) const {
+  const PlacementRequest plain;
+  return Choosing(*this, spec, plain).is_better(loads_.at(one), loads_.at(other));
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,288 @@
+#include "failover/placement/placer.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/model/ladder.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr std::uint32_t kGroundsSince = 6;  // version whose PlaceInstance has them
+
+Placements on_their_way_out(const Copies& copies) {
+  Placements both = copies.stopping;
+  both.insert(both.end(), copies.old.begin(), copies.old.end());
+  return both;
+}
+
+std::string needs_room_of(const Placement& copy) {
+  return "the next copy needs the room of one that ends: " + instance_text(copy) + " is ending";
+}
+
+}  // namespace
+
+// During a rollout at most one new instance at a time is not ready.
+void Placer::fill(const WorkloadRecord& record) {
+  const WorkloadSpec& spec = record.spec;
+  for (std::size_t promised = 0;;) {  // instances whose room is being cleared
+    const Copies& copies = draft_.copies_of(record);
+    const std::size_t there = copies.current.size() + promised;
+    if (there >= record.replicas()) return draft_.placeable(spec.name);
+    PlacementHolds::Held held = holds_.held_back(record, copies);
+    if (there + held.copies >= record.replicas()) return hold(record, std::move(held.why));
+    const bool rolls = std::any_of(copies.old.begin(), copies.old.end(), [&](const auto* old) {
+      return old->revision != record.revision;
+    });
+    if (rolls && promised != 0) return draft_.placeable(spec.name);
+    if (rolls && copies.proven() < there) return draft_.watch(record);
+    const Placement* replaces = unreplaced(record, copies);
+    std::string why = holds_.why_not_yet(spec);
+    if (why.empty() && replaces != nullptr) why = holds_.why_no_move(*replaces);
+    if (!why.empty()) return hold(record, std::move(why));
+    const Step step =
+        spec.exclusive ? add_exclusive(record, replaces) : add_copy(record, replaces, rolls);
+    if (step == Step::Taken) continue;
+    if (step == Step::Waits) return draft_.placeable(spec.name);
+    if (preempt(record)) {
+      ++promised;
+      continue;
+    }
+    return find_no_room(record);
+  }
+}
+
+void Placer::find_no_room(const WorkloadRecord& record) {
+  std::vector<std::string> reasons;
+  for (const Rejection& r : draft_.occupancy().rejections(record.spec)) {
+    reasons.push_back(r.node + ": " + r.reason);
+  }
+  if (record.roll.open() && !record.roll.refused_on.empty())
+    reasons.push_back(record.roll.refused_on + ": it has refused a copy of this revision");
+  draft_.unplaceable(record, std::move(reasons));
+}
+
+// It is not the lack of room any more that keeps an instance back, if it ever was.
+void Placer::hold(const WorkloadRecord& record, std::string why) {
+  draft_.wait(record, std::move(why));
+  const std::string& name = record.spec.name;
+  if (draft_.is_unplaceable(name) && !draft_.occupancy().choose(record.spec).node.empty()) {
+    draft_.placeable(name);
+  }
+}
+
+// The instance that the next placement stands in for: one that was given up where it was, else the
+// oldest not yet replaced of those that are lost or whose node is vacated; null: none.
+const Placement* Placer::unreplaced(const WorkloadRecord& record, const Copies& copies) {
+  for (const Placement* copy : copies.moving) {
+    if (holds_.why_not_replaced(record, *copy).empty()) return copy;
+  }
+  if (copies.lost.empty() && copies.old.empty()) return nullptr;
+  const Placements& all = draft_.occupancy().copies_of(record.spec.name);
+  const bool missing = copies.current.size() + copies.old.size() < record.replicas();
+  std::set<InstanceId> taken;
+  for (const Placement* copy : all) taken.insert(copy->replaces);
+  for (const Placement* copy : all) {
+    if (copy->wanted == Wanted::Stop || done(*copy) || taken.contains(copy->instance)) continue;
+    if (draft_.nodes().has_lost(*copy) ? missing && holds_.why_not_replaced(record, *copy).empty()
+                                       : draft_.nodes().moves(*copy)) {
+      return copy;
+    }
+  }
+  return nullptr;
+}
+
+PlacementRequest Placer::request_for(const WorkloadRecord& record, const Copies& copies,
+                                     const Placement* replaces) const {
+  PlacementRequest request;
+  request.with_grounds = draft_.circumstances().version >= kGroundsSince;
+  request.after_loss = replaces != nullptr && replaces->lost;
+  if (record.roll.open()) request.gone = record.roll.refused_on;
+  if (replaces != nullptr && replaces->revision == record.revision) {
+    request.given_up_on = replaces->given_up_on;
+    if (given_up(record, *replaces) == GivenUp::There)
+      request.given_up_on.push_back(replaces->node);
+  }
+  const Placements before = record.spec.exclusive ? on_their_way_out(copies) : Placements();
+  if (!before.empty()) {
+    request.last = before.back()->node;
+  } else if (const auto ended = ended_on_.find(record.spec.name); ended != ended_on_.end()) {
+    request.last = ended->second;
+  }
+  return request;
+}
+
+// Where somebody has said that the instance is to go, if it can.
+Choice Placer::choose(const WorkloadSpec& spec, const PlacementRequest& request,
+                      const Placement* replaces) const {
+  const auto from =
+      replaces == nullptr ? draft_.state().nodes.end() : draft_.state().nodes.find(replaces->node);
+  if (from != draft_.state().nodes.end()) {
+    const bool balances = !replaces->moves_to.empty();
+    const auto to =
+        draft_.state().nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
+    if (to != draft_.state().nodes.end() && to->first != request.gone &&
+        !draft_.occupancy().why_not(to->second, spec)) {
+      return {to->first,
+              to->first + (balances ? " is emptier than " : " takes the place of ") + from->first};
+    }
+  }
+  return draft_.occupancy().choose_for(spec, request);
+}
+
+void Placer::place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
+                   std::uint64_t revision) {
+  PlaceInstance command{record.spec.name, revision != 0 ? revision : record.revision,
+                        std::move(choice.node), 0, std::move(choice.reason)};
+  Placements changes =
+      record.spec.exclusive ? draft_.occupancy().copies_of(record.spec.name) : Placements();
+  if (replaces != nullptr) {
+    const std::string instance = "instance " + std::to_string(replaces->instance);
+    if (given_up(record, *replaces) == GivenUp::There) {
+      command.reason += "; " + instance + " was given up on " + replaces->node + ", move " +
+                        std::to_string(replaces->given_up_on.size() + 1) + " of " +
+                        std::to_string(moves_of(record.spec));
+    } else {
+      command.reason += "; replaces " + instance;
+    }
+    command.replaces = replaces->instance;
+    if (!record.spec.exclusive) changes.push_back(replaces);
+    holds_.count_move(draft_.now());
+  }
+  // The scratch state has no use for the grounds.
+  if (draft_.decide(std::move(command), changes)) {
+    std::get<PlaceInstance>(draft_.plan().commands.back()).grounds = std::move(choice.grounds);
+  }
+}
+
+Placer::Step Placer::add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls) {
+  const Copies& copies = draft_.copies_of(record);
+  if (const Placement* member = on_preferred(record, copies)) {
+    make_room(record, *member);
+    return Step::Waits;
+  }
+  const PlacementRequest request = request_for(record, copies, replaces);
+  const PlacementRequest anywhere{.gone = request.gone};
+  Choice choice = choose(record.spec, request, replaces);
+  if (!choice.node.empty()) {
+    place(record, std::move(choice), replaces);
+    return Step::Taken;
+  }
+  // What is on its way out may leave the room that is wanted: nobody need be told.
+  if (!copies.stopping.empty() && !choose_without(record, copies.stopping, anywhere).node.empty()) {
+    draft_.wait(record, needs_room_of(*copies.stopping.front()));
+    return Step::Waits;
+  }
+  // One old instance ends if that lets a new one be placed: it holds the port or the memory.
+  const bool open = record.roll.open();
+  std::set<InstanceId> first = copies.replaced;
+  for (const Placement* copy : copies.old) {
+    if (open && copy->revision != record.roll.stable) first.insert(copy->instance);
+  }
+  const bool may = rolls && update_of(record.spec).make_room;
+  for (Placements old = may ? copies.old : Placements(); !old.empty();) {
+    const Placement* victim = given_up_first(old, first);
+    std::erase(old, victim);
+    if (choose_without(record, {victim}, anywhere).node.empty()) continue;
+    std::string why = open && !going_nowhere(*victim) ? why_no_room_yet(record) : "";
+    why.empty() ? make_room(record, *victim) : draft_.wait(record, std::move(why));
+    return Step::Waits;
+  }
+  return Step::NoRoom;
+}
+
+// The lease keeps the successor from running beside an exclusive instance, but not beside one of a
+// revision that had none.
+Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
+  const Placements before = on_their_way_out(draft_.copies_of(record));
+  const PlacementRequest request = request_for(record, draft_.copies_of(record), replaces);
+  Choice choice =
+      draft_.occupancy().without(before, [&] { return choose(record.spec, request, replaces); });
+  if (choice.node.empty()) return Step::NoRoom;
+  const bool room = !draft_.occupancy().why_not(draft_.state().nodes.at(choice.node), record.spec);
+  bool waits = false;
+  for (const Placement* copy : before) {
+    if (done(*copy)) continue;
+    if (!copy->exclusive) {
+      if (copy->wanted == Wanted::Run) {
+        draft_.stop(*copy, "revision " + std::to_string(record.revision) + " is exclusive");
+      }
+      if (draft_.nodes().cut_off.contains(copy->node)) continue;
+      draft_.wait(record, "the exclusive copy starts when " + instance_text(*copy) + " has ended");
+      waits = true;
+    } else if (!room && copy->node == choice.node) {
+      make_room(record, *copy);
+      waits = true;
+    }
+  }
+  if (waits) return Step::Waits;
+  place(record, std::move(choice), replaces);
+  return Step::Taken;
+}
+
+Choice Placer::choose_without(const WorkloadRecord& record, const Placements& copies,
+                              const PlacementRequest& request) {
+  return draft_.occupancy().without(
+      copies, [&] { return draft_.occupancy().choose_for(record.spec, request); });
+}
+
+// The member that the last instance of a rollout waits for, or the group would lose its preferred
+// node; null: none.
+const Placement* Placer::on_preferred(const WorkloadRecord& record, const Copies& copies) {
+  const std::optional<GroupSpec>& group = record.spec.group;
+  if (!group || copies.current.size() + 1 != record.replicas()) return nullptr;
+  for (const Placement* copy : on_their_way_out(copies)) {
+    if (copy->node != group->prefer || done(*copy)) continue;
+    if (choose_without(record, {copy}).node == group->prefer) return copy;
+  }
+  return nullptr;
+}
+
+// An active instance that is the only one has nobody to hand over to.
+void Placer::make_room(const WorkloadRecord& record, const Placement& copy) {
+  if (copy.wanted == Wanted::Run) {
+    const Copies& copies = draft_.copies_of(record);
+    const bool alone = copies.current.empty() && copies.old.size() == 1;
+    std::string why = alone ? "" : why_spared(record, copies, copy);
+    if (!why.empty()) return draft_.wait(record, std::move(why));
+    draft_.stop(copy, "makes room for revision " + std::to_string(record.revision));
+  }
+  draft_.wait(record, needs_room_of(copy));
+}
+
+// The room is promised in every plan until it is free, so that no victim gets a part of it back.
+bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
+  const WorkloadSpec& spec = record.spec;
+  if (spec.priority == 0) return false;
+  const std::optional<Eviction> eviction = draft_.occupancy().eviction_for(spec, only);
+  if (!eviction) return false;
+  for (const Placement* victim : eviction->victims) {
+    draft_.stop(*victim, "makes room for " + spec.name + ", which has the higher priority " +
+                             std::to_string(spec.priority));
+  }
+  draft_.occupancy().promise(spec, eviction->node);
+  draft_.wait(record, "the next copy needs the room of copies that end on " + eviction->node);
+  return true;
+}
+
+// One instance at a time makes room.
+std::string Placer::why_no_room_yet(const WorkloadRecord& record) {
+  const Copies& copies = draft_.copies_of(record);
+  const auto text = [](const Placement& copy, const char* what) {
+    return "the next copy needs the room of an old one, which ends when " + instance_text(copy) +
+           what;
+  };
+  if (!copies.stopping.empty()) return text(*copies.stopping.front(), " has ended");
+  for (const Placements* some : {&copies.current, &copies.old}) {
+    for (const Placement* copy : *some) {
+      const bool awaited = is_new(record, *copy) || stands_in(record, *copy);
+      if (awaited && !is_available(record, *copy) && !draft_.nodes().cut_off.contains(copy->node))
+        return text(*copy, " is healthy");
+    }
+  }
+  return "";
+}
+
+}  // namespace muster::failover

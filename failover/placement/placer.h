@@ -1,0 +1,56 @@
+// Places the instances that are missing, and makes room for them.
+//
+// Core; lives for one plan. Occupancy chooses the node; this decides whether and for whom it is
+// asked.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "failover/placement/holds.h"
+#include "failover/placement/plan_draft.h"
+
+namespace muster::failover {
+
+class Placer {
+ public:
+  Placer(PlanDraft& draft, PlacementHolds& holds) : draft_(draft), holds_(holds) {}
+
+  // An instance with a lease has ended there in this plan: its successor prefers that node.
+  void on_lease_ended(const std::string& workload, const NodeName& node) {
+    ended_on_[workload] = node;
+  }
+  // Brings a workload without a surging rollout to its number of instances.
+  void fill(const WorkloadRecord& record);
+
+  // --- single steps, for other planners ---
+  enum class Step { Taken, Waits, NoRoom };
+  [[nodiscard]] Step add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls);
+  [[nodiscard]] const Placement* unreplaced(const WorkloadRecord& record, const Copies& copies);
+  [[nodiscard]] PlacementRequest request_for(const WorkloadRecord& record, const Copies& copies,
+                                             const Placement* replaces) const;
+  [[nodiscard]] Choice choose(const WorkloadSpec& spec, const PlacementRequest& request,
+                              const Placement* replaces) const;
+  [[nodiscard]] Choice choose_without(const WorkloadRecord& record, const Placements& copies,
+                                      const PlacementRequest& request = {});
+  // `revision`: 0 is the newest.
+  void place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
+             std::uint64_t revision = 0);
+  [[nodiscard]] bool preempt(const WorkloadRecord& record, std::string_view only = {});
+  void find_no_room(const WorkloadRecord& record);
+
+ private:
+  void hold(const WorkloadRecord& record, std::string why);
+  [[nodiscard]] Step add_exclusive(const WorkloadRecord& record, const Placement* replaces);
+  [[nodiscard]] const Placement* on_preferred(const WorkloadRecord& record, const Copies& copies);
+  [[nodiscard]] std::string why_no_room_yet(const WorkloadRecord& record);
+  void make_room(const WorkloadRecord& record, const Placement& copy);
+
+  PlanDraft& draft_;
+  PlacementHolds& holds_;
+  std::map<std::string, NodeName> ended_on_;  // by workload
+};
+
+}  // namespace muster::failover

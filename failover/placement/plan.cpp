@@ -1,0 +1,17 @@
+#include "failover/placement/plan.h"
+
+#include <algorithm>
+
+#include "failover/placement/feasibility.h"
+
+namespace muster::failover {
+
+std::uint32_t wanted_copies(const ClusterState& state, const WorkloadSpec& spec) {
+  if (spec.job) return 0;
+  if (!spec.on_every_node) return spec.replicas;
+  return static_cast<std::uint32_t>(
+      std::count_if(state.nodes.begin(), state.nodes.end(),
+                    [&](const auto& node) { return ever_fits(node.second, spec); }));
+}
+
+}  // namespace muster::failover

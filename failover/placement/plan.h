@@ -1,0 +1,62 @@
+// The input and the output of planning.
+//
+// Plain values and pure functions. failover/placement.h has the planner and its rules.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/model/brakes.h"
+#include "base/model/cluster_state.h"
+#include "base/model/command.h"
+
+namespace muster::failover {
+
+class ReadingTable;
+
+// How many instances `spec` wants; on every node: on those alive that it could ever run on. A job
+// wants none: its runs do.
+[[nodiscard]] std::uint32_t wanted_copies(const ClusterState& state, const WorkloadSpec& spec);
+[[nodiscard]] inline std::uint32_t wanted_copies(const ClusterState& state,
+                                                 const WorkloadRecord& record) {
+  return record.count ? record.count->copies : wanted_copies(state, record.spec);
+}
+
+struct Plan {
+  std::vector<CommandBody> commands;  // in the order in which they must be proposed
+  // By workload that is not as wanted when all of these are carried out: what has to happen first,
+  // for people.
+  std::map<std::string, std::string> waits;
+  WallTime again{};  // then time alone changes the plan; 0: never
+  void wake_at(WallTime at) {
+    if (at != WallTime{} && (again == WallTime{} || at < again)) again = at;
+  }
+  bool operator==(const Plan&) const = default;
+};
+
+// What counts beside the replicated state.
+struct Circumstances {
+  Brakes brakes{};
+  std::set<NodeName> suspected{};         // by membership, and not failed yet
+  std::uint32_t version = kStateVersion;  // of the commands that all masters read
+  // Deadlines count from here at the earliest: its election, or when its clock was set last.
+  WallTime began{};
+  bool clock_set = false;                  // since its election: earlier moments say nothing
+  std::set<NodeName> unheard{};            // nodes whose agents are not registered with it
+  const ReadingTable* readings = nullptr;  // for gates; null: they pass
+  bool clock_doubted = false;              // others do not confirm it: it ends no run
+  std::set<NodeName> silent{};  // whose heartbeats are overdue: the last choice for what was lost
+  // Called with the name of each workload before it is planned, and with none afterwards.
+  std::function<void(std::string_view workload)> on_workload{};
+};
+
+// To be added to a WallTime: never too early.
+inline WallTime::duration in_ms(Duration time) {
+  return std::chrono::ceil<WallTime::duration>(time);
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,124 @@
+#include "failover/placement/plan_draft.h"
+
+#include <algorithm>
+
+#include "failover/placement/feasibility.h"
+#include "failover/state/commands.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+
+PlanDraft::PlanDraft(const ClusterState& state, WallTime at, const Circumstances& beside,
+                     Occupancy& occupancy)
+    : before_(state), scratch_(state), occupancy_(occupancy), at_(at), beside_(beside) {
+  scratch_.placements.clear();
+  scratch_.instance_index = {};
+  scratch_.instance_index.kept = false;
+  scratch_.decisions.clear();
+  for (const NodeRecord* node : occupancy_.closed()) {
+    if (node->vacates()) nodes_.vacated.insert(node->info.name);
+    if (node->cut_off) nodes_.cut_off.insert(node->info.name);
+  }
+  occupancy_.distrust_flapping(beside.brakes, at);
+  occupancy_.distrust_silent(beside.silent);
+  occupancy_.set_version(beside.version);
+}
+
+void PlanDraft::begin_workload(const WorkloadRecord& record) {
+  in_hand_ = &record;
+  copies_.reset();
+  unsettled_ = false;
+  stuck_ = false;
+}
+
+bool PlanDraft::decide(CommandBody body, const Placements& changes) {
+  auto* place = std::get_if<PlaceInstance>(&body);
+  if (place != nullptr &&
+      spec_of(before_.workloads.at(place->workload), place->revision).auto_port) {
+    place->port = occupancy_.free_port(place->node, scratch_.next_instance);
+  }
+  auto& about = scratch_.placements;
+  for (const Placement* copy : changes) about.put(copy->instance, *copy);
+  const Placements were(changes.begin(), changes.end());  // which may be a list of occupancy_
+  Command command{std::move(body), at_, {}};
+  const bool fits = apply(scratch_, scratch_.index, command).has_value();
+  if (fits) out_.commands.push_back(std::move(command.body));
+  for (const Placement* copy : were) {
+    if (!about.contains(copy->instance)) occupancy_.suppose_gone(*copy);
+    if (in_hand_ != nullptr && in_hand_->spec.name != copy->workload)
+      affected_.push_back(copy->workload);
+  }
+  for (const auto& [id, copy] : about) occupancy_.suppose(copy);
+  about.clear();
+  // Nobody reads them here. One stays, or the list would begin a new chunk for the next.
+  while (scratch_.decisions.size() > 1) scratch_.decisions.pop_front();
+  unsettled_ = true;
+  copies_.reset();
+  return fits;
+}
+
+void PlanDraft::stop(const Placement& copy, std::string why) {
+  decide(StopInstance{copy.instance, std::move(why)}, {&copy});
+}
+
+void PlanDraft::wait(const WorkloadRecord& record, std::string why) {
+  unsettled_ = true;
+  out_.waits.emplace(record.spec.name, std::move(why));
+}
+
+void PlanDraft::look_again(WallTime at) {
+  unsettled_ = true;
+  if (at > at_) out_.wake_at(at);
+}
+
+const Copies& PlanDraft::copies_of(const WorkloadRecord& record) {
+  if (!copies_) copies_ = sorted(occupancy_.copies_of(record.spec.name), record, nodes_);
+  return *copies_;
+}
+
+// What every rule is content with may still have to begin, or to end.
+void PlanDraft::watch(const WorkloadRecord& record) {
+  if (out_.waits.contains(record.spec.name)) return;
+  const Copies& copies = copies_of(record);
+  for (const Placement* copy : copies.current) {
+    if (copy->status.phase != Phase::Ready && !succeeded(*copy)) {
+      return wait(record, how_it_is(*copy));
+    }
+  }
+  if (!copies.stopping.empty()) wait(record, how_it_is(*copies.stopping.front()));
+}
+
+void PlanDraft::find_ousted(const WorkloadRecord& record) {
+  nodes_.ousted.clear();
+  if (before_.version < kRolloutsSince) return;
+  for (const Placement* copy : occupancy_.copies_of(record.spec.name)) {
+    const auto node = before_.nodes.find(copy->node);
+    if (copy->lost || done(*copy) || node == before_.nodes.end()) continue;
+    if (const auto why = why_ousted(node->second, spec_of(record, copy->revision))) {
+      nodes_.ousted[copy->instance] = "it may not stay there: " + *why;
+    } else if (!copy->moves_to.empty()) {
+      nodes_.ousted[copy->instance] = "a rebalance moves it";
+    }
+  }
+}
+
+void PlanDraft::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {
+  const std::string& name = record.spec.name;
+  stuck_ = true;
+  wait(record, "no node can take another copy");
+  if (reasons.empty()) reasons.emplace_back("no node is registered");
+  const auto known = scratch_.unplaceable.find(name);
+  if (known != scratch_.unplaceable.end() && known->second == reasons) return;
+  decide(MarkUnplaceable{name, std::move(reasons)});
+}
+
+void PlanDraft::placeable(const std::string& name) {
+  if (scratch_.unplaceable.contains(name)) decide(MarkUnplaceable{name, {}});
+}
+
+WallTime PlanDraft::since(WallTime at) const {
+  if (at > at_) return beside_.began;
+  return beside_.clock_set ? std::max(at, beside_.began) : at;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,76 @@
+// A plan in the making: its decisions so far, and what the workload in hand waits for.
+//
+// Core; shared by the planners of one plan. Each decision is applied to a scratch state and to the
+// Occupancy, so that the next one sees its effect.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "failover/placement/instances.h"
+#include "failover/placement/occupancy.h"
+#include "failover/placement/plan.h"
+
+namespace muster::failover {
+
+class PlanDraft {
+ public:
+  // Pre: all of them outlive it, and `occupancy` has followed to `state`.
+  PlanDraft(const ClusterState& state, WallTime at, const Circumstances& beside,
+            Occupancy& occupancy);
+
+  [[nodiscard]] const ClusterState& state() const { return before_; }  // before any decision
+  [[nodiscard]] WallTime now() const { return at_; }
+  [[nodiscard]] const Circumstances& circumstances() const { return beside_; }
+  [[nodiscard]] Occupancy& occupancy() const { return occupancy_; }  // with the decisions
+  [[nodiscard]] const Unusual& nodes() const { return nodes_; }
+  // A time that a coordinator's clock has set, as far as that can be believed.
+  [[nodiscard]] WallTime since(WallTime at) const;
+
+  // --- decisions ---
+  // `changes`: all instances that the command reads or changes, as they are now. False: it does not
+  // fit.
+  bool decide(CommandBody body, const Placements& changes = {});
+  void stop(const Placement& copy, std::string why);
+  void unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons);
+  void placeable(const std::string& name);
+  [[nodiscard]] bool is_unplaceable(const std::string& name) const {
+    return scratch_.unplaceable.contains(name);
+  }
+  // The workloads, other than the one in hand, of which decisions have changed an instance.
+  [[nodiscard]] std::vector<std::string> take_affected() { return std::exchange(affected_, {}); }
+  [[nodiscard]] Plan& plan() { return out_; }
+
+  // --- the workload in hand ---
+  void begin_workload(const WorkloadRecord& record);
+  void find_ousted(const WorkloadRecord& record);
+  const Copies& copies_of(const WorkloadRecord& record);  // valid until the next decision
+  // Why it is not as wanted yet: the first reason counts.
+  void wait(const WorkloadRecord& record, std::string why);
+  void watch(const WorkloadRecord& record);  // waits for an instance that starts or ends, if any
+  void look_again(WallTime at);
+  void keep_on_agenda() { unsettled_ = true; }
+  [[nodiscard]] bool is_unsettled() const { return unsettled_; }
+  // An instance is missing, and nothing that is under way will bring it.
+  void set_stuck() { stuck_ = true; }
+  [[nodiscard]] bool is_stuck() const { return stuck_; }
+
+ private:
+  const ClusterState& before_;
+  // Has placements only while a command is applied, those that it is about: some commands read all.
+  ClusterState scratch_;
+  Occupancy& occupancy_;
+  WallTime at_;
+  const Circumstances& beside_;
+  Unusual nodes_;
+  Plan out_;
+  std::vector<std::string> affected_;
+  const WorkloadRecord* in_hand_ = nullptr;
+  std::optional<Copies> copies_;
+  bool unsettled_ = false;  // something was decided, or is waited for
+  bool stuck_ = false;
+};
+
+}  // namespace muster::failover

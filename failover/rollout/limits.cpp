@@ -1,0 +1,49 @@
+#include "failover/rollout/limits.h"
+
+#include "failover/placement/feasibility.h"
+#include "failover/placement/plan.h"
+#include "failover/state/pins.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+
+bool is_only_tainted(const NodeRecord& node, const WorkloadSpec& spec) {
+  if (node.marks.taints.empty() || ever_fits(node, spec) || why_ousted(node, spec)) return false;
+  WorkloadSpec tolerant = spec;
+  tolerant.tolerations = {Toleration{}};
+  return ever_fits(node, tolerant);
+}
+
+RolloutLimits::RolloutLimits(const ClusterState& state, const WorkloadRecord& record)
+    : state_(state),
+      record_(record),
+      budget_(budget_of(record.spec, record.roll.open() ? wanted_copies(state, record) : 0)) {}
+
+const Revision* RolloutLimits::fallback() const {
+  const Revision* stable = stable_of(state_, record_);
+  if (stable == nullptr || record_.roll.like != 0) return nullptr;
+  const WorkloadSpec& spec = stable->spec;
+  const bool same = runs_the_same(spec, record_.spec) && same_contents(stable->pins, record_.pins);
+  return same || spec.exclusive || spec.on_every_node != record_.spec.on_every_node ? nullptr
+                                                                                    : stable;
+}
+
+bool RolloutLimits::may_add(std::uint32_t fresh) const {
+  const Roll& roll = record_.roll;
+  return roll.free() || (roll.pause == Pause::No && fresh < budget_.canaries);
+}
+
+// A node whose instance was not ready before says nothing of the new revision.
+bool RolloutLimits::is_set_aside(const Placement& copy, bool any_good) const {
+  const Roll& roll = record_.roll;
+  const auto node = state_.nodes.find(copy.node);
+  if (copy.node == roll.refused_on || node == state_.nodes.end() || why_closed(node->second) ||
+      is_only_tainted(node->second, record_.spec))
+    return true;
+  const bool as_before = is_new(record_, copy)
+                             ? roll.like != 0 && copy.placed_at < record_.applied_at
+                             : copy.revision == roll.stable;
+  return any_good && as_before && copy.status.phase != Phase::Ready;
+}
+
+}  // namespace muster::failover

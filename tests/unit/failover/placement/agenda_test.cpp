@@ -1,0 +1,156 @@
+// Does who follows a cluster from state to state come to the same as who looks at it afresh?
+#include "failover/placement/agenda.h"
+
+#include "base/rng.h"
+#include "failover/assigning.h"
+#include "tests/unit/failover/state/state_fixture.h"
+
+namespace muster::failover {
+namespace {
+
+// A cluster to which anything happens, in any order.
+struct EventfulTest : StateTest {
+  Rng rng{0};
+
+  std::uint32_t up_to(std::uint64_t most) {
+    return static_cast<std::uint32_t>(rng.below(most + 1));
+  }
+  std::string any(const char* kind) { return kind + std::to_string(up_to(5)); }
+
+  WorkloadSpec any_workload() {
+    WorkloadSpec made = spec(any("w"), up_to(3));
+    made.command.push_back(std::to_string(up_to(1)));
+    made.resources.cpu_millis = 100 + 900 * up_to(2);
+    made.priority = rng.chance(30) ? up_to(2) : 0;
+    made.on_return = static_cast<OnReturn>(up_to(3));
+    if (rng.chance(20)) made.port = 80;
+    if (rng.chance(20)) made.constraints = {{"zone", true, rng.chance(70) ? "z0" : "none"}};
+    if (rng.chance(20)) made.anti_affinity = {any("w")};
+    if (rng.chance(20)) made.after = {any("w")};
+    if (rng.chance(20)) made.restart.when = RestartWhen::Never;
+    const std::uint32_t kind = up_to(6);
+    made.on_every_node = kind == 0;
+    made.exclusive = kind == 1;
+    if (kind == 2) made.group = GroupSpec{1, {}, {}, {}, 5s, any("n"), rng.chance(50)};
+    if (kind == 1 || kind == 2) made.replicas = kind;
+    return made;
+  }
+
+  CommandBody any_node() {
+    NodeInfo info;
+    info.name = any("n");
+    info.zone = "z" + std::to_string(up_to(1));
+    info.capacity = {4000, 4096};
+    info.rpc = {any("10.0.0."), 7947};
+    info.state_version = kStateVersion;
+    return NodeUp{info};
+  }
+
+  CommandBody any_event() {
+    const InstanceId instance = state.next_instance - rng.below(std::uint64_t{12});
+    switch (up_to(19)) {
+      case 0: return NodeFailed{any("n"), ""};
+      case 1: return rng.chance(50) ? CommandBody(NodeLeft{any("n")}) : ForgetNode{any("n")};
+      case 2: return NodeCutOff{any("n"), rng.chance(50)};
+      case 3: return NodeParting{any("n"), {up_to(1)}};
+      case 4: return MaintainNode{any("n"), static_cast<Maintenance>(up_to(2)), 20s};
+      case 5: return MaintainNode{any("n"), Maintenance::None, {}};
+      case 6: return ManageWorkload{any("w"), rng.chance(70)};
+      case 7:
+        return rng.chance(50) ? CommandBody(StopWorkload{any("w")}) : RestartWorkload{any("w")};
+      case 8: return KeepInstance{instance};
+      case 9: return ReleaseBrake{};
+      case 10:
+      case 11: {
+        InstanceStatus status{
+            .instance = instance, .phase = static_cast<Phase>(up_to(8)), .why = ""};
+        status.failed = rng.chance(50);
+        return ReportInstances{{status}};
+      }
+      case 12:
+      case 13:
+      case 14: return PutWorkload{any_workload()};
+      default: return any_node();
+    }
+  }
+
+  void agents_do_as_told() {
+    ReportInstances report;
+    for (const auto& [id, copy] : state.placements) {
+      if (copy.lost || copy.status.phase == Phase::Done) continue;
+      InstanceStatus status = copy.status;
+      status.phase = copy.wanted == Wanted::Stop ? Phase::Stopped : Phase::Ready;
+      status.standing = copy.active ? Standing::Active : Standing::Standby;
+      if (status != copy.status) report.statuses.push_back(status);
+    }
+    ASSERT_TRUE(put(report));
+  }
+
+  // `look` returns the commands to be carried out. Some never are: their batch was not taken.
+  template <class Look>
+  void live_through(std::uint64_t seed, const Look& look) {
+    rng = Rng(seed);
+    state = {};
+    for (int turn = 0; turn < 300 && !HasFailure(); ++turn) {
+      SCOPED_TRACE("seed " + std::to_string(seed) + ", turn " + std::to_string(turn));
+      if (rng.chance(40)) std::ignore = put(any_event());  // one that does not fit changes nothing
+      if (rng.chance(70)) agents_do_as_told();
+      const std::vector<CommandBody> commands = look();
+      if (rng.chance(10)) continue;
+      for (const CommandBody& command : commands) ASSERT_TRUE(put(command));
+    }
+  }
+};
+
+TEST_F(EventfulTest, APlannerPlansAsOneThatHasSeenNoEarlierState) {
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    Planner kept;
+    Circumstances beside;
+    beside.brakes.flaps = seed % 2 == 0 ? 2 : 0;
+    beside.brakes.flaps_within = 30s;
+    beside.brakes.moves_per_minute = seed % 3 == 0 ? 2 : 0;
+    live_through(seed, [&] {
+      if (rng.chance(2)) beside.version = beside.version == kStateVersion ? 5 : kStateVersion;
+      Plan fresh = plan(state, wall, beside);
+      const Plan followed = kept.plan(state, wall, beside);
+      EXPECT_EQ(followed.waits, fresh.waits);
+      EXPECT_TRUE(followed == fresh);
+      return std::move(fresh.commands);
+    });
+  }
+}
+
+TEST_F(EventfulTest, NoNodesAssignmentsChangeUnnoticed) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    Assigning kept;
+    std::map<NodeName, std::vector<rpc::Assignment>> told;
+    live_through(seed, [&] {
+      for (const NodeName& node : kept.follow(state)) told[node] = kept.of(node);
+      for (const auto& [node, record] : state.nodes) {
+        EXPECT_TRUE(told[node] == assignments_of(state, node)) << node;
+      }
+      return plan(state, wall).commands;
+    });
+  }
+}
+
+TEST_F(EventfulTest, AReportOfOneCopyConcernsItsWorkloadAloneAndNoAssignment) {
+  node("n1");
+  for (const char* name : {"a", "b", "c"}) ASSERT_TRUE(put(PutWorkload{spec(name, 1)}));
+  settle();
+  Occupancy occupancy(state);
+  Agenda agenda;
+  Assigning assigning;
+  agenda.follow(state, occupancy, kStateVersion);
+  EXPECT_EQ(agenda.take().size(), 3U);
+  EXPECT_EQ(assigning.follow(state), std::set<NodeName>{"n1"});
+
+  report(copies("b").front(), Phase::Running);
+  occupancy.follow(state);
+  agenda.follow(state, occupancy, kStateVersion);
+  EXPECT_EQ(agenda.take(), std::vector{&state.workloads.at("b")});
+  EXPECT_EQ(assigning.follow(state), std::set<NodeName>());
+}
+
+}  // namespace
+}  // namespace muster::failover

@@ -1,0 +1,93 @@
+#include "failover/placement/occupancy.h"
+
+#include "base/rng.h"
+#include "tests/unit/failover/state/state_fixture.h"
+
+namespace muster::failover {
+namespace {
+
+struct OccupancyTest : StateTest {
+  void draw_cluster(Rng& rng) {
+    state = {};
+    for (int i = 0; i < 12; ++i) {
+      node("n" + std::to_string(i), std::to_string(rng.below(3)), {4000, 300 + 100 * rng.below(8)},
+           {{"disk", std::to_string(rng.below(2))}});
+    }
+    for (int i = 0; i < 8; ++i) {
+      WorkloadSpec one = spec("w" + std::to_string(i), static_cast<std::uint32_t>(rng.below(9)));
+      one.port = static_cast<std::uint16_t>(rng.below(3));
+      if (rng.below(3) == 0) one.constraints = {{"disk", true, "1"}};
+      ASSERT_TRUE(put(PutWorkload{one}));
+    }
+    for (const CommandBody& body : plan(state, wall).commands) ASSERT_TRUE(put(body));
+    ASSERT_TRUE(put(NodeFailed{"n" + std::to_string(rng.below(12)), ""}));
+  }
+
+  // By the rules of failover/placement.h, with a look at every node and every copy.
+  NodeName best_of_all(const WorkloadSpec& wanted, const NodeName& shunned) {
+    std::set<std::tuple<bool, int, int, std::uint64_t, int, NodeName>> scores;
+    const Occupancy fresh(state);
+    for (const auto& [name, record] : state.nodes) {
+      if (fresh.why_not(record, wanted)) continue;
+      int in_zone = 0, on_node = 0, all = 0;
+      for (const auto& [id, copy] : state.placements) {
+        if (copy.lost) continue;
+        all += copy.node == name;
+        if (copy.workload != wanted.name) continue;
+        on_node += copy.node == name;
+        in_zone += state.nodes.at(copy.node).info.zone == record.info.zone;
+      }
+      const std::uint64_t reserved =
+          static_cast<std::uint64_t>(all) * 100'000 / record.info.capacity.memory_bytes;
+      scores.emplace(name == shunned, in_zone, on_node, reserved, all, name);
+    }
+    return scores.empty() ? "" : std::get<NodeName>(*scores.begin());
+  }
+};
+
+TEST_F(OccupancyTest, ChoosesAsALookAtEveryNodeWouldWhileCopiesComeAndGo) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    Rng rng(seed);
+    draw_cluster(rng);
+    Occupancy kept(state);
+    while (!state.placements.empty()) {
+      const WorkloadSpec& wanted = state.workloads.at("w" + std::to_string(rng.below(8))).spec;
+      const NodeName shunned = "n" + std::to_string(rng.below(12));
+      ASSERT_EQ(kept.choose(wanted, {shunned}).node, best_of_all(wanted, shunned))
+          << "seed " << seed;
+      ASSERT_EQ(kept.rejections(wanted), Occupancy(state).rejections(wanted)) << "seed " << seed;
+      const InstanceId id = state.placements.begin()->first;
+      if (rng.below(2) == 0) {
+        state.placements.erase(id);
+      } else {
+        placement(id).node = shunned;
+      }
+      kept.follow(state);
+    }
+  }
+}
+
+TEST_F(OccupancyTest, ANodeThatAConstraintHasRuledOutIsChosenOnceItMeetsIt) {
+  node("n1");
+  Occupancy kept(state);
+  WorkloadSpec wanted = spec("web", 1);
+  for (int value = 0; value < 70; ++value) {  // more than are remembered
+    wanted.constraints = {{"rack", true, std::to_string(value)}};
+    EXPECT_EQ(kept.choose(wanted).node, "");
+    state.nodes["n1"].info.labels["rack"] = std::to_string(value);
+    kept.follow(state);
+    EXPECT_EQ(kept.choose(wanted).node, "n1");
+  }
+}
+
+TEST_F(OccupancyTest, NoCopyIsWantedOnANodeThatIsTooOldForItsHook) {
+  node("n1");
+  WorkloadSpec beacon = spec("beacon", 1);
+  beacon.on_every_node = true;
+  EXPECT_EQ(wanted_copies(state, beacon), 1U);
+  beacon.pre_stop = {"/bin/drain"};
+  EXPECT_EQ(wanted_copies(state, beacon), 0U);
+}
+
+}  // namespace
+}  // namespace muster::failover

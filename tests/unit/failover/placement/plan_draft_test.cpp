@@ -1,0 +1,123 @@
+// The planners of one plan, each by itself.
+#include "failover/placement/plan_draft.h"
+
+#include "failover/jobs/job_planner.h"
+#include "failover/placement/placer.h"
+#include "failover/placement/trimmer.h"
+#include "failover/rollout/judge.h"
+#include "failover/rollout/surge_planner.h"
+#include "tests/unit/failover/plan_fixture.h"
+
+namespace muster::failover {
+namespace {
+
+struct PlanDraftTest : PlanTest {
+  // Begins a plan with this workload in hand.
+  const WorkloadRecord& draft_for(const std::string& name) {
+    occupancy.emplace(state);
+    draft.emplace(state, wall, beside, *occupancy);
+    holds.emplace(*draft, moves);
+    placer.emplace(*draft, *holds);
+    draft->begin_workload(state.workloads.at(name));
+    return state.workloads.at(name);
+  }
+  template <class T>
+  std::size_t drafted() {
+    return only<T>(draft->plan().commands).size();
+  }
+  void changed(WorkloadSpec web) {
+    run(web);
+    web.command = {"/bin/other"};
+    now(PutWorkload{web});
+  }
+
+  std::multiset<WallTime> moves;
+  std::optional<Occupancy> occupancy;
+  std::optional<PlanDraft> draft;
+  std::optional<PlacementHolds> holds;
+  std::optional<Placer> placer;
+};
+
+TEST_F(PlanDraftTest, ADecisionIsSeenByTheNextAndLeavesTheStateAlone) {
+  nodes(1);
+  run(spec("web", 1));
+  run(spec("api", 1));
+  const WorkloadRecord& web = draft_for("web");
+  draft->stop(state.placements.at(1), "why");
+  draft->stop(state.placements.at(2), "why");
+  EXPECT_EQ(draft->copies_of(web).stopping.size(), 1U);
+  EXPECT_EQ(state.placements.at(1).wanted, Wanted::Run);
+  EXPECT_EQ(draft->take_affected(), std::vector<std::string>{"api"});
+  EXPECT_FALSE(draft->decide(StopInstance{99, "it does not exist"}));
+  EXPECT_EQ(drafted<StopInstance>(), 2U);
+}
+
+TEST_F(PlanDraftTest, HoldsCountTheMovesOfTheLastMinute) {
+  nodes(2);
+  run(spec("web", 1));
+  beside.brakes.moves_per_minute = 2;
+  moves = {wall - 2min, wall - 10s};
+  draft_for("web");
+  EXPECT_EQ(holds->why_no_move(state.placements.at(1)), "");
+  holds->count_move(wall);
+  EXPECT_NE(holds->why_no_move(state.placements.at(1)), "");
+  EXPECT_EQ(draft->plan().again, wall + 50s);
+}
+
+TEST_F(PlanDraftTest, ThePlacerPlacesWhatFitsAndIsStuckWithTheRest) {
+  nodes(1, 250);
+  now(PutWorkload{spec("web", 3)});
+  const WorkloadRecord& web = draft_for("web");
+  placer->fill(web);
+  EXPECT_EQ(drafted<PlaceInstance>(), 2U);
+  EXPECT_TRUE(draft->is_stuck());
+  EXPECT_TRUE(draft->is_unplaceable("web"));
+}
+
+TEST_F(PlanDraftTest, TheTrimmerStopsOnlyTheSurplus) {
+  nodes(1);
+  run(spec("web", 3));
+  now(PutWorkload{spec("web", 1)});
+  const WorkloadRecord& web = draft_for("web");
+  Trimmer(*draft).trim(web);
+  EXPECT_EQ(drafted<StopInstance>(), 2U);
+}
+
+TEST_F(PlanDraftTest, ASurgeStaysWithinItsLimitsAndStopsNothingThatIsNeeded) {
+  nodes(3);
+  changed(spec("web", 3));
+  const WorkloadRecord& web = draft_for("web");
+  const RolloutLimits limits(state, web);
+  SurgePlanner surge(*draft, *holds, *placer, limits);
+  surge.surge(web);
+  surge.retire(web);
+  EXPECT_EQ(limits.budget().wanted, 3U);
+  EXPECT_EQ(drafted<PlaceInstance>(), 1U);
+  EXPECT_EQ(drafted<StopInstance>(), 0U);
+}
+
+TEST_F(PlanDraftTest, TheJudgeFailsARolloutAtItsDeadline) {
+  nodes(1);
+  changed(spec("web", 1));
+  for (const bool late : {false, true}) {
+    const WorkloadRecord& web = draft_for("web");
+    const RolloutLimits limits(state, web);
+    EXPECT_EQ(RolloutJudge(*draft, limits).judge(web), late);
+    EXPECT_EQ(drafted<StepRollout>(), late ? 1U : 0U);
+    wall += 24h;
+  }
+}
+
+TEST_F(PlanDraftTest, TheJobPlannerPlacesAnAttemptOfARun) {
+  nodes(1);
+  WorkloadSpec job = spec("job", 1);
+  job.job.emplace();
+  job.restart.when = RestartWhen::Never;
+  now(PutWorkload{job});
+  const WorkloadRecord& record = draft_for("job");
+  JobPlanner(*draft, *holds, *placer).run_job(record);
+  EXPECT_EQ(only<PlaceInstance>(draft->plan().commands).at(0).run, 1U);
+}
+
+}  // namespace
+}  // namespace muster::failover

@@ -1,7 +1,7 @@
 // What may an agent ask of the world? Everything, in one variant.
 //
-// The runtime carries these out in order and answers with Events (agent/core/node.h); the simulator
-// does the same with fakes. Each effect's own header says what its answer is.
+// The runtime carries these out in order and answers with Events (agent/core/node/node.h); the
+// simulator does the same with fakes. Each effect's own header says what its answer is.
 #pragma once
 
 #include <cstdint>

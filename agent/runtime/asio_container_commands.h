@@ -12,7 +12,7 @@
 
 #include <asio/thread_pool.hpp>
 
-#include "agent/core/instance.h"
+#include "agent/core/instance/instance.h"
 #include "agent/runtime/asio_podman.h"
 #include "health/probes/probe.h"
 #include "workloads/podman/podman_api.h"

@@ -19,7 +19,7 @@
 #include <asio/posix/stream_descriptor.hpp>
 
 #include "agent/core/events.h"
-#include "agent/core/instance.h"
+#include "agent/core/instance/instance.h"
 #include "agent/runtime/asio_images.h"
 #include "agent/runtime/asio_podman.h"
 #include "agent/runtime/asio_processes.h"

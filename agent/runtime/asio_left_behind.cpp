@@ -4,8 +4,8 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/core/status_notice.h"
-#include "agent/core/supervisor.h"
+#include "agent/core/instance/supervisor.h"
+#include "agent/core/node/status_notice.h"
 #include "agent/net/asio_deadline.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_start.h"

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "agent/runtime/copy_driver.h"
 #include "agent/runtime/posix_surroundings.h"
 #include "base/io/posix_file.h"

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "agent/config/config.h"
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "agent/runtime/posix_own_identity.h"
 #include "agent/runtime/posix_surroundings.h"
 #include "base/error.h"

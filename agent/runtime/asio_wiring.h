@@ -17,7 +17,7 @@
 
 #include "agent/config/live_settings.h"
 #include "agent/config/yaml_layers.h"
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "agent/net/asio_deadline.h"
 #include "agent/runtime/asio_configuration.h"
 #include "agent/runtime/asio_http.h"

@@ -4,7 +4,7 @@
 // never from within a call. Copies outlive them: the next agent's watches what it finds.
 #pragma once
 
-#include "agent/core/instance.h"
+#include "agent/core/instance/instance.h"
 
 namespace muster::agent {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "agent/config/config.h"
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 
 namespace muster::agent {
 

@@ -8,7 +8,7 @@
 
 #include <string>
 
-#include "agent/core/abort_breaker.h"
+#include "agent/core/coordinator/abort_breaker.h"
 #include "base/error.h"
 
 namespace muster::agent {

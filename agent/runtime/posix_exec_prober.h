@@ -12,7 +12,7 @@
 #include <mutex>
 #include <string>
 
-#include "agent/core/instance.h"
+#include "agent/core/instance/instance.h"
 #include "agent/runtime/posix_surroundings.h"
 #include "base/io/posix_file.h"
 #include "base/io/posix_workers.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/core/supervisor.h"
+#include "agent/core/instance/supervisor.h"
 #include "agent/runtime/posix_surroundings.h"
 #include "base/io/posix_file.h"
 #include "workloads/fencing/posix_guard_table.h"

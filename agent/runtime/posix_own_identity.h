@@ -10,7 +10,7 @@
 #include <string>
 
 #include "agent/config/config.h"
-#include "agent/core/issuing.h"
+#include "agent/core/master/issuing.h"
 #include "agent/core/renewing.h"
 #include "base/error.h"
 #include "base/model/rpc.h"

@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "agent/core/instance.h"
+#include "agent/core/instance/instance.h"
 #include "agent/runtime/posix_surroundings.h"
 
 struct sd_bus_message;

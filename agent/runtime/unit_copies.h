@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "agent/core/events.h"
-#include "agent/core/instance.h"
+#include "agent/core/instance/instance.h"
 #include "agent/runtime/unit_state.h"
 #include "base/error.h"
 

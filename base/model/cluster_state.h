@@ -396,7 +396,7 @@ struct ClusterState {
   bool operator==(const ClusterState&) const = default;
 };
 // These many are remembered however old they are, and more while they are younger than agents go on
-// asking (agent/core/questions.h: kPatience, twice when a master first took it itself); since
+// asking (agent/core/node/questions.h: kPatience, twice when a master first took it itself); since
 // version 4.
 inline constexpr std::size_t kRequestsMax = 65'536;
 inline constexpr std::uint64_t kRequestsKeptMs = 10'000;

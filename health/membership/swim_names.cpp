@@ -1,6 +1,6 @@
 // Two agents of one name: who had it first keeps it for as long as it lives. Who of two established
 // ones goes (halves of a cluster have met) is not for members to say: they know whom they met
-// first. The coordinator refuses one of them (agent/core/coordinator.h).
+// first. The coordinator refuses one of them (agent/core/coordinator/coordinator.h).
 #include <utility>
 
 #include "health/membership/swim.h"

@@ -14,7 +14,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
-#include "agent/core/session.h"
+#include "agent/core/node/session.h"
 #include "base/version.h"
 #include "load_frames.h"
 #include "load_gossip.h"

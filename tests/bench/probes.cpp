@@ -23,7 +23,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/core/supervisor.h"
+#include "agent/core/instance/supervisor.h"
 #include "agent/net/asio_deadline.h"
 #include "agent/net/posix_clock.h"
 #include "health/probes/curl_prober.h"

@@ -15,7 +15,7 @@
 #include <utility>
 #include <variant>
 
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "base/error.h"
 #include "base/wire/protobuf_codec.h"
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/core/master.h"
+#include "agent/core/master/master.h"
 #include "failover/consensus/raft_engine.h"
 #include "network.h"
 #include "violations.h"

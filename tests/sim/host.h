@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "base/time.h"
 #include "collector/history/history.h"
 #include "log_disk.h"

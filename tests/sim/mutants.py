@@ -11,7 +11,7 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SERVICES = (
-    ("no drain", "agent/core/instance_hooks.cpp", "&& now < drained_at_", "&& false"),
+    ("no drain", "agent/core/instance/instance_hooks.cpp", "&& now < drained_at_", "&& false"),
     ("a drain that forgets the pause of news", "discovery/herald.cpp", "now + kServiceNewsEvery",
      "now + 4 * kServiceNewsEvery"),
     ("gossip is not heeded", "discovery/directory.cpp", "if (news.in_silence && !alone)", "if (!alone)"),
@@ -25,7 +25,7 @@ CONFIG = (
     ("a crash is forgotten", "configuration/trial.cpp", 'give_up("crashed", "crashed with it")', "tell(Verdict::Good)"),
     ("all get what the canary does", "agent/core/coordinator_configuration.cpp",
      " && configuration::is_due(rollout, agent.node)", ""),
-    ("what a process has seen is forgotten", "agent/core/instance.cpp", "  if (files_) ++files_->saves;",
+    ("what a process has seen is forgotten", "agent/core/instance/instance.cpp", "  if (files_) ++files_->saves;",
      "  if (files_) ++files_->saves;\n  stored.assignment.files_seen = 0;"),
     ("nobody gets a turn", "failover/placement_turns.cpp", "busy == nullptr && next != nullptr", "false"),
 )

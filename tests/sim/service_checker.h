@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "membership_checker.h"
 #include "violations.h"
 

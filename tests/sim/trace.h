@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "base/time.h"
 
 namespace muster::sim {

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "base/rng.h"
 #include "base/time.h"
 #include "checkers.h"

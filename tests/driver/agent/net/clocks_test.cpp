@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agent/core/node.h"
+#include "agent/core/node/node.h"
 #include "base/wire/protobuf_codec.h"
 
 namespace muster::agent {

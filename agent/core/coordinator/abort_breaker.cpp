@@ -1,0 +1,72 @@
+#include "agent/core/coordinator/abort_breaker.h"
+
+#include <utility>
+
+namespace muster::agent {
+namespace {
+
+// Keys, leases and posted alerts are written all the time, and silencing the alert changes no plan.
+bool is_operators_change(const Command& command) {
+  const CommandKind& kind = kind_of(command.body);
+  return command.by.somebody() && kind.role && !kind.leaves_plan &&
+         !std::holds_alternative<PutSilence>(command.body) &&
+         !std::holds_alternative<DeleteSilence>(command.body);
+}
+
+}  // namespace
+
+AbortBreaker::AbortBreaker(AbortHistory history, AbortRecorder recorder)
+    : history_(std::move(history)),
+      recorder_(std::move(recorder)),
+      suspended_(history_.count >= kAbortsUntilSuspended) {}
+
+void AbortBreaker::set_coordinating(bool coordinates, Instant now) {
+  coordinates_ = coordinates;
+  planning_since_ = now;
+  if (recorder_.set_coordinating) recorder_.set_coordinating(coordinates);
+}
+
+void AbortBreaker::before_apply(std::uint64_t index) const {
+  if (recorder_.set_index) recorder_.set_index(index);
+}
+
+bool AbortBreaker::on_accepted(const Command& command, std::uint64_t index, Instant now) {
+  return suspended_ && is_operators_change(command) && resume_after(index, now);
+}
+
+bool AbortBreaker::on_snapshot(std::uint64_t index, Instant now) {
+  return suspended_ && resume_after(index, now);
+}
+
+// One more abort suspends the planner again, and a mere restart does not.
+bool AbortBreaker::resume_after(std::uint64_t index, Instant now) {
+  if (index <= history_.index) return false;  // the log is being replayed
+  suspended_ = false;
+  if (recorder_.set_count) recorder_.set_count(kAbortsUntilSuspended - 1);
+  planning_since_ = now;
+  return true;
+}
+
+void AbortBreaker::tick(Instant now) {
+  if (now < deadline()) return;
+  history_ = {};
+  if (recorder_.set_count) recorder_.set_count(0);
+}
+
+Instant AbortBreaker::deadline() const {
+  const bool on_probation = coordinates_ && !suspended_ && history_.count != 0;
+  return on_probation ? planning_since_ + kAbortsForgottenAfter : kNever;
+}
+
+std::string suspension_text(const NodeName& master, const AbortHistory& history) {
+  const bool named = !history.workload.empty();
+  return "master " + master + " aborted " + std::to_string(history.count) +
+         " times in a row while it was the coordinator" +
+         (named ? ", planning workload " + history.workload : "") +
+         ". It places, moves and fails over nothing; running instances keep their leases. Planning "
+         "resumes after an operator's next change, such as `muster stop " +
+         (named ? history.workload : "NAME") +
+         "`. Run `muster snapshot save` first, for a bug report";
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,436 @@
+#include "agent/core/coordinator/agent_sessions.h"
+
+#include <algorithm>
+
+#include "failover/reconcile.h"
+
+namespace muster::agent {
+
+namespace {
+
+// An agent also names instances that are lost or have ended. One that names more is broken.
+constexpr std::size_t kInstancesOfNodeMax = 2 * kNodeInstancesMax;
+constexpr std::size_t kStatusesPerCommand = 2'000;  // so that each command fits into the log
+
+}  // namespace
+
+void AgentSessions::on_leader(const NodeName& leader, const Address& rpc, std::uint64_t term) {
+  if (leader == leader_ && term == term_) return;
+  leader_ = leader;
+  leader_rpc_ = rpc;
+  term_ = term;
+  reply_all();
+}
+
+void AgentSessions::begin(std::uint64_t term, Instant now) {
+  active_ = true;
+  term_ = term;
+  leader_ = self_;
+  leader_rpc_ = {};  // whoever asks is here already
+  silence_check_ = now + options_.silence_max;
+  reports_.clear();
+  reply_all();
+}
+
+void AgentSessions::end() {
+  active_ = false;
+  silence_check_ = kNever;
+  leader_.clear();
+  leader_rpc_ = {};
+  reply_all();
+}
+
+rpc::HelloReply AgentSessions::reply() const {
+  rpc::HelloReply reply;
+  reply.coordinator = leader_;
+  reply.coordinator_rpc = leader_rpc_;
+  reply.term = term_;
+  reply.here = active_;
+  reply.cluster_id = facts_.cluster_id;
+  reply.masters = facts_.masters;
+  reply.state_version = kStateVersion;
+  return reply;
+}
+
+void AgentSessions::reply_all() {
+  if (!active_) {
+    registered_.clear();
+    masters_.clear();
+  }
+  contenders_.clear();
+  for (auto& [stream, agent] : agents_) {
+    agent.contends.reset();
+    if (!active_) {
+      agent.registered = false;
+      agent.admitted = false;
+    }
+    effects_.emplace_back(SendFrame{stream, reply()});
+  }
+}
+
+void AgentSessions::set_facts(rpc::Facts facts) {
+  facts_ = std::move(facts);
+  if (!active_) return;
+  for (auto& [stream, agent] : agents_) {
+    if (agent.registered) effects_.emplace_back(SendFrame{stream, facts_});
+  }
+}
+
+void AgentSessions::send_rules(StreamId stream, const AgentSession& agent) {
+  const bool runs =
+      agent.info.state_version >= kAlertingSince && agent.info.history_keep > Duration{0};
+  if (agent.registered && runs) effects_.emplace_back(SendFrame{stream, rules_});
+}
+
+void AgentSessions::set_alert_rules(const std::string& text) {
+  if (std::exchange(rules_.text, text) == text || !active_) return;
+  for (const auto& [stream, agent] : agents_) send_rules(stream, agent);
+}
+
+void AgentSessions::on_agent(StreamId stream, const NodeName& node, Instant now) {
+  AgentSession& agent = agents_[stream];
+  agent.node = node;
+  agent.last_heard = now;
+  effects_.emplace_back(SendFrame{stream, reply()});
+}
+
+NodeName AgentSessions::on_closed(StreamId stream) {
+  const auto found = agents_.find(stream);
+  if (found == agents_.end()) return {};
+  NodeName node = found->second.registered ? found->second.node : NodeName();
+  forget(found);
+  return node;
+}
+
+AgentSessions::Agents::iterator AgentSessions::forget(Agents::iterator agent) {
+  if (agent->second.registered) registered_.erase(agent->second.node);
+  masters_.erase(agent->first);
+  contenders_.erase(agent->first);
+  listener_.on_closed(agent->first);
+  return agents_.erase(agent);
+}
+
+void AgentSessions::on_register(StreamId stream, const rpc::Register& registration, Instant now) {
+  const auto found = agents_.find(stream);
+  if (found == agents_.end() || !active_) return;
+  const NodeName name = found->second.node;
+  // One stream a node. The same boot on a new stream is a reconnect; another boot at the same
+  // address is a restarted agent. Another address is another machine with a name that is taken, or
+  // an agent that has moved while its last stream hangs.
+  const auto holder = registered_as(name, stream);
+  if (holder != agents_.end()) {
+    const bool contest =
+        holds_name(holder->second) && holder->second.info.rpc != registration.info.rpc;
+    if (contest && !is_the_one_seen(name, registration.info.rpc)) {
+      found->second.contends = registration;
+      found->second.contends_since = now;
+      contenders_.insert(stream);
+      return;
+    }
+    if (contest) {
+      refuse_name(holder, registration.info.rpc);
+    } else {
+      effects_.emplace_back(
+          CloseStream{holder->first, "replaced by a newer stream of the same agent"});
+      forget(holder);
+    }
+  }
+  take(stream, found->second, registration, now);
+}
+
+AgentSessions::Agents::iterator AgentSessions::registered_as(const NodeName& name,
+                                                             StreamId except) {
+  const StreamId stream = stream_of(name);
+  return stream == except ? agents_.end() : agents_.find(stream);
+}
+
+void AgentSessions::refuse_name(Agents::iterator agent, const Address& holder) {
+  rpc::HelloReply no = reply();
+  no.refused = true;
+  no.why = "the name " + agent->second.node + " is in use by the agent at " + holder.text() +
+           ": give this one another node.name; if it was cloned from that machine, move its "
+           "data_dir away first, and `muster join` it under its own name if it is secured";
+  effects_.emplace_back(SendFrame{agent->first, no});
+  effects_.emplace_back(CloseStream{agent->first, "refused"});
+  forget(agent);
+}
+
+// The one that has the name lives: it was heard well after the others came for it.
+void AgentSessions::refuse_contenders(const AgentSession& holder, Instant now) {
+  for (const StreamId stream : std::set<StreamId>(contenders_)) {
+    const auto found = agents_.find(stream);
+    const bool answered = now - found->second.contends_since >= options_.contest_min;
+    if (found->second.node == holder.node && answered) refuse_name(found, holder.info.rpc);
+  }
+}
+
+// Those whose rival is gone, or is not the one that membership sees.
+void AgentSessions::take_contenders(Instant now) {
+  for (const StreamId stream : std::set<StreamId>(contenders_)) {
+    const auto found = agents_.find(stream);
+    const rpc::Register registration = *found->second.contends;
+    const auto holder = registered_as(found->second.node, stream);
+    const bool held = holder != agents_.end() && holds_name(holder->second);
+    if (held && !is_the_one_seen(found->second.node, registration.info.rpc)) continue;
+    contenders_.erase(stream);
+    found->second.contends.reset();
+    on_register(stream, registration, now);
+  }
+}
+
+void AgentSessions::take(StreamId stream, AgentSession& agent, const rpc::Register& registration,
+                         Instant now) {
+  contenders_.erase(stream);
+  agent.contends.reset();
+  agent.registered = true;
+  registered_[agent.node] = stream;
+  agent.admitting = 0;
+  agent.admitted = false;
+  agent.last_heard = now;
+  agent.given_up = false;
+  agent.info = registration.info;
+  agent.master_id = registration.master_id;
+  agent.info.name = agent.node;  // of the Hello, which was checked; this could claim another's
+  masters_.erase(stream);
+  if (agent.info.master) masters_.insert(stream);
+  agent.said.clear();
+  agent.parting.reset();
+  reports_.erase(agent.node);  // what an older stream said is older than this
+  agent.installed.reset();
+  agent.facts_told = facts_.revision;
+  effects_.emplace_back(SendFrame{stream, facts_});
+  send_rules(stream, agent);
+  agent.config = registration.config;
+  listener_.on_registered(stream, agent.node, registration, now);
+  if (!hear(agent.said, registration.instances)) cut_boundless(stream);
+}
+
+// An agent that contends for a name with the one that membership sees is not taken in.
+bool AgentSessions::may_be_the_one_seen(const NodeName& node, const Address& rpc) const {
+  const Sighting* seen = seen_alive(sightings_, node);
+  return seen != nullptr && (seen->rpc == Address{} || seen->rpc == rpc);
+}
+
+bool AgentSessions::is_the_one_seen(const NodeName& node, const Address& rpc) const {
+  const Sighting* seen = seen_alive(sightings_, node);
+  return seen != nullptr && seen->rpc == rpc;
+}
+
+bool AgentSessions::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Instant now) {
+  AgentSession& agent = agents_.at(stream);
+  agent.last_heard = now;
+  agent.beat = beat;
+  agent.beat_at = now;
+  refuse_contenders(agent, now);
+  return std::exchange(agent.given_up, false);
+}
+
+bool AgentSessions::hear(std::map<InstanceId, InstanceStatus>& said,
+                         const std::vector<InstanceStatus>& statuses) {
+  for (const InstanceStatus& status : statuses) {
+    said[status.instance] = status;
+    if (said.size() > kInstancesOfNodeMax) return false;
+  }
+  return true;
+}
+
+void AgentSessions::cut_boundless(StreamId stream) {
+  const auto found = agents_.find(stream);
+  effects_.emplace_back(CloseStream{stream, "agent " + found->second.node + " names more than " +
+                                                std::to_string(kInstancesOfNodeMax) +
+                                                " instances"});
+  reports_.erase(found->second.node);
+  forget(found);
+}
+
+void AgentSessions::on_status(StreamId stream, const rpc::StatusReport& report, Instant now) {
+  AgentSession& agent = agents_.at(stream);
+  agent.last_heard = now;
+  agent.given_up = false;
+  if (!hear(agent.said, report.statuses) || !hear(reports_[agent.node], report.statuses)) {
+    return cut_boundless(stream);
+  }
+  std::erase_if(agent.said, [](const auto& one) { return one.second.phase == Phase::Stopped; });
+}
+
+void AgentSessions::give_up(const NodeName& node) {
+  if (AgentSession* agent = registered(stream_of(node))) agent->given_up = true;
+}
+
+void AgentSessions::disconnect(const NodeName& node, const std::string& why) {
+  const auto agent = registered_as(node, 0);
+  if (agent == agents_.end()) return;
+  effects_.emplace_back(CloseStream{agent->first, why});
+  forget(agent);
+}
+
+void AgentSessions::dismiss(const std::set<NodeName>& nodes) {
+  if (nodes.empty()) return;
+  for (auto& [stream, agent] : agents_) {
+    const bool hears = agent.registered && agent.info.state_version >= kRolloutsSince;
+    if (hears && nodes.contains(agent.node) && !std::exchange(agent.dismissed, true))
+      effects_.emplace_back(SendFrame{stream, rpc::Dismissal{"an admin has removed this node"}});
+  }
+}
+
+void AgentSessions::tick(Instant now) {
+  cut_silent(now);
+  take_contenders(now);
+}
+
+void AgentSessions::cut_silent(Instant now) {
+  if (now < silence_check_) return;
+  silence_check_ = now + options_.silence_max / 2;
+  for (auto it = agents_.begin(); it != agents_.end();) {
+    if (!it->second.registered || now - it->second.last_heard < options_.silence_max) {
+      ++it;
+      continue;
+    }
+    effects_.emplace_back(CloseStream{it->first, "agent " + it->second.node + " is silent"});
+    it = forget(it);
+  }
+}
+
+std::vector<StreamId> AgentSessions::add_registrations(CommandBatch& batch, std::uint64_t id) {
+  std::vector<StreamId> admitted;
+  for (auto& [stream, agent] : agents_) {
+    if (!agent.registered ||
+        !(agent.node == self_ || may_be_the_one_seen(agent.node, agent.info.rpc))) {
+      continue;
+    }
+    const auto record = batch.scratch().nodes.find(agent.node);
+    const bool down =
+        record != batch.scratch().nodes.end() && record->second.state != NodeState::Alive;
+    // apply() reads the size of a node's services.range, and an older master would not store it.
+    const bool stored = std::max(batch.written_for(), batch.scratch().version) >= kLimitsSince;
+    const std::uint32_t service_ips = stored ? agent.info.service_ips : 0;
+    if (agent.admitted && !down && record != batch.scratch().nodes.end() &&
+        !record->second.parting && record->second.info.service_ips < service_ips) {
+      agent.admitting = 0;  // the last master was upgraded since it was admitted
+    }
+    // What a stream has said before its node lost its power is not what runs there.
+    if ((agent.admitting != 0 && !down) || (down && agent.given_up)) continue;
+    // Who is back from a restart stays expected until it has refuted: a verdict may be on its way.
+    if (!down && record != batch.scratch().nodes.end() && record->second.parting &&
+        agent.node != self_ &&
+        seen_alive(sightings_, agent.node)->state == gossip::MemberState::Suspect)
+      continue;
+    // A node that was failed while its stream lived on is taken in again, with what it runs now.
+    admitted.push_back(stream);
+    agent.admitting = id;
+    agent.admitted = false;
+    rpc::Register registration{agent.info, {}};
+    registration.info.service_ips = service_ips;
+    for (const auto& [instance, status] : agent.said) registration.instances.push_back(status);
+    batch.add_all(failover::admit(batch.scratch(), registration));
+  }
+  return admitted;
+}
+
+void AgentSessions::add_partings(CommandBatch& batch) {
+  std::vector<CommandBody> partings;
+  for (const auto& [stream, agent] : agents_) {
+    if (!agent.registered || !agent.parting) continue;
+    const auto record = batch.scratch().nodes.find(agent.node);
+    if (record == batch.scratch().nodes.end() || record->second.parting == agent.parting) continue;
+    partings.emplace_back(NodeParting{agent.node, *agent.parting});
+  }
+  batch.add_all(std::move(partings));
+}
+
+void AgentSessions::add_reports(CommandBatch& batch) {
+  std::vector<InstanceStatus> statuses;
+  for (const auto& [node, reports] : std::exchange(reports_, {})) {
+    std::vector<InstanceStatus> said;
+    for (const auto& [id, status] : reports) said.push_back(status);
+    for (InstanceStatus& status : failover::news(batch.scratch(), node, said)) {
+      statuses.push_back(std::move(status));
+      if (statuses.size() == kStatusesPerCommand)
+        batch.add(ReportInstances{std::exchange(statuses, {})});
+    }
+  }
+  if (!statuses.empty()) batch.add(ReportInstances{std::move(statuses)});
+}
+
+void AgentSessions::on_batch_done(std::uint64_t id, bool failed) {
+  for (auto& [stream, agent] : agents_) {
+    if (failed) agent.admitting = 0;  // its registration has every report that may be lost now
+    if (agent.admitting == id) agent.admitted = true;
+  }
+}
+
+void AgentSessions::confirm_partings(const ClusterState& state) {
+  for (auto& [stream, agent] : agents_) {
+    if (!agent.parting || agent.parting_known) continue;
+    const auto record = state.nodes.find(agent.node);
+    if (record == state.nodes.end() || record->second.parting != agent.parting) continue;
+    agent.parting_known = true;
+    effects_.emplace_back(SendFrame{stream, *agent.parting});
+  }
+}
+
+void AgentSessions::prune_reports(StreamId stream, const ClusterState& state) {
+  std::erase_if(agents_.at(stream).said,
+                [&](const auto& one) { return !state.placements.contains(one.first); });
+}
+
+AgentSession* AgentSessions::registered(StreamId stream) {
+  const auto found = agents_.find(stream);
+  return found != agents_.end() && found->second.registered ? &found->second : nullptr;
+}
+
+const AgentSession* AgentSessions::of_node(const NodeName& node) const {
+  const StreamId stream = stream_of(node);
+  return stream == 0 ? nullptr : &agents_.at(stream);
+}
+
+NodeName AgentSessions::registered_on(StreamId stream) const {
+  const auto found = agents_.find(stream);
+  return found != agents_.end() && found->second.registered ? found->second.node : NodeName();
+}
+
+StreamId AgentSessions::stream_of(const NodeName& node) const {
+  const auto found = registered_.find(node);
+  return found == registered_.end() ? 0 : found->second;
+}
+
+std::map<NodeName, Candidate> AgentSessions::candidates(std::uint32_t state_version) const {
+  std::map<NodeName, Candidate> out;
+  for (const StreamId stream : masters_) {
+    const AgentSession& agent = agents_.at(stream);
+    if (agent.info.state_version < state_version) continue;  // it would stop at the first entry
+    const bool heeded = agent.installed && agent.installed->revision >= agent.facts_told;
+    out[agent.node] = {agent.info.rpc, agent.info.boot, agent.master_id, heeded};
+  }
+  return out;
+}
+
+std::map<NodeName, std::pair<Instant, rpc::Heartbeat>> AgentSessions::vitals() const {
+  std::map<NodeName, std::pair<Instant, rpc::Heartbeat>> out;
+  for (const StreamId stream : masters_) {
+    const AgentSession& agent = agents_.at(stream);
+    out[agent.node] = {agent.last_heard, agent.beat};
+  }
+  return out;
+}
+
+std::vector<ClockReading> AgentSessions::clocks(const WallAnchor& wall) const {
+  std::vector<ClockReading> out;
+  for (const auto& [stream, agent] : agents_) {
+    if (!agent.registered || agent.node == self_ || agent.beat.clock == WallTime{}) continue;
+    // By the own clock as it is set now, if that was done since.
+    out.push_back(
+        {agent.node, agent.info.master, agent.beat.clock, wall.wall_at(agent.last_heard)});
+  }
+  return out;
+}
+
+std::map<NodeName, std::optional<rpc::FactsInstalled>> AgentSessions::installed() const {
+  std::map<NodeName, std::optional<rpc::FactsInstalled>> out;
+  for (const auto& [stream, agent] : agents_) {
+    if (agent.registered) out[agent.node] = agent.installed;
+  }
+  return out;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,134 @@
+#include "agent/core/coordinator/agent_updates.h"
+
+#include <algorithm>
+
+#include "configuration/layers.h"
+#include "configuration/steps.h"
+#include "failover/placement/assignment_list.h"
+#include "failover/placement/prefetch.h"
+
+namespace muster::agent {
+
+void AgentUpdates::on_registered(StreamId stream, const rpc::Register& registration) {
+  Sent& sent = sent_[stream];
+  sent.assignments.reset();
+  sent.config.reset();
+  supplier_.on_registered(stream, registration.supplies);
+  if (registration.info.state_version >= kServicesSince) ungreeted_[stream] = registration.services;
+}
+
+void AgentUpdates::on_heartbeat(StreamId stream) {
+  if (supplier_.owes(stream)) owed_.insert(stream);
+}
+
+void AgentUpdates::on_readings(StreamId stream) {
+  // Another coordinator had asked for them.
+  if (sent_[stream].samples.asks.empty()) ask_samples(stream, sessions_.all().at(stream), true);
+}
+
+void AgentUpdates::on_closed(StreamId stream) {
+  supplier_.on_closed(stream);
+  sent_.erase(stream);
+}
+
+std::vector<std::string> AgentUpdates::images_for(const NodeName& node) const {
+  const auto found = ahead_.find(node);
+  return found == ahead_.end() ? std::vector<std::string>() : found->second;
+}
+
+// Most of what is agreed on moves nothing: then only agents that have no assignments yet get some.
+void AgentUpdates::push_assignments(const ClusterState& state) {
+  const std::set<NodeName> changed = assigning_.follow(state);
+  if (!changed.empty()) ahead_ = failover::images_ahead(state);
+  for (const auto& [stream, agent] : sessions_.all()) {
+    if (!agent.admitted) continue;
+    Sent& sent = sent_[stream];
+    push_config(state, stream, agent, sent);
+    if (!sent.assignments) ask_samples(stream, agent);
+    if (!sent.assignments || changed.contains(agent.node) || sent.images != images_for(agent.node))
+      push_assignments(state, stream, agent, sent);
+  }
+}
+
+void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
+                                    const AgentSession& agent, Sent& sent) {
+  const auto record = state.nodes.find(agent.node);
+  if (record == state.nodes.end() || record->second.state != NodeState::Alive) return;
+  std::vector<rpc::Assignment> items = assigning_.of(agent.node);
+  const std::vector<std::string> images = images_for(agent.node);
+  if (sent.assignments == items && sent.images == images) return;
+  sessions_.prune_reports(stream, state);
+  configuration::Supplier::Parcel parcel = supplier_.assign(stream, items, state);
+  supply(stream, std::move(parcel.before));
+  effects_.emplace_back(SendFrame{
+      stream,
+      rpc::Assignments{sessions_.term(),
+                       failover::pack_assignments(items, agent.info.state_version), images}});
+  supply(stream, std::move(parcel.after));
+  sent.images = images;
+  sent.assignments = std::move(items);
+}
+
+void AgentUpdates::push_config(const ClusterState& state, StreamId stream,
+                               const AgentSession& agent, Sent& sent) {
+  const Rollout& rollout = state.rollout;
+  if (agent.info.state_version < kConfigSince) return;
+  const bool tries = rollout.under_way() && configuration::is_due(rollout, agent.node);
+  const std::pair wanted(tries ? rollout.attempt : 0, tries ? rollout.version : rollout.good());
+  const auto before = std::exchange(sent.config, wanted);
+  if (before == wanted || (!before && wanted.second == 0 && agent.config == AgentsReport{})) return;
+  effects_.emplace_back(SendFrame{
+      stream, AgentsConfig{wanted.first, wanted.second,
+                           configuration::agents_files(state, wanted.second), rollout.step_at}});
+}
+
+void AgentUpdates::supply(StreamId stream, ConfigUpdate news) {
+  if (news.changed.empty() && news.gone.empty()) return;
+  effects_.emplace_back(SendFrame{stream, std::move(news)});
+}
+
+void AgentUpdates::push_supplies(const ClusterState& state, WallTime wall, Instant now) {
+  for (auto& [stream, news] : supplier_.take_keys(state, wall, now))
+    supply(stream, std::move(news));
+  for (const StreamId stream : std::exchange(owed_, {})) {
+    const auto sent = sent_.find(stream);
+    if (sent == sent_.end() || !sent->second.assignments) continue;
+    configuration::Supplier::Parcel parcel =
+        supplier_.assign(stream, *sent->second.assignments, state);
+    supply(stream, std::move(parcel.before));
+    supply(stream, std::move(parcel.after));
+  }
+}
+
+void AgentUpdates::push_services(const ClusterState& state, Instant now) {
+  if (!herald_) herald_.emplace(state);
+  if (const std::optional<ServiceUpdate> news = herald_->take_news(state, now)) {
+    for (const auto& [stream, sent] : sent_) {
+      if (sent.services) effects_.emplace_back(SendFrame{stream, *news});
+    }
+  }
+  for (const auto& [stream, digest] : std::exchange(ungreeted_, {})) {
+    if (sessions_.registered(stream) == nullptr || std::exchange(sent_[stream].services, true))
+      continue;
+    effects_.emplace_back(SendFrame{stream, herald_->greeting(digest)});
+  }
+}
+
+void AgentUpdates::push_samples_wanted() {
+  for (const auto& [stream, agent] : sessions_.all()) ask_samples(stream, agent);
+}
+
+void AgentUpdates::ask_samples(StreamId stream, const AgentSession& agent, bool anyway) {
+  if (!agent.registered || agent.info.state_version < kRolloutsSince) return;
+  const SamplesWanted& wanted = sampling_.wanted_of(agent.node);
+  SamplesWanted& asked = sent_[stream].samples;
+  if (asked == wanted && !anyway) return;
+  asked = wanted;
+  effects_.emplace_back(SendFrame{stream, wanted});
+}
+
+Instant AgentUpdates::deadline() const {
+  return std::min(herald_ ? herald_->deadline() : kNever, supplier_.deadline());
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,74 @@
+// Sends each agent what it does not have yet: assignments, files, settings, services, sampling.
+//
+// A core; owned by Coordinator for one term. It remembers what each stream was last sent.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/core/coordinator/agent_sessions.h"
+#include "configuration/supplier.h"
+#include "discovery/herald.h"
+#include "failover/assigning.h"
+#include "failover/autoscale/sampling.h"
+
+namespace muster::agent {
+
+class AgentUpdates {
+ public:
+  // Pre: the references outlive it.
+  AgentUpdates(const CoordinatorOptions& options, AgentSessions& sessions,
+               const failover::Sampling& sampling, CoordinatorEffects& effects)
+      : sessions_(sessions),
+        sampling_(sampling),
+        effects_(effects),
+        supplier_(options.sends_secrets ? &options.vault : nullptr) {}
+
+  void on_registered(StreamId stream, const rpc::Register& registration);
+  void on_admitting(StreamId stream) { sent_[stream].assignments.reset(); }
+  void on_heartbeat(StreamId stream);
+  void on_readings(StreamId stream);
+  void on_closed(StreamId stream);
+
+  void push_assignments(
+      const ClusterState& state);  // and settings, to the agents that are admitted
+  void push_services(const ClusterState& state, Instant now);
+  void push_supplies(const ClusterState& state, WallTime wall, Instant now);
+  void push_samples_wanted();
+  [[nodiscard]] Instant deadline() const;
+
+ private:
+  struct Sent {
+    std::optional<std::vector<rpc::Assignment>> assignments;
+    std::vector<std::string> images;  // with them
+    SamplesWanted samples;
+    std::optional<std::pair<std::uint64_t, std::uint64_t>>
+        config;             // AgentsConfig: attempt, version
+    bool services = false;  // it has had the whole list, and gets the changes
+  };
+  [[nodiscard]] std::vector<std::string> images_for(const NodeName& node) const;
+  void push_assignments(const ClusterState& state, StreamId stream, const AgentSession& agent,
+                        Sent& sent);
+  void push_config(const ClusterState& state, StreamId stream, const AgentSession& agent,
+                   Sent& sent);
+  void ask_samples(StreamId stream, const AgentSession& agent, bool anyway = false);
+  void supply(StreamId stream, ConfigUpdate news);
+
+  AgentSessions& sessions_;
+  const failover::Sampling& sampling_;
+  CoordinatorEffects& effects_;
+  std::map<StreamId, Sent> sent_;
+  failover::Assigning assigning_;                       // of the state that agents were last sent
+  std::map<NodeName, std::vector<std::string>> ahead_;  // images that nodes are to pull ahead
+  configuration::Supplier supplier_;
+  std::set<StreamId> owed_;                      // supplies, and heard since they got some
+  std::optional<discovery::Herald> herald_;      // from the first push_services()
+  std::map<StreamId, std::uint64_t> ungreeted_;  // rpc::Register::services
+};
+
+}  // namespace muster::agent

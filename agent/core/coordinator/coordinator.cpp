@@ -1,0 +1,344 @@
+#include "agent/core/coordinator/coordinator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/coordinator/settings_rollout.h"
+#include "failover/leases/lease.h"
+#include "failover/removal.h"
+#include "identity/clock.h"
+
+namespace muster::agent {
+
+namespace {
+
+// Making a batch looks at every node, and N nodes have news N times as often. So a millisecond lies
+// between two batches for so many nodes, and that work keeps its share of the time at any size.
+constexpr std::size_t kNodesPerPause = 50;
+constexpr std::chrono::seconds kClockSetMin{2};  // less is what time services do, or a busy machine
+
+}  // namespace
+
+Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
+    : options_(std::move(options)),
+      self_(std::move(self)),
+      sessions_(options_, self_, sightings_, effects_,
+                {.on_registered =
+                     [this](StreamId stream, const NodeName& node,
+                            const rpc::Register& registration, Instant now) {
+                       if (term_->granting) term_->granting->on_heard(node, now);
+                       term_->updates.on_registered(stream, registration);
+                       dirty_ = true;
+                     },
+                 .on_closed =
+                     [this](StreamId stream) {
+                       if (term_ && term_->granting) term_->granting->on_closed(stream);
+                       if (term_) term_->updates.on_closed(stream);
+                       dirty_ = true;  // somebody else may have its name now, or it is cut off
+                     }}),
+      verdicts_(options_, self_, sightings_, sessions_) {}
+
+// --- what agents say ---
+
+void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Instant now,
+                               WallTime wall) {
+  const auto found = sessions_.all().find(stream);
+  if (found == sessions_.all().end() || !term_) return;
+  const AgentSession& agent = found->second;
+  if (!agent.registered && !agent.contends) return;
+  std::uint32_t lease_ms = 0;
+  if (agent.registered) {
+    dirty_ = sessions_.on_heartbeat(stream, beat, now) || dirty_;
+    term_->updates.on_heartbeat(stream);
+    lease_ms = static_cast<std::uint32_t>(
+        std::chrono::duration_cast<std::chrono::milliseconds>(failover::kLease).count());
+    if (term_->granting &&
+        term_->granting->on_heartbeat(stream, {agent.node, agent.info.boot}, beat, now)) {
+      dirty_ = true;  // an instance that has ended may be forgotten now
+    }
+  }
+  effects_.emplace_back(SendFrame{
+      stream, rpc::HeartbeatAck{beat.sequence, beat.sent_at_ns, sessions_.term(), lease_ms, wall}});
+}
+
+void Coordinator::on_status(StreamId stream, const rpc::StatusReport& report, Instant now) {
+  if (sessions_.registered(stream) == nullptr) return;
+  sessions_.on_status(stream, report, now);
+  dirty_ = true;
+}
+
+void Coordinator::on_config(StreamId stream, const AgentsReport& report) {
+  AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return;
+  agent->config = report;
+  dirty_ = true;
+}
+
+void Coordinator::on_readings(StreamId stream, const Readings& readings, Instant now) {
+  const AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return;
+  term_->sampling.on_readings(agent->node, readings, now);
+  term_->updates.on_readings(stream);
+}
+
+void Coordinator::on_parting(StreamId stream, const Parting& parting) {
+  AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return;
+  agent->parting = parting;
+  agent->parting_known = false;
+  dirty_ = true;
+}
+
+bool Coordinator::on_facts_installed(StreamId stream, const rpc::FactsInstalled& installed) {
+  AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return false;
+  agent->installed = installed;
+  return agent->info.master;
+}
+
+// --- the role ---
+
+void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now, bool handed_over) {
+  term_.emplace(options_, sessions_, effects_);
+  term_->announcement = CoordinatorElected{self_, term, why, handed_over};
+  dirty_ = true;
+  not_before_ = now;
+  notes_.clear();
+  verdicts_.begin(now);
+  sessions_.begin(term, now);
+}
+
+void Coordinator::end() {
+  if (!term_) return;
+  term_.reset();
+  waits_.reset();
+  sessions_.end();
+}
+
+// --- what it decides from ---
+
+void Coordinator::on_sighting(const NodeName& node, const Sighting& sighting) {
+  sightings_[node] = sighting;
+  verdicts_.on_sighting(node, sighting);
+  if (seen_alive(sightings_, node) == nullptr) sessions_.give_up(node);
+  dirty_ = true;
+}
+
+void Coordinator::forget_after(Duration time, Instant now) {
+  options_.forget_after = time;
+  verdicts_.schedule_forgetting(now);
+}
+
+void Coordinator::set_brakes(const Brakes& brakes) {
+  options_.brakes = brakes;
+  dirty_ = true;
+}
+
+void Coordinator::suspend_planner(bool suspended) {
+  planner_suspended_ = suspended;
+  dirty_ = true;
+}
+
+void Coordinator::note(CommandBody body) {
+  notes_.push_back(std::move(body));
+  dirty_ = true;
+}
+
+void Coordinator::on_confirmed(bool leads) {
+  if (term_ && term_->granting) term_->granting->on_confirmed(leads);
+}
+
+void Coordinator::on_state(const ClusterState& state) {
+  if (!term_) return;
+  dirty_ = true;
+  term_->sampling.on_change();
+  push_assignments(state);
+  sessions_.confirm_partings(state);
+  if (term_->granting) term_->granting->on_state(state);
+}
+
+void Coordinator::push_assignments(const ClusterState& state) {
+  state_version_ = state.version;
+  term_->updates.push_assignments(state);
+}
+
+void Coordinator::on_batch_failed(std::uint64_t batch) {
+  if (term_ && term_->proposed && term_->proposed->batch == batch) term_->proposed->failed = true;
+}
+
+void Coordinator::on_batch_done(std::uint64_t batch) {
+  if (!term_ || !term_->proposed || term_->proposed->batch != batch) return;
+  const Proposed done = *std::exchange(term_->proposed, std::nullopt);
+  sessions_.on_batch_done(batch, done.failed);
+  if (!done.failed) {
+    if (done.announces) term_->announcement.reset();
+    if (done.first_event != 0) term_->commit = NoteCommit{done.first_event};
+    return;
+  }
+  notes_.insert(notes_.begin(), done.notes.begin(), done.notes.end());
+  not_before_ = done.at + options_.retry;
+  dirty_ = true;
+}
+
+// --- one step ---
+
+void Coordinator::grant_leases(const ClusterState& state, Instant now) {
+  if (!term_->granting)
+    term_->granting.emplace(state, self_, sessions_.term(), options_.own_lease, now);
+  failover::LeaseGrantor& granting = *term_->granting;
+  for (auto& [stream, answer] : granting.take_answers(state, now))
+    effects_.emplace_back(SendFrame{stream, std::move(answer)});
+  if (granting.take_question()) effects_.emplace_back(ConfirmLead{});
+  // Its leased instances have ended, however well membership sees it: they go elsewhere at once.
+  for (const NodeName& node : granting.take_lapsed(now)) {
+    sessions_.disconnect(node, "agent " + node + " renews no lease");
+    verdicts_.on_lease_lapsed(node, now);
+    dirty_ = true;
+  }
+}
+
+void Coordinator::heed_clock(WallTime wall, Instant now) {
+  if (term_->timetable && std::chrono::abs(wall - term_->steady.wall_at(now)) < kClockSetMin)
+    return;
+  term_->clock_set = term_->timetable.has_value();
+  term_->steady = {now, wall};
+  term_->timetable.emplace(options_.zones);
+  dirty_ = true;
+}
+
+// Most masters, or most nodes, have said much the same time.
+bool Coordinator::is_clock_believed(const ClusterState& state, WallTime wall, Instant now) const {
+  std::size_t masters = 1;
+  std::size_t nodes = 1;
+  for (const ClockReading& one : sessions_.clocks({now, wall})) {
+    if (identity::clocks_differ(one.there, one.here)) continue;
+    masters += state.masters.contains(one.node);
+    ++nodes;
+  }
+  return 2 * masters > state.masters.size() || 2 * nodes > state.nodes.size();
+}
+
+void Coordinator::sample(const ClusterState& state, Instant now) {
+  std::optional<failover::Sampling::Look> look = term_->sampling.look(state, now);
+  if (!look) return;
+  for (CommandBody& command : look->commands) note(std::move(command));
+  dirty_ = dirty_ || look->gated;
+  term_->updates.push_samples_wanted();
+}
+
+failover::Plan Coordinator::timed_plan(const ClusterState& state, WallTime wall, bool doubted) {
+  if (state.version < kRolloutsSince || written_for_ < kRolloutsSince) return {};
+  const std::string doubt =
+      !doubted ? ""
+               : "no run begins: most masters do not confirm the clock of coordinator " + self_ +
+                     "; set it, or `muster masters transfer`";
+  failover::Plan plan = term_->timetable->plan(state, wall, doubt);
+  failover::Removals removals = failover::removals(state, wall);
+  std::move(removals.commands.begin(), removals.commands.end(), std::back_inserter(plan.commands));
+  plan.wake_at(removals.again);
+  sessions_.dismiss(removals.dismissed);
+  return plan;
+}
+
+void Coordinator::add_plan(CommandBatch& batch, Instant now) {
+  const bool doubted =
+      !batch.scratch().jobs.empty() && !is_clock_believed(batch.scratch(), batch.at(), now);
+  failover::Plan timed = timed_plan(batch.scratch(), batch.at(), doubted);
+  batch.add_all(std::move(timed.commands));
+  const failover::Circumstances beside{.brakes = options_.brakes,
+                                       .suspected = verdicts_.suspected(),
+                                       .version = written_for_,
+                                       .began = term_->steady.wall,
+                                       .clock_set = term_->clock_set,
+                                       .unheard = verdicts_.unheard(),
+                                       .readings = &term_->sampling.readings(),
+                                       .clock_doubted = doubted,
+                                       .silent = verdicts_.silent(now),
+                                       .on_workload = options_.abort_recorder.set_workload};
+  failover::Plan plan = term_->planner.plan(batch.scratch(), batch.at(), beside);
+  batch.add_all(std::move(plan.commands));
+  plan.waits.merge(timed.waits);
+  plan.wake_at(timed.again);
+  waits_ = std::make_shared<const Waits>(std::move(plan.waits));
+  plan_check_ = batch.again();
+  if (plan.again <= batch.at()) return;
+  // The wall clock may be set meanwhile.
+  const auto wait = std::min<WallTime::duration>(plan.again - batch.at(), std::chrono::minutes(1));
+  plan_check_ = std::min(plan_check_, now + wait);
+}
+
+// The commands of batch last_batch_.
+std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wall, Instant now) {
+  CommandBatch batch(state, wall, written_for_, term_->granting->table(), now);
+  if (term_->announcement) batch.add(*term_->announcement);
+  batch.add_all(verdicts_.take_verdicts(batch.scratch(), now));
+  for (NodeName& node : verdicts_.forgettable(batch.scratch(), wall))
+    batch.add(ForgetNode{std::move(node)});
+  not_before_ = now + std::chrono::milliseconds(state.nodes.size() / kNodesPerPause);
+  for (const StreamId stream : sessions_.add_registrations(batch, last_batch_)) {
+    term_->updates.on_admitting(stream);
+    not_before_ = std::max(not_before_, now + options_.pause);
+  }
+  sessions_.add_partings(batch);
+  batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
+  sessions_.add_reports(batch);
+  batch.add_all(notes_);
+  if (planner_suspended_) return batch.take();
+  if (auto next = next_settings_step(batch.scratch(), sessions_, options_.read_layers, self_, wall))
+    batch.add(std::move(*next));
+  add_plan(batch, now);
+  return batch.take();
+}
+
+void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
+  if (!term_) return;
+  Term& term = *term_;
+  sessions_.tick(now);
+  grant_leases(state, now);
+  term.updates.push_services(state, now);
+  term.updates.push_supplies(state, wall, now);
+  heed_clock(wall, now);
+  sample(state, now);
+  if (term.commit && term.commit->last == 0)
+    term.commit = NoteCommit{term.commit->first, state.next_event - 1, wall};
+  dirty_ = verdicts_.tick(state, wall, now) || dirty_;
+  if (now >= plan_check_) {
+    plan_check_ = kNever;
+    dirty_ = true;
+  }
+  if (term.proposed || !dirty_ || now < not_before_) return;
+  dirty_ = false;
+  const std::uint64_t id = ++last_batch_;
+  std::vector<Command> commands = decide(state, wall, now);
+  term.proposed = Proposed{id, now, term.announcement.has_value(), std::exchange(notes_, {})};
+  if (commands.empty()) {
+    // Nothing to commit: whoever was to be admitted by this batch is in already.
+    on_batch_done(id);
+    push_assignments(state);
+    return;
+  }
+  const bool decides = std::any_of(commands.begin(), commands.end(), [](const Command& one) {
+    return std::holds_alternative<PlaceInstance>(one.body) ||
+           std::holds_alternative<Activate>(one.body);
+  });
+  if (decides && written_for_ >= NoteCommit::kKind.since)
+    term.proposed->first_event = state.next_event;
+  if (const auto commit = std::exchange(term.commit, std::nullopt);
+      commit && written_for_ >= NoteCommit::kKind.since) {
+    commands.insert(commands.begin(),
+                    Command{.body = *commit, .at = wall, .version = written_for_});
+  }
+  effects_.emplace_back(ProposeBatch{id, std::move(commands)});
+}
+
+Instant Coordinator::deadline() const {
+  if (!term_) return kNever;
+  const Instant checks = std::min({sessions_.deadline(), verdicts_.deadline(), plan_check_,
+                                   term_->granting ? term_->granting->deadline() : kNever,
+                                   term_->updates.deadline(), term_->sampling.deadline()});
+  return dirty_ && !term_->proposed ? std::min(not_before_, checks) : checks;
+}
+
+std::vector<CoordinatorEffect> Coordinator::take_effects() { return std::exchange(effects_, {}); }
+
+}  // namespace muster::agent

@@ -1,0 +1,72 @@
+// Decides when a node has failed, is cut off, or is forgotten.
+//
+// A core; owned by Coordinator. Membership's verdict counts, unless the node is expected back from
+// a restart, the verdict was reached without a quorum, or the node's heartbeats contradict it.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/core/coordinator/agent_sessions.h"
+#include "agent/core/coordinator/coordinator_options.h"
+#include "agent/core/coordinator/sighting.h"
+
+namespace muster::agent {
+
+class FailureVerdicts {
+ public:
+  // Pre: the references outlive it.
+  FailureVerdicts(const CoordinatorOptions& options, NodeName self, const Sightings& sightings,
+                  const AgentSessions& sessions)
+      : options_(options), self_(std::move(self)), sightings_(sightings), sessions_(sessions) {}
+
+  void on_sighting(const NodeName& node, const Sighting& sighting);
+  void on_quorum_back(Instant now);
+  void on_lease_lapsed(const NodeName& node, Instant now);  // it is cut off at once
+  void begin(Instant now);                                  // a term as the coordinator
+  void schedule_forgetting(Instant now);  // CoordinatorOptions::forget_after has changed
+
+  // True: time alone may have changed a verdict.
+  [[nodiscard]] bool tick(const ClusterState& state, WallTime wall, Instant now);
+  [[nodiscard]] Instant deadline() const;
+  [[nodiscard]] std::vector<CommandBody> take_verdicts(const ClusterState& state, Instant now);
+  [[nodiscard]] std::vector<CommandBody> take_cut_offs(const ClusterState& state, Instant now);
+  // The dead nodes whose time is over.
+  [[nodiscard]] std::vector<NodeName> forgettable(const ClusterState& state, WallTime wall) const;
+
+  // For the planner.
+  [[nodiscard]] std::set<NodeName> suspected() const;
+  [[nodiscard]] std::set<NodeName> unheard() const;            // alive, without a registered agent
+  [[nodiscard]] std::set<NodeName> silent(Instant now) const;  // their heartbeats are overdue
+
+ private:
+  // Nobody sees it, and its agent has said that it would be back by now or later.
+  [[nodiscard]] bool is_expected(const NodeRecord& record, Instant now);
+  [[nodiscard]] bool is_doubted(const NodeName& node, Instant now);       // that it has failed
+  [[nodiscard]] bool is_contradicted(const NodeName& node, Instant now);  // likewise
+  [[nodiscard]] bool waits_until(Instant until, Instant now);  // true: and looks again then
+  [[nodiscard]] bool has_stream(const NodeName& node) const {
+    return sessions_.stream_of(node) != 0;
+  }
+
+  const CoordinatorOptions& options_;
+  NodeName self_;
+  const Sightings& sightings_;
+  const AgentSessions& sessions_;
+  Instant began_{};
+  std::set<NodeName> doubted_;  // not seen alive since quorum_back_
+  Instant quorum_back_{};
+  std::map<NodeName, Instant> contradicted_;   // failed to membership and registered, since when
+  std::map<NodeName, std::string> suspected_;  // suspicions not proposed yet, with evidence
+  std::map<NodeName, Instant> unheard_;   // nodes on record without a registered agent, since when
+  std::map<NodeName, Instant> expected_;  // nodes that restart and are not seen, until when
+  Instant unseen_check_ = kNever;
+  Instant forget_check_ = kNever;
+  Instant cut_off_check_ = kNever;
+  Instant expected_check_ = kNever;
+};
+
+}  // namespace muster::agent

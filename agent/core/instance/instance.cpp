@@ -1,0 +1,384 @@
+#include "agent/core/instance/instance.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/model/ladder.h"
+#include "base/model/legacy_texts.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kSaveRetry = std::chrono::seconds(1);
+constexpr Duration kKillRepeat = std::chrono::seconds(1);
+constexpr Duration kPostStartMax = std::chrono::minutes(10);
+
+using health::ProbeRole;
+
+}  // namespace
+
+Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::uint32_t restarts,
+                   Instant now)
+    : context_(context),
+      assignment_(std::move(assignment)),
+      policy_(assignment_.spec.restart, restarts) {
+  status_.instance = assignment_.instance;
+  status_.restarts = restarts;
+  if (lease_of(spec()) != Duration{0}) lease_.emplace(status_.instance, lease_of(spec()));
+  if (is_configured(spec())) files_.emplace(context_, assignment_, status_).begin(now);
+  enter(Saving{false}, Phase::Starting, "", now);
+  save();
+}
+
+Instance::Instance(InstanceContext& context, const workloads::StoredInstance& running, Duration age,
+                   std::optional<Instant> guarded_until, Instant now)
+    : context_(context),
+      assignment_(running.assignment),
+      policy_(assignment_.spec.restart, running.restarts) {
+  status_.instance = assignment_.instance;
+  status_.restarts = running.restarts;
+  status_.pid = running.pid;
+  start_time_ = running.start_time;
+  started_at_ = now - age;
+  context_.effects.emplace_back(
+      WatchProcess{status_.instance, status_.pid, start_time_, assignment_.spec});
+  post_start_due_ = running.post_start_due;
+  started_ = running.started;
+  status_.files.turn = assignment_.turn;
+  if (is_configured(spec())) files_.emplace(context_, assignment_, status_).adopt(started_at_);
+  if (post_start_due_) {  // the agent before died meanwhile
+    follow(Progress::Up, "", now);
+  } else {
+    begin_probes(now, true);
+    enter(Up{}, phase_up(), std::string(kAdopted), now);
+    listed_ = true;  // the masters keep to that until its probe says otherwise
+  }
+  adopt_lease(guarded_until, running.may_be_active, now);
+}
+
+Instance::Instance(InstanceContext& context, const workloads::StoredInstance& stored,
+                   Ended /*ended*/, Instant now)
+    : context_(context), assignment_(stored.assignment), policy_(assignment_.spec.restart) {
+  status_.instance = assignment_.instance;
+  status_.restarts = stored.restarts;
+  status_.failed = true;
+  enter(Over{}, Phase::Done, kUnwatched, now);
+}
+
+std::map<std::string, std::string> Instance::environment() const {
+  std::map<std::string, std::string> env = assignment_.spec.env;
+  env["MUSTER_CLUSTER"] = context_.cluster;
+  env["MUSTER_NODE"] = context_.node;
+  env["MUSTER_ADDRESS"] = context_.address;
+  env["MUSTER_WORKLOAD"] = assignment_.spec.name;
+  env["MUSTER_INSTANCE_ID"] = std::to_string(status_.instance);
+  env["MUSTER_TOKEN"] = std::to_string(assignment_.token);  // its older name
+  env["MUSTER_FENCING_TOKEN"] = std::to_string(assignment_.token);
+  if (assignment_.spec.port != 0) env["MUSTER_PORT"] = std::to_string(assignment_.spec.port);
+  for (const std::string& name : spec().uses) {
+    const auto used = context_.stock.services.services.find(name);
+    if (used == context_.stock.services.services.end())
+      continue;  // no longer: of a hook or a probe
+    env[discovery::variable_of(name)] =
+        discovery::reached_at(name, used->second.terms, context_.naming);
+  }
+  if (files_) files_->add_variables(env);
+  if (const std::optional<FloatingAddress>& address = spec().floating_address) {
+    env["MUSTER_FLOATING_ADDRESS"] = address->ip.substr(0, address->ip.find('/'));
+  }
+  if (spec().group) {
+    env["MUSTER_ROLE"] = promoted_ && !hooks_.any() ? "active" : "standby";
+    std::string& members = env["MUSTER_MEMBERS"];
+    for (const std::string& host : assignment_.members)
+      members += (members.empty() ? "" : " ") + host;
+  }
+  return env;
+}
+
+void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
+  stage_ = std::move(stage);
+  status_.phase = phase;
+  note_listed(now);
+  status_.why = why.empty() && phase == Phase::Ready ? remark_ : std::move(why);
+  status_.at = context_.wall.wall_at(now);
+  status_.next_start = WallTime{};
+  if (const auto* waiting = std::get_if<Waiting>(&stage_)) {
+    status_.next_start = context_.wall.wall_at(waiting->restart_at);
+  }
+  probes_.on_phase(status_, is_up());
+  if (over()) save_retry_at_ = kNever;  // nothing is left to be found again
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
+void Instance::save() {
+  save_retry_at_ = kNever;
+  workloads::StoredInstance stored{assignment_, status_.pid, start_time_, status_.restarts,
+                                   post_start_due_};
+  stored.started = started_;
+  stored.assignment.turn = status_.files.turn;
+  stored.may_be_active = promoted_ && spec().group;
+  ++saves_;
+  stored.assignment.active =
+      status_.standing ==
+      Standing::Active;  // what the next agent must know of a process that it finds
+  context_.effects.emplace_back(SaveInstance{std::move(stored)});
+}
+
+void Instance::on(const InstanceSaved& event, Instant now) {
+  if (over()) return;
+  saves_ = std::max(saves_ - 1, 0);
+  if (saves_ == 0) start_promote_hook(event.saved, now);
+  if (files_ && saves_ == 0 && files_->is_storing()) {
+    files_->on_stored();
+    // Also where the disk fails: it has run, or was stored, before.
+    if (std::holds_alternative<Awaiting>(stage_)) launch(now);
+  }
+  const auto* first = std::get_if<Saving>(&stage_);
+  if (first != nullptr && first->unwanted) return enter(Over{}, Phase::Stopped, "", now);
+  if (!event.saved) {
+    save_retry_at_ = now + kSaveRetry;
+    if (first == nullptr) return;
+    return enter(Saving{false}, Phase::Backoff, "not started: " + event.saved.error().text, now);
+  }
+  if (first != nullptr) launch(now);
+}
+
+void Instance::launch(Instant now) {
+  if (const std::string why = why_not_yet(now); !why.empty()) {
+    const auto& address = lease_ ? lease_->address() : std::nullopt;
+    const bool never = address && address->state == AddressChanged::State::Impossible;
+    if (std::holds_alternative<Awaiting>(stage_) && status_.why == why) return;
+    return enter(Awaiting{}, never ? Phase::Refused : Phase::Starting, why, now);
+  }
+  if (!begin_with_files(now)) return enter(Awaiting{}, Phase::Starting, status_.why, now);
+  if (status_.phase != Phase::Starting || std::holds_alternative<Awaiting>(stage_)) {
+    enter(Launching{false}, Phase::Starting, "", now);
+  }
+  stage_ = Launching{false};
+  align(now);  // its fencer knows of it first
+  context_.effects.emplace_back(StartProcess{status_.instance, ++attempt_, assignment_.spec,
+                                             environment(),
+                                             spec().exclusive ? lease_->ends() : kNever});
+}
+
+void Instance::on(const ProcessStarted& event, Instant now) {
+  const auto* launching = std::get_if<Launching>(&stage_);
+  if (event.attempt != attempt_ || launching == nullptr) return;
+  const bool unwanted = launching->unwanted;
+  stage_ = Up{};
+  status_.pid = event.pid;
+  start_time_ = event.start_time;
+  started_at_ = now;
+  post_start_due_ = !spec().post_start.empty();
+  save();
+  if (unwanted) return stop(now);
+  if (spec().exclusive && !lease_->held(now)) return fence(now);
+  follow(event.progress, "", now);
+}
+
+void Instance::on(const ProcessChanged& event, Instant now) {
+  if (std::holds_alternative<Launching>(stage_)) {  // how far its start is
+    if (event.why != status_.why) enter(Stage(stage_), Phase::Starting, event.why, now);
+    return;
+  }
+  if (!runs()) return;
+  const bool same = event.pid == status_.pid && event.start_time == start_time_;
+  status_.pid = event.pid;
+  start_time_ = event.start_time;
+  status_.restarts += event.restarts;
+  const bool anew = event.restarts != 0 || event.progress != Progress::Up;  // also by hand
+  if (anew) post_start_due_ = !spec().post_start.empty();
+  if (anew) started_ = false;
+  // Every start makes a standby, unless a promote that still runs has reached the new process.
+  const bool again = event.progress != Progress::Ending && (anew || progress_ == Progress::Ending);
+  const bool amid = again && event.progress != Progress::Restarting && hooks_.is(Hook::Promote);
+  const bool steps_back = again && !amid && promoted_;
+  if (steps_back) step_back();
+  if (!same || steps_back) save();
+  if (std::holds_alternative<Ending>(stage_)) return;
+  if (amid) return unfit("it was started anew amid its promotion", now);
+  if (same && event.progress == progress_ && event.restarts == 0) {
+    if (progress_ != Progress::Up || event.why == remark_) return;
+    remark_ = event.why;
+    if (status_.phase == Phase::Ready) enter(Up{}, Phase::Ready, "", now);
+    return;
+  }
+  if (event.progress == Progress::Starting || event.progress == Progress::Up) started_at_ = now;
+  follow(event.progress, event.why, now);
+}
+
+void Instance::follow(Progress progress, const std::string& why, Instant now) {
+  progress_ = progress;
+  remark_ = progress == Progress::Up ? why : "";
+  probes_.drop();
+  // Until a member has stepped back, only the end of such a hook says what it is.
+  const bool turns = hooks_.is(Hook::Promote) || hooks_.is(Hook::Demote);
+  if (turns ? !promoted_ : progress != Progress::Up) hooks_.drop();
+  switch (progress) {
+    case Progress::Starting: return enter(Up{}, Phase::Starting, why, now);
+    case Progress::Restarting: return enter(Up{}, Phase::Backoff, why, now);
+    case Progress::Ending: return enter(Up{}, Phase::Running, why, now);
+    case Progress::Up: break;
+  }
+  if (!post_start_due_) return serve(now);
+  if (hooks_.any()) return;
+  enter(Up{}, Phase::Running, "postStart runs", now);
+  begin_hook(Hook::PostStart, now + kPostStartMax, now);
+}
+
+void Instance::serve(Instant now) {
+  begin_probes(now, false);
+  enter(Up{}, phase_up(), "", now);
+}
+
+void Instance::on(const ProcessNotStarted& event, Instant now) {
+  const auto* launching = std::get_if<Launching>(&stage_);
+  if (event.attempt != attempt_ || launching == nullptr) return;
+  if (launching->unwanted) return enter(Over{}, Phase::Stopped, "", now);
+  const RestartSpec& restart = assignment_.spec.restart;
+  const Code code = event.error.code;
+  const std::string& text = event.error.text;
+  if (code == Code::Timeout && spec().exclusive) return launch(now);  // StartProcess::not_after
+  if (code == Code::Exhausted || code == Code::Internal) {
+    // The machine could not do it now; the workload may be in order.
+    return go_on(policy_.on_not_started(now), "not started: " + text, now);
+  }
+  // Nobody but an operator can fix this, but what is missing may be mounted or installed later.
+  ++status_.restarts;
+  enter(Waiting{now + restart.cap}, Phase::Refused, text, now);
+}
+
+bool Instance::runs() const {
+  return std::holds_alternative<Up>(stage_) || std::holds_alternative<Ending>(stage_);
+}
+
+void Instance::signal(Signal signal) {
+  context_.effects.emplace_back(
+      SignalProcess{status_.instance, status_.pid, start_time_, signal, assignment_.spec});
+}
+
+void Instance::stop(Instant now) {
+  if (auto* saving = std::get_if<Saving>(&stage_); saving != nullptr && !unsaved()) {
+    saving->unwanted = true;  // InstanceSaved goes on
+    return;
+  }
+  if (auto* launching = std::get_if<Launching>(&stage_)) {
+    // Its answer goes on; whoever starts it need not.
+    if (!std::exchange(launching->unwanted, true)) signal(Signal::Terminate);
+    return;
+  }
+  const auto* ending = std::get_if<Ending>(&stage_);
+  if (over() || (ending != nullptr && ending->doom.empty())) return;
+  probes_.drop_fatal();  // their failures no longer count
+  if (!runs()) return enter(Over{}, Phase::Stopped, "", now);
+  if (ending != nullptr && ending->fenced)
+    return enter(Ending{ending->kill_at, {}, {}, true}, Phase::Stopping, "", now);
+  const Instant kill_at = now + assignment_.spec.stop_grace;
+  const bool told =
+      ending != nullptr && !ending->draining && !hooks_.any();  // its preStop has ended
+  enter(Ending{kill_at, {}}, Phase::Stopping, "", now);
+  told ? signal(Signal::Terminate) : terminate(kill_at, now);
+}
+
+void Instance::on(const ProcessExited& event, Instant now) {
+  if (!runs() || event.pid != status_.pid) return;
+  status_.pid = 0;
+  start_time_ = 0;
+  started_ = false;
+  // Else the next agent adopts it until its driver answers. That a process is gone, it sees itself.
+  if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
+  probes_.drop();
+  hooks_.drop();
+  const auto* ending = std::get_if<Ending>(&stage_);
+  const bool demoted = ending == nullptr && status_.standing == Standing::Demoting;  // by its hook
+  step_back();
+  if (demoted) return launch(now);
+  if (ending == nullptr && event.next == ProcessExited::Next::Nothing) {
+    return enter(Over{}, Phase::Done, event.how, now);
+  }
+  if (ending == nullptr && event.next == ProcessExited::Next::GiveUp) {
+    const RestartSpec& restart = spec().restart;
+    if (restart.when == RestartWhen::Never) return ended(true, event.how, now);
+    const bool ladder = restart.attempts != 0 || moves_of(spec()) != 0;
+    if (ladder) return give_up("by its driver: " + event.how, now);
+    ++status_.restarts;  // what it takes to go on is an operator's, as with one that is refused
+    return enter(Waiting{now + assignment_.spec.restart.cap}, Phase::Refused, event.how, now);
+  }
+  if (ending == nullptr) return ended(event.failed, event.how, now);
+  const std::string remark = ending->remark.empty() ? "" : "; " + ending->remark;
+  if (ending->doom.empty()) return enter(Over{}, Phase::Stopped, event.how + remark, now);
+  if (!ending->fenced && !ending->planned) return ended(true, ending->doom + remark, now);
+  enter(Awaiting{}, Phase::Starting, ending->doom, now);
+  launch(now);
+}
+
+void Instance::ended(bool failed, const std::string& how, Instant now) {
+  const std::string why = how.empty() ? std::string(kUnwatched) : how;
+  const auto next = policy_.on_exit(failed || how.empty(), now - started_at_, now);
+  if (next.next != workloads::AfterExit::Next::Done) return go_on(next, why, now);
+  status_.failed = failed || how.empty();  // an unknown outcome is not a success
+  enter(Over{}, Phase::Done, why, now);
+}
+
+void Instance::go_on(const workloads::AfterExit& next, const std::string& why, Instant now) {
+  if (next.next == workloads::AfterExit::Next::Start) {
+    return enter(Waiting{now + next.wait}, Phase::Backoff, why, now);
+  }
+  const std::uint32_t attempts = spec().restart.attempts;
+  give_up(
+      "after " + std::to_string(attempts) + (attempts == 1 ? " restart: " : " restarts: ") + why,
+      now);
+}
+
+// What follows is the coordinator's: base/model/ladder.h.
+void Instance::give_up(const std::string& why, Instant now) {
+  status_.failed = true;
+  enter(Over{}, Phase::Done, "given up " + why, now);
+}
+
+void Instance::doom(Duration grace, const std::string& why, Instant now) {
+  enter(Ending{now + grace, why}, Phase::Running, why, now);
+  terminate(now + grace, now);
+}
+
+void Instance::tick(Instant now) {
+  if (now >= save_retry_at_) save();
+  const auto* waiting = std::get_if<Waiting>(&stage_);
+  if (waiting != nullptr && now >= waiting->restart_at) {
+    if (status_.phase != Phase::Refused) ++status_.restarts;  // that was counted when it failed
+    launch(now);
+  }
+  auto* ending = std::get_if<Ending>(&stage_);
+  if (ending != nullptr && ending->draining && now >= drained_at_) {
+    ending->draining = false;
+    terminate(ending->kill_at, now);
+  }
+  if (ending != nullptr && now >= ending->kill_at) {
+    ending->kill_at = now + kKillRepeat;  // a process in uninterruptible sleep takes its time
+    hooks_.drop();
+    signal(Signal::Kill);
+  }
+  if (ending == nullptr) {
+    carry_out(probes_.tick(ProbeRole::Startup, now), now);
+    carry_out(probes_.tick(ProbeRole::Liveness, now), now);
+  }
+  carry_out(probes_.tick(ProbeRole::Readiness, now), now);
+  tick_hook(now);
+  if (now >= fit_at_ && !promoted_) stand(Standing::Standby, "");
+  if (probes_.is_report_due(now)) report_probes(now);
+}
+
+Instant Instance::deadline() const {
+  const auto* ending = std::get_if<Ending>(&stage_);
+  Instant next = std::min({save_retry_at_, probes_.deadline(ending != nullptr), hooks_.deadline()});
+  if (follows_files()) next = std::min(next, files_->deadline());
+  if (ending != nullptr) next = std::min(next, ending->kill_at);
+  if (ending != nullptr && ending->draining) next = std::min(next, drained_at_);
+  if (const auto* waiting = std::get_if<Waiting>(&stage_)) {
+    next = std::min(next, waiting->restart_at);
+  }
+  if (lease_) next = std::min({next, lease_->deadline(), promoted_ ? kNever : fit_at_});
+  return next;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,190 @@
+// How does one placed instance of a workload live on this node?
+//
+// A core; owned by Supervisor. It decides when the process is started, signalled and started again
+// from what happened to it and from its probes; the runtime does it. Effects go into one queue that
+// all instances share, so their order is the order of the decisions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "agent/core/instance/instance_files.h"
+#include "agent/core/instance/instance_hooks.h"
+#include "agent/core/instance/instance_probes.h"
+#include "agent/core/instance_effects.h"
+#include "failover/leases/workload_lease.h"
+#include "workloads/restart_policy.h"
+
+namespace muster::agent {
+
+// From the moment when an instance is no longer ready, or is to be stopped, to its preStop or
+// SIGTERM: ServiceSpec::drain after the coordinator has told all agents.
+[[nodiscard]] Duration drain_of(const WorkloadSpec& spec);
+
+class Instance {
+ public:
+  // A new instance: it is stored first and started when it is.
+  Instance(InstanceContext& context, rpc::Assignment assignment, std::uint32_t restarts,
+           Instant now);
+  // A process that ran before this agent did.
+  // `age`: for how long it has run. `guarded_until`: as RecoveredInstance.
+  Instance(InstanceContext& context, const workloads::StoredInstance& running, Duration age,
+           std::optional<Instant> guarded_until, Instant now);
+  // One that ran before this agent did, has ended since and is never to be started again.
+  struct Ended {};
+  Instance(InstanceContext& context, const workloads::StoredInstance& stored, Ended ended,
+           Instant now);
+  Instance(const Instance&) = delete;
+  Instance& operator=(const Instance&) = delete;
+
+  // Ends it: preStop, SIGTERM, and SIGKILL after the grace of its spec. Repeats do nothing.
+  void stop(Instant now);
+  // Takes what may change of its assignment.
+  void reassign(const rpc::Assignment& assignment, Instant now);
+  // Does what its lease asks for now. Before and after everything else that it is told.
+  void heed_lease(Instant now);
+  void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
+  void doubt_lease(Instant now);  // as WorkloadLease::doubt()
+  // InstanceContext::stock may have changed, by something that happened `at`.
+  void on_stock(WallTime at, Instant now);
+  void heed_files(Instant now);  // does what they ask for now; after everything that it is told
+  void on(const FilesWritten& event, Instant now);
+
+  void on(const InstanceSaved& event, Instant now);
+  void on(const ProcessStarted& event, Instant now);
+  void on(const ProcessNotStarted& event, Instant now);
+  void on(const ProcessChanged& event, Instant now);
+  void on(const ProcessExited& event, Instant now);
+  // `late`: this agent was stalled, so an overdue check says nothing about the process.
+  void on(const CheckEnded& event, bool late, Instant now);
+  void on(const HookEnded& event, Instant now);
+  void on(const AddressChanged& event, Instant now);
+  void tick(Instant now);
+  [[nodiscard]] Instant deadline() const;
+
+  [[nodiscard]] const InstanceStatus& status() const { return status_; }
+  [[nodiscard]] const WorkloadSpec& spec() const { return assignment_.spec; }
+  [[nodiscard]] std::uint64_t start_time() const { return start_time_; }  // of status().pid
+  [[nodiscard]] const Pins& pins() const { return assignment_.pins; }
+  [[nodiscard]] std::shared_ptr<const ShownFiles> shown_files() const {
+    return files_ ? files_->shown() : nullptr;
+  }
+  [[nodiscard]] std::optional<Probed> probed() const {
+    return probes_.probed();
+  }  // nothing: no probe has had an answer
+  // Nothing of it runs and nothing of it will.
+  [[nodiscard]] bool over() const { return std::holds_alternative<Over>(stage_); }
+  // Its state could not be written and is written again later.
+  [[nodiscard]] bool unsaved() const { return save_retry_at_ != kNever; }
+
+ private:
+  // Where it is in its life. Its phase is what others are told of that.
+  struct Saving {  // nothing starts before it is stored
+    bool unwanted;
+  };
+  struct Awaiting {};  // its lease, its address, or being managed again
+  struct Launching {   // a StartProcess is on its way
+    bool unwanted;
+  };
+  struct Up {};    // it runs, or its driver sees to that
+  struct Ending {  // its process was told to end
+    Instant kill_at;
+    std::string doom;       // what it failed: it is started again; empty: it was stopped for good
+    std::string remark{};   // what went wrong with its preStop
+    bool fenced = false;    // its lease has run out: that is no failure of its own
+    bool planned = false;   // to make it a standby: nor is that
+    bool draining = false;  // it is not told yet: clients may still come
+  };
+  struct Waiting {
+    Instant restart_at;
+  };
+  struct Over {};
+  using Stage = std::variant<Saving, Awaiting, Launching, Up, Ending, Waiting, Over>;
+
+  [[nodiscard]] bool runs() const;  // something of it may be there
+  [[nodiscard]] bool is_up() const { return std::holds_alternative<Up>(stage_); }
+  [[nodiscard]] Phase phase_up() const;  // of a process that runs, before any answer
+  void follow(Progress progress, const std::string& why, Instant now);
+  void doom(Duration grace, const std::string& why, Instant now);
+  void save();
+  void launch(Instant now);
+  void signal(Signal signal);
+  void enter(Stage stage, Phase phase, std::string why, Instant now);
+  void ended(bool failed, const std::string& how, Instant now);
+  void go_on(const workloads::AfterExit& next, const std::string& why, Instant now);
+  void give_up(const std::string& why, Instant now);
+  void serve(Instant now);  // it has started: from here on its probes say how it is
+
+  [[nodiscard]] std::map<std::string, std::string> environment() const;
+
+  // instance_reactions.cpp
+  void begin_probes(Instant now, bool adopted) {
+    probes_.begin(started_at_, adopted, started_, now);
+  }
+  void carry_out(std::vector<InstanceProbes::Action> actions, Instant now);
+  void on_verdict(const InstanceProbes::Verdict& verdict, Instant now);
+  void report_probes(Instant now);
+  void begin_hook(Hook hook, Instant by, Instant now) {
+    hooks_.begin(hook, environment(), by, now);
+  }
+  void on_hook_ended(Hook hook, const std::string& failure, Instant now);  // empty: it succeeded
+  void tick_hook(Instant now);
+  void note_listed(Instant now);  // its phase or standing may have changed
+  // Tells its process to end: when it has drained and its preStop has ended, if it has one. The
+  // drain puts `kill_at` off. Pre: it is Ending.
+  void terminate(Instant kill_at, Instant now);
+  [[nodiscard]] bool follows_files() const {
+    return files_ && !over() && status_.phase != Phase::Stopping;
+  }
+  [[nodiscard]] InstanceFiles::Process process() const;
+  [[nodiscard]] bool begin_with_files(Instant now);  // false: which ones is being stored first
+
+  // instance_leases.cpp
+  [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may
+  [[nodiscard]] std::string why_no_lease() const;
+  [[nodiscard]] failover::WorkloadLease::Needs needs() const;
+  void align(Instant now);
+  void align(const failover::WorkloadLease::Needs& wanted, Instant now);
+  void adopt_lease(std::optional<Instant> guarded_until, bool may_be_active, Instant now);
+  void fence(Instant now);
+  void heed_turn(Instant now);  // whether it shall be the active one
+  void promote(Instant now);
+  void start_promote_hook(const Status& saved, Instant now);  // if one waits for that save
+  void demote(Instant now);
+  void on_group_hook(Hook hook, const std::string& failure, Instant now);
+  void unfit(const std::string& why, Instant now);
+  void stand(Standing standing, const std::string& why);
+  void step_back();  // its process has ended, and with it what it was promoted to
+
+  InstanceContext& context_;
+  rpc::Assignment assignment_;
+  workloads::RestartPolicy policy_;
+  InstanceStatus status_;
+  std::uint64_t start_time_ = 0;
+  std::uint64_t attempt_ = 0;
+  Stage stage_;
+  Progress progress_ = Progress::Up;  // of one that runs
+  std::string remark_;                // on one that is up
+  Instant started_at_{};
+  Instant save_retry_at_ = kNever;
+  int saves_ = 0;  // that are not answered
+  InstanceProbes probes_{context_, assignment_};
+  InstanceHooks hooks_{context_, assignment_};
+  bool post_start_due_ = false;  // of its present process, and it has not ended well yet
+  bool started_ = false;         // its present process has passed its startup probe
+  std::optional<failover::WorkloadLease> lease_;  // where lease_of() its spec is not 0
+  std::string lease_remark_;  // what status_.why last said of a lease that it waits for
+  // It was promoted, or may have been, and is no standby before it is demoted or has ended.
+  bool promoted_ = false;
+  Instant fit_at_ = kNever;              // of one that is Unfit
+  bool listed_ = false;                  // agents may take it for ready
+  Instant drained_at_ = Instant::min();  // since it last was
+  std::optional<InstanceFiles> files_;   // where its spec is_configured()
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,218 @@
+#include "agent/core/instance/instance_files.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/problem.h"
+#include "failover/state/pins.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kWriteRetry = std::chrono::seconds(2);
+// A program needs a moment before it can hear a signal, and to die of what it has read.
+constexpr Duration kTakesFiles = std::chrono::seconds(1);
+// In one turn, for one that is not ready: what mends it may have come.
+constexpr Duration kRestartAgain = std::chrono::seconds(10);
+constexpr std::size_t kVariableBytesMax = std::size_t{127} << 10;  // below Linux's MAX_ARG_STRLEN
+constexpr std::size_t kNamedMax = 8;
+
+std::string names_text(const std::vector<std::string>& names) {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(names.size(), kNamedMax); ++i)
+    text += (i == 0 ? "" : ", ") + names[i];
+  return names.size() > kNamedMax ? text + " and more" : text;
+}
+
+// systemd writes a value that is not into its journal, and podman's JSON cannot carry it. The first
+// also refuses Unicode's noncharacters: U+FDD0 to U+FDEF, and the last two of each plane.
+bool is_text(std::string_view value) {
+  for (std::size_t i = 0; i + 2 < value.size(); ++i) {
+    const auto at = [&](std::size_t later) { return static_cast<unsigned char>(value[i + later]); };
+    if (at(0) == 0xef && at(1) == 0xb7 && at(2) >= 0x90 && at(2) <= 0xaf) return false;
+    const bool last_of_plane = at(0) == 0xef || ((at(0) & 0xcf) == 0x8f && i > 0 &&
+                                                 static_cast<unsigned char>(value[i - 1]) >= 0xf0);
+    if (last_of_plane && at(1) == 0xbf && at(2) >= 0xbe) return false;
+  }
+  return valid_utf8(value);
+}
+
+}  // namespace
+
+std::string InstanceFiles::directory() const {
+  return context_.files_dir + "/" + std::to_string(assignment_.instance);
+}
+
+void InstanceFiles::begin(Instant now) {
+  assignment_.spec = configuration::with_directory(spec(), directory());
+  assignment_.files_seen = 0;
+  gathering_.on_change(now);
+  stamp_ = configuration::stamp_of(context_.stock, pins());
+}
+
+void InstanceFiles::adopt(Instant started_at) {
+  complete_ = true;
+  touched_ = true;
+  digest_ = assignment_.files_seen;
+  taken_at_ = started_at;
+  told_ = status_.files;
+}
+
+std::string InstanceFiles::why_not_ready() const {
+  for (const auto& [variable, secret] : spec().secret_env) {
+    const Supply* supply =
+        configuration::supply_of(context_.stock, pins(), FileSource::Secret, secret);
+    std::string waits = "waits for secret " + secret;
+    const Pin* pin = find_pin(pins(), FileSource::Secret, secret);
+    if (supply == nullptr)
+      return pin != nullptr && pin->version != 0 ? waits : waits + ": there is none";
+    if (supply->bytes->size() > kVariableBytesMax ||
+        supply->bytes->find('\0') != std::string::npos) {
+      return waits.append(": ").append(variable).append(
+          " can have no zero byte, and 127 KiB at most");
+    }
+    if ((spec().driver == "systemd" || spec().driver == "podman") && !is_text(*supply->bytes))
+      return waits.append(": ").append(variable).append(" must be text in UTF-8; a file need not");
+  }
+  if (complete_ && !writing_ && !touched_) return "";
+  const std::string& kept = status_.files.kept;
+  return "waits for its files" + (kept.empty() ? "" : ": " + kept);
+}
+
+void InstanceFiles::add_variables(std::map<std::string, std::string>& env) const {
+  for (const auto& [variable, secret] : spec().secret_env) {
+    const Supply* supply =
+        configuration::supply_of(context_.stock, pins(), FileSource::Secret, secret);
+    if (supply != nullptr) env[variable] = *supply->bytes;
+  }
+  if (spec().files.empty()) return;
+  env[configuration::kFilesVariable] = directory();
+  env.emplace(configuration::kCredentialsVariable, directory());
+}
+
+void InstanceFiles::on_stock(WallTime at, Instant now) {
+  const std::uint64_t stamp = configuration::stamp_of(context_.stock, pins());
+  // What an agent has found at its start may be older than the files.
+  if (std::exchange(stamp_, stamp).value_or(stamp) != stamp) {
+    gathering_.on_change(now);
+    if (caused_at_ == WallTime{}) caused_at_ = at;
+  }
+}
+
+bool InstanceFiles::take_pins(const rpc::Assignment& assignment, Instant now) {
+  if (std::exchange(assignment_.turn, assignment.turn) != assignment.turn) restarted_ = false;
+  if (!written_ && !writing_) gathering_.on_change(now);
+  if (assignment_.pins == assignment.pins) return false;
+  assignment_.pins = assignment.pins;
+  const auto before = stamp_;
+  on_stock(context_.wall.wall_at(now), now);
+  renewed_ = renewed_ || stamp_ != before;
+  return true;
+}
+
+void InstanceFiles::on(const FilesWritten& event, bool runs, Instant now) {
+  const configuration::Written& written = event.written;
+  writing_ = false;
+  written_ = true;
+  complete_ = written.complete;
+  digest_ = written.digest;
+  auto shown = shown_ ? *shown_ : ShownFiles();
+  for (const auto& [name, text] : written.shown) shown[name] = text;
+  shown_ = std::make_shared<const ShownFiles>(std::move(shown));
+  status_.files.kept = written.whole ? "" : written.whole.error().text;
+  if (!written.whole) failure_ = written.whole.error().code;
+  if (!written.whole && failure_ == Code::Internal) retry_at_ = now + kWriteRetry;
+  if (!written.changed.empty() && runs) {
+    status_.files.changed = names_text(written.changed);
+    status_.files.changed_at = context_.wall.wall_at(now);
+  } else {
+    caused_at_ = {};
+  }
+}
+
+bool InstanceFiles::has_come(Instant moment, Instant now) {
+  if (now < moment) look_at_ = std::min(look_at_, moment);
+  return now >= moment;
+}
+
+// Else an agent that dies as it starts the process would have the next one restart it again.
+bool InstanceFiles::on_start(Instant now) {
+  const bool other = std::exchange(assignment_.files_seen, digest_) != digest_;
+  storing_ = storing_ || other;
+  taken_at_ = now;
+  renewed_ = false;
+  touched_ = !storing_;
+  return other;
+}
+
+InstanceFiles::Action InstanceFiles::step(const Process& process, Instant now) {
+  look_at_ = kNever;
+  const bool puts_right = touched_ && !writing_ && process.awaits_start;
+  if (puts_right) touched_ = false;
+  if (puts_right || (!writing_ && now >= deadline())) {
+    writing_ = true;
+    retry_at_ = kNever;
+    if (written_) gathering_.on_passed(now);
+    if (!written_) gathering_ = {};  // the first change is still to come
+    context_.effects.emplace_back(WriteFiles{status_.instance, spec(), pins(), context_.stock});
+  }
+  return react(process, now);
+}
+
+InstanceFiles::Action InstanceFiles::react(const Process& process, Instant now) {
+  status_.files.stale = false;
+  if (!complete_ || writing_ || digest_ == assignment_.files_seen) return Action::None;
+  const bool in_turn = assignment_.turn != status_.files.turn;
+  if (process.awaits_restart && has_come(taken_at_ + kTakesFiles, now)) return Action::StartNow;
+  if (!process.up) return Action::None;
+  const Reaction reaction = failover::reaction_of(spec());
+  if (reaction == Reaction::Restart) {
+    status_.files.stale = true;
+    if (!in_turn || assignment_.unmanaged) return Action::None;
+    if (restarted_ && (process.starting || !has_come(process.started_at + kRestartAgain, now)))
+      return Action::None;
+    restarted_ = true;
+    status_.files.stale = false;
+    return Action::Restart;
+  }
+  const bool signals = reaction == Reaction::Signal;
+  if (signals &&
+      (!process.settled || process.starting || !has_come(process.started_at + kTakesFiles, now)))
+    return Action::None;
+  assignment_.files_seen = digest_;
+  // Under steady change a turn would never end.
+  if (!in_turn || std::exchange(renewed_, false)) taken_at_ = now;
+  return signals ? Action::Signal : Action::Store;
+}
+
+bool InstanceFiles::end_turn(const Process& process, Instant now) {
+  if (assignment_.turn == status_.files.turn || status_.phase != Phase::Ready || !written_)
+    return false;
+  if (failover::reaction_of(spec()) == Reaction::Restart) {
+    if (status_.files.stale && !restarted_) return false;
+  } else {
+    const bool taken = !writing_ && gathering_.due() == kNever && digest_ == assignment_.files_seen;
+    if (!status_.files.kept.empty() || (renewed_ && !taken)) return false;
+  }
+  const Instant proven_at = std::max(taken_at_, process.started_at) + kTakesFiles;
+  if (!has_come(proven_at, now)) return false;
+  // Its process has stayed, and so has its being ready, until its probe is asked again.
+  if (process.ready_at && taken_at_ > process.started_at && *process.ready_at < proven_at)
+    return false;
+  status_.files.turn = assignment_.turn;
+  return true;
+}
+
+void InstanceFiles::report() {
+  if (told_ == status_.files) return;
+  FilesTold told{status_, spec().name, std::exchange(told_, status_.files), failure_};
+  if (told.before.changed_at != status_.files.changed_at)
+    told.caused_at = std::exchange(caused_at_, {});
+  context_.effects.emplace_back(std::move(told));
+}
+
+Instant InstanceFiles::deadline() const {
+  return writing_ ? look_at_ : std::min({look_at_, gathering_.due(), retry_at_});
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,39 @@
+#include "agent/core/instance/instance_hooks.h"
+
+#include <utility>
+
+namespace muster::agent {
+
+namespace {
+
+// Its driver keeps the time, and knows what the program said last.
+constexpr Duration kDriverOwes = std::chrono::milliseconds(500);
+
+}  // namespace
+
+void InstanceHooks::begin(Hook hook, std::map<std::string, std::string> env, Instant by,
+                          Instant now) {
+  if (hook == Hook::Promote) env["MUSTER_ROLE"] = "standby";
+  running_ = Running{hook, ++last_, by + kDriverOwes};
+  context_.effects.emplace_back(
+      RunHook{assignment_.instance, last_, hook, by - now, assignment_.spec, std::move(env)});
+}
+
+void InstanceHooks::drop() {
+  const std::optional<Running> dropped = std::exchange(running_, std::nullopt);
+  if (dropped && dropped->started)
+    context_.effects.emplace_back(EndHook{assignment_.instance, dropped->id});
+}
+
+std::optional<Hook> InstanceHooks::on(const HookEnded& event) {
+  if (!running_ || running_->id != event.id) return std::nullopt;
+  return std::exchange(running_, std::nullopt)->hook;
+}
+
+Hook InstanceHooks::kill_overdue() {
+  const Hook hook = running_->hook;
+  drop();
+  return hook;
+}
+
+}  // namespace muster::agent

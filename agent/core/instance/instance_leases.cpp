@@ -1,0 +1,247 @@
+// Instance: runs, or is the active one, only under a lease.
+//
+// An exclusive instance: lease, address, start. One of a group: start as a standby; when it is
+// ready and its turn has come, lease, promote, address; and back again in the reverse order. A
+// member of which nobody knows what it is, is ended: every start makes a standby.
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/instance/instance.h"
+
+namespace muster::agent {
+namespace {
+
+// The coordinator has tried the others by then.
+constexpr Duration kUnfitFor = std::chrono::seconds(5);
+
+// For a member that has to end before the next one is promoted.
+Duration member_grace(const WorkloadSpec& spec) {
+  return std::min(spec.stop_grace, lease_of(spec));
+}
+
+}  // namespace
+
+void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
+  assignment_.token = assignment.token;
+  assignment_.active = assignment.active;
+  assignment_.members = assignment.members;
+  if (files_ && !over() && files_->take_pins(assignment, now)) {
+    if (std::holds_alternative<Awaiting>(stage_) && !spec().uses.empty()) launch(now);
+    if (!std::holds_alternative<Saving>(stage_)) save();
+  }
+  // Of a workload that was stopped, nothing is said any more.
+  const bool serves_anew =
+      assignment.wanted == Wanted::Run && spec().service != assignment.spec.service;
+  if (serves_anew) assignment_.spec.service = assignment.spec.service;
+  if (serves_anew && runs()) save();
+  if (std::exchange(assignment_.unmanaged, assignment.unmanaged) == assignment.unmanaged) return;
+  if (over()) return;
+  if (!std::holds_alternative<Saving>(stage_)) save();
+  if (std::holds_alternative<Awaiting>(stage_)) return launch(now);
+  if (!std::holds_alternative<Up>(stage_) || progress_ != Progress::Up || post_start_due_) return;
+  const bool ready = status_.phase == Phase::Ready;
+  begin_probes(now, true);
+  // What was ready is taken to be so until its probe says otherwise.
+  if (ready) probes_.assume_ready();
+  if (!ready && !assignment_.unmanaged) enter(Up{}, phase_up(), "", now);
+}
+
+void Instance::adopt_lease(std::optional<Instant> guarded_until, bool may_be_active, Instant now) {
+  if (lease_of(spec()) == Duration{0}) return;
+  lease_.emplace(status_.instance, lease_of(spec()));
+  if (guarded_until) lease_->resume(*guarded_until);
+  if (spec().exclusive || !(guarded_until || assignment_.active || may_be_active)) return;
+  promoted_ = true;
+  if (spec().group && !assignment_.active) {
+    stand(Standing::Demoting, "");
+    return doom(member_grace(spec()), "its agent ended amid a promotion or demotion", now);
+  }
+  assignment_.active = true;  // until the coordinator says otherwise
+  stand(Standing::Active, status_.why);
+}
+
+void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
+  if (!lease_) return;
+  // Another's turn may have come and gone since its assignment.
+  assignment_.token = std::max(assignment_.token, answer.token);
+  lease_->on_answer(answer, sent_at, now);
+}
+
+void Instance::doubt_lease(Instant now) {
+  if (lease_) lease_->doubt(now);
+}
+
+void Instance::on(const AddressChanged& event, Instant /*now*/) {
+  if (lease_) lease_->on(event);
+}
+
+std::string Instance::why_no_lease() const {
+  const std::string& refusal = lease_->refusal();
+  return "waits for its lease" + (refusal.empty() ? "" : ": " + refusal);
+}
+
+std::string Instance::why_not_yet(Instant now) const {
+  if (assignment_.unmanaged) return "is not started while its workload is not managed";
+  for (const std::string& name : spec().uses) {
+    if (!context_.stock.services.services.contains(name))
+      return "waits for service " + name + ": there is none";
+  }
+  if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
+  if (!spec().exclusive) return "";
+  if (!lease_->held(now)) return why_no_lease();
+  if (!spec().floating_address || lease_->has_address()) return "";
+  return "waits for its address" + (lease_->address() ? ": " + lease_->address()->why : "");
+}
+
+failover::WorkloadLease::Needs Instance::needs() const {
+  const bool there = runs() || std::holds_alternative<Launching>(stage_);
+  if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_};
+  const bool candidate = assignment_.active && !assignment_.unmanaged &&
+                         status_.standing == Standing::Standby && status_.phase == Phase::Ready;
+  const bool promoting = status_.standing == Standing::Promoting && !hooks_.any() &&
+                         std::holds_alternative<Up>(stage_);
+  return {promoted_ || candidate, promoted_ && (promoting || status_.standing == Standing::Active),
+          promoted_ && spec().group, status_.pid, start_time_};
+}
+
+void Instance::align(Instant now) {
+  if (lease_) align(needs(), now);
+}
+
+void Instance::align(const failover::WorkloadLease::Needs& wanted, Instant now) {
+  for (failover::LeaseEffect& effect : lease_->align(wanted, spec(), now)) {
+    std::visit([&](auto& what) { context_.effects.emplace_back(std::move(what)); }, effect);
+  }
+}
+
+void Instance::heed_lease(Instant now) {
+  if (!lease_) return;
+  if (!lease_->held(now)) {
+    if (runs() && needs().processes) fence(now);
+    if (promoted_ && !spec().group) {
+      promoted_ = false;
+      stand(Standing::Standby, "its lease has run out");
+      save();
+    }
+  }
+  if (std::holds_alternative<Awaiting>(stage_)) launch(now);
+  if (!spec().exclusive && std::holds_alternative<Up>(stage_)) heed_turn(now);
+  if (spec().group) note_listed(now);
+  align(now);
+}
+
+// No hook delays it, and no renewal that comes late takes it back.
+void Instance::fence(Instant now) {
+  const auto* ending = std::get_if<Ending>(&stage_);
+  if (ending != nullptr && ending->fenced) return;
+  Ending fenced = ending != nullptr ? *ending : Ending{kNever, "its lease has run out"};
+  fenced.kill_at = std::min(fenced.kill_at, std::max(lease_->kill_at(), now));
+  fenced.fenced = true;
+  fenced.draining = false;
+  const bool late = fenced.kill_at <= now;
+  hooks_.drop();
+  probes_.drop();
+  if (promoted_ && status_.standing != Standing::Unfit) status_.standing = Standing::Demoting;
+  enter(fenced, fenced.doom.empty() ? Phase::Stopping : Phase::Running, "its lease has run out",
+        now);
+  signal(late ? Signal::Kill : Signal::Terminate);
+}
+
+void Instance::heed_turn(Instant now) {
+  const Standing standing = status_.standing;
+  const bool up = standing == Standing::Promoting || standing == Standing::Active;
+  if (up && !assignment_.active) return demote(now);
+  if (standing == Standing::Standby && needs().lease) {
+    if (lease_->held(now)) return promote(now);
+    lease_remark_ = lease_->refusal().empty() ? "" : why_no_lease();
+    return stand(standing, lease_remark_);
+  }
+  if (standing == Standing::Standby && !lease_remark_.empty() && status_.why == lease_remark_) {
+    return stand(standing, remark_);  // its turn has passed
+  }
+  if (!up || hooks_.any()) return;
+  const std::optional<AddressChanged>& address = lease_->address();
+  if (!spec().floating_address || lease_->has_address()) {
+    if (standing == Standing::Active) return;
+    stand(Standing::Active, "");
+    save();
+  } else if (address && address->state == AddressChanged::State::Impossible) {
+    unfit(address->why, now);
+  } else if (address) {
+    stand(Standing::Promoting, "waits for its address: " + address->why);
+  }
+}
+
+void Instance::promote(Instant now) {
+  promoted_ = true;
+  stand(Standing::Promoting, "");
+  if (command_of(spec(), Hook::Promote).empty()) return heed_turn(now);
+  // Its fencer knows of it first, and its address comes last.
+  failover::WorkloadLease::Needs first = needs();
+  first.address = false;
+  align(first, now);
+  // The next agent must know of it too, even if this one and the fencer die together.
+  hooks_.hold_promote(now + spec().group->timeout);
+  save();
+}
+
+void Instance::start_promote_hook(const Status& saved, Instant now) {
+  if (!hooks_.is_held()) return;
+  hooks_.drop();
+  if (!saved) return unfit("it is not promoted: " + saved.error().text, now);
+  begin_hook(Hook::Promote, now + spec().group->timeout, now);
+}
+
+void Instance::demote(Instant now) {
+  const bool half = hooks_.any();  // its promotion is broken off
+  const bool untouched = hooks_.is_held();
+  hooks_.drop();
+  if (untouched) return on_group_hook(Hook::Demote, "", now);
+  stand(Standing::Demoting, "");
+  align(now);  // its address goes first
+  save();
+  if (half) return on_group_hook(Hook::Demote, "its promotion was broken off", now);
+  if (!command_of(spec(), Hook::Demote).empty()) {
+    return begin_hook(Hook::Demote, now + spec().group->timeout, now);
+  }
+  if (command_of(spec(), Hook::Promote).empty()) return on_group_hook(Hook::Demote, "", now);
+  doom(member_grace(spec()), "without group.demote a restart makes it a standby", now);
+  std::get<Ending>(stage_).planned = true;
+}
+
+void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now) {
+  if (auto* ending = std::get_if<Ending>(&stage_)) {  // it keeps its lease until it has ended
+    ending->remark = failure;
+    return terminate(ending->kill_at, now);
+  }
+  if (hook == Hook::Promote) return failure.empty() ? heed_turn(now) : unfit(failure, now);
+  if (!failure.empty()) return doom(member_grace(spec()), failure, now);
+  promoted_ = false;
+  stand(Standing::Standby, "");
+  if (spec().group) save();
+}
+
+void Instance::unfit(const std::string& why, Instant now) {
+  stand(Standing::Unfit, why);
+  fit_at_ = now + kUnfitFor;
+  // The next candidate waits for its end.
+  if (spec().group) return doom(member_grace(spec()), why, now);
+  promoted_ = false;
+}
+
+void Instance::stand(Standing standing, const std::string& why) {
+  fit_at_ = kNever;
+  // Of an instance that does not serve, the reason for that matters more.
+  const bool says = status_.phase == Phase::Ready && status_.why != why;
+  if (standing == status_.standing && !says) return;
+  status_.standing = standing;
+  if (says) status_.why = why;
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
+void Instance::step_back() {
+  if (!std::exchange(promoted_, false)) return;
+  if (status_.standing != Standing::Unfit) status_.standing = Standing::Standby;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,209 @@
+#include "agent/core/instance/instance_probes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hosts.h"
+#include "workloads/spec/container.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kTellFirst = std::chrono::seconds(1);  // a start of less than that is no news
+constexpr Duration kTellGapMax = std::chrono::seconds(64);
+
+// With all its checks.
+Duration longest_start(const ProbeSpec& startup) {
+  const Duration each = std::max(startup.period, startup.timeout);
+  return startup.initial_delay + each * startup.failure_threshold + startup.timeout;
+}
+
+// group.check stands for one.
+std::optional<ProbeSpec> readiness_of(const WorkloadSpec& spec) {
+  if (!spec.group || spec.group->check.empty()) return spec.readiness;
+  ProbeSpec probe;
+  probe.kind = ProbeKind::Exec;
+  probe.command = spec.group->check;
+  probe.period = std::chrono::seconds(1);
+  probe.timeout = spec.group->timeout;
+  return probe;
+}
+
+using health::CheckResult;
+using health::ProbeRole;
+
+}  // namespace
+
+std::optional<InstanceProbes::Check>& InstanceProbes::check_of(ProbeRole role) {
+  return role == ProbeRole::Startup    ? startup_
+         : role == ProbeRole::Liveness ? liveness_
+                                       : readiness_;
+}
+
+// Pre: it has such a probe.
+void InstanceProbes::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, bool spread) {
+  ProbeSpec resolved = spec;
+  if (resolved.port == 0) resolved.port = assignment_.spec.port;
+  if (resolved.host.empty()) {
+    resolved.host = workloads::served_at(assignment_.spec, resolved.port, context_.address);
+  }
+  check_of(role).emplace(
+      Check{health::Probe(resolved, role, since, context_.rng, spread), resolved});
+}
+
+void InstanceProbes::drop_fatal() {
+  startup_.reset();
+  liveness_.reset();
+}
+
+void InstanceProbes::drop() {
+  drop_fatal();
+  readiness_.reset();
+}
+
+void InstanceProbes::begin(Instant since, bool adopted, bool started, Instant now) {
+  drop();
+  if (assignment_.unmanaged) return;
+  tell_gap_ = kTellFirst;
+  tell_not_before_ = now + kTellFirst;
+  const std::optional<ProbeSpec>& startup = assignment_.spec.startup;
+  // What runs for longer than a start may take has started: else it would have been ended.
+  if (startup && (!adopted || (!started && now - since <= longest_start(*startup)))) {
+    return make_check(*startup, ProbeRole::Startup, since);
+  }
+  begin_after_startup(adopted ? now : since, adopted);
+}
+
+void InstanceProbes::begin_after_startup(Instant since, bool adopted) {
+  const WorkloadSpec& spec = assignment_.spec;
+  // It ran before this agent did, so it may be ready; but it may have begun just before, so it is
+  // not killed. There may be thousands, and they are not asked all at once.
+  if (spec.liveness) make_check(*spec.liveness, ProbeRole::Liveness, since, adopted);
+  std::optional<ProbeSpec> readiness = readiness_of(spec);
+  if (!readiness) return;
+  if (adopted) readiness->initial_delay = Duration::zero();
+  make_check(*readiness, ProbeRole::Readiness, since, adopted);
+}
+
+void InstanceProbes::assume_ready() {
+  if (readiness_) readiness_->probe.adopt(true);
+}
+
+bool InstanceProbes::on(const CheckEnded& event, bool late, Instant now) {
+  std::optional<Check>& check = check_of(event.role);
+  if (!check || check->asked != event.id) return false;
+  const CheckResult result = late ? CheckResult::NotMade : event.result;
+  if (!late) {
+    const bool may_warn = check->resolved.kind == ProbeKind::Http;
+    check->answer = result != CheckResult::Passed || may_warn ? event.text : "";
+    check->result = result;
+  }
+  if (result != CheckResult::NotMade) {
+    check->answered = check->asked_at;
+    check->probed = {now - check->asked_at, result == CheckResult::Failed, event.certificate_ends};
+  }
+  context_.effects.emplace_back(
+      ProbeCounted{assignment_.spec.name, event.role, result, now - check->asked_at});
+  const std::string_view excuse = context_.busy.excuse(check->asked_at);
+  check->probe.on_result(check->running, result, now, !excuse.empty());
+  check->excuse = check->probe.held() ? excuse : "";
+  return true;
+}
+
+std::optional<Probed> InstanceProbes::probed() const {
+  std::optional<Probed> worst;
+  for (const std::optional<Check>* one : {&startup_, &liveness_, &readiness_}) {
+    const std::optional<Probed> last = *one ? (*one)->probed : std::nullopt;
+    if (last) worst = worse_of(worst.value_or(*last), *last);
+  }
+  return worst;
+}
+
+std::string InstanceProbes::unready(Phase phase, bool up) const {
+  if (phase != Phase::Running) return "";
+  if (starting()) {
+    const bool said = !startup_->answer.empty() && up;
+    return said ? "startup probe: " + startup_->answer : "";
+  }
+  return readiness_ ? readiness_->answer : "";
+}
+
+std::string InstanceProbes::unasked() const {
+  for (const std::optional<Check>* one : {&startup_, &liveness_}) {
+    if (!*one || (*one)->excuse.empty()) continue;
+    const std::string_view role =
+        to_text(one == &startup_ ? ProbeRole::Startup : ProbeRole::Liveness);
+    return std::string(role) + " probe fails, which does not count while " +
+           std::string((*one)->excuse);
+  }
+  const bool asked = !liveness_ || liveness_->result != CheckResult::NotMade;
+  if (!asked) return "liveness unknown: " + liveness_->answer;
+  for (const std::optional<Check>* one : {&liveness_, &readiness_, &startup_}) {
+    const bool warns = *one && (*one)->result == CheckResult::Passed && !(*one)->answer.empty();
+    if (warns) return (*one)->answer;
+  }
+  return "";
+}
+
+void InstanceProbes::on_phase(InstanceStatus& status, bool up) {
+  status.probe = unready(status.phase, up);
+  unasked_.clear();
+  tell_at_ = kNever;
+}
+
+bool InstanceProbes::update(InstanceStatus& status, bool up, Instant now) {
+  const std::string dark = unasked();
+  tell_at_ = kNever;
+  if (unready(status.phase, up) == status.probe && dark == unasked_) return false;
+  if (now < tell_not_before_) {
+    tell_at_ = tell_not_before_;
+    return false;
+  }
+  tell_gap_ = std::min(2 * tell_gap_, kTellGapMax);
+  tell_not_before_ = now + tell_gap_;
+  status.probe = unready(status.phase, up);
+  if (status.why == unasked_) status.why = dark;
+  unasked_ = dark;
+  return true;
+}
+
+std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role, Instant now) {
+  Check& check = *check_of(role);
+  std::vector<Action> actions;
+  for (const health::ProbeEffect& effect : check.probe.take_effects()) {
+    if (const auto* verdict = std::get_if<health::VerdictChanged>(&effect)) {
+      actions.emplace_back(
+          Verdict{role, verdict->passing, check.answer, check.resolved.termination_grace});
+      continue;
+    }
+    const auto& start = std::get<health::StartCheck>(effect);
+    check.running = start.id;
+    check.asked = ++last_check_;
+    check.asked_at = now;
+    actions.emplace_back(RunCheck{
+        assignment_.instance, role, check.asked, start.give_up_at - now, check.resolved, {}, {}});
+  }
+  return actions;
+}
+
+std::vector<InstanceProbes::Action> InstanceProbes::tick(ProbeRole role, Instant now) {
+  std::optional<Check>& check = check_of(role);
+  if (!check || now < check->probe.deadline()) return {};
+  check->probe.tick(now);
+  return take_actions(role, now);
+}
+
+Instant InstanceProbes::deadline(bool ending) const {
+  Instant next = tell_at_;
+  if (startup_ && !ending) next = std::min(next, startup_->probe.deadline());
+  if (liveness_ && !ending) next = std::min(next, liveness_->probe.deadline());
+  if (readiness_) next = std::min(next, readiness_->probe.deadline());
+  return next;
+}
+
+Instant InstanceProbes::ready_at() const {
+  const bool passed = readiness_ && readiness_->probed && !readiness_->probed->failed;
+  return passed ? readiness_->answered : Instant::min();
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,177 @@
+// Instance: acts on what its probes, hooks and files report.
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/instance/instance.h"
+
+namespace muster::agent {
+namespace {
+
+// What a program is left with when its preStop does not end: time to hear SIGTERM.
+Duration last_words(Duration grace) {
+  return std::min<Duration>(grace / 2, std::chrono::seconds(2));
+}
+
+}  // namespace
+
+// --- probes ---
+
+Phase Instance::phase_up() const {
+  return probes_.starting() || probes_.has_readiness() ? Phase::Running : Phase::Ready;
+}
+
+void Instance::on(const CheckEnded& event, bool late, Instant now) {
+  if (!probes_.on(event, late, now)) return;
+  carry_out(probes_.take_actions(event.role, now), now);
+  report_probes(now);
+}
+
+void Instance::report_probes(Instant now) {
+  if (probes_.update(status_, is_up(), now))
+    context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
+void Instance::carry_out(std::vector<InstanceProbes::Action> actions, Instant now) {
+  for (InstanceProbes::Action& action : actions) {
+    auto* order = std::get_if<RunCheck>(&action);
+    if (order == nullptr) {
+      on_verdict(std::get<InstanceProbes::Verdict>(action), now);
+      continue;
+    }
+    if (order->probe.kind == ProbeKind::Exec) {
+      order->spec = spec();
+      order->env = environment();
+    }
+    context_.effects.emplace_back(std::move(*order));
+  }
+}
+
+void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
+  const auto& [role, passing, answer, grace] = verdict;
+  if (role == health::ProbeRole::Readiness) {
+    if (!is_up()) return;
+    if (status_.phase == Phase::Running && passing) enter(Up{}, Phase::Ready, "", now);
+    if (status_.phase == Phase::Ready && !passing)
+      enter(Up{}, Phase::Running, "not ready: " + answer, now);
+    return;
+  }
+  if (!passing && runs()) {
+    return doom(grace != Duration{0} ? grace : spec().stop_grace,
+                std::string(to_text(role)) + " probe failed: " + answer, now);
+  }
+  if (role != health::ProbeRole::Startup || !is_up()) return;
+  started_ = true;
+  save();
+  probes_.begin_after_startup(started_at_, false);
+  if (!probes_.has_readiness()) enter(Up{}, Phase::Ready, "", now);
+}
+
+// --- hooks, and the end of its process ---
+
+void Instance::on(const HookEnded& event, Instant now) {
+  const std::optional<Hook> hook = hooks_.on(event);
+  if (hook)
+    on_hook_ended(*hook, event.passed ? "" : std::string(to_text(*hook)) + " failed: " + event.text,
+                  now);
+}
+
+void Instance::tick_hook(Instant now) {
+  if (now < hooks_.deadline()) return;
+  if (hooks_.is_held())
+    return start_promote_hook(fail(Code::Timeout, "its state was not stored in time"), now);
+  const Hook hook = hooks_.kill_overdue();
+  on_hook_ended(hook, std::string(to_text(hook)) + " failed: it did not end in time", now);
+}
+
+void Instance::on_hook_ended(Hook hook, const std::string& failure, Instant now) {
+  if (hook == Hook::Promote || hook == Hook::Demote) return on_group_hook(hook, failure, now);
+  if (hook == Hook::PreStop) {
+    if (auto* ending = std::get_if<Ending>(&stage_)) ending->remark = failure;
+    return signal(Signal::Terminate);
+  }
+  if (!failure.empty()) return doom(spec().stop_grace, failure, now);
+  post_start_due_ = false;
+  save();
+  serve(now);
+}
+
+Duration drain_of(const WorkloadSpec& spec) {
+  const bool drains = spec.service && spec.service->drain > Duration{0};
+  return drains ? kServiceNewsEvery + spec.service->drain : Duration{0};
+}
+
+void Instance::note_listed(Instant now) {
+  const bool serves =
+      status_.phase == Phase::Ready && (!spec().group || status_.standing == Standing::Active);
+  if (std::exchange(listed_, serves)) drained_at_ = now + drain_of(spec());
+}
+
+void Instance::terminate(Instant kill_at, Instant now) {
+  if (hooks_.is(Hook::PreStop)) return;  // SIGTERM follows it
+  if (hooks_.is(Hook::Demote)) return;   // likewise
+  hooks_.drop();
+  if (auto* ending = std::get_if<Ending>(&stage_); ending != nullptr && now < drained_at_) {
+    if (!std::exchange(ending->draining, true)) ending->kill_at = kill_at + (drained_at_ - now);
+    return;
+  }
+  const Instant by = kill_at - last_words(kill_at - now);
+  const bool in_order = status_.phase == Phase::Stopping && status_.standing == Standing::Active;
+  if (in_order && by > now && !command_of(spec(), Hook::Demote).empty()) {
+    stand(Standing::Demoting, "");
+    align(now);
+    return begin_hook(Hook::Demote, std::min(by, now + spec().group->timeout), now);
+  }
+  if (spec().pre_stop.empty() || by <= now) return signal(Signal::Terminate);
+  begin_hook(Hook::PreStop, by, now);
+}
+
+// --- files ---
+
+InstanceFiles::Process Instance::process() const {
+  return {.awaits_start = std::holds_alternative<Awaiting>(stage_),
+          .awaits_restart = std::holds_alternative<Waiting>(stage_),
+          .up = is_up(),
+          .starting = probes_.starting(),
+          .settled = progress_ == Progress::Up,
+          .started_at = started_at_,
+          .ready_at = probes_.has_readiness() ? std::optional(probes_.ready_at()) : std::nullopt};
+}
+
+void Instance::on_stock(WallTime at, Instant now) {
+  if (files_) files_->on_stock(at, now);
+  if (std::holds_alternative<Awaiting>(stage_) && !spec().uses.empty()) launch(now);
+}
+
+void Instance::on(const FilesWritten& event, Instant now) {
+  if (!files_ || over()) return;
+  files_->on(event, runs(), now);
+  if (std::holds_alternative<Awaiting>(stage_)) launch(now);
+}
+
+bool Instance::begin_with_files(Instant now) {
+  if (!files_) return true;
+  if (files_->on_start(now)) save();
+  return !files_->is_storing();
+}
+
+void Instance::heed_files(Instant now) {
+  using Action = InstanceFiles::Action;
+  if (!follows_files()) return;
+  const Action action = files_->step(process(), now);
+  if (action == Action::StartNow) {
+    Instant& restart_at = std::get<Waiting>(stage_).restart_at;
+    restart_at = std::min(restart_at, now);
+  } else if (action == Action::Restart) {
+    const std::string why = "restarts for files that have changed";
+    enter(Ending{now + spec().stop_grace, why, {}, false, true}, Phase::Running, why, now);
+    terminate(now + spec().stop_grace, now);
+  } else if (action == Action::Signal) {
+    context_.effects.emplace_back(
+        NudgeProcess{status_.instance, status_.pid, start_time_, spec().on_file_change.signal});
+  }
+  if (action == Action::Signal || action == Action::Store) save();
+  if (files_->end_turn(process(), now)) save();
+  files_->report();
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,209 @@
+#include "agent/core/instance/supervisor.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::agent {
+namespace {
+
+// Later than this, what did not answer in time may have had no chance to.
+constexpr Duration kLate = std::chrono::milliseconds(500);
+
+}  // namespace
+
+Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
+                       const WallAnchor& wall, Rng& rng,
+                       const std::vector<RecoveredInstance>& recovered, Instant now,
+                       std::string files_dir)
+    : context_{std::move(cluster), std::move(node), std::move(address), wall, rng, effects_} {
+  context_.files_dir = std::move(files_dir);
+  for (const RecoveredInstance& found : recovered) {
+    const InstanceId id = found.stored.assignment.instance;
+    if (found.running) {
+      instances_.try_emplace(id, context_, found.stored, found.age, found.guarded_until, now);
+    } else if ((found.stored.pid != 0 || found.stored.ran_before_reboot) &&
+               found.stored.assignment.spec.restart.when == RestartWhen::Never) {
+      instances_.try_emplace(id, context_, found.stored, Instance::Ended{}, now);
+    } else {
+      remembered_[id] = found.stored.restarts;
+    }
+  }
+  for (auto& [id, instance] : instances_) changed(instance, now);
+}
+
+void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now) {
+  if (assignments.epoch < epoch_) return;
+  epoch_ = assignments.epoch;
+  heard_ = true;
+  listed_.clear();
+  for (const rpc::Assignment& item : assignments.items) {
+    listed_.insert(item.instance);
+    const auto found = instances_.find(item.instance);
+    if (found != instances_.end()) {
+      found->second.heed_lease(now);
+      found->second.reassign(item, now);
+      if (item.wanted == Wanted::Stop) found->second.stop(now);
+      if (item.wanted == Wanted::Stop && found->second.over()) {
+        effects_.emplace_back(StatusChanged{found->second.status(), found->second.spec().name});
+      }
+      continue;
+    }
+    if (item.wanted == Wanted::Stop) {
+      InstanceStatus status;
+      status.instance = item.instance;
+      status.phase = Phase::Stopped;
+      status.at = context_.wall.wall_at(now);
+      effects_.emplace_back(StatusChanged{status, item.spec.name});
+      continue;
+    }
+    const auto known = remembered_.find(item.instance);
+    const std::uint32_t restarts = known == remembered_.end() ? 0 : known->second + 1;
+    instances_.try_emplace(item.instance, context_, item, restarts, now);
+  }
+  for (const auto& [id, restarts] : std::exchange(remembered_, {})) {
+    if (!instances_.contains(id)) effects_.emplace_back(ForgetStored{id});
+  }
+  for (auto& [id, instance] : instances_) {
+    if (!listed_.contains(id)) instance.stop(now);
+    changed(instance, now);
+  }
+  sweep();
+}
+
+void Supervisor::begin(configuration::Stock stock, const discovery::Naming& naming, Instant now) {
+  context_.stock = std::move(stock);
+  context_.naming = naming;
+  tell_stock({}, now);
+}
+
+void Supervisor::on_services(const discovery::ServiceList& services, Instant now) {
+  context_.stock.services = services;
+  tell_stock(context_.wall.wall_at(now), now);
+}
+
+void Supervisor::on_supplies(const ConfigUpdate& news, Instant now) {
+  for (const auto& [name, supply] : news.changed) context_.stock.supplies.put(name, supply);
+  for (const std::string& name : news.gone) context_.stock.supplies.erase(name);
+  tell_stock(news.at, now);
+}
+
+void Supervisor::tell_stock(WallTime at, Instant now) {
+  for (auto& [id, instance] : instances_) {
+    if (instance.spec().uses.empty() && !is_configured(instance.spec())) continue;
+    instance.on_stock(at, now);
+    changed(instance, now);
+  }
+}
+
+void Supervisor::sweep() {
+  if (!heard_) return;
+  for (auto it = instances_.begin(); it != instances_.end();) {
+    if (listed_.contains(it->first) || !it->second.over()) {
+      ++it;
+      continue;
+    }
+    effects_.emplace_back(ForgetStored{it->first});
+    const auto due = due_of_.extract(it->first);
+    due_.erase({due.mapped(), it->first});
+    it = instances_.erase(it);
+  }
+}
+
+Instant Supervisor::stop_all(Instant now) {
+  Duration slowest{};
+  for (auto& [id, instance] : instances_) {
+    instance.stop(now);
+    changed(instance, now);
+    slowest = std::max(slowest, drain_of(instance.spec()) + instance.spec().stop_grace);
+  }
+  return now + slowest;
+}
+
+void Supervisor::changed(Instance& instance, Instant now) {
+  instance.heed_files(now);
+  instance.heed_lease(now);
+  const InstanceId id = instance.status().instance;
+  const Instant due = instance.deadline();
+  const auto [entry, fresh] = due_of_.try_emplace(id, due);
+  if (!fresh) {
+    if (entry->second == due) return;
+    due_.erase({std::exchange(entry->second, due), id});
+  }
+  due_.emplace(due, id);
+}
+
+template <class Event, class... More>
+void Supervisor::tell(const Event& event, Instant now, More... more) {
+  const auto found = instances_.find(event.instance);
+  if (found == instances_.end()) return;
+  found->second.heed_lease(now);
+  found->second.on(event, more..., now);
+  changed(found->second, now);
+  if (found->second.over()) sweep();
+}
+
+void Supervisor::on(const InstanceSaved& event, Instant now) { tell(event, now); }
+void Supervisor::on(const ProcessStarted& event, Instant now) { tell(event, now); }
+void Supervisor::on(const ProcessNotStarted& event, Instant now) { tell(event, now); }
+void Supervisor::on(const ProcessChanged& event, Instant now) { tell(event, now); }
+void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
+void Supervisor::on(const CheckEnded& event, Instant now) { tell(event, now, late(now)); }
+void Supervisor::on(const HookEnded& event, Instant now) { tell(event, now); }
+void Supervisor::on(const FilesWritten& event, Instant now) { tell(event, now); }
+void Supervisor::on(const AddressChanged& event, Instant now) { tell(event, now); }
+
+void Supervisor::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
+  const auto found = instances_.find(answer.instance);
+  if (found == instances_.end()) return;
+  found->second.heed_lease(now);
+  found->second.on_lease(answer, sent_at, now);
+  changed(found->second, now);
+}
+
+void Supervisor::doubt_leases(Instant now) {
+  for (auto& [id, instance] : instances_) {
+    instance.doubt_lease(now);
+    changed(instance, now);
+  }
+}
+
+bool Supervisor::late(Instant now) const {
+  const Instant due = deadline();
+  return due != kNever && now - due > kLate;
+}
+
+void Supervisor::tick(Instant now) {
+  std::vector<InstanceId> due;
+  for (const auto& [at, id] : due_) {
+    if (at > now) break;
+    due.push_back(id);
+  }
+  for (const InstanceId id : due) {
+    Instance& instance = instances_.at(id);
+    instance.heed_lease(now);
+    instance.tick(now);
+    changed(instance, now);
+  }
+}
+
+Instant Supervisor::deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
+
+std::vector<InstanceEffect> Supervisor::take_effects() { return std::exchange(effects_, {}); }
+
+std::vector<InstanceStatus> Supervisor::statuses() const {
+  std::vector<InstanceStatus> all;
+  for (const auto& [id, instance] : instances_) all.push_back(instance.status());
+  return all;
+}
+
+bool Supervisor::idle() const {
+  return std::all_of(instances_.begin(), instances_.end(),
+                     [](const auto& entry) { return entry.second.over(); });
+}
+
+bool Supervisor::unsaved() const {
+  return std::any_of(instances_.begin(), instances_.end(),
+                     [](const auto& entry) { return entry.second.unsaved(); });
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,96 @@
+// Which copies does this node run, and are they as the coordinator wants them?
+//
+// A core; owned by Node. It keeps one Instance for each assigned copy and works on when nobody can
+// be asked: losing every master stops and starts nothing. Nothing is started after a restart of the
+// agent before the coordinator has said what is still wanted; what runs is adopted at once.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/core/instance/instance.h"
+#include "base/model/rpc.h"
+
+namespace muster::agent {
+
+struct RecoveredInstance {
+  workloads::StoredInstance stored;
+  bool running = false;  // stored.pid is alive and the same process
+  Duration age{0};       // for how long it has run
+  // Of the last Guard that its fencer was given in this boot; nothing: none, or nobody knows.
+  std::optional<Instant> guarded_until{};
+};
+
+class Supervisor {
+ public:
+  Supervisor(std::string cluster, NodeName node, std::string address, const WallAnchor& wall,
+             Rng& rng, const std::vector<RecoveredInstance>& recovered, Instant now,
+             std::string files_dir = {});
+  Supervisor(const Supervisor&) = delete;  // instances refer to its context
+  Supervisor& operator=(const Supervisor&) = delete;
+
+  // Ignored when an older epoch says it: a coordinator that was replaced and does not know it yet.
+  void on_assignments(const rpc::Assignments& assignments, Instant now);
+  // What its agent has found; before all else.
+  void begin(configuration::Stock stock, const discovery::Naming& naming, Instant now);
+  // What copies are told of those that they use, and wait for.
+  void on_services(const discovery::ServiceList& services, Instant now);
+  void on_supplies(const ConfigUpdate& news, Instant now);
+  [[nodiscard]] const configuration::Stock& stock() const { return context_.stock; }
+  // Ends everything: this node leaves. Returns when the last one is killed, if it must be.
+  Instant stop_all(Instant now);
+
+  // Ignored when they are about an instance that is not there any more.
+  void on(const InstanceSaved& event, Instant now);
+  void on(const ProcessStarted& event, Instant now);
+  void on(const ProcessNotStarted& event, Instant now);
+  void on(const ProcessChanged& event, Instant now);
+  void on(const ProcessExited& event, Instant now);
+  void on(const CheckEnded& event, Instant now);
+  void set_busy_percent(std::uint32_t percent) { context_.busy.set_percent(percent); }
+  void on(const Strained& event, Instant now) { context_.busy.on_strain(event.strain, now); }
+  void on(const HookEnded& event, Instant now);
+  void on(const FilesWritten& event, Instant now);
+  void on(const AddressChanged& event, Instant now);
+  void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
+  void doubt_leases(Instant now);  // as WorkloadLease::doubt()
+
+  void tick(Instant now);
+  [[nodiscard]] Instant deadline() const;
+  [[nodiscard]] std::vector<InstanceEffect> take_effects();
+
+  [[nodiscard]] bool heard() const { return heard_; }  // what is wanted here
+  [[nodiscard]] const std::map<InstanceId, Instance>& instances() const { return instances_; }
+  // Everything that runs here, for a registration.
+  [[nodiscard]] std::vector<InstanceStatus> statuses() const;
+  [[nodiscard]] bool idle() const;     // nothing runs
+  [[nodiscard]] bool unsaved() const;  // some state could not be written
+
+ private:
+  // One that has changed, or may have.
+  void changed(Instance& instance, Instant now);
+  // Of instance event.instance, if it is there.
+  template <class Event, class... More>
+  void tell(const Event& event, Instant now, More... more);
+  void tell_stock(WallTime at, Instant now);
+  void sweep();  // drops what is over and no longer asked for
+  // A deadline passed long ago: this agent was stalled.
+  [[nodiscard]] bool late(Instant now) const;
+
+  std::vector<InstanceEffect> effects_;
+  InstanceContext context_;
+  std::map<InstanceId, Instance> instances_;
+  // When each has something to do: there may be thousands, and one is looked for after every event.
+  std::set<std::pair<Instant, InstanceId>> due_;
+  std::map<InstanceId, Instant> due_of_;
+  std::map<InstanceId, std::uint32_t> remembered_;  // stored, not running: restarts so far
+  std::uint64_t epoch_ = 0;                         // of the newest coordinator heard
+  bool heard_ = false;                              // listed_ means something
+  std::set<InstanceId> listed_;                     // by the coordinator, last
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,190 @@
+#include "agent/core/master/command_preparation.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/model/floating_ip.h"
+#include "base/problem.h"
+#include "base/quantity.h"
+#include "configuration/template_scan.h"
+#include "workloads/spec/workload_check.h"
+
+namespace muster::agent {
+
+namespace {
+
+// The instance that is replaced first would end for one that cannot start.
+Status check_needs(const ClusterState& state, const std::string& file,
+                   const configuration::Scan& scan) {
+  const auto missing = std::find_if(scan.needed.begin(), scan.needed.end(), [&](const auto& one) {
+    const std::string name(one.about);
+    return one.word == "key" ? !state.kv.contains(name) : !state.secrets.contains(name);
+  });
+  if (missing == scan.needed.end() || !scan.names.flaw.empty()) return {};
+  for (const auto& [id, copy] : state.placements) {
+    if (copy.status.phase != Phase::Ready || !find_pin(copy.pins, FileSource::Template, file))
+      continue;
+    return fail(Code::Conflict, "workload " + copy.workload + " runs with " + file +
+                                    ", and there is no " + std::string(missing->word) + " " +
+                                    std::string(missing->about) + ": put that first");
+  }
+  return {};
+}
+
+}  // namespace
+
+PutConfig alerts_as_set(const ClusterState& state, const std::string& text) {
+  const auto& sets = state.sets;
+  const auto set = sets.find(kAlertsSet);
+  const bool known = set != sets.end();
+  return {std::string(kAlertsSet),
+          {{known ? set->second.versions.back().files.begin()->first : "alerts.yaml", text}}};
+}
+
+Status CommandPreparation::prepare(Command& command, const CommonVersion& common,
+                                   WallTime now) const {
+  const auto* workload = std::get_if<PutWorkload>(&command.body);
+  if (Status ok = workload != nullptr ? check_workload(workload->spec) : Status(); !ok) return ok;
+  const auto* revoke = std::get_if<RevokeNode>(&command.body);
+  if (revoke != nullptr && context_.electorate.contains(revoke->node)) {
+    return fail(Code::Conflict,
+                revoke->node +
+                    " is a master, and nobody can be without one: `muster masters remove " +
+                    revoke->node + "` first");
+  }
+  // One clock decides what has expired, and one version what is meant.
+  const WallTime asked_at = std::exchange(command.at, now);
+  if (auto* put = std::get_if<PutToken>(&command.body)) {
+    // The agent that was asked counted by its own clock, and the coordinator's decides.
+    const bool ends = put->token.expires != WallTime{} && asked_at != WallTime{};
+    if (ends) put->token.expires += now - asked_at;
+  }
+  if (Status ok = check_readable(command.body, common); !ok) return ok;
+  if (Status ok = prepare_configuration(command, common.version); !ok) return ok;
+  if (Status ok = prepare_alerts(command); !ok) return ok;
+  command.version = version_for(command.body, common.version);
+  return {};
+}
+
+// Agents check what they are given; whoever speaks their protocol need not have.
+Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
+  const std::vector<Problem> wrong = workloads::problems(spec);
+  if (!wrong.empty()) return tl::unexpected(to_error(wrong.front()));
+  if (Status ok = check_lease(spec); !ok) return ok;
+  const Zones& zones = context_.options.coordinator.zones;
+  if (!spec.job || spec.job->time_zone.empty() || !zones) return {};
+  const auto zone = zones(spec.job->time_zone);
+  if (zone) return {};
+  return fail(Code::InvalidArgument, "job.timeZone: " + zone.error().text);
+}
+
+Status CommandPreparation::check_lease(const WorkloadSpec& spec) const {
+  const std::optional<IpAddress> ip = floating_ip(spec);
+  if (ip && ip == context_.options.own_address) {
+    return fail(Code::Conflict, "floatingAddress: " + ip->text() +
+                                    " is the address of the coordinator: take another");
+  }
+  const Duration lease = lease_of(spec);
+  if (lease == Duration{0} || lease >= context_.options.lease_min) return {};
+  return fail(Code::InvalidArgument,
+              "lease: " + duration_text(lease) + " is shorter than the " +
+                  duration_text(context_.options.lease_min) +
+                  " that this cluster's membership needs to notice a death, so that a healthy copy "
+                  "would be ended: write that or more");
+}
+
+Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t version) const {
+  if (version < kConfigSince) return {};
+  if (const auto* alerts = std::get_if<PutAlertDocument>(&command.body);
+      alerts && !alerts->text.empty()) {
+    command.body = alerts_as_set(context_.state, alerts->text);
+  }
+  if (auto* set = std::get_if<PutConfig>(&command.body)) return prepare_set(*set);
+  if (auto* secret = std::get_if<PutSecret>(&command.body)) {
+    command.asked = 0;  // a digest by which its value could be guessed
+    return prepare_secret(*secret);
+  }
+  auto* authority = std::get_if<PutAuthority>(&command.body);
+  return authority != nullptr ? vault().seal(authority->authority) : Status();
+}
+
+Status CommandPreparation::prepare_set(PutConfig& put) const {
+  put.shown.clear();
+  put.secrets.clear();
+  if (!put.canary.empty() && put.name != kAgentsSet) {
+    return fail(Code::InvalidArgument, "only the set agents has a canary: others go copy by copy");
+  }
+  if (put.like) put.files.clear();
+  if (put.like) return {};
+  if (Status ok = check_files(put.files); !ok) return ok;
+  std::map<std::string, std::string> texts;
+  for (PutFile& file : put.files) {
+    configuration::Scan scan = configuration::scan_template(file.bytes);
+    const bool is_template =
+        !is_own_set(put.name) && (scan.meant || file.name.ends_with(".mustache"));
+    if (is_template && !scan.names.flaw.empty()) {
+      return fail(Code::InvalidArgument, file.name + ":" + scan.names.flaw);
+    }
+    if (Status ok = check_needs(context_.state, put.name + "/" + file.name, scan); !ok) return ok;
+    file.sha256 = context_.options.sha256(file.bytes);
+    file.names = std::move(scan.names);
+    if (put.name == kAgentsSet) texts[file.name] = file.bytes;
+  }
+  if (put.name == kAgentsSet && context_.options.coordinator.read_layers) {
+    return context_.options.coordinator.read_layers(texts).map([](const auto& /*layers*/) {});
+  }
+  if (put.name != kAlertsSet) return {};
+  if (put.files.size() != 1) return fail(Code::InvalidArgument, "the set alerts is one file");
+  if (!context_.options.read_document)
+    return fail(Code::Internal, "this master reads no documents");
+  return context_.options
+      .read_document(put.files.front().bytes, alerting::reading_for(context_.state))
+      .map([&](const std::shared_ptr<const alerting::Document>& document) {
+        put.shown = document->shown;
+        put.secrets = document->secrets;
+      });
+}
+
+Status CommandPreparation::prepare_secret(PutSecret& put) const {
+  const Blob clear = put.value.bytes;
+  if (!clear || clear->empty() || clear->size() > kFileBytesMax) {
+    return fail(Code::InvalidArgument, "a secret has 1 byte to 512 KiB");
+  }
+  if (!context_.options.coordinator.sends_secrets) return tl::unexpected(no_secrets_here());
+  if (!context_.lacks_keys.empty()) {
+    return fail(Code::Unavailable, context_.lacks_keys + ": nothing was changed");
+  }
+  put.equals = 0;
+  const auto& secrets = context_.state.secrets;
+  if (const auto known = secrets.find(put.name); known != secrets.end()) {
+    const SecretVersion& newest = known->second.versions.back();
+    if (same_bytes(vault().secret(put.name, newest).value_or(nullptr), clear))
+      put.equals = newest.version;
+  }
+  return vault().seal("secret " + put.name, clear).map([&](Sealed sealed) {
+    put.value = std::move(sealed);
+  });
+}
+
+Status CommandPreparation::prepare_alerts(Command& command) const {
+  if (auto* posted = std::get_if<PostAlerts>(&command.body)) {
+    const auto lasts = std::chrono::ceil<WallTime::duration>(context_.alerting.resolve_timeout);
+    for (AlertRecord& alert : posted->alerts) {
+      if (alert.ends_at != WallTime{}) continue;
+      alert.ends_at = command.at + lasts;
+      if (alert.starts_at > alert.ends_at)
+        alert.starts_at = command.at;  // by a clock that is ahead
+    }
+  }
+  const auto* put = std::get_if<PutAlertDocument>(&command.body);
+  if (put == nullptr || put->text.empty()) return {};
+  if (!context_.options.read_document)
+    return fail(Code::Internal, "this master reads no documents");
+  const auto read =
+      context_.options.read_document(put->text, alerting::reading_for(context_.state));
+  if (!read) return tl::unexpected(read.error());
+  if ((*read)->secrets.empty()) return {};
+  return fail(Code::Conflict, "it names secrets, for which a master is too old: upgrade it first");
+}
+
+}  // namespace muster::agent

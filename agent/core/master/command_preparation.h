@@ -1,0 +1,48 @@
+// Checks and completes a client's command before the coordinator proposes it.
+//
+// A core; lives for one command. It dates the command, checks specs and files, seals secrets, and
+// chooses the version in which the command is written.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "agent/core/common_version.h"
+#include "agent/core/electorate.h"
+#include "agent/core/master/master_options.h"
+
+namespace muster::agent {
+
+class CommandPreparation {
+ public:
+  struct Context {
+    const MasterOptions& options;
+    const ClusterState& state;
+    const Electorate& electorate;
+    const alerting::Document& alerting;  // in force
+    std::string lacks_keys;              // "coordinator n1 lacks ..."; empty: it has all
+  };
+  explicit CommandPreparation(Context context) : context_(std::move(context)) {}
+
+  // `common`: what all masters read.
+  [[nodiscard]] Status prepare(Command& command, const CommonVersion& common, WallTime now) const;
+
+ private:
+  [[nodiscard]] Status check_workload(const WorkloadSpec& spec) const;
+  [[nodiscard]] Status check_lease(const WorkloadSpec& spec) const;
+  [[nodiscard]] Status prepare_configuration(Command& command, std::uint32_t version) const;
+  [[nodiscard]] Status prepare_set(PutConfig& put) const;
+  [[nodiscard]] Status prepare_secret(PutSecret& put) const;
+  // Refuses an alerting configuration that cannot be read, and gives posted alerts their end.
+  [[nodiscard]] Status prepare_alerts(Command& command) const;
+  [[nodiscard]] const configuration::Vault& vault() const {
+    return context_.options.coordinator.vault;
+  }
+
+  Context context_;
+};
+
+// The alerting configuration as the next version of its config set.
+[[nodiscard]] PutConfig alerts_as_set(const ClusterState& state, const std::string& text);
+
+}  // namespace muster::agent

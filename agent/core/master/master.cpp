@@ -1,0 +1,270 @@
+#include "agent/core/master/master.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "identity/joining.h"
+
+namespace muster::agent {
+namespace {
+
+std::vector<raft::Server> servers(const std::map<NodeName, Address>& masters) {
+  std::vector<raft::Server> list;
+  list.reserve(masters.size());
+  for (const auto& [name, address] : masters) {
+    list.push_back({master_id(name), address.text(), true});
+  }
+  return list;
+}
+
+// Whose log this is: one that was begun before that was written down is a founder's.
+MasterId own_id(const raft::Stored& stored, bool empty, bool founds, const NodeInfo& self) {
+  if (stored.self != 0) return stored.self;
+  return !empty || founds ? master_id(self.name) : master_id(self.name, self.boot);
+}
+
+}  // namespace
+
+Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, raft::Stored stored,
+               Codec codec, const WallAnchor& wall, StreamIds& ids, std::uint64_t seed, Instant now)
+    : options_(std::move(options)),
+      self_(self),
+      rng_(seed),
+      wall_(wall),
+      hello_(std::move(hello)),
+      electorate_(options_.masters, self.name),
+      links_(hello_, electorate_.others(), ids),
+      proposals_(std::move(codec)),
+      voters_(
+          self.name, electorate_, emitter(),
+          [this](const Origin& origin, const Result<Outcome>& result) { finish(origin, result); }),
+      leader_(self.name, options_.quorum_patience, options_.leaderless, wall.wall_at(now), now),
+      disk_(options_.disk_patience),
+      coordinator_(options_.coordinator, self.name),
+      breaker_(options_.aborts, options_.coordinator.abort_recorder),
+      issuing_(options_.issuing, options_.coordinator.vault),
+      rotation_(issuing_, coordinator_.sessions(), wall, emitter()),
+      upkeep_(options_.coordinator.vault, emitter()),
+      alerts_(options_, self.name, emitter()) {
+  const bool empty = stored.has_no_log();
+  const bool listed = options_.masters.contains(self.name);
+  hello_.master_id = own_id(stored, empty, listed, self);
+  links_.set_hello(hello_);
+  engine_ = std::make_unique<failover::RaftEngine>(options_.raft, id(), self.rpc.text(),
+                                                   servers(options_.masters), std::move(stored),
+                                                   rng_.next(), now);
+  if (empty && listed && id() == master_id(self.name) && options_.masters.size() > 1)
+    formation_.emplace(self.name, options_.masters.size(), hello_.cluster_id, links_, emitter());
+  coordinator_.suspend_planner(breaker_.suspension() != nullptr);
+}
+
+void Master::start(Instant now) {
+  if (formation_) {
+    follow(formation_->tick(now), now);
+  } else {
+    engine_->start(now, options_.masters.contains(self_.name) && id() == master_id(self_.name));
+    refresh_electorate();
+  }
+  settle(now);
+}
+
+void Master::on_link_frame(StreamId stream, const rpc::Frame& frame, Instant now) {
+  links_.on_frame(stream, frame, now);
+  settle(now);
+}
+
+void Master::on_agent(StreamId stream, const NodeName& node, Instant now) {
+  coordinator_.on_agent(stream, node, now);
+  settle(now);
+}
+
+void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouched, Instant now) {
+  if (const auto* registration = std::get_if<rpc::Register>(&frame)) {
+    rpc::Register believed = *registration;
+    believed.info.master = believed.info.master && vouched;
+    coordinator_.on_register(stream, believed, now);
+    if (believed.info.master) voters_.look_again();
+  } else if (const auto* beat = std::get_if<rpc::Heartbeat>(&frame)) {
+    coordinator_.on_heartbeat(stream, *beat, now, wall_.wall_at(now));
+  } else if (const auto* report = std::get_if<rpc::StatusReport>(&frame)) {
+    coordinator_.on_status(stream, *report, now);
+  } else if (const auto* config = std::get_if<AgentsReport>(&frame)) {
+    coordinator_.on_config(stream, *config);
+  } else if (const auto* readings = std::get_if<Readings>(&frame)) {
+    coordinator_.on_readings(stream, *readings, now);
+  } else if (const auto* alerts = std::get_if<rpc::NodeAlerts>(&frame)) {
+    const NodeName node = coordinator_.sessions().registered_on(stream);
+    if (!node.empty()) alerts_.on_node_alerts(node, *alerts);
+  } else if (const auto* write = std::get_if<rpc::Write>(&frame)) {
+    write_from(stream, *write, vouched, now);
+  } else if (const auto* read = std::get_if<rpc::Read>(&frame)) {
+    read_from(stream, *read, vouched, now);
+  } else if (const auto* reply = std::get_if<rpc::ReadReply>(&frame)) {
+    if (auto answer = reads_.relays().on_reply(stream, *reply)) emit(std::move(*answer));
+  } else if (const auto* change = std::get_if<rpc::ChangeMasters>(&frame)) {
+    change_from(stream, *change, vouched, now);
+  } else if (const auto* parting = std::get_if<Parting>(&frame)) {
+    coordinator_.on_parting(stream, *parting);
+  } else if (const auto* installed = std::get_if<rpc::FactsInstalled>(&frame)) {
+    if (coordinator_.on_facts_installed(stream, *installed)) voters_.look_again();
+    rotation_.look_again();
+  } else if (const auto* join = std::get_if<rpc::Join>(&frame)) {
+    join_from(stream, *join, vouched, now);
+  } else if (const auto* rotate = std::get_if<rpc::Rotate>(&frame)) {
+    rotate_from(stream, *rotate, vouched, now);
+  } else if (const auto* certify = std::get_if<rpc::CertifyUser>(&frame)) {
+    certify_from(stream, *certify, vouched, now);
+  } else {
+    emit(CloseStream{stream, "a frame that agents do not send"});
+    coordinator_.on_closed(stream);
+  }
+  settle(now);
+}
+
+void Master::hint(const NodeName& node, Instant now) {
+  if (node.empty() || node == self_.name || is_unnamed(node)) return;
+  effects_.emplace_back(MasterHint{node});
+  if (leader_.on_stream_lost(node, now) && leader_.take_knock(now)) links_.knock(node, now);
+}
+
+// The kernel of a host that runs says that the process is gone: no need to wait for its silence.
+void Master::on_nobody_listens(StreamId stream, Instant now) {
+  if (!leader_.on_nobody_listens(links_.peer_of(stream))) return;
+  engine_->leader_gone(leader_.id(), now);
+  settle(now);
+}
+
+void Master::on_agent_closed(StreamId stream) {
+  const NodeName node = coordinator_.on_closed(stream);
+  if (!node.empty() && node != self_.name) effects_.emplace_back(MasterHint{node});
+  if (identity::is_revoked(state(), node)) replica_.mark_changed();  // its work goes elsewhere
+}
+
+void Master::on_consensus(const NodeName& from, MasterId id, const Address& rpc,
+                          const raft::Message& message, Instant now) {
+  if (formation_ || !electorate_.meet(from, id, rpc)) return;
+  const std::map<NodeName, Address> others = electorate_.others();
+  const auto where = others.find(from);
+  if (where == others.end()) return;  // membership has not told yet where to answer
+  links_.set_others(others);
+  learn_leader();
+  engine_->on_message(id, where->second.text(), message, now);
+  settle(now);
+}
+
+void Master::on(const SnapshotEncoded& event, Instant now) {
+  engine_->provide_snapshot(event.index, event.data, now);
+  settle(now);
+}
+
+void Master::on(const LogDurable& event, Instant now) {
+  disk_.on_durable(event.ticket);
+  engine_->on_durable(event.ticket, now);
+  settle(now);
+}
+
+void Master::on(const LogHealth& event, Instant now) {
+  disk_.on_health(event.failing, now);
+  disks_.on_own_error(event.failing ? event.why : "");
+  emit(event.failing
+           ? Notice{Level::Error,
+                    "the consensus log cannot be written, nothing is acknowledged: " + event.why}
+           : Notice{Level::Info, "the consensus log can be written again"});
+}
+
+void Master::on(const DeliveryEnded& event, Instant now) {
+  alerts_.on_delivery(event, wall_.wall_at(now), now);
+  settle(now);
+}
+
+void Master::on(const SettingsChanged& event, Instant now) {
+  coordinator_.forget_after(event.forget_after, now);
+  coordinator_.set_brakes(event.brakes);
+  alerts_.on_settings(event.alerts, state());
+  settle(now);
+}
+
+void Master::on_own_rules_evaluated(Instant now) {
+  alerts_.on_own_rules_evaluated();
+  settle(now);
+}
+
+void Master::on_sighting(const NodeName& node, const Sighting& sighting) {
+  coordinator_.on_sighting(node, sighting);
+}
+
+void Master::tick(Instant now) {
+  propose(proposals_.take_gathered(), now);
+  engine_->tick(now);
+  if (leader_.take_knock(now)) links_.knock(leader_.name(), now);
+  if (formation_ && now >= formation_->deadline()) follow(formation_->tick(now), now);
+  watch_disk(now);
+  breaker_.tick(now);
+  if (coordinating_ && disks_.is_due(now)) disks_.look(servers_view(), now);
+  watch_leader(now);
+  if (alerts_.is_evaluation_due(now)) evaluate_alerts(now);
+  for (Effect& answer : reads_.relays().tick(now)) emit(std::move(answer));
+  settle(now);
+}
+
+void Master::watch_disk(Instant now) {
+  if (const auto news = disk_.look(now)) {
+    emit(Notice{disk_.hangs() ? Level::Error : Level::Info, *news});
+  }
+  if (!disk_.is_time_to_hand_over(now) || engine_->role() != raft::Role::Leader) return;
+  // Where all disks hang, as those of one host do, another coordinator would be no better.
+  if (disk_.hangs() && !engine_->is_behind()) return;
+  if (engine_->transfer(0, now)) {
+    emit(Notice{Level::Warning, "handing leadership over: this disk fails"});
+  }
+}
+
+void Master::watch_leader(Instant now) {
+  if (!leader_.look(belongs(), now)) return;
+  const bool lost = leader_.is_quorum_lost();
+  if (!lost) coordinator_.on_quorum_back(now);
+  emit(Notice{
+      lost ? Level::Error : Level::Info,
+      lost ? "no quorum of masters: reads are stale, writes are refused" : "the quorum is back"});
+  evaluate_alerts(now);
+}
+
+Instant Master::deadline() const {
+  return std::min({engine_->deadline(), coordinator_.deadline(), disk_.deadline(),
+                   alerts_.deadline(), proposals_.deadline(), leader_.deadline(), reads_.deadline(),
+                   breaker_.deadline(), formation_ ? formation_->deadline() : kNever,
+                   coordinating_ ? coordinating_->leases.deadline() : kNever});
+}
+
+std::vector<MasterEffect> Master::take_effects() { return std::exchange(effects_, {}); }
+
+MasterView Master::view() const {
+  MasterView view;
+  view.role = engine_->role();
+  view.term = engine_->term();
+  view.commit = engine_->commit_index();
+  view.applied = engine_->applied_index();
+  view.commands = replica_.commands();
+  view.has_leader = !leader_.name().empty();
+  if (leader_.name().empty()) view.leaderless_since = leader_.leaderless_since();
+  view.quorum_lost = leader_.is_quorum_lost();
+  view.coordinating = active();
+  view.disk_failing = disk_.failing();
+  if (const AbortHistory* aborts = breaker_.suspension())
+    view.planner_suspended = suspension_text(self_.name, *aborts);
+  view.last = engine_->last_index();
+  view.election = engine_->election_reason();
+  view.servers = servers_view();
+  view.agents = coordinator_.sessions().all().size();
+  view.waits = coordinator_.waits();
+  view.scalings = coordinator_.scalings();
+  view.brakes = coordinator_.brakes();
+  view.rotations = rotation_.views();
+  view.state = replica_.share();
+  view.external_url = alerts_.in_force().external_url;
+  view.document = alerts_.in_force().document;
+  view.whole_match = options_.whole_match;
+  return view;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,151 @@
+#include "agent/core/master/master_alerts.h"
+
+#include <algorithm>
+
+#include "agent/core/common_version.h"
+
+namespace muster::agent {
+
+namespace {
+
+constexpr Duration kEvaluateEvery = std::chrono::seconds(1);
+
+alerting::DeliveryOptions alerting_of(const MasterOptions& options) {
+  alerting::DeliveryOptions own = options.alerts;
+  own.whole_match = options.whole_match;
+  own.last_delivery = std::make_shared<std::uint64_t>(0);
+  return own;
+}
+
+std::shared_ptr<const alerting::Document> with_secrets(
+    const ClusterState& state, const configuration::Vault& vault,
+    std::shared_ptr<const alerting::Document> document) {
+  if (document->secrets.empty()) return document;
+  const auto& secrets = state.secrets;
+  return std::make_shared<const alerting::Document>(
+      alerting::with_secrets(*document, [&](const std::string& name) -> Result<Blob> {
+        const auto known = secrets.find(name);
+        if (known == secrets.end()) return fail(Code::NotFound, "there is no secret " + name);
+        return vault.secret(name, known->second.versions.back());
+      }));
+}
+
+}  // namespace
+
+MasterAlerts::MasterAlerts(const MasterOptions& options, NodeName self, Emit emit)
+    : options_(options),
+      self_(std::move(self)),
+      emit_(std::move(emit)),
+      configured_(options.alerts),
+      in_force_(alerting_of(options)) {}
+
+bool MasterAlerts::follow_configuration(const ClusterState& state) {
+  const AlertDocument& kept = state.alerting;
+  const std::pair which(kept.revision, kept.applied_at);
+  if (std::exchange(revision_, which) == which) return false;
+  const std::shared_ptr<const alerting::Document> before = in_force_.document;
+  in_force_.document = configured_.document;
+  in_force_.external_url = configured_.external_url;
+  if (!kept.text.empty() && options_.read_document) {
+    const auto read = options_.read_document(kept.text, {.stored = true});
+    in_force_.document = read ? with_secrets(state, options_.coordinator.vault, *read) : before;
+    // Not what is wrong with it: that may quote a secret.
+    if (!read)
+      emit_(Notice{Level::Error,
+                   "this master cannot read the document for alerts, and goes by the one before"});
+    for (const std::string& warning : in_force_.document->warnings)
+      emit_(Notice{Level::Error, warning});
+  }
+  quorum_lost_.configure(in_force_);
+  if (role_) role_->dispatcher->configure(in_force_);
+  return true;
+}
+
+void MasterAlerts::on_secrets_changed() {
+  if (!in_force_.document->secrets.empty()) revision_.reset();
+}
+
+void MasterAlerts::on_settings(const alerting::DeliveryOptions& configured,
+                               const ClusterState& state) {
+  configured_ = configured;
+  if (state.alerting.text.empty()) revision_.reset();
+}
+
+void MasterAlerts::evaluate_own(std::optional<WallTime> quorum_lost_since,
+                                const ClusterState& state, WallTime wall, Instant now) {
+  next_evaluation_ = now + kEvaluateEvery;
+  std::optional<alerting::Alert> lost;
+  if (quorum_lost_since)
+    lost = alerting::quorum_lost(options_.rules.cluster, self_, *quorum_lost_since);
+  quorum_lost_.set(std::move(lost), state, wall, now);
+}
+
+void MasterAlerts::deliver_own(WallTime wall, Instant now) {
+  for (alerting::Deliver& order : quorum_lost_.tick(wall, now)) emit_(std::move(order));
+}
+
+void MasterAlerts::on_delivery(const DeliveryEnded& event, WallTime wall, Instant now) {
+  quorum_lost_.on_delivery(event.id, event.outcome, wall, now);  // each knows its own
+  if (role_) role_->dispatcher->on_delivery(event.id, event.outcome, wall, now);
+}
+
+Instant MasterAlerts::deadline() const {
+  return std::min(
+      {next_evaluation_, quorum_lost_.deadline(), role_ ? role_->dispatcher->deadline() : kNever});
+}
+
+void MasterAlerts::begin(raft::Term term, const ClusterState& state, std::uint32_t version,
+                         WallTime wall, Instant now) {
+  role_.emplace(
+      Role{std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, wall, now),
+           term, version, wall});
+}
+
+void MasterAlerts::evaluate_cluster(const ClusterState& state, const Brakes& brakes,
+                                    const AbortHistory* aborts, WallTime wall) {
+  alerting::RuleOptions rules = options_.rules;
+  rules.brakes = brakes;
+  std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);
+  if (aborts != nullptr) {
+    alerts.push_back(alerting::planner_suspended(rules.cluster, aborts->workload,
+                                                 suspension_text(self_, *aborts), role_->since));
+  }
+  role_->dispatcher->of_cluster(std::move(alerts));
+}
+
+void MasterAlerts::on_node_alerts(const NodeName& node, const rpc::NodeAlerts& alerts) {
+  if (role_) role_->dispatcher->of_node(node, alerts);
+}
+
+void MasterAlerts::on_own_rules_evaluated() {
+  if (role_) role_->dispatcher->on_own_rules_evaluated();
+}
+
+MasterAlerts::Step MasterAlerts::step(const ClusterState& state, std::uint32_t version,
+                                      bool unwritable, WallTime wall, Instant now) {
+  Role& role = *role_;
+  alerting::Dispatcher& dispatcher = *role.dispatcher;
+  if (role.open == 0 && role.written)
+    dispatcher.on_written(*std::exchange(role.written, std::nullopt), now);
+  if (const auto leads = std::exchange(role.confirmed, std::nullopt))
+    dispatcher.on_confirmed(*leads, now);
+  if (unwritable) dispatcher.go_on_unwritten(wall, now);
+  role.version = std::max(role.version, version);
+  dispatcher.step(state, role.version, wall, now);
+  for (alerting::Deliver& order : dispatcher.take_deliveries()) emit_(std::move(order));
+  Step next{dispatcher.take_question(now), {}, role.term};
+  for (CommandBody& body : dispatcher.take_commands(now)) {
+    Command& command = next.commands.emplace_back(Command{std::move(body), wall});
+    command.version = version_for(command.body, role.version);
+    role.written = true;
+  }
+  return next;
+}
+
+void MasterAlerts::on_written(raft::Term term, bool done) {
+  if (!role_ || role_->term != term || role_->open == 0) return;
+  --role_->open;
+  if (!done) role_->written = false;
+}
+
+}  // namespace muster::agent

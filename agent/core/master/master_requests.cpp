@@ -1,0 +1,249 @@
+// Master: the requests of clients and of other agents, from their arrival to their answer.
+#include <algorithm>
+#include <utility>
+
+#include "agent/api/api.h"
+#include "agent/api/command_kinds.h"
+#include "agent/api/routes.h"
+#include "agent/core/master/command_admission.h"
+#include "agent/core/master/command_preparation.h"
+#include "agent/core/master/master.h"
+#include "base/overloaded.h"
+
+namespace muster::agent {
+
+// A token is looked at even if the peer is believed: it may not have heard that the token was
+// deleted.
+Result<std::optional<Actor>> Master::authorize(std::string_view authorization, bool vouched,
+                                               Role role, Instant now) const {
+  if (vouched && authorization.empty()) return std::optional<Actor>();
+  return actor_of(state(), options_.sha256, authorization, role, wall_.wall_at(now))
+      .map([](Actor actor) { return std::optional(std::move(actor)); });
+}
+
+// --- writes ---
+
+void Master::write(std::uint64_t request, Command command, Instant now) {
+  submit(LocalWrite{request}, std::move(command), now);
+  settle(now);
+}
+
+void Master::write_from(StreamId stream, const rpc::Write& write, bool vouched, Instant now) {
+  const RemoteWrite origin{stream, write.id};
+  const auto role = required_role(write.command.body);
+  if (!role)
+    return finish(origin, fail(Code::PermissionDenied, "agents may not propose this command"));
+  const auto actor = authorize(write.authorization, vouched, *role, now);
+  if (!actor) return finish(origin, tl::unexpected(actor.error()));
+  Command command = write.command;
+  if (*actor) attribute(command, **actor);
+  submit(origin, std::move(command), now);
+}
+
+void Master::submit(const Origin& origin, Command command, Instant now) {
+  if (!coordinating_) return finish(origin, not_coordinator());
+  if (disks_.is_lost_for(options_.disk_patience, now))
+    return finish(origin, fail(Code::Unavailable, disks_.why()));
+  const CommonVersion common = common_version(state(), electorate_.masters());
+  const std::string& lacks = upkeep_.lacks_keys();
+  const CommandPreparation preparation(
+      {options_, state(), electorate_, *alerts_.in_force().document,
+       lacks.empty() ? "" : "coordinator " + self_.name + " " + lacks});
+  if (Status ok = preparation.prepare(command, common, wall_.wall_at(now)); !ok)
+    return finish(origin, tl::unexpected(ok.error()));
+  Result<Proposal> proposal = proposals_.make(origin, command);
+  if (!proposal) return finish(origin, tl::unexpected(proposal.error()));
+  if (Status ok = admit_command(state(), proposal->command, common.version, proposals_.pending());
+      !ok)
+    return finish(origin, tl::unexpected(ok.error()));
+  if (proposals_.gather(std::move(*proposal), now) || !options_.gather)
+    propose(proposals_.take_gathered(), now);
+}
+
+std::size_t Master::propose_all(const Origin& origin, const std::vector<Command>& commands,
+                                const char* what, Instant now) {
+  std::vector<Proposal> proposals;
+  for (const Command& command : commands) {
+    Result<Proposal> made = proposals_.make(origin, command);
+    if (made) {
+      proposals.push_back(std::move(*made));
+    } else {
+      emit(Notice{Level::Error, what + (" was dropped: " + made.error().text)});
+    }
+  }
+  const std::size_t count = proposals.size();
+  propose(std::move(proposals), now);
+  return count;
+}
+
+void Master::propose(std::vector<Proposal> proposals, Instant now) {
+  if (!proposals.empty()) engine_->propose(proposals_.begin(std::move(proposals)), now);
+}
+
+void Master::finish(const Origin& origin, const Result<Outcome>& result) {
+  std::visit(Overloaded{
+                 [&](const LocalWrite& local) {
+                   emit(WriteDone{local.request, result});
+                 },
+                 [&](const RemoteWrite& remote) {
+                   rpc::WriteReply reply;
+                   reply.id = remote.id;
+                   reply.ok = result.has_value();
+                   if (result) reply.outcome = *result;
+                   if (!result) reply.error = result.error();
+                   for (std::string* text : {&reply.outcome.text, &reply.error.text})
+                     text->resize(std::min(text->size(), kEventTextBytesMax));  // as a frame takes
+                   emit(SendFrame{remote.stream, std::move(reply)});
+                 },
+                 [&](const InBatch& part) {
+                   if (!proposals_.count_done(part.batch)) return;
+                   coordinator_.on_batch_done(part.batch);
+                   replica_.mark_changed();
+                 },
+                 [&](const OwnStep&) { voters_.on_own_step_done(result.has_value()); },
+                 [&](const OwnRotation&) { rotation_.on_done(result.has_value()); },
+                 // One that was lost is due again after a while; one that was renewed lives on.
+                 [](const OwnExpiry&) {},
+                 [&](const OwnUpkeep&) { upkeep_.on_done(result.has_value()); },
+                 [&](const OwnAlerting& own) { alerts_.on_written(own.term, result.has_value()); },
+                 [&](const Issued& issued) {
+                   tell(issued.to, issuing_.answer(issued.number, state(), result));
+                 },
+             },
+             origin);
+}
+
+void Master::tell(const Asker& asker, const Result<Outcome>& result) {
+  std::visit([&](const auto& origin) { finish(Origin(origin), result); }, asker);
+}
+
+// --- reads ---
+
+void Master::read(std::uint64_t request, const rpc::Read& read, Instant now) {
+  engine_->read(reads_.add(AnswerRead{0, request, read}), now);
+  settle(now);
+}
+
+void Master::read_from(StreamId stream, const rpc::Read& read, bool vouched, Instant now) {
+  if (const auto role = role_to_read(read.path)) {
+    const auto actor = authorize(read.authorization, vouched, *role, now);
+    if (!actor)
+      return emit(SendFrame{stream, rpc::ReadReply{read.id, 403, problem(actor.error()).body}});
+  }
+  engine_->read(reads_.add(AnswerRead{stream, 0, read}), now);
+}
+
+void Master::on(const failover::ReadReady& ready, Instant now) {
+  if (on_confirmed(ready.read, true)) return;
+  std::optional<AnswerRead> asked = reads_.take(ready.read);
+  if (!asked) return;
+  const NodeName node = node_asked(asked->read.path);
+  if (node.empty() || node == self_.name) return emit(std::move(*asked));
+  emit(
+      reads_.relays().pass_on(*asked, node, coordinator_.sessions().stream_of(node), state(), now));
+}
+
+void Master::on(const failover::ReadFailed& failed) {
+  if (on_confirmed(failed.read, false)) return;
+  if (const auto asked = reads_.take(failed.read)) emit(reply_to(*asked, 503, {}));
+}
+
+bool Master::on_confirmed(std::uint64_t read, bool leads) {
+  const auto kind = reads_.confirmation(read);
+  if (kind == QuorumReads::Confirmation::Alerts) alerts_.on_confirmed(leads);
+  if (kind == QuorumReads::Confirmation::Leases) coordinator_.on_confirmed(leads);
+  return kind.has_value();
+}
+
+// --- changes of the masters ---
+
+void Master::change_masters(std::uint64_t request, rpc::MasterChange change, const NodeName& name,
+                            Instant now) {
+  voters_.request(voter_context(), LocalWrite{request}, change, name, now);
+  settle(now);
+}
+
+void Master::change_from(StreamId stream, const rpc::ChangeMasters& change, bool vouched,
+                         Instant now) {
+  const RemoteWrite origin{stream, change.id};
+  const auto actor = authorize(change.authorization, vouched, Role::Admin, now);
+  if (!actor) return finish(origin, tl::unexpected(actor.error()));
+  voters_.request(voter_context(), origin, change.change, change.master, now);
+}
+
+// --- certificates and keys ---
+
+// Only the coordinator signs, so that one state decides who gets what of whom.
+void Master::issue(const Asker& asker, Result<Issuing::Signed> made, const Actor& by, Instant now) {
+  if (!made) return tell(asker, tl::unexpected<Error>(made.error()));
+  Command command{std::move(made->command), wall_.wall_at(now)};
+  command.by = by;
+  submit(Issued{made->number, asker}, command, now);
+}
+
+void Master::join(const Asker& asker, const rpc::Join& join, Instant now) {
+  if (!active()) return tell(asker, not_coordinator());
+  issue(asker, issuing_.join(state(), join, wall_.wall_at(now)), {}, now);
+}
+
+void Master::join(std::uint64_t request, const rpc::Join& join, Instant now) {
+  this->join(Asker(LocalWrite{request}), join, now);
+  settle(now);
+}
+
+// A token is shown to masters; an agent that has one took it from somebody.
+void Master::join_from(StreamId stream, const rpc::Join& join, bool vouched, Instant now) {
+  const Asker asker = RemoteWrite{stream, join.id};
+  if (!vouched) {
+    return tell(asker, fail(Code::PermissionDenied, "only masters pass on who wants to join"));
+  }
+  this->join(asker, join, now);
+}
+
+void Master::on_renew(StreamId stream, const std::optional<PeerIdentity>& peer,
+                      const rpc::Renew& renew, Instant now) {
+  const Asker asker = RemoteWrite{stream, renew.id};
+  if (!active()) {
+    tell(asker, not_coordinator());
+  } else if (!peer) {
+    tell(asker, fail(Code::PermissionDenied, "a plain cluster has no certificates to renew"));
+  } else {
+    issue(asker, issuing_.renew(state(), *peer, renew, wall_.wall_at(now)), {}, now);
+  }
+  settle(now);
+}
+
+void Master::certify(std::uint64_t request, const rpc::CertifyUser& ask, Instant now) {
+  issue(LocalWrite{request}, issuing_.certify(state(), ask, wall_.wall_at(now)), ask.by, now);
+  settle(now);
+}
+
+void Master::certify_from(StreamId stream, const rpc::CertifyUser& ask, bool vouched, Instant now) {
+  const Asker asker = RemoteWrite{stream, ask.id};
+  if (!active()) return tell(asker, not_coordinator());
+  const auto actor = authorize(ask.authorization, vouched, Role::Admin, now);
+  if (!actor) return tell(asker, tl::unexpected<Error>(actor.error()));
+  issue(asker, issuing_.certify(state(), ask, wall_.wall_at(now)), actor->value_or(ask.by), now);
+}
+
+void Master::begin_rotation(const Origin& origin, rpc::Rotation rotation, Instant now) {
+  if (!active()) return finish(origin, not_coordinator());
+  auto command = rotation_.begin(state(), rotation, self_.name, now);
+  if (!command) return finish(origin, tl::unexpected<Error>(command.error()));
+  submit(origin, Command{std::move(*command), wall_.wall_at(now)}, now);
+  rotation_.look_again();
+}
+
+void Master::rotate(std::uint64_t request, rpc::Rotation rotation, Instant now) {
+  begin_rotation(LocalWrite{request}, rotation, now);
+  settle(now);
+}
+
+void Master::rotate_from(StreamId stream, const rpc::Rotate& rotate, bool vouched, Instant now) {
+  const RemoteWrite origin{stream, rotate.id};
+  const auto actor = authorize(rotate.authorization, vouched, Role::Admin, now);
+  if (!actor) return finish(origin, tl::unexpected<Error>(actor.error()));
+  begin_rotation(origin, rotate.rotation, now);
+}
+
+}  // namespace muster::agent

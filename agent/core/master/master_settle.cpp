@@ -1,0 +1,330 @@
+// Master: carries decisions from one of its cores to the next.
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "agent/api/command_kinds.h"
+#include "agent/core/common_version.h"
+#include "agent/core/master/master.h"
+#include "base/overloaded.h"
+#include "failover/consensus/state_check.h"
+
+namespace muster::agent {
+namespace {
+
+// The journal has the coordinator's decisions. Pre: `command` has made the newest event.
+std::optional<Notice> notice_of_decision(const Command& command, const ClusterState& state) {
+  const auto is = [&]<class... Kinds>() {
+    return (std::holds_alternative<Kinds>(command.body) || ...);
+  };
+  if (!is.operator()<PlaceInstance, StopInstance, Activate, SetBrake>()) return std::nullopt;
+  // An exclusive instance's is followed by those of the instances that it ends.
+  const bool places = is.operator()<PlaceInstance>();
+  const auto event =
+      std::find_if(state.events.rbegin(), state.events.rend(),
+                   [&](const EventRecord& one) { return !places || one.kind == "placed"; });
+  if (event == state.events.rend()) return std::nullopt;
+  return Notice{event->kind == "brake-engaged" ? Level::Warning : Level::Info,
+                "decided: " + event->text(),
+                {.workload = event->workload()}};
+}
+
+}  // namespace
+
+// In this order until nobody has anything left to say: what consensus agreed on is applied, the
+// coordinator decides on the new state and proposes, consensus takes the proposal.
+void Master::settle(Instant now) {
+  bool proposed = false;
+  do {
+    drain_links(now);
+    publish_facts();
+    follow_alerting();
+    if (replica_.take_changed()) {
+      coordinator_.on_state(state());
+      if (coordinating_) evaluate_alerts(now);
+    }
+    proposed = step_alerts(now);
+    submit_own_commands(now);
+    coordinator_.write_for(common_version(state(), electorate_.masters()).version);
+    coordinator_.step(state(), wall_.wall_at(now), now);
+  } while (drain_coordinator(now) || drain_engine(now) || replica_.is_changed() || proposed);
+  drain_links(now);
+}
+
+// Not a part of the coordinator's batches: none of them changes a plan.
+void Master::submit_own_commands(Instant now) {
+  const auto submit_if = [&](const Origin& origin, std::optional<CommandBody> body) {
+    if (body) submit(origin, Command{std::move(*body), wall_.wall_at(now)}, now);
+  };
+  submit_if(OwnStep{}, voters_.step(voter_context(), wall_.wall_at(now), now));
+  submit_if(OwnRotation{}, rotation_.step(state(), now));
+  submit_if(OwnUpkeep{}, upkeep_.step(state(), electorate_, active()));
+  if (!coordinating_) return;
+  coordinating_->leases.on_state(state(), now);
+  for (ExpireLease& over : coordinating_->leases.due(now)) submit_if(OwnExpiry{}, std::move(over));
+}
+
+void Master::follow_alerting() {
+  if (alerts_.follow_configuration(state()))
+    coordinator_.set_alert_rules(alerts_.in_force().document->for_nodes);
+}
+
+// Once a second at least, which also paces whatever else is looked at again.
+void Master::evaluate_alerts(Instant now) {
+  voters_.look_again();
+  rotation_.look_again();
+  const WallTime wall = wall_.wall_at(now);
+  alerts_.evaluate_own(
+      leader_.is_quorum_lost() ? std::optional(leader_.leaderless_since()) : std::nullopt, state(),
+      wall, now);
+  if (!coordinating_) return;
+  rotation_.watch_clocks(now);
+  yield_lead(now);
+  alerts_.evaluate_cluster(state(), coordinator_.brakes(), breaker_.suspension(), wall);
+}
+
+// A master that is new to the record counts as an old one for a moment. But none that is too old
+// for what the log has already can take part.
+std::uint32_t Master::alerts_version() const {
+  return std::max(state().version, common_version(state(), electorate_.masters()).version);
+}
+
+bool Master::step_alerts(Instant now) {
+  const WallTime wall = wall_.wall_at(now);
+  alerts_.deliver_own(wall, now);
+  if (!coordinating_) return false;
+  // One that no quorum answers may have a successor, which has sent the resolved notification
+  // already.
+  const bool unwritable =
+      disks_.is_lost_for(options_.disk_patience, now) && leader_contact() == kNever;
+  const MasterAlerts::Step step = alerts_.step(state(), alerts_version(), unwritable, wall, now);
+  if (step.asks_quorum) engine_->read(reads_.add(QuorumReads::Confirmation::Alerts), now);
+  if (step.commands.empty()) return false;
+  alerts_.on_proposed(
+      propose_all(OwnAlerting{step.term}, step.commands, "a change of alerts", now));
+  return true;
+}
+
+bool Master::drain_engine(Instant now) {
+  std::vector<failover::RaftEffect> effects = engine_->take_effects();
+  for (failover::RaftEffect& effect : effects) {
+    std::visit(Overloaded{
+                   [&](failover::SaveVote& vote) {
+                     disk_.asked(vote.ticket, now);
+                     emit(vote);
+                   },
+                   [&](failover::AppendLog& append) {
+                     disk_.asked(append.ticket, now);
+                     emit(std::move(append));
+                   },
+                   [&](failover::PutSnapshot& put) { emit(std::move(put)); },
+                   [&](failover::ReadReady& ready) { on(ready, now); },
+                   [&](failover::SendRaft& message) {
+                     links_.send(electorate_.name_of(message.to), std::move(message.message), now);
+                   },
+                   [&](failover::Applied& applied) { on(applied, now); },
+                   [&](failover::Restore& restore) { on(restore, now); },
+                   [&](failover::RoleChanged& role) { on(role, now); },
+                   [&](failover::ConfigurationChanged&) { refresh_electorate(); },
+                   [&](auto& other) { on(other); },
+               },
+               effect);
+  }
+  return !effects.empty();
+}
+
+void Master::on(const failover::EngineFailed& stopped) {
+  if (stopped.code != Code::DataLoss) {
+    return emit(Halt{1, "the consensus engine stopped: " + stopped.text +
+                            ": restart the agent; it goes on from its log"});
+  }
+  emit(Halt{78, stopped.text + ". On another master run `muster masters remove " + self_.name +
+                    "`, then delete consensus.db* in this node's data directory and start it: it "
+                    "joins as a new one"});
+}
+
+bool Master::drain_links(Instant now) {
+  std::vector<LinkEffect> effects = links_.take_effects();
+  for (LinkEffect& effect : effects) {
+    std::visit(Overloaded{
+                   [&](LinkLost& lost) { hint(lost.master, now); },
+                   [&](LinkAnswered& answered) {
+                     if (formation_) follow(formation_->on(answered, now), now);
+                   },
+                   [&](LinkRefused& refused) { on(refused, now); },
+                   [&](auto& other) { emit(std::move(other)); },
+               },
+               effect);
+  }
+  return !effects.empty();
+}
+
+bool Master::drain_coordinator(Instant now) {
+  std::vector<CoordinatorEffect> effects = coordinator_.take_effects();
+  for (CoordinatorEffect& effect : effects) {
+    std::visit(Overloaded{
+                   [&](ProposeBatch& batch) {
+                     if (propose_all(InBatch{batch.batch}, batch.commands, "a decision", now) == 0)
+                       coordinator_.on_batch_done(batch.batch);
+                   },
+                   [&](ConfirmLead&) {
+                     if (coordinating_)
+                       engine_->read(reads_.add(QuorumReads::Confirmation::Leases), now);
+                   },
+                   [&](auto& other) { emit(std::move(other)); },
+               },
+               effect);
+  }
+  return !effects.empty();
+}
+
+void Master::on(const failover::Applied& applied, Instant now) {
+  std::optional<Proposal> own = proposals_.take(applied.proposal);  // none has the number 0
+  Result<Command> command =
+      own ? std::move(own->command) : proposals_.codec().decode_command(*applied.data);
+  if (!command) {
+    emit(Halt{78, "log entry " + std::to_string(applied.index) +
+                      " cannot be read: " + command.error().text});
+    return;
+  }
+  upkeep_.on_applied(command->body);
+  if (std::holds_alternative<PutSecret>(command->body)) alerts_.on_secrets_changed();
+  const std::size_t events_before = state().next_event;
+  breaker_.before_apply(applied.index);
+  const Result<Outcome> result = replica_.apply(applied.index, *command);
+  const bool changed = result && state().next_event != events_before;
+  if (changed && breaker_.on_accepted(*command, applied.index, now)) resume_planner();
+  if (coordinating_ && state().next_event != events_before) {
+    measure(*command);
+    if (const auto notice = notice_of_decision(*command, state())) emit(*notice);
+  }
+  if (changes_facts(command->body)) {
+    facts_due_ = true;
+    refresh_electorate();
+  }
+  if (own) finish(own->origin, result);
+}
+
+// How long a lost instance was missing: from its node's failure to its replacement being ready.
+void Master::measure(const Command& command) {
+  const auto* report = std::get_if<ReportInstances>(&command.body);
+  if (report == nullptr) return;
+  for (const InstanceStatus& status : report->statuses) {
+    const auto ready = state().placements.find(status.instance);
+    if (status.phase != Phase::Ready || ready == state().placements.end()) continue;
+    const auto lost = state().placements.find(ready->second.replaces);
+    if (lost == state().placements.end() || !lost->second.lost) continue;
+    const auto node = state().nodes.find(lost->second.node);
+    if (node == state().nodes.end()) continue;
+    emit(Measured{"muster_replacement_seconds", seconds(status.at - node->second.since)});
+  }
+}
+
+void Master::on(const failover::Restore& restore, Instant now) {
+  Result<ClusterState> loaded = failover::load_state(proposals_.codec(), *restore.data);
+  if (!loaded) {
+    emit(Halt{78, "the snapshot at " + std::to_string(restore.index) +
+                      " cannot be read: " + loaded.error().text});
+    return;
+  }
+  const bool from_own_disk = state().index == 0;
+  replica_.restore(std::move(*loaded));
+  breaker_.before_apply(restore.index);
+  if (!from_own_disk && breaker_.on_snapshot(restore.index, now)) resume_planner();
+  upkeep_.look_again();
+  alerts_.on_secrets_changed();
+  facts_due_ = true;
+  refresh_electorate();
+}
+
+void Master::resume_planner() {
+  coordinator_.suspend_planner(false);
+  emit(Notice{Level::Info, "the state has changed since this master aborted: it may plan again"});
+}
+
+void Master::on(const failover::WantSnapshot& want) {
+  // Whoever encodes it holds the state as it is now: the replica leaves that one alone.
+  emit(EncodeSnapshot{want.index, replica_.share()});
+}
+
+void Master::on(const failover::RoleChanged& role, Instant now) {
+  refresh_electorate();
+  const NodeName leader = electorate_.name_of(role.leader);
+  if (leader_.on_leader(role.leader, leader, wall_.wall_at(now), now))
+    effects_.emplace_back(LeaderKnown{leader_.known_name()});
+  watch_leader(now);
+  const bool serves = role.role == raft::Role::Leader && role.ready;
+  if (serves && !coordinating_) take_over(role.term, now);
+  if (!serves && coordinating_) step_down(now);
+  // The election is over only when somebody serves.
+  if (!leader.empty() && (leader != self_.name || role.ready)) leader_.on_election_over();
+  const NodeName known = leader_.known_name();
+  if (leader != self_.name) coordinator_.on_leader(known, electorate_.address_of(known), role.term);
+}
+
+void Master::step_down(Instant now) {
+  breaker_.set_coordinating(false, now);
+  emit(Notice{Level::Warning, "this node is not the coordinator any more"});
+  coordinator_.end();
+  coordinating_.reset();
+  alerts_.end();
+  rotation_.end_term();
+  disks_.end_term();
+  reads_.end_term();
+  proposals_.forget_batches();
+}
+
+void Master::take_over(raft::Term term, Instant now) {
+  if (const auto lost_at = leader_.lost_at()) {
+    emit(Measured{"muster_election_seconds", seconds(now - *lost_at)});
+  }
+  emit(Notice{Level::Info, "this node is the coordinator, term " + std::to_string(term)});
+  breaker_.set_coordinating(true, now);
+  if (const AbortHistory* aborts = breaker_.suspension())
+    emit(
+        Notice{Level::Error, suspension_text(self_.name, *aborts), {.workload = aborts->workload}});
+  // What it tells first must be what it knows now.
+  refresh_electorate();
+  facts_due_ = true;
+  publish_facts();
+  follow_alerting();
+  coordinator_.begin(term, engine_->election_reason(), now, engine_->handed_over());
+  effects_.emplace_back(Leading{term});
+  coordinating_.emplace(Coordinating{failover::NamedLeases(state(), now)});
+  alerts_.begin(term, state(), alerts_version(), wall_.wall_at(now), now);
+  if (state().id.empty()) {
+    char id[33];
+    std::snprintf(id, sizeof id, "%016llx%016llx", static_cast<unsigned long long>(rng_.next()),
+                  static_cast<unsigned long long>(rng_.next()));
+    coordinator_.note(ClusterFormed{id});
+  }
+  bring_founding();
+  upkeep_.look_again();
+  rotation_.look_again();
+  replica_.mark_changed();
+  voters_.look_again();
+  facts_due_ = true;
+}
+
+void Master::bring_founding() {
+  for (CommandBody& body : issuing_.founding(state())) {
+    // The only master that there is reads what is sealed.
+    auto* put = std::get_if<PutAuthority>(&body);
+    if (const Status sealed =
+            put != nullptr ? options_.coordinator.vault.seal(put->authority) : Status();
+        !sealed) {
+      return emit(Halt{78, sealed.error().text});
+    }
+    coordinator_.note(std::move(body));
+  }
+}
+
+void Master::on(const failover::ProposalFailed& failed) {
+  const std::optional<Proposal> own = proposals_.take(failed.proposal);
+  if (!own) return;
+  if (const auto* part = std::get_if<InBatch>(&own->origin))
+    coordinator_.on_batch_failed(part->batch);
+  finish(own->origin, tl::unexpected(failed.error));
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,70 @@
+#include "agent/core/master/relays.h"
+
+#include <utility>
+
+#include "agent/api/logs.h"
+#include "agent/api/response.h"
+#include "base/problem.h"
+
+namespace muster::agent {
+namespace {
+
+Effect refusal_to(const AnswerRead& asked, const Error& why, std::string_view next) {
+  const ApiResponse answer = problem(why, next);
+  return reply_to(asked, answer.status, packed(answer));
+}
+
+}  // namespace
+
+Effect reply_to(const AnswerRead& asked, std::int32_t status, std::string body) {
+  if (asked.stream == 0) return ReadDone{asked.request, status, std::move(body)};
+  return SendFrame{asked.stream, rpc::ReadReply{asked.read.id, status, std::move(body)}};
+}
+
+Effect Relays::pass_on(const AnswerRead& asked, const NodeName& node, StreamId to,
+                       const ClusterState& state, Instant now) {
+  if (to == 0 && !state.nodes.contains(node)) {
+    return refusal_to(asked, {Code::NotFound, "no node is named " + in_quotes(node)},
+                      "GET /v1/nodes lists those there are");
+  }
+  if (to == 0) {
+    return refusal_to(asked,
+                      {Code::Unavailable,
+                       node + " keeps that itself, and has no connection to the coordinator now"},
+                      "if its agent runs, ask it at " + state.nodes.at(node).info.http.text());
+  }
+  if (open_.size() >= kOpenMax) {
+    return refusal_to(asked, {Code::Unavailable, "too many reads wait for other nodes"},
+                      "try again in a second");
+  }
+  open_.emplace(++last_, Open{asked, node, to, now + kPatience});
+  return SendFrame{to, rpc::Read{last_, asked.read.path, asked.read.query}};
+}
+
+std::optional<Effect> Relays::on_reply(StreamId from, const rpc::ReadReply& reply) {
+  const auto open = open_.find(reply.id);
+  if (open == open_.end() || open->second.to != from) return std::nullopt;
+  // A node says what it has measured or printed, not how a browser is to take it.
+  ApiResponse said = unpacked(reply.status, reply.body);
+  if (said.content_type != kJsonType && said.content_type != kProblemType)
+    said.content_type = kTextType;
+  std::erase_if(said.headers, [](const auto& one) { return one.first != kLogPositionHeader; });
+  Effect answer = reply_to(open->second.asked, reply.status, packed(said));
+  open_.erase(open);
+  return answer;
+}
+
+std::vector<Effect> Relays::tick(Instant now) {
+  std::vector<Effect> out;
+  for (; deadline() <= now; open_.erase(open_.begin())) {
+    const Open& late = open_.begin()->second;
+    out.push_back(
+        refusal_to(late.asked,
+                   {Code::Timeout, late.node + " did not answer the coordinator: it is busy, cut "
+                                               "off, or its agent is older than 0.9.0"},
+                   "try again, or ask that agent itself"));
+  }
+  return out;
+}
+
+}  // namespace muster::agent

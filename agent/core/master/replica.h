@@ -1,0 +1,53 @@
+// A master's instance of the replicated state.
+//
+// A core; owned by Master. Readers keep what they were given: a state that somebody holds is copied
+// before it changes.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "agent/api/command_kinds.h"
+#include "base/model/cluster_state.h"
+#include "failover/state/commands.h"
+
+namespace muster::agent {
+
+class Replica {
+ public:
+  [[nodiscard]] const ClusterState& state() const { return *state_; }  // until the next change
+  [[nodiscard]] std::shared_ptr<const ClusterState> share() const { return state_; }
+  // The number of applied commands, by kind.
+  [[nodiscard]] const std::array<std::uint64_t, kCommandKinds>& commands() const {
+    return commands_;
+  }
+
+  Result<Outcome> apply(std::uint64_t index, const Command& command) {
+    ++commands_[command.body.index()];
+    changed_ = changed_ || !leaves_plan(command.body);
+    return failover::apply(writable(), index, command);
+  }
+  void restore(ClusterState state) {
+    writable() = std::move(state);
+    changed_ = true;
+  }
+
+  // The coordinator and the alerts have to look at the state again.
+  void mark_changed() { changed_ = true; }
+  [[nodiscard]] bool is_changed() const { return changed_; }
+  [[nodiscard]] bool take_changed() { return std::exchange(changed_, false); }
+
+ private:
+  ClusterState& writable() {
+    if (state_.use_count() > 1) state_ = std::make_shared<ClusterState>(*state_);
+    return *state_;
+  }
+
+  std::shared_ptr<ClusterState> state_ = std::make_shared<ClusterState>();
+  std::array<std::uint64_t, kCommandKinds> commands_{};
+  bool changed_ = false;
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,50 @@
+// The part of Node that keeps the list of services, and tries masters that are announced.
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/node/node.h"
+
+namespace muster::agent {
+
+void Node::on_services(const ServiceUpdate& news, Instant now) {
+  directory_.on_news(news, wall_.wall_at(now));
+  supervisor_.on_services(directory_.list(), now);
+}
+
+void Node::heed_in_services(const health::MemberChanged& change, Instant now) {
+  const health::Member& member = change.now;
+  discovery::MemberNews news{member.name(), member.state, change.before && is_live(*change.before)};
+  if (member.state == gossip::MemberState::Failed) {
+    const health::MemberTable& table = swim_.members();
+    for (const health::Member& one : table) news.live += is_live(one) ? 1U : 0U;
+    news.in_silence = last_heard_ < change.evidence.suspected_at;
+  }
+  directory_.on_member(news, wall_.wall_at(now), now);
+}
+
+void Node::on(const MastersAnnounced& event, Instant now) {
+  if (session_.registered()) return;
+  for (const discovery::Announcement& one :
+       announcements_.due(event.found, options_.cluster, cluster_id(), now)) {
+    session_.try_once({one.node, one.rpc});
+    tried_announced_ = true;
+  }
+}
+
+// As Config::seeds() has it of those in the configuration, all of which may be gone.
+void Node::join_masters(Instant now) {
+  std::vector<Address> seeds = options_.join;
+  for (const rpc::MasterAddress& master : masters_) {
+    seeds.push_back({master.rpc.host, options_.info.gossip.port});
+  }
+  swim_.join(seeds, now);
+}
+
+void Node::on(const PartChanged& event, Instant /*now*/) {
+  const auto [known, fresh] = parts_.try_emplace(event.part);
+  if (std::exchange(known->second, event.trouble) == event.trouble && !fresh) return;
+  emit(event.trouble.empty() ? Notice{Level::Info, event.part + " works"}
+                             : Notice{Level::Warning, event.part + ": " + event.trouble});
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,88 @@
+// The part of Node that goes without harm: for good, or to be back in a moment.
+//
+// Who leaves has its work taken over first: the coordinator places instances elsewhere and stops
+// each one here when it is not needed any more. Who restarts has the masters know it, so that they
+// wait for it before they replace what runs on here. Without a coordinator nobody is waited for,
+// but by an agent that has only just begun and may find one.
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/node/node.h"
+
+namespace muster::agent {
+namespace {
+
+// Until others are ready for all that runs here. With the time that a workload has to end and
+// kLeavePatience it bounds a stop: systemd waits for as long as the agent leaves.
+constexpr Duration kMovePatience = std::chrono::seconds(45);
+constexpr Duration kAlonePatience = std::chrono::seconds(3);  // a new coordinator is elected
+// The masters agree on a word, unless one is too old for it.
+constexpr Duration kKnownPatience = std::chrono::seconds(1);
+constexpr Duration kLeavePatience = std::chrono::seconds(10);
+
+}  // namespace
+
+bool Node::say_parting() {
+  return session_.peer_reads() >= NodeParting::kKind.since && session_.send(going_->parting);
+}
+
+void Node::on(const LeaveRequested& /*event*/, Instant now) {
+  if (leaving_ || (going_ && going_->parting.for_good())) return;
+  going_ = Going{{}, false, now + kAlonePatience, now + kAlonePatience};
+  const bool begins = begun_ && now < *begun_ + kAlonePatience;
+  const bool leads = master_ && master_->successor(now) != 0;
+  if (leads) going_->lead_by = now + kKnownPatience;
+  if ((supervisor_.idle() && !leads) || (!begins && !say_parting())) return leave(now);
+  emit(Notice{Level::Info, "leaving: other nodes take the workloads over first"});
+}
+
+void Node::on(const RestartRequested& /*event*/, Instant now) {
+  if (leaving_ || going_) return;
+  const auto wait = std::chrono::duration_cast<std::chrono::milliseconds>(options_.return_within);
+  going_ = Going{{static_cast<std::uint32_t>(wait.count())}, false, now + kKnownPatience, now};
+  if (going_->parting.for_good() || !say_parting()) going_->by = now;
+}
+
+void Node::on_parting_known(const Parting& parting, Instant now) {
+  if (!going_ || going_->known || going_->parting != parting) return;
+  going_->known = true;
+  going_->by = now + kMovePatience;
+}
+
+bool Node::part(Instant now) {
+  if (!going_ || leaving_ || halted_) return false;
+  if (session_.registered()) going_->alone_by = now + kAlonePatience;
+  const bool given_up = now >= std::min(going_->by, going_->alone_by);
+  if (!going_->parting.for_good()) {
+    if (!going_->known && !given_up) return false;
+    halted_ = true;
+    emit(Halt{0, "stopping to be started again; workloads run on"});
+    return false;
+  }
+  // What runs on every node is replaced nowhere.
+  const bool moved = std::all_of(
+      supervisor_.instances().begin(), supervisor_.instances().end(),
+      [](const auto& one) { return one.second.over() || one.second.spec().on_every_node; });
+  if (now >= going_->lead_by || (master_ && !master_->active())) going_->lead_by = kNever;
+  if ((!moved || going_->lead_by != kNever) && !given_up) return false;
+  leave(now);
+  return true;
+}
+
+void Node::leave(Instant now) {
+  leaving_ = true;
+  going_.reset();
+  emit(Notice{Level::Info, "leaving: stopping workloads and telling the others"});
+  // Nobody looks after what outlives this agent: it waits for the slowest to end, or to be killed.
+  leave_by_ = supervisor_.stop_all(now) + kLeavePatience;
+  swim_.leave(now);
+}
+
+void Node::finish_leaving(Instant now) {
+  if (!leaving_ || halted_) return;
+  if (!(supervisor_.idle() && swim_.leave_done()) && now < leave_by_) return;
+  halted_ = true;
+  emit(Halt{0, "left the cluster"});
+}
+
+}  // namespace muster::agent

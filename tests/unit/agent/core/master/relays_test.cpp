@@ -1,0 +1,60 @@
+#include "agent/core/master/relays.h"
+
+#include <gtest/gtest.h>
+
+#include "agent/api/logs.h"
+#include "agent/api/response.h"
+
+namespace muster::agent {
+namespace {
+
+struct RelaysTest : testing::Test {
+  // The id under which the node is asked.
+  std::uint64_t ask(StreamId to) {
+    const Effect sent = relays.pass_on({2, 0, {77, "/v1/nodes/n5/logs", "", "secret"}}, "n5", to,
+                                       ClusterState{}, Instant{});
+    const auto& frame = std::get<SendFrame>(sent);
+    const auto* read = std::get_if<rpc::Read>(&frame.frame);
+    if (read == nullptr) return 0;
+    EXPECT_EQ(frame.stream, to);
+    EXPECT_EQ(read->authorization, "");
+    return read->id;
+  }
+  static ApiResponse told(const Effect& effect) {
+    const auto& frame = std::get<SendFrame>(effect);
+    const auto& reply = std::get<rpc::ReadReply>(frame.frame);
+    EXPECT_EQ(frame.stream, 2U);
+    EXPECT_EQ(reply.id, 77U);
+    return unpacked(reply.status, reply.body);
+  }
+  Relays relays;
+};
+
+TEST_F(RelaysTest, OnlyTheNodeThatWasAskedAnswersAndOnlyOnce) {
+  const std::uint64_t id = ask(4);
+  EXPECT_FALSE(relays.on_reply(6, {id, 200, "{}"}));
+  EXPECT_EQ(told(relays.on_reply(4, {id, 200, "{}"}).value()).body, "{}");
+  EXPECT_FALSE(relays.on_reply(4, {id, 200, "{}"}));
+  EXPECT_EQ(relays.deadline(), kNever);
+}
+
+TEST_F(RelaysTest, ANodeCannotHaveItsWordsTakenForAPage) {
+  ApiResponse said{200, "text/html", "<script>"};
+  said.with("Content-Encoding", "gzip").with(kLogPositionHeader, "1-2");
+  const ApiResponse passed = told(relays.on_reply(4, {ask(4), 200, packed(said)}).value());
+  EXPECT_EQ(passed.content_type, kTextType);
+  EXPECT_EQ(passed.headers, (decltype(passed.headers){{std::string(kLogPositionHeader), "1-2"}}));
+}
+
+TEST_F(RelaysTest, SilenceEndsInAnAnswerAndMakesRoom) {
+  for (std::size_t i = 0; i < Relays::kOpenMax; ++i) ASSERT_NE(ask(4), 0U);
+  EXPECT_EQ(ask(4), 0U);
+  EXPECT_TRUE(relays.tick(relays.deadline() - Duration(1)).empty());
+  const std::vector<Effect> late = relays.tick(relays.deadline());
+  ASSERT_EQ(late.size(), Relays::kOpenMax);
+  EXPECT_EQ(told(late[0]).status, 504);
+  EXPECT_NE(ask(4), 0U);
+}
+
+}  // namespace
+}  // namespace muster::agent

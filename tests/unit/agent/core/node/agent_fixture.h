@@ -1,0 +1,72 @@
+// What do the tests of one agent play? Its coordinator n1, and what happens to it. It is no master.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "agent/core/node/node.h"
+
+namespace muster::agent {
+
+using namespace std::chrono_literals;
+
+struct AgentTest : testing::Test {
+  AgentTest() {
+    begin({});
+    find_coordinator();
+  }
+  void begin(Recovered recovered) {
+    NodeOptions options;
+    options.cluster = "lab";
+    options.info.name = "a1";
+    options.info.rpc = {"10.0.0.9", 7947};
+    options.info.gossip = {"10.0.0.9", 7946};
+    options.masters = {{"n1", {"10.0.0.1", 7947}}};
+    node.emplace(options, std::move(recovered), Codec{}, WallTime{}, now);
+  }
+  void find_coordinator() {
+    now += 1s;
+    happen(Tick{});
+    happen(StreamOpened{stream});
+    rpc::HelloReply here;
+    here.here = true;
+    here.coordinator = "n1";
+    here.state_version = kStateVersion;
+    happen(FrameArrived{stream, here});
+  }
+  void happen(const Event& event) {
+    node->handle(event, now);
+    for (Effect& effect : node->take_effects()) {
+      if (const auto* open = std::get_if<OpenStream>(&effect)) stream = open->stream;
+      if (const auto* notice = std::get_if<Notice>(&effect)) lines.push_back(*notice);
+      if (const auto* halt = std::get_if<Halt>(&effect)) ended = halt->exit_code;
+      const auto* sent = std::get_if<SendFrame>(&effect);
+      if (sent == nullptr) continue;
+      if (std::holds_alternative<Parting>(sent->frame)) ++partings;
+      const auto* said = std::get_if<rpc::Register>(&sent->frame);
+      if (said != nullptr) registrations.push_back(*said);
+    }
+  }
+  void assign_web() {
+    rpc::Assignments assignments;
+    assignments.epoch = 1;
+    assignments.items.emplace_back();
+    assignments.items.back().instance = 7;
+    assignments.items.back().spec.name = "web";
+    assignments.items.back().spec.command = {"/bin/web"};
+    happen(FrameArrived{stream, assignments});
+  }
+  Instant now{1h};
+  StreamId stream = 0;
+  std::vector<Notice> lines;
+  int partings = 0;  // that it has sent
+  std::vector<rpc::Register> registrations;
+  std::optional<int> ended;  // its exit status
+  std::optional<Node> node;
+};
+
+}  // namespace muster::agent

@@ -8,7 +8,7 @@
 #include "agent/config/identity_config.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/posix_address.h"
+#include "agent/runtime/host/posix_address.h"
 #include "agent/runtime/posix_own_identity.h"
 #include "base/hosts.h"
 #include "health/membership/keyring_file.h"

@@ -17,7 +17,7 @@
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_snapshot.h"
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/posix_lock.h"
+#include "agent/runtime/host/posix_lock.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"
 #include "failover/consensus/posix_snapshots.h"

@@ -16,7 +16,7 @@
 #include "agent/cli/text_table.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/posix_lock.h"
+#include "agent/runtime/host/posix_lock.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "base/wire/protobuf_codec.h"

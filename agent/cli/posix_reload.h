@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "agent/runtime/posix_reload_words.h"
+#include "agent/runtime/host/posix_reload_words.h"
 #include "base/error.h"
 #include "base/time.h"
 

@@ -7,7 +7,7 @@
 
 #include <asio/post.hpp>
 
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "configuration/mustache_render.h"
 #include "configuration/posix_kept_trial.h"
 #include "workloads/process/posix_processes.h"

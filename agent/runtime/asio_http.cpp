@@ -14,7 +14,7 @@
 #include "agent/core/credentials.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_logs.h"
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "base/hosts.h"
 #include "identity/join_json.h"
 #include "identity/openssl_authority.h"

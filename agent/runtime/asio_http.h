@@ -34,7 +34,7 @@
 #include "agent/runtime/asio_network.h"
 #include "agent/runtime/asio_notifications.h"
 #include "agent/runtime/asio_plans.h"
-#include "agent/runtime/posix_audit.h"
+#include "agent/runtime/host/posix_audit.h"
 #include "base/published.h"
 #include "collector/exposition/prometheus_exposition.h"
 

@@ -7,7 +7,7 @@
 #include "agent/core/facts.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_start.h"
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/spdlog_journal.h"
 
 namespace muster::agent {
 

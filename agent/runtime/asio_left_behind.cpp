@@ -9,9 +9,9 @@
 #include "agent/net/asio_deadline.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_start.h"
-#include "agent/runtime/asio_workloads.h"
-#include "agent/runtime/sd_notify.h"
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/sd_notify.h"
+#include "agent/runtime/host/spdlog_journal.h"
+#include "agent/runtime/workloads/asio_workloads.h"
 
 namespace muster::agent {
 namespace {

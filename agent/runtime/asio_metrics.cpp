@@ -8,7 +8,7 @@
 
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/history_families.h"
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "collector/node/collectors.h"
 #include "collector/systemd/sdbus_units.h"
 

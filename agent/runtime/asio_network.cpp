@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/spdlog_journal.h"
 
 namespace muster::agent {
 namespace {

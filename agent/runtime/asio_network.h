@@ -17,7 +17,7 @@
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/net/asio_rpc.h"
-#include "agent/runtime/drop_notices.h"
+#include "agent/runtime/host/drop_notices.h"
 #include "agent/runtime/prometheus_measures.h"
 #include "base/error.h"
 #include "collector/exposition/prometheus_exposition.h"

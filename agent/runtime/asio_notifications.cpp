@@ -9,7 +9,7 @@
 #include "agent/api/alerts.h"
 #include "agent/api/api.h"
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "alerting/routing.h"
 #include "base/problem.h"
 

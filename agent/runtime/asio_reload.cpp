@@ -12,8 +12,8 @@
 #include "agent/config/re2_filters.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_wiring.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
-#include "agent/runtime/spdlog_journal.h"
 
 namespace muster::agent {
 namespace {

@@ -9,9 +9,9 @@
 #include <asio/post.hpp>
 
 #include "agent/net/posix_clock.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
 #include "agent/runtime/posix_dns_answers.h"
-#include "agent/runtime/spdlog_journal.h"
 #include "discovery/names/sdbus_avahi.h"
 #include "discovery/names/sdbus_resolved.h"
 #include "discovery/posix_stored_services.h"

@@ -9,7 +9,7 @@
 #include "agent/config/config.h"
 #include "agent/core/node/node.h"
 #include "agent/runtime/posix_own_identity.h"
-#include "agent/runtime/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_surroundings.h"
 #include "base/error.h"
 #include "collector/history/sqlite_history.h"
 #include "collector/posix_host_fs.h"
@@ -35,7 +35,7 @@ struct Prepared {
 // Where systemd started this agent, a network that comes later than it is waited for, and systemd
 // and the log are told. Fails when an address that `config` listens on is not this machine's after
 // a minute and a half; elsewhere at once, when the port is opened. Ends early when this agent is to
-// end (agent/runtime/posix_held_signals.h), which is a failure, too. A tentative one is always
+// end (agent/runtime/host/posix_held_signals.h), which is a failure, too. A tentative one is always
 // waited for.
 [[nodiscard]] Status await_addresses(const Config& config);
 

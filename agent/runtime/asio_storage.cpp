@@ -7,9 +7,9 @@
 #include <asio/post.hpp>
 
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/posix_masters.h"
-#include "agent/runtime/posix_surroundings.h"
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/posix_masters.h"
+#include "agent/runtime/host/spdlog_journal.h"
+#include "agent/runtime/workloads/posix_surroundings.h"
 #include "base/wire/protobuf_codec.h"
 #include "configuration/posix_files.h"
 #include "failover/consensus/sqlite_log_store.h"

@@ -25,15 +25,15 @@
 #include "agent/runtime/asio_metrics.h"
 #include "agent/runtime/asio_network.h"
 #include "agent/runtime/asio_notifications.h"
-#include "agent/runtime/asio_notify.h"
 #include "agent/runtime/asio_runtime.h"
 #include "agent/runtime/asio_services.h"
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/asio_storage.h"
 #include "agent/runtime/asio_strain.h"
-#include "agent/runtime/asio_workloads.h"
-#include "agent/runtime/posix_reload_words.h"
+#include "agent/runtime/host/asio_notify.h"
+#include "agent/runtime/host/posix_reload_words.h"
 #include "agent/runtime/posix_samples.h"
+#include "agent/runtime/workloads/asio_workloads.h"
 #include "base/published.h"
 
 namespace muster::agent {

@@ -9,7 +9,7 @@
 #include "agent/config/yaml_alerts.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/history_families.h"
-#include "agent/runtime/spdlog_journal.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "alerting/node/builtin_rules.h"
 #include "alerting/node/openssl_expiry.h"
 #include "alerting/node/remembered.h"

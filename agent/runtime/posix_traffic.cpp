@@ -6,9 +6,9 @@
 
 #include <sys/stat.h>
 
+#include "agent/runtime/host/posix_address.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
-#include "agent/runtime/posix_address.h"
-#include "agent/runtime/spdlog_journal.h"
 #include "base/hosts.h"
 #include "base/io/posix_file.h"
 #include "discovery/traffic/nfct_flows.h"

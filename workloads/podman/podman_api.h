@@ -1,7 +1,7 @@
 // What is said to podman's REST interface (libpod, version 4.0 and later), and what does it answer?
 //
 // Pure: JSON to send, and JSON that came, of which nothing is believed. Who asks is
-// agent/runtime/asio_podman.h.
+// agent/runtime/workloads/asio_podman.h.
 #pragma once
 
 #include <cstdint>

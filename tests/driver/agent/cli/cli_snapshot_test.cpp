@@ -13,7 +13,7 @@
 #include "agent/cli/cli_recover.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/posix_lock.h"
+#include "agent/runtime/host/posix_lock.h"
 #include "agent/runtime/posix_own_identity.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agent/runtime/posix_audit.h"
+#include "agent/runtime/host/posix_audit.h"
 #include "identity/join_json.h"
 #include "identity/token.h"
 #include "tests/driver/agent/http/civetweb_fixture.h"

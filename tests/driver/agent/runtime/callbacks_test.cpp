@@ -12,7 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "agent/net/asio_rpc.h"
-#include "agent/runtime/asio_processes.h"
+#include "agent/runtime/workloads/asio_processes.h"
 #include "base/wire/protobuf_codec.h"
 
 namespace muster::agent {

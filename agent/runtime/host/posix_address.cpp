@@ -1,0 +1,93 @@
+#include "agent/runtime/host/posix_address.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <optional>
+
+#include <ifaddrs.h>
+#include <linux/netlink.h>
+#include <linux/rtnetlink.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include "agent/net/posix_clock.h"
+#include "agent/runtime/host/posix_held_signals.h"
+#include "base/io/posix_file.h"
+#include "base/io/posix_route.h"
+#include "base/ip_address.h"
+
+namespace muster::agent {
+namespace {
+
+// The kernel tells of every change; where it may not, one looks as often.
+constexpr Duration kLook = std::chrono::seconds(1);
+
+// Readable after an interface got or lost an address; invalid where netlink is not allowed.
+Descriptor address_changes() {
+  Descriptor changes(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
+  sockaddr_nl whose{};
+  whose.nl_family = AF_NETLINK;
+  whose.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
+  const auto* const at = reinterpret_cast<const sockaddr*>(&whose);
+  if (!changes.good() || ::bind(changes.get(), at, sizeof whose) != 0) return Descriptor();
+  return changes;
+}
+
+std::optional<IpAddress> ip_of(const sockaddr& at) {
+  IpAddress ip;
+  if (at.sa_family == AF_INET) {
+    std::memcpy(ip.bytes.data(), &reinterpret_cast<const sockaddr_in&>(at).sin_addr, ip.size());
+    return ip;
+  }
+  if (at.sa_family != AF_INET6) return std::nullopt;
+  const auto& six = reinterpret_cast<const sockaddr_in6&>(at);
+  if (six.sin6_scope_id != 0) return std::nullopt;
+  ip.six = true;
+  std::memcpy(ip.bytes.data(), &six.sin6_addr, ip.size());
+  return ip;
+}
+
+}  // namespace
+
+bool has_address(const std::string& ip) {
+  const auto numeric = parse_ip(ip);
+  if (!numeric) return true;
+  const Descriptor socket(
+      ::socket(numeric->six ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  SocketAddress at(*numeric, 0);
+  return ::bind(socket.get(), at.any(), at.size) == 0 || errno != EADDRNOTAVAIL;
+}
+
+std::vector<std::string> own_addresses() {
+  std::vector<std::string> found;
+  ifaddrs* first = nullptr;
+  if (::getifaddrs(&first) != 0) return found;
+  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr) continue;
+    if (const auto ip = ip_of(*one->ifa_addr)) found.push_back(ip->text());
+  }
+  ::freeifaddrs(first);
+  return found;
+}
+
+bool await_address(const std::string& ip, Duration at_most) {
+  const Instant end = control_now() + at_most;
+  const Descriptor changes = address_changes();  // first: none is missed
+  const Descriptor told = watch_held_end();
+  while (!has_address(ip)) {
+    const Duration left = end - control_now();
+    if (left <= Duration::zero() || held_end() != 0) return false;
+    std::array<pollfd, 2> waits{{{changes.get(), POLLIN, 0}, {told.get(), POLLIN, 0}}};
+    const auto look = std::chrono::ceil<std::chrono::milliseconds>(std::min(left, kLook));
+    ::poll(waits.data(), waits.size(), static_cast<int>(look.count()));
+    std::array<char, 4096> said{};
+    while (changes.good() && ::recv(changes.get(), said.data(), said.size(), 0) > 0) {
+    }
+  }
+  return true;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,30 @@
+#include "agent/runtime/host/sd_notify.h"
+
+#include <cstdlib>
+
+#include <systemd/sd-daemon.h>
+
+namespace muster::agent {
+
+bool systemd_listens() {
+  const char* const socket = std::getenv("NOTIFY_SOCKET");
+  return socket != nullptr && *socket != '\0';
+}
+
+void tell_systemd(const std::string& lines) {
+  // It misses a beat; the next one is under way.
+  static_cast<void>(sd_notify(0, lines.c_str()));
+}
+
+std::string more_time(Duration wanted) {
+  return "EXTEND_TIMEOUT_USEC=" +
+         std::to_string(std::chrono::ceil<std::chrono::microseconds>(wanted).count());
+}
+
+Duration watchdog_interval() {
+  std::uint64_t interval_us = 0;
+  if (sd_watchdog_enabled(0, &interval_us) <= 0) return Duration::zero();
+  return std::chrono::microseconds(interval_us);
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,271 @@
+#include "agent/runtime/workloads/asio_addresses.h"
+
+#include <algorithm>
+#include <array>
+#include <future>
+#include <map>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include <asio/io_context.hpp>
+#include <asio/packaged_task.hpp>
+#include <asio/post.hpp>
+#include <asio/steady_timer.hpp>
+#include <asio/thread_pool.hpp>
+
+#include "agent/net/posix_clock.h"
+#include "agent/runtime/host/posix_urgency.h"
+#include "agent/runtime/host/spdlog_journal.h"
+#include "workloads/addresses/posix_addresses.h"
+#include "workloads/addresses/posix_neighbours.h"
+
+namespace muster::agent {
+
+class AsioAddresses::Impl {
+ public:
+  Impl(asio::io_context& io, Happened happened) : io_(io), happened_(std::move(happened)) {
+    const asio::steady_timer first(thread_);  // takes the descriptors of all, while there are some
+  }
+  ~Impl() {
+    thread_.stop();
+    thread_.join();
+  }
+  [[nodiscard]] asio::thread_pool& thread() { return thread_; }
+
+  // On that thread, as all below.
+  void hold(const HoldAddress& order);
+  void drop(const DropAddress& order);
+
+ private:
+  using State = AddressChanged::State;
+  using Ms = std::chrono::milliseconds;
+  using Present = std::vector<workloads::PresentAddress>;
+
+  // An address is free when so many probes in a row had no answer.
+  static constexpr int kProbes = 3;
+  static constexpr Ms kProbeEvery{50};
+  // A former holder's kernel has let go by then: who still answers means to stay.
+  static constexpr int kQuickTries = 100;
+  static constexpr Ms kLookEvery{1000};
+  static constexpr Ms kLinkLookEvery{100};  // while it is down
+  static constexpr Ms kImpossibleFor{2000};
+  // After each announcement, until the next: a switch may not forward yet what a new port says.
+  static constexpr std::array kAnnounceAfter{Ms{100}, Ms{400}, Ms{1000}, Ms{3500}};
+
+  struct Claim {
+    Claim(asio::thread_pool& on, HoldAddress first) : order(std::move(first)), timer(on) {}
+    HoldAddress order;
+    IpPrefix prefix;
+    asio::steady_timer timer;
+    bool idle = true;    // the timer is not set
+    bool owns = false;   // no other claim here may touch the address
+    bool there = false;  // on its interface, at the last look
+    workloads::Interface interface;
+    Descriptor listener;  // while it is checked
+    int unanswered = 0;
+    int answered = 0;
+    std::size_t announced = 0;
+    Instant announce_at{};
+    std::optional<std::pair<State, std::string>> told;
+  };
+  using Held = std::shared_ptr<Claim>;
+
+  void look(const Held& claim);
+  // These three say when to look again.
+  Result<Duration> advance(const Held& claim);
+  Result<Duration> check(const Held& claim, const Present& present);
+  Result<Duration> keep(const Held& claim, const Present& present);
+  Result<Present> survey(Claim& claim);
+  void end_check(Claim& claim);
+  void tell(const Held& claim, State state, const std::string& why);
+  [[nodiscard]] bool owned(const IpAddress& ip) const;
+
+  asio::io_context& io_;
+  Happened happened_;
+  asio::thread_pool thread_{1};
+  std::map<InstanceId, Held> claims_;
+  workloads::NeighbourVoice voice_;
+  std::optional<asio::thread_pool> closing_;  // of listeners, which blocks
+};
+
+void AsioAddresses::Impl::hold(const HoldAddress& order) {
+  if (const auto old = claims_.find(order.instance);
+      old != claims_.end() && old->second->order.address != order.address) {
+    drop({order.instance, old->second->order.address});
+  }
+  // A lifetime is as short as a lease. Where this is forbidden, the control thread has said so.
+  if (claims_.empty()) std::ignore = take_precedence();
+  Held& claim = claims_[order.instance];
+  if (!claim) claim = std::make_shared<Claim>(thread_, order);
+  claim->order.until = order.until;
+  const std::optional<IpPrefix> prefix = parse_prefix(order.address.ip);
+  if (!prefix) return tell(claim, State::Impossible, "floatingAddress.ip is no address");
+  claim->prefix = *prefix;
+  if (claim->there || claim->idle) look(claim);
+}
+
+void AsioAddresses::Impl::drop(const DropAddress& order) {
+  if (const auto gone = claims_.extract(order.instance)) end_check(*gone.mapped());
+  const std::optional<IpPrefix> prefix = parse_prefix(order.address.ip);
+  if (!prefix || owned(prefix->ip)) return;
+  // Also without a claim: an earlier agent may have added it.
+  if (const Status removed = workloads::remove_address(order.address); !removed) {
+    say(Level::Warning, removed.error().text + "; it stays until its lifetime ends");
+  }
+}
+
+bool AsioAddresses::Impl::owned(const IpAddress& ip) const {
+  return std::any_of(claims_.begin(), claims_.end(), [&](const auto& one) {
+    return one.second->owns && one.second->prefix.ip == ip;
+  });
+}
+
+void AsioAddresses::Impl::look(const Held& claim) {
+  claim->idle = control_now() >= claim->order.until;
+  if (claim->idle) return end_check(*claim);
+  const Result<Duration> pause = advance(claim);
+  Duration next = pause.value_or(kImpossibleFor);
+  if (!pause) {
+    end_check(*claim);
+    // What has worked until now, and is not forbidden, may well work again.
+    const bool passing = claim->there && pause.error().code == Code::Internal;
+    claim->there = passing;
+    if (passing) next = kLinkLookEvery;
+    tell(claim, passing ? State::Waiting : State::Impossible, pause.error().text);
+  }
+  claim->timer.expires_after(next);
+  // Who has a claim is still there.
+  claim->timer.async_wait([this, weak = std::weak_ptr(claim)](const std::error_code& cancelled) {
+    if (const Held still = weak.lock(); still && !cancelled) look(still);
+  });
+}
+
+Result<Duration> AsioAddresses::Impl::advance(const Held& claim) {
+  const IpAddress& ip = claim->prefix.ip;
+  if (!claim->owns && owned(ip)) {
+    tell(claim, State::Waiting, "another copy on this node has " + ip.text());
+    return kProbeEvery;
+  }
+  claim->owns = true;
+  const Result<Present> present = survey(*claim);
+  if (!present) return tl::unexpected(present.error());
+  const bool was_there = claim->there;
+  claim->there = std::any_of(present->begin(), present->end(),
+                             [&](const auto& one) { return one.prefix.ip == ip; });
+  if (was_there && !claim->there) {
+    say(Level::Warning, ip.text() + " has gone from " + claim->interface.name + ": it is put back");
+  }
+  if (!claim->there || !claim->interface.up) claim->announced = 0;
+  if (!claim->interface.up) {
+    end_check(*claim);
+    tell(claim, State::Waiting, "the link of " + claim->interface.name + " is down");
+    if (!claim->there) return kLinkLookEvery;
+  }
+  return claim->there || !claim->interface.neighbours ? keep(claim, *present)
+                                                      : check(claim, *present);
+}
+
+// What its interface has.
+Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::survey(Claim& claim) {
+  const Result<workloads::Interface> found =
+      workloads::find_interface(claim.order.address.interface);
+  if (!found) return tl::unexpected(found.error());
+  if (found->index != claim.interface.index || found->mac != claim.interface.mac) {
+    end_check(claim);
+    claim.announced = 0;
+  }
+  claim.interface = *found;
+  const IpAddress& ip = claim.prefix.ip;
+  const bool anew = found->up && !claim.there && !claim.listener.good();
+  Result<Present> present = workloads::read_addresses(ip.six, anew ? 0 : found->index);
+  if (!present) return present;
+  for (const workloads::PresentAddress& one : *present) {
+    if (one.prefix.ip != ip || one.floats) continue;
+    return fail(Code::Conflict, ip.text() + " is one of this node's own addresses");
+  }
+  std::erase_if(*present, [&](const auto& one) { return one.interface != found->index; });
+  return present;
+}
+
+Result<Duration> AsioAddresses::Impl::check(const Held& claim, const Present& present) {
+  const IpAddress& ip = claim->prefix.ip;
+  if (!claim->listener.good()) {
+    Result<Descriptor> listener = workloads::listen_to_neighbours(claim->interface, ip);
+    if (!listener) return tl::unexpected(listener.error());
+    claim->listener = std::move(*listener);
+  }
+  if (const auto rival = workloads::rival_heard(claim->listener, claim->interface, ip)) {
+    const bool has = rival->interest == workloads::Interest::Has;
+    tell(claim, State::Waiting,
+         "another host, " + workloads::mac_text(rival->mac) +
+             (has ? ", answers for " : ", is about to take ") + ip.text() + " on " +
+             claim->interface.name);
+    claim->unanswered = 0;
+    claim->answered = std::min(claim->answered + 1, kQuickTries);
+  }
+  if (claim->unanswered == kProbes) return keep(claim, present);
+  // One that a full queue has dropped counts for nothing.
+  if (voice_.probe(claim->interface, ip)) ++claim->unanswered;
+  return claim->answered == kQuickTries && claim->unanswered <= 1 ? kLookEvery : kProbeEvery;
+}
+
+Result<Duration> AsioAddresses::Impl::keep(const Held& claim, const Present& present) {
+  end_check(*claim);
+  const Instant now = control_now();
+  if (now >= claim->order.until) return Duration::zero();
+  const auto lifetime = std::chrono::ceil<std::chrono::seconds>(claim->order.until - now);
+  const Status put = workloads::put_address(claim->interface, claim->prefix, lifetime, present);
+  if (!put) return tl::unexpected(put.error());
+  claim->there = true;
+  if (!claim->interface.up) return kLinkLookEvery;
+  const auto owed = [&] {
+    return claim->interface.neighbours && claim->announced <= kAnnounceAfter.size();
+  };
+  if (owed() && (claim->announced == 0 || now >= claim->announce_at)) {
+    // Whose packets do not get out is asked for the address sooner or later.
+    const Status said = voice_.announce(claim->interface, claim->prefix.ip);
+    if (!said && claim->announced == 0) say(Level::Warning, said.error().text);
+    if (claim->announced < kAnnounceAfter.size()) {
+      claim->announce_at = now + kAnnounceAfter[claim->announced];
+    }
+    ++claim->announced;
+  }
+  tell(claim, State::Held, "");
+  return owed() ? std::min<Duration>(claim->announce_at - now, kLookEvery) : kLookEvery;
+}
+
+void AsioAddresses::Impl::end_check(Claim& claim) {
+  claim.unanswered = 0;
+  claim.answered = 0;
+  if (!claim.listener.good()) return;
+  if (!closing_) closing_.emplace(1);
+  asio::post(*closing_, [listener = std::move(claim.listener)]() mutable { listener.reset(); });
+}
+
+void AsioAddresses::Impl::tell(const Held& claim, State state, const std::string& why) {
+  if (claim->told == std::pair(state, why)) return;
+  if (claim->told && claim->told->first == State::Held) {
+    say(Level::Warning, "nobody reaches " + claim->prefix.ip.text() + " here any more: " + why);
+  }
+  claim->told.emplace(state, why);
+  asio::post(io_, [this, weak = std::weak_ptr(claim),
+                   event = AddressChanged{claim->order.instance, state, why}] {
+    if (!weak.expired()) happened_(event);
+  });
+}
+
+AsioAddresses::AsioAddresses(asio::io_context& io, Happened happened)
+    : impl_(std::make_shared<Impl>(io, std::move(happened))) {}
+// What is held stays: for the next agent, or until its lifetime ends.
+AsioAddresses::~AsioAddresses() = default;
+
+void AsioAddresses::hold(const HoldAddress& order) {
+  asio::post(impl_->thread(), [impl = impl_.get(), order] { impl->hold(order); });
+}
+
+void AsioAddresses::drop(const DropAddress& order) {
+  asio::post(impl_->thread(), std::packaged_task<void()>([&] { impl_->drop(order); })).get();
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,137 @@
+#include "agent/runtime/workloads/asio_container_commands.h"
+
+#include <csignal>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include <asio/post.hpp>
+
+#include "agent/runtime/workloads/posix_exec_prober.h"
+#include "workloads/process/posix_command.h"
+#include "workloads/process/posix_control_groups.h"
+#include "workloads/process/posix_lineage.h"
+#include "workloads/process/posix_processes.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr const char* kMarkVariable = "MUSTER_EXEC_ID";
+constexpr int kSweepsMax = 3;  // what is found may start more meanwhile
+
+std::uint64_t last_command = 0;  // of all that run commands: marks are made of it
+
+std::vector<workloads::ProcStat> marked_in(const std::string& group, const std::string& mark) {
+  std::vector<workloads::ProcStat> found;
+  for (const std::int64_t pid :
+       group.empty() ? workloads::process_ids() : workloads::control_group_members(group)) {
+    const auto stat = workloads::read_stat(pid);
+    if (!stat) continue;
+    workloads::read_environment(pid, [&](std::string_view name, std::string_view value) {
+      if (name == kMarkVariable && value == mark) found.push_back(*stat);
+    });
+  }
+  return found;
+}
+
+}  // namespace
+
+using health::CheckResult;
+
+std::uint64_t AsioContainerCommands::run(const std::string& container, std::string group,
+                                         const RunCheck& order, Done done) {
+  const std::uint64_t id = ++last_command;
+  if (commands_.size() >= at_once_) {
+    done(CheckResult::NotMade, std::to_string(at_once_) + " programs run in containers already");
+    return id;
+  }
+  const std::string mark = container + "/" + std::to_string(id);
+  commands_.emplace(id,
+                    Command{order.probe, order.timeout, std::move(done), std::move(group), mark});
+  podman_.ask({"POST", "/containers/" + container + "/exec",
+               workloads::create_exec(order.probe.command,
+                                      {{"MUSTER_PROBE", "exec"}, {kMarkVariable, mark}})},
+              [this, id](const PodmanAnswer& made) { begin(id, made); });
+  return id;
+}
+
+void AsioContainerCommands::begin(std::uint64_t id, const PodmanAnswer& made) {
+  const auto found = commands_.find(id);
+  if (found == commands_.end()) return;
+  Command& command = found->second;
+  command.exec = workloads::read_id(made.body);
+  if (!made.good() || command.exec.empty()) return tell(id, CheckResult::NotMade, made.error);
+  const auto output = std::make_shared<workloads::ExecOutput>();
+  PodmanQuestion question{"POST", "/exec/" + command.exec + "/start",
+                          R"({"Detach": false, "Tty": false})"};
+  question.timeout = command.timeout;
+  question.on_body = [output](std::string_view bytes) { output->append(bytes); };
+  podman_.ask(std::move(question), [this, id, output](const PodmanAnswer& ended) {
+    if (ended.status != 0 && !ended.good()) return tell(id, CheckResult::NotMade, ended.error);
+    on_end(id, ended.status != 0, *output);
+  });
+}
+
+// Without an answer in time, or at all.
+void AsioContainerCommands::on_end(std::uint64_t id, bool in_time,
+                                   const workloads::ExecOutput& output) {
+  const auto found = commands_.find(id);
+  if (found == commands_.end()) return;
+  const std::string exec = found->second.exec;
+  podman_.ask({"GET", "/exec/" + exec + "/json"},
+              [this, id, exec, in_time, output](const PodmanAnswer& answer) {
+                const auto command = commands_.find(id);
+                if (command == commands_.end()) return;
+                const auto how = workloads::read_exec(answer.body);
+                if (!answer.good() || !how) return tell(id, CheckResult::NotMade, answer.error);
+                if (how->running) kill(exec);
+                const bool refused = how->exit_code == 126 || how->exit_code == 127;
+                if (const std::string why = output.refusal(); refused && !why.empty()) {
+                  return tell(id, CheckResult::NotMade, why);
+                }
+                if (how->running ? in_time : !how->ended && how->exit_code == 0) {
+                  return tell(id, CheckResult::NotMade, "podman did not run it to its end");
+                }
+                const workloads::CommandEnd end{
+                    in_time || !how->running, {how->exit_code, 0}, output.last_line()};
+                const bool passed = end.in_time && how->exit_code == 0;
+                tell(id, passed ? CheckResult::Passed : CheckResult::Failed,
+                     text_of(end, command->second.probe));
+              });
+}
+
+void AsioContainerCommands::cancel(std::uint64_t id) {
+  const auto command = commands_.extract(id);
+  if (command.empty() || command.mapped().exec.empty()) return;
+  kill(command.mapped().exec);
+  sweep(command.mapped());
+}
+
+void AsioContainerCommands::sweep(const Command& command) {
+  if (!sweeping_) sweeping_.emplace(std::size_t{1});
+  asio::post(*sweeping_, [group = command.group, mark = command.mark] {
+    for (int round = 0; round < kSweepsMax; ++round) {
+      const auto left = marked_in(group, mark);
+      if (left.empty()) return;
+      workloads::signal_each(left, SIGKILL);
+    }
+  });
+}
+
+// podman itself has no word for that.
+void AsioContainerCommands::kill(const std::string& exec) {
+  podman_.ask({"GET", "/exec/" + exec + "/json"}, [](const PodmanAnswer& answer) {
+    const auto how = workloads::read_exec(answer.body);
+    const auto begun = how && how->pid > 1 ? workloads::start_time_of(how->pid) : std::nullopt;
+    if (begun) (void)workloads::signal_group(how->pid, *begun, SIGKILL);
+  });
+}
+
+void AsioContainerCommands::tell(std::uint64_t id, CheckResult result, std::string text) {
+  const auto command = commands_.extract(id);
+  if (command.empty()) return;
+  if (!command.mapped().exec.empty()) sweep(command.mapped());
+  command.mapped().done(result, std::move(text));
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,77 @@
+#include "agent/runtime/workloads/asio_images.h"
+
+#include <utility>
+
+#include "agent/runtime/host/spdlog_journal.h"
+#include "workloads/podman/podman_api.h"
+#include "workloads/process/posix_machine.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kPullMax = std::chrono::hours(2);
+// Between two looks for an image that is to be here ahead: somebody may have removed it, and
+// somebody may have fixed what kept it away.
+constexpr Duration kLookEvery = std::chrono::minutes(5);
+
+std::string path_of(const std::string& image) {
+  return "/images/" + workloads::url_part(image) + "/json";
+}
+std::string text_of(const std::string& image) { return "image " + image + ": "; }
+
+}  // namespace
+
+void AsioImages::need(const std::string& image, Then then) {
+  std::vector<Then>& waiting = waiting_[image];
+  waiting.push_back(std::move(then));
+  if (waiting.size() == 1) look(image, false);
+}
+
+void AsioImages::look(const std::string& image, bool pulled) {
+  podman_.ask({.path = path_of(image)}, [this, image, pulled](const PodmanAnswer& found) {
+    if (found.status == 404 && !pulled) return pull(image);
+    if (found.status == 0) return answer(image, fail(Code::Internal, found.error));
+    if (!found.good()) return answer(image, fail(Code::NotFound, text_of(image) + found.error));
+    const std::string made_for = workloads::image_architecture(found.body);
+    const std::string machine = workloads::machine();
+    if (workloads::runs_on(made_for, machine)) return answer(image, {});
+    answer(image, fail(Code::InvalidArgument, text_of(image) + "it is for " + made_for +
+                                                  " processors, and this node's is " + machine));
+  });
+}
+
+void AsioImages::pull(const std::string& image) {
+  say(Level::Info, "pulls " + text_of(image) + "it is not here");
+  pulls_(image);
+  PodmanQuestion question{"POST",
+                          "/images/pull?quiet=true&reference=" + workloads::url_part(image)};
+  question.timeout = kPullMax;
+  podman_.ask(std::move(question), [this, image](const PodmanAnswer& pulled) {
+    if (pulled.status == 0) return answer(image, fail(Code::Internal, pulled.error));
+    const Status got = pulled.good() ? workloads::read_pull(pulled.body)
+                                     : tl::unexpected(workloads::pull_error(pulled.error));
+    if (got) return look(image, true);
+    answer(image, fail(got.error().code, text_of(image) + "it cannot be had: " + got.error().text));
+  });
+}
+
+void AsioImages::answer(const std::string& image, const Status& status) {
+  const auto waiting = waiting_.extract(image);
+  for (const Then& then : waiting.mapped()) then(status);
+}
+
+void AsioImages::prefetch(const std::vector<std::string>& images, Instant now) {
+  std::map<std::string, Instant> looked;
+  for (const std::string& image : images) {
+    const auto before = looked_.find(image);
+    const bool due = before == looked_.end() || now - before->second >= kLookEvery;
+    looked[image] = due ? now : before->second;
+    if (!due) continue;
+    need(image, [](const Status& got) {
+      if (!got) say(Level::Warning, "not pulled ahead: " + got.error().text);
+    });
+  }
+  looked_ = std::move(looked);
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,489 @@
+#include "agent/runtime/workloads/asio_processes.h"
+
+#include <algorithm>
+#include <csignal>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <asio/io_context.hpp>
+#include <asio/posix/stream_descriptor.hpp>
+#include <asio/post.hpp>
+#include <asio/steady_timer.hpp>
+#include <asio/thread_pool.hpp>
+
+#include "agent/net/posix_clock.h"
+#include "agent/runtime/host/spdlog_journal.h"
+#include "agent/runtime/workloads/posix_fencing.h"
+#include "workloads/logs/posix_outputs.h"
+#include "workloads/process/posix_control_groups.h"
+#include "workloads/process/posix_keeper.h"
+#include "workloads/process/posix_lineage.h"
+#include "workloads/process/posix_proc.h"
+#include "workloads/process/posix_processes.h"
+
+namespace muster::agent {
+namespace {
+
+using workloads::Exit;
+using workloads::Lineage;
+using workloads::Process;
+using workloads::ProcessStart;
+using workloads::ProcStat;
+using Groups = std::vector<std::string>;
+
+// Between two looks at what a leader left: the first, which doubles, as one may read all of /proc.
+constexpr auto kRestInterval = std::chrono::milliseconds(10);
+constexpr auto kRestIntervalMax = std::chrono::milliseconds(320);
+constexpr auto kLeaderInterval = std::chrono::milliseconds(100);  // without a descriptor of it
+constexpr auto kExitInterval = std::chrono::milliseconds(20);
+// What SIGKILL does not end by then hangs in the kernel; nobody waits for it any longer.
+constexpr Duration kRestPatience = std::chrono::seconds(5);
+constexpr Duration kSweepEvery =
+    std::chrono::minutes(1);  // for empty groups, while nothing changes
+constexpr const char* kClusterVariable = "MUSTER_CLUSTER_ID";
+
+// `memory`: what the kernel killed for want of it; empty: nothing.
+std::string how_it_ended(const std::optional<Exit>& exit, const std::string& memory) {
+  if (!exit) return memory;
+  if (exit->signal == SIGKILL && !memory.empty()) return memory + ", signal 9";
+  std::string how = exit->signal != 0 ? "signal " + std::to_string(exit->signal)
+                                      : "exit " + std::to_string(exit->code);
+  if (memory.empty() || *exit == Exit{}) return how;
+  return how + ", after the kernel had killed a process that it started: " + memory;
+}
+
+bool failed(const std::optional<Exit>& exit) {
+  return !exit || exit->signal != 0 || exit->code != 0;
+}
+
+std::string group_prefix(const Surroundings& around) { return "muster-" + around.agent_id + "-"; }
+std::string group_name(const Surroundings& around, InstanceId instance) {
+  return group_prefix(around) + std::to_string(instance);
+}
+
+// Of instances that ended while no agent was there, or whose last process hung in the kernel then.
+// Not while one is started, which enters its group after that was made.
+void remove_empty_groups(const Surroundings& around, const std::vector<InstanceId>& running) {
+  std::set<std::string> used;  // may be thousands, each with a directory to be read
+  for (const InstanceId instance : running) used.insert(group_name(around, instance));
+  for (const std::string& directory : around.launcher->groups().directories()) {
+    for (const std::string& group :
+         workloads::control_groups_below(directory, group_prefix(around))) {
+      if (used.contains(group.substr(directory.size() + 1))) continue;
+      if (workloads::control_group_members(group).empty()) workloads::remove_control_group(group);
+    }
+  }
+}
+
+Lineage lineage_of(const Surroundings& around, InstanceId instance, const Process& leader) {
+  Lineage lineage;
+  lineage.leader = leader;
+  lineage.marks = {{"MUSTER_CLUSTER", around.cluster},
+                   {"MUSTER_NODE", around.node},
+                   {"MUSTER_INSTANCE_ID", std::to_string(instance)}};
+  if (!around.agent_id.empty()) lineage.owner[kAgentVariable] = around.agent_id;
+  if (!around.cluster_id.empty()) lineage.owner[kClusterVariable] = around.cluster_id;
+  return lineage;
+}
+
+}  // namespace
+
+class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::Impl> {
+ public:
+  Impl(asio::io_context& io, Surroundings around, std::function<void(Event)> post)
+      : io_(io),
+        around_(std::move(around)),
+        post_(std::move(post)),
+        outputs_("/proc/self/exe", around_.outputs),
+        starting_(1),
+        ending_(1) {}
+
+  void stop() {
+    stopped_ = true;
+    copies_.clear();
+    starting_.join();
+    ending_.join();
+  }
+
+  void set_cluster_id(const std::string& id) { around_.cluster_id = id; }
+
+  void start(const StartProcess& order) {
+    ProcessStart what;
+    what.instance = order.instance;
+    what.command = order.spec.command;
+    what.env = order.env;
+    what.env.insert(around_.env.begin(), around_.env.end());
+    for (const auto& [name, value] : lineage_of(around_, order.instance, {}).owner) {
+      what.env[name] = value;
+    }
+    what.user = order.spec.user;
+    what.working_dir = order.spec.working_dir;
+    what.output_path = log_of(order.instance);
+    what.seclusion = seclusion_for(around_, order.env);
+    what.as_root = around_.as_root;
+    if (order.not_after != kNever) {
+      what.not_after = std::max(order.not_after.time_since_epoch(), Duration{1});
+    }
+    workloads::Launch launch{std::move(what),       group_name(around_, order.instance),
+                             order.spec.limits,     order.spec.name,
+                             order.spec.stop_grace, {}};
+    asio::post(starting_,
+               [self = shared_from_this(), launch = std::move(launch), instance = order.instance,
+                attempt = order.attempt, again = again_of(order.spec)]() mutable {
+                 const Descriptor output = self->open_output(launch.start, launch.workload);
+                 const Result<workloads::Launched> launched =
+                     self->around_.launcher->launch(std::move(launch));
+                 asio::post(self->io_, [self, launched, attempt, instance, again] {
+                   if (!self->stopped_) self->started(instance, attempt, launched, again);
+                 });
+               });
+  }
+
+  void refer_output(const StartProcess& order, const std::string& unit) {
+    asio::post(starting_, [self = shared_from_this(), instance = order.instance,
+                           workload = order.spec.name, unit] {
+      const Status noted = self->outputs_.refer(instance, workload, unit);
+      if (!noted)
+        say(Level::Warning, "`muster logs` does not show " + unit + ": " + noted.error().text);
+    });
+  }
+
+  void adopt(const WatchProcess& order) {
+    watch(order.instance, {order.pid, order.start_time},
+          workloads::control_groups_of(order.pid, group_name(around_, order.instance)),
+          again_of(order.spec));
+  }
+
+  void signal(const SignalProcess& order) {
+    if (order.pid == 0) return;  // it is told when it has started
+    const Process process{order.pid, order.start_time};
+    const bool kill = order.signal == Signal::Kill;
+    const auto copy = copies_.find(process);
+    if (copy != copies_.end()) {
+      copy->second.asked_to_end = true;
+      if (kill) copy->second.killed = true;
+      if (copy->second.leader_ended) return;  // what is left is seen to already
+      if (kill) {
+        asio::post(ending_, [lineage = copy->second.lineage] { workloads::kill_all(lineage); });
+      }
+    }
+    const Status sent =
+        workloads::signal_group(order.pid, order.start_time, kill ? SIGKILL : SIGTERM);
+    if (!sent && sent.error().code == Code::PermissionDenied && copy != copies_.end() &&
+        !std::exchange(copy->second.beyond_reach, true)) {
+      say(Level::Warning,
+          "instance " + std::to_string(order.instance) + " cannot be ended: " + sent.error().text +
+              "; end it as root: kill -- -" + std::to_string(order.pid),
+          {.instance = order.instance});
+    }
+    if (sent || sent.error().code != Code::NotFound || copy != copies_.end()) return;
+    // It is gone and nobody saw it go. Not from within this call: an answer must not overtake the
+    // rest of what was decided together with the question.
+    asio::post(io_, [self = shared_from_this(), order] {
+      if (!self->stopped_) self->post_(ProcessExited{order.instance, order.pid, true, {}});
+    });
+  }
+
+  void open_output(InstanceId instance, const std::string& workload, Opened then) {
+    asio::post(starting_, [self = shared_from_this(), instance, workload, then = std::move(then)] {
+      Result<Descriptor> output =
+          self->outputs_.open(instance, workload, workloads::OutputForm::Conmon);
+      if (!output) self->say_no_pipe("containers' output is lost: " + output.error().text);
+      const auto held = output ? std::make_shared<Descriptor>(std::move(*output)) : nullptr;
+      asio::post(self->io_, [self, then, held] {
+        if (!self->stopped_) then(held);
+      });
+    });
+  }
+
+  void set_output_limits(const LogsConfig& logs) {
+    around_.ended_outputs = {logs.keep_ended, logs.max_ended_bytes};
+    asio::post(starting_, [self = shared_from_this(), logs] {
+      self->outputs_.set_bounds(logs.max_bytes, static_cast<int>(logs.keep));
+    });
+  }
+
+  void look_after(const std::vector<InstanceId>& running) {
+    const Instant now = control_now();
+    const bool sweeps = std::exchange(looked_after_, running) != running || now >= sweep_at_;
+    if (sweeps) sweep_at_ = now + kSweepEvery;
+    asio::post(starting_,
+               [self = shared_from_this(), running, sweeps, ended = around_.ended_outputs] {
+                 if (sweeps) remove_empty_groups(self->around_, running);
+                 self->outputs_.attend(running);
+                 const std::set<InstanceId> all(running.begin(), running.end());
+                 self->around_.launcher->forget_prepared_but(all);
+                 workloads::expire_outputs(self->around_.outputs.directory, all, ended, wall_now());
+               });
+  }
+
+ private:
+  // What it takes to prepare the next start during a back-off.
+  struct Again {
+    RestartWhen when = RestartWhen::Never;
+    std::string workload;
+    Duration stop_grace{};
+  };
+  static Again again_of(const WorkloadSpec& spec) {
+    return {spec.restart.when, spec.name, spec.stop_grace};
+  }
+
+  struct Copy {
+    InstanceId instance = 0;
+    Again again;
+    Lineage lineage;
+    Groups groups;              // its control groups
+    std::string out_of_memory;  // when it has ended: what the kernel killed there, for people
+    std::optional<asio::posix::stream_descriptor> leader;
+    bool asked_to_end = false;  // what is left when the leader has ended may end by itself
+    bool killed = false;
+    bool leader_ended = false;
+    bool left_some = false;     // the leader, when it ended
+    bool beyond_reach = false;  // it was started as root, and this agent is another user
+    Instant give_up = kNever;
+    int looks_for_exit = 10;  // of one that is init's child
+    std::chrono::milliseconds next_look = kRestInterval;
+  };
+
+  [[nodiscard]] std::string log_of(InstanceId instance) const {
+    return around_.outputs.directory + "/" + std::to_string(instance) + ".log";
+  }
+
+  // On the thread of starts.
+  Descriptor open_output(ProcessStart& what, const std::string& workload) {
+    Result<Descriptor> output = outputs_.open(what.instance, workload);
+    if (output) {
+      what.output = output->get();
+      return std::move(*output);
+    }
+    say_no_pipe(
+        "workloads write straight into their files, which may grow beyond logs.max_bytes for "
+        "seconds: " +
+        output.error().text);
+    return Descriptor();
+  }
+
+  // On the thread of starts; once.
+  void say_no_pipe(const std::string& text) {
+    if (!std::exchange(said_no_pipes_, true)) say(Level::Warning, text);
+  }
+
+  void started(InstanceId instance, std::uint64_t attempt, const Result<workloads::Launched>& copy,
+               const Again& again) {
+    if (!copy) return post_(ProcessNotStarted{instance, attempt, copy.error()});
+    // First: the answer may be that it is to end.
+    watch(instance, copy->process, copy->groups, again);
+    post_(ProcessStarted{instance, attempt, copy->process.pid, copy->process.start_time});
+  }
+
+  void watch(InstanceId instance, const Process& process, const Groups& groups,
+             const Again& again) {
+    auto [entry, fresh] = copies_.try_emplace(process);
+    if (!fresh) return;
+    entry->second.instance = instance;
+    entry->second.again = again;
+    entry->second.lineage = lineage_of(around_, instance, process);
+    entry->second.groups = groups;
+    if (!groups.empty()) entry->second.lineage.control_group = groups.front();
+    await_leader(process);
+  }
+
+  void await_leader(const Process& process) {
+    const auto copy = copies_.find(process);
+    if (copy == copies_.end()) return;
+    const Result<int> pidfd = workloads::open_pidfd(process.pid, process.start_time);
+    if (!pidfd) {  // it is gone, or none can be had: then it is looked at again and again
+      const bool ended = workloads::has_ended(process.pid, process.start_time);
+      return later(ended ? std::chrono::milliseconds(0) : kLeaderInterval, [this, process, ended] {
+        ended ? on_leader_end(process) : await_leader(process);
+      });
+    }
+    copy->second.leader.emplace(io_, *pidfd);
+    copy->second.leader->async_wait(
+        asio::posix::stream_descriptor::wait_read,
+        [self = shared_from_this(), process](const asio::error_code& error) {
+          if (!error && !self->stopped_) self->on_leader_end(process);
+        });
+  }
+
+  void on_leader_end(const Process& process) {
+    const auto copy = copies_.find(process);
+    if (copy == copies_.end() || copy->second.leader_ended) return;
+    copy->second.leader_ended = true;
+    end_rest(process, true);
+  }
+
+  // The leader is a zombie of ours or its keeper's until finish(), or init's: until then no other
+  // process gets its id. What it left is ended before anybody hears that it has ended, so that a
+  // successor finds its ports free. `first`: what is in other groups than the leader's has had no
+  // SIGTERM yet.
+  void end_rest(const Process& process, bool first) {
+    const auto copy = copies_.find(process);
+    if (copy == copies_.end()) return;
+    const bool gently = copy->second.asked_to_end && !copy->second.killed;
+    asio::post(
+        ending_, [self = shared_from_this(), process, first, gently, lineage = copy->second.lineage,
+                  groups = copy->second.groups, log = log_of(copy->second.instance)] {
+          std::vector<ProcStat> rest = workloads::members_of(lineage);
+          const bool left = !rest.empty();
+          if (!left)
+            workloads::await_last_output(log);  // whoever hears of the end may want to read it
+          if (left && !gently) workloads::kill_all(lineage);
+          if (left && gently && first) {
+            std::erase_if(rest, [&](const ProcStat& one) { return one.group == process.pid; });
+            workloads::signal_each(rest, SIGTERM);
+          }
+          const std::string memory = first ? workloads::out_of_memory(groups) : "";
+          asio::post(self->io_, [self, process, first, gently, left, memory] {
+            if (self->stopped_) return;
+            const auto found = self->copies_.find(process);
+            if (first && found != self->copies_.end()) found->second.out_of_memory = memory;
+            self->on_rest(process, first, gently, left);
+          });
+        });
+  }
+
+  void on_rest(const Process& process, bool first, bool gently, bool left) {
+    const auto found = copies_.find(process);
+    if (found == copies_.end()) return;
+    Copy& copy = found->second;
+    if (first) copy.left_some = left;
+    const Instant now = control_now();
+    if (!gently && copy.give_up == kNever) copy.give_up = now + kRestPatience;
+    if (left && now < copy.give_up) {
+      const auto wait = copy.next_look;
+      copy.next_look = std::min(2 * wait, kRestIntervalMax);
+      return later(wait, [this, process] { end_rest(process, false); });
+    }
+    finish(process);
+  }
+
+  void finish(const Process& process) {
+    Copy& found = copies_.at(process);
+    std::optional<Exit> exit = workloads::reap(process.pid);
+    if (!exit) exit = workloads::reap_kept(process);
+    if (!exit && found.leader) exit = workloads::exit_of_stranger(found.leader->native_handle());
+    const bool unreaped = workloads::start_time_of(process.pid) == process.start_time;
+    if (!exit && unreaped && found.looks_for_exit-- > 0) {  // init may be about to
+      return later(kExitInterval, [this, process] { finish(process); });
+    }
+    const auto entry = copies_.extract(process);
+    const Copy& copy = entry.mapped();
+    std::string how = how_it_ended(exit, copy.asked_to_end ? "" : copy.out_of_memory);
+    // A daemon of the old kind: nobody would understand why it does not stay.
+    if (exit == Exit{} && copy.left_some && !copy.asked_to_end) {
+      how += "; what it had left in the background was ended: let it run in the foreground";
+    }
+    asio::post(ending_, [groups = copy.groups] {
+      for (const std::string& group : groups) workloads::remove_control_group(group);
+    });
+    if (!copy.asked_to_end) prepare_next(copy, failed(exit));
+    post_(ProcessExited{copy.instance, process.pid, failed(exit), std::move(how)});
+  }
+
+  void prepare_next(const Copy& copy, bool has_failed) {
+    const RestartWhen when = copy.again.when;
+    if (when == RestartWhen::Never || (when == RestartWhen::OnFailure && !has_failed)) return;
+    workloads::Launch next;
+    next.start.instance = copy.instance;
+    next.group = group_name(around_, copy.instance);
+    next.workload = copy.again.workload;
+    next.timeout = copy.again.stop_grace;
+    asio::post(starting_, [self = shared_from_this(), next = std::move(next)] {
+      self->around_.launcher->prepare(next);
+    });
+  }
+
+  template <class Then>
+  void later(std::chrono::milliseconds wait, Then then) {
+    auto timer = std::make_shared<asio::steady_timer>(io_, wait);
+    timer->async_wait(
+        [self = shared_from_this(), timer, then = std::move(then)](const asio::error_code& error) {
+          if (!error && !self->stopped_) then();
+        });
+  }
+
+  asio::io_context& io_;
+  Surroundings around_;
+  std::function<void(Event)> post_;
+  bool stopped_ = false;
+  std::map<Process, Copy> copies_;
+  std::vector<InstanceId> looked_after_;  // last time
+  Instant sweep_at_{};
+  workloads::PosixOutputs outputs_;  // for the thread of starts, as the next
+  bool said_no_pipes_ = false;
+  asio::thread_pool starting_;
+  asio::thread_pool ending_;
+};
+
+AsioProcesses::AsioProcesses(asio::io_context& io, Surroundings around,
+                             std::function<void(Event)> post)
+    : impl_(std::make_shared<Impl>(io, std::move(around), std::move(post))) {}
+AsioProcesses::~AsioProcesses() { impl_->stop(); }
+
+void AsioProcesses::start(const StartProcess& order) { impl_->start(order); }
+void AsioProcesses::refer_output(const StartProcess& order, const std::string& unit) {
+  impl_->refer_output(order, unit);
+}
+void AsioProcesses::watch(const WatchProcess& order) { impl_->adopt(order); }
+void AsioProcesses::signal(const SignalProcess& order) { impl_->signal(order); }
+void AsioProcesses::open_output(InstanceId instance, const std::string& workload, Opened then) {
+  impl_->open_output(instance, workload, std::move(then));
+}
+void AsioProcesses::set_cluster_id(const std::string& id) { impl_->set_cluster_id(id); }
+void AsioProcesses::set_output_limits(const LogsConfig& logs) { impl_->set_output_limits(logs); }
+void AsioProcesses::look_after(const std::vector<InstanceId>& running) {
+  impl_->look_after(running);
+}
+
+std::string control_group_name(const Surroundings& around, InstanceId instance) {
+  return group_name(around, instance);
+}
+
+std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> stored,
+                                       const Surroundings& around) {
+  std::vector<RecoveredInstance> all;
+  for (workloads::StoredInstance& instance : stored) {
+    const InstanceId id = instance.assignment.instance;
+    if (instance.assignment.spec.driver != "process") {
+      const bool started = instance.start_time != 0;
+      const Duration age = started ? workloads::age(instance.start_time) : Duration{0};
+      all.push_back({std::move(instance), started, age});
+      continue;
+    }
+    // One that is kept is adopted, too: watching it tells at once how it ended.
+    bool running = workloads::is_running(instance.pid, instance.start_time) ||
+                   workloads::is_kept({instance.pid, instance.start_time});
+    if (!running) {
+      // What a dead leader left behind must not be in the way of its successor.
+      (void)workloads::signal_group(instance.pid, instance.start_time, SIGKILL);
+      // The agent may have died between starting a process and saving its id.
+      Lineage lineage = lineage_of(around, id, {instance.pid, instance.start_time});
+      // An instance that takes turns gets higher tokens, which may not have been saved either.
+      if (!has_active(instance.assignment.spec)) {
+        lineage.marks["MUSTER_TOKEN"] = std::to_string(instance.assignment.token);
+      }
+      const std::vector<ProcStat> left = workloads::members_of(lineage);
+      const std::vector<Process> orphans = workloads::leaders_among(left, lineage);
+      if (!orphans.empty()) {
+        instance.pid = orphans.front().pid;
+        instance.start_time = orphans.front().start_time;
+        instance.assignment.active = false;  // that was said of the process before it
+        running = true;
+      } else {
+        if (!left.empty()) workloads::kill_all(lineage);
+        if (const std::string& groups = around.launcher->groups().members; !groups.empty()) {
+          lineage.control_group = groups + "/" + group_name(around, id);
+          workloads::kill_all(lineage);
+        }
+      }
+    }
+    const Duration age = running ? workloads::age(instance.start_time) : Duration{0};
+    all.push_back({std::move(instance), running, age});
+  }
+  resume_guards(all, around);
+  return all;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,202 @@
+#include "agent/runtime/workloads/asio_workloads.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include <asio/post.hpp>
+
+#include "agent/net/posix_clock.h"
+#include "base/problem.h"
+#include "workloads/fencing/posix_guard_table.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr std::size_t kHooksMax = 1024;  // at once: as many as instances that are told to end
+
+}  // namespace
+
+AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, Happened happened)
+    : io_(io),
+      happened_(std::move(happened)),
+      exec_prober_(around),
+      hooks_(around, kHooksMax),
+      processes_(io, around, happened_),
+      units_(io, around, processes_, happened_),
+      containers_(io, around, processes_, happened_),
+      fencers_(io, around, happened_),
+      addresses_(io, happened_),
+      container_hooks_(containers_.podman(), kHooksMax),
+      volumes_(around.volumes),
+      podman_(around.podman) {
+  containers_.before_each_start([this](InstanceId instance, const workloads::Process& process) {
+    fencers_.guard_process(instance, process);
+    return fencers_.lease_ends(instance);
+  });
+}
+
+InstanceDriver* AsioWorkloads::driver_of(const WorkloadSpec& spec) const {
+  const auto found = drivers_.find(spec.driver);
+  return found == drivers_.end() ? nullptr : found->second;
+}
+
+const std::string* AsioWorkloads::add_volumes(const WorkloadSpec& spec,
+                                              std::map<std::string, std::string>& env) const {
+  for (const std::string& name : spec.host_volumes) {
+    const auto volume = volumes_.find(name);
+    if (volume == volumes_.end()) return &name;
+    std::string variable = "MUSTER_VOLUME_";
+    for (const char c : name) {
+      variable += c == '-' || c == '.' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+    }
+    env[variable] = volume->second;
+  }
+  return nullptr;
+}
+
+void AsioWorkloads::act(StartProcess& effect) {
+  if (effect.not_after == kNever) return start(effect);
+  fencers_.when_kept([this, order = std::move(effect)]() mutable { start(order); });
+}
+
+void AsioWorkloads::start(StartProcess& effect) {
+  const std::string* missing = add_volumes(effect.spec, effect.env);
+  // Drivers keep to themselves what the spec names.
+  for (const auto& [variable, secret] : effect.spec.secret_env)
+    effect.spec.env.emplace(variable, "");
+  const auto files = effect.env.find(configuration::kFilesVariable);
+  if (files != effect.env.end() && effect.spec.driver == "podman") {
+    effect.spec.volumes.push_back(files->second + ":" + files->second + ":ro");
+  }
+  InstanceDriver* driver = driver_of(effect.spec);
+  if (driver != nullptr && missing == nullptr) return driver->start(effect);
+  Error error{Code::InvalidArgument,
+              missing != nullptr ? "this node does not have the volume " + *missing + " any more"
+                                 : "this agent has no driver " + in_quotes(effect.spec.driver)};
+  asio::post(io_, [this, event = ProcessNotStarted{effect.instance, effect.attempt,
+                                                   std::move(error)}] { happened_(event); });
+}
+
+void AsioWorkloads::act(SignalProcess& effect) {
+  if (InstanceDriver* driver = driver_of(effect.spec)) {
+    driver->signal(effect);
+    if (driver != &units_ || effect.signal != Signal::Kill) return;
+    if (fencers_.lease_ends(effect.instance) <= control_now()) units_.kill(effect);
+    return;
+  }
+  asio::post(io_, [this, event = ProcessExited{effect.instance, effect.pid, true, {}}] {
+    happened_(event);
+  });
+}
+
+void AsioWorkloads::act(WatchProcess& effect) {
+  if (InstanceDriver* driver = driver_of(effect.spec)) driver->watch(effect);
+}
+
+AsioWorkloads::EndProgram AsioWorkloads::run_beside(const RunCheck& order, PosixExecProber& host,
+                                                    AsioContainerCommands& inside,
+                                                    const PosixExecProber::Done& done,
+                                                    const PosixExecProber::BeforeStart& before) {
+  if (order.spec.driver != "podman") {
+    return [&host, id = host.check(order, done, before)] { host.cancel(id); };
+  }
+  const std::string container = containers_.name_of(order.instance, order.spec.name);
+  const std::string group = containers_.group_of(order.instance);
+  return [&inside, id = inside.run(container, group, order, done)] { inside.cancel(id); };
+}
+
+void AsioWorkloads::act(RunCheck& effect) {
+  const auto ends = std::make_shared<WallTime>();  // of a certificate
+  const auto tell = [this, instance = effect.instance, role = effect.role, id = effect.id, ends](
+                        health::CheckResult result, std::string text) {
+    asio::post(io_, [this, event = CheckEnded{instance, role, id, result, std::move(text), *ends}] {
+      happened_(event);
+    });
+  };
+  if (effect.probe.kind == ProbeKind::Exec) {
+    const auto tell_all = [tell](health::CheckResult result, const std::string& text) {
+      tell(result, (result == health::CheckResult::NotMade ? "not asked: " : "") + text);
+    };
+    add_volumes(effect.spec, effect.env);
+    run_beside(effect, exec_prober_, container_probes_, tell_all);
+    return;
+  }
+  effect.probe.timeout = effect.timeout;
+  prober_.check(std::move(effect.probe), tell, [at = ends.get()](WallTime shown) { *at = shown; });
+}
+
+void AsioWorkloads::act(RunHook& effect) {
+  if (effect.hook != Hook::Promote) return run_hook(std::move(effect));
+  fencers_.when_kept([this, hook = std::move(effect)] { run_hook(hook); });
+}
+
+void AsioWorkloads::run_hook(RunHook effect) {
+  RunCheck order;
+  order.instance = effect.instance;
+  order.timeout = effect.timeout;
+  order.probe.kind = ProbeKind::Exec;
+  order.probe.timeout = effect.timeout;
+  order.probe.command = command_of(effect.spec, effect.hook);
+  order.spec = std::move(effect.spec);
+  order.env = std::move(effect.env);
+  add_volumes(order.spec, order.env);
+  const std::pair key{effect.instance, effect.id};
+  const bool promotes = effect.hook == Hook::Promote && order.spec.driver != "podman";
+  if (promotes) order.env[workloads::kPromotingVariable] = std::to_string(order.instance);
+  // A hook in a container ends with the container, and has no group of its own.
+  const auto group = std::make_shared<std::string>();
+  const auto guard = [&](const std::string& name) {
+    *group = name;
+    fencers_.guard_hook(order.instance, name, promotes);
+  };
+  const auto tell = [this, key, group](health::CheckResult result, std::string text) {
+    const bool passed = result == health::CheckResult::Passed;
+    asio::post(
+        io_, [this, key, group, event = HookEnded{key.first, key.second, passed, std::move(text)}] {
+          if (!group->empty()) fencers_.unguard_hook(key.first, *group);
+          running_hooks_.erase(key);
+          happened_(event);
+        });
+  };
+  running_hooks_[key] = run_beside(order, hooks_, container_hooks_, tell, guard);
+}
+
+void AsioWorkloads::act(EndHook& effect) {
+  fencers_.when_kept([this, key = std::pair{effect.instance, effect.id}] {  // it may wait there
+    const auto found = running_hooks_.find(key);
+    if (found == running_hooks_.end()) return;
+    found->second();
+    running_hooks_.erase(found);
+  });
+}
+
+void AsioWorkloads::look_after(const View& view) {
+  std::vector<InstanceId> running;
+  for (const auto& [id, instance] : view.instances) {
+    const Phase phase = instance.status.phase;
+    if (phase != Phase::Done && phase != Phase::Stopped) running.push_back(id);
+  }
+  processes_.look_after(running);
+  if (podman_.empty()) return;
+  look_for_podman(view.self);
+  if (without_podman_ == 0) containers_.look_after({running.begin(), running.end()}, view.settled);
+  containers_.images().prefetch(view.images, control_now());
+}
+
+// Its socket is there when it is installed. A service that only restarts is not gone.
+void AsioWorkloads::look_for_podman(const NodeInfo& self) {
+  constexpr int kGoneAfter = 2;
+  const bool known =
+      std::find(self.drivers.begin(), self.drivers.end(), "podman") != self.drivers.end();
+  std::error_code error;
+  const bool there = std::filesystem::exists(podman_, error) && (known || podman_listens(podman_));
+  without_podman_ = there ? 0 : without_podman_ + 1;
+  const bool changed = known ? without_podman_ >= kGoneAfter : there;
+  if (changed) happened_(DriverChanged{"podman", there});
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,88 @@
+// Who runs and probes the instances that were placed here?
+//
+// A driver (Asio around processes and probers). Called on the control thread, on which its Events
+// come too.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include <asio/io_context.hpp>
+
+#include "agent/api/view.h"
+#include "agent/core/effects.h"
+#include "agent/core/events.h"
+#include "agent/runtime/workloads/asio_addresses.h"
+#include "agent/runtime/workloads/asio_container_commands.h"
+#include "agent/runtime/workloads/asio_containers.h"
+#include "agent/runtime/workloads/asio_fencers.h"
+#include "agent/runtime/workloads/asio_processes.h"
+#include "agent/runtime/workloads/asio_units.h"
+#include "agent/runtime/workloads/instance_driver.h"
+#include "agent/runtime/workloads/posix_exec_prober.h"
+#include "agent/runtime/workloads/posix_surroundings.h"
+#include "base/io/curl_transfers.h"
+#include "health/probes/curl_prober.h"
+
+namespace muster::agent {
+
+class AsioWorkloads {
+ public:
+  // Pre: `io` outlives this object. Processes outlive it.
+  AsioWorkloads(asio::io_context& io, const Surroundings& around, Happened happened);
+
+  void act(StartProcess& effect);
+  void act(SignalProcess& effect);
+  void act(WatchProcess& effect);
+  void act(RunCheck& effect);
+  void act(RunHook& effect);
+  void act(EndHook& effect);
+  void act(Guard& effect) { fencers_.guard(effect); }
+  void act(Unguard& effect) { fencers_.unguard(effect); }
+  void act(HoldAddress& effect) { addresses_.hold(effect); }
+  void act(DropAddress& effect) { addresses_.drop(effect); }
+
+  // From now on processes are marked as this cluster's.
+  void set_cluster_id(const std::string& id) { processes_.set_cluster_id(id); }
+  void set_output_limits(const LogsConfig& logs) { processes_.set_output_limits(logs); }
+  void look_after(const View& view);  // to be called every few seconds
+
+ private:
+  void start(StartProcess& effect);
+  void run_hook(RunHook effect);
+  using EndProgram = std::function<void()>;
+  // Runs a program beside its instance: in its container, where it is one. Returns what ends it.
+  EndProgram run_beside(const RunCheck& order, PosixExecProber& host, AsioContainerCommands& inside,
+                        const PosixExecProber::Done& done,
+                        const PosixExecProber::BeforeStart& before = {});
+  void look_for_podman(const NodeInfo& self);
+  // Adds MUSTER_VOLUME_*. Returns a volume that this node does not have; null: none.
+  const std::string* add_volumes(const WorkloadSpec& spec,
+                                 std::map<std::string, std::string>& env) const;
+  // Null: the masters know a driver that this agent does not.
+  [[nodiscard]] InstanceDriver* driver_of(const WorkloadSpec& spec) const;
+
+  asio::io_context& io_;
+  Happened happened_;
+  CurlTransfers probes_;  // apart from the others, so that no receiver of alerts delays them
+  health::CurlProber prober_{probes_};
+  PosixExecProber exec_prober_;
+  PosixExecProber hooks_;  // apart: one may take minutes, and many instances may end at once
+  std::map<std::pair<InstanceId, std::uint64_t>, EndProgram> running_hooks_;
+  AsioProcesses processes_;
+  AsioUnits units_;
+  AsioContainers containers_;
+  AsioFencers fencers_;
+  AsioAddresses addresses_;
+  AsioContainerCommands container_probes_{containers_.podman()};
+  AsioContainerCommands container_hooks_;  // apart, as those of processes
+  const std::map<std::string, std::string> volumes_;
+  const std::string podman_;  // its socket; empty: it is not used
+  int without_podman_ = 0;    // looks in a row that did not find it
+  const std::map<std::string, InstanceDriver*> drivers_{
+      {"process", &processes_}, {"systemd", &units_}, {"podman", &containers_}};
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,132 @@
+#include "agent/runtime/workloads/posix_exec_prober.h"
+
+#include <atomic>
+#include <chrono>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "workloads/process/posix_command.h"
+#include "workloads/process/posix_control_groups.h"
+
+namespace muster::agent {
+namespace {
+
+using health::CheckResult;
+using workloads::CommandEnd;
+using workloads::ProcessStart;
+
+// By which the program and what it started are known: it is no instance to be adopted.
+std::map<std::string, std::string> marks_of(const Surroundings& around) {
+  return {{kAgentVariable, around.agent_id}, {"MUSTER_PROBE", "exec"}};
+}
+std::string group_prefix(const Surroundings& around) {
+  return "muster-probe-" + around.agent_id + "-";
+}
+
+// With the agent's pid, because a lease keeper may still know the groups of the agent before.
+std::string group_of(std::uint64_t id, const Surroundings& around) {
+  return group_prefix(around) + std::to_string(::getpid()) + "-" + std::to_string(id);
+}
+
+std::atomic<std::uint64_t> last_id = 0;  // of all probers: control groups are named by it
+
+// A probe gets what an instance gets, beside it: one that is out of memory does not end the
+// instance.
+workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surroundings& around) {
+  ProcessStart start;
+  start.command = order.probe.command;
+  start.env = order.env;
+  start.env.erase("MUSTER_INSTANCE_ID");
+  for (const auto& [name, value] : marks_of(around)) start.env[name] = value;
+  // A dynamic user is known to its unit alone; who asked for one wants nothing to run as root.
+  start.user = order.spec.dynamic_user ? "nobody" : order.spec.user;
+  start.working_dir = order.spec.working_dir;
+  start.env.insert(around.env.begin(), around.env.end());
+  start.seclusion = seclusion_for(around, order.env);
+  start.as_root = around.as_root;
+  return {std::move(start), group_of(id, around), order.spec.limits, "",
+          order.timeout,    marks_of(around)};
+}
+
+}  // namespace
+
+std::string text_of(const CommandEnd& end, const ProbeSpec& probe) {
+  std::string text = probe.command.front() + ": ";
+  if (!end.in_time) {
+    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(probe.timeout).count();
+    text += "no answer within " + std::to_string(ms) + " ms";
+  } else if (end.exit.signal != 0) {
+    text += "signal " + std::to_string(end.exit.signal);
+  } else {
+    text += "exit " + std::to_string(end.exit.code);
+  }
+  return end.last_line.empty() ? text : text + ": " + end.last_line;
+}
+
+PosixExecProber::PosixExecProber(Surroundings around, std::size_t at_once)
+    : around_(std::move(around)), at_once_(at_once) {}
+
+PosixExecProber::~PosixExecProber() {
+  const std::lock_guard lock(mutex_);
+  for (auto& [id, wanted] : wanted_) wanted.reset();
+}
+
+std::uint64_t PosixExecProber::check(const RunCheck& order, const Done& done,
+                                     const BeforeStart& before) {
+  const std::uint64_t id = ++last_id;
+  if (before) before(group_of(id, around_));
+  const Status begun = begin(id, order, done);
+  if (!begun) done(CheckResult::NotMade, begun.error().text);
+  return id;
+}
+
+Status PosixExecProber::begin(std::uint64_t id, const RunCheck& order, const Done& done) {
+  const std::lock_guard lock(mutex_);
+  if (wanted_.size() >= at_once_) {
+    return fail(Code::Exhausted, std::to_string(at_once_) + " programs beside copies run already");
+  }
+  int ends[2] = {-1, -1};
+  if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Code::Exhausted, "no descriptor is free");
+  auto stop = std::make_shared<Descriptor>(ends[0]);
+  Descriptor wanted(ends[1]);
+  Status begun = workers_.run([this, id, order, done, stop = std::move(stop)] {
+    run(id, order, done, stop->get());
+    const std::lock_guard ending(mutex_);
+    wanted_.erase(id);
+  });
+  if (begun) wanted_.emplace(id, std::move(wanted));
+  return begun;
+}
+
+void PosixExecProber::cancel(std::uint64_t check) {
+  const std::lock_guard lock(mutex_);
+  const auto found = wanted_.find(check);
+  if (found != wanted_.end()) found->second.reset();
+}
+
+void PosixExecProber::run(std::uint64_t id, const RunCheck& order, const Done& done, int stop) {
+  const auto ran = around_.launcher->launch(launch_of(id, order, around_), stop);
+  {
+    const std::lock_guard lock(mutex_);
+    if (!wanted_.at(id).good()) return;
+  }
+  if (!ran) return done(CheckResult::NotMade, ran.error().text);
+  const bool passed = ran->end.in_time && ran->end.exit == workloads::Exit{};
+  done(passed ? CheckResult::Passed : CheckResult::Failed, text_of(ran->end, order.probe));
+}
+
+void end_left_probes(const Surroundings& around) {
+  std::vector<std::string> groups;
+  for (const std::string& directory : around.launcher->groups().directories()) {
+    for (std::string& group : workloads::control_groups_below(directory, group_prefix(around))) {
+      groups.push_back(std::move(group));
+    }
+  }
+  workloads::end_left_commands(marks_of(around), groups);
+}
+
+}  // namespace muster::agent

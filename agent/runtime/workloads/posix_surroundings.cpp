@@ -1,0 +1,163 @@
+#include "agent/runtime/workloads/posix_surroundings.h"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/hosts.h"
+#include "base/ids.h"
+#include "base/io/posix_file.h"
+#include "configuration/copy_files.h"
+
+namespace muster::agent {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kAuthoritiesBytesMax = std::size_t{256} << 10;
+
+// Below data_dir, and seen there by workloads. It holds nothing that is secret.
+std::string public_directory(const Config& config) { return config.data_dir + "/public"; }
+std::string public_authorities(const Config& config) {
+  return public_directory(config) + "/ca.pem";
+}
+
+std::string real(const std::string& path) {
+  std::error_code error;
+  const std::string found = fs::weakly_canonical(path, error);
+  return error ? path : found;
+}
+
+// The directory itself and not its name, which a container's agent may have as well.
+std::string id_of(const std::string& data_dir) {
+  struct stat info {};
+  if (::stat(data_dir.c_str(), &info) != 0) return {};
+  char text[17];
+  std::snprintf(text, sizeof text, "%016llx",
+                static_cast<unsigned long long>(
+                    fnv1a64(std::to_string(info.st_dev) + ":" + std::to_string(info.st_ino))));
+  return text;
+}
+
+// muster.service names it, and it is root's alone.
+std::string lease_unit_directory() {
+  const char* const directory = ::secure_getenv("MUSTER_LEASE_UNIT");
+  return directory != nullptr && ::geteuid() == 0 ? directory : "";
+}
+
+workloads::MountIsolation seclusion(const Config& config) {
+  workloads::MountIsolation made;
+  const std::string data = real(config.data_dir);
+  const auto hide = [&](const std::string& directory) {
+    if (directory.empty()) return;
+    made.hidden.push_back(real(directory));
+    made.kept.push_back(made.hidden.back());
+  };
+  made.hidden.push_back(data);
+  hide(config.identity.dir);
+  hide(config.snapshots.dir);
+  hide(lease_unit_directory());
+  for (const char* own : {"/identity", "/logs", "/snapshots"}) made.kept.push_back(data + own);
+  made.shown.push_back(real(public_directory(config)));
+  if (!config.metrics.textfile_directory.empty()) {
+    made.shown.push_back(real(config.metrics.textfile_directory));
+  }
+  return made;
+}
+
+// As `muster --address` takes it, and from this machine.
+std::string http_address(const Config& config) {
+  const Address here{reached_here(config.listen.address), config.listen.http_port};
+  return (config.secured() ? "https://" : "") + here.text();
+}
+
+// muster.service names the socket, which is root's alone.
+std::shared_ptr<workloads::Launcher> launcher_for(const std::string& agent_id) {
+  const char* const socket = ::secure_getenv("MUSTER_LAUNCHER");
+  if (socket != nullptr && *socket != '\0' && ::geteuid() == 0) {
+    return std::make_shared<workloads::Launcher>(std::string(socket));
+  }
+  return std::make_shared<workloads::Launcher>(
+      workloads::find_control_groups("muster-" + agent_id));
+}
+
+}  // namespace
+
+std::map<std::string, std::string> present_volumes(const Config& config) {
+  std::map<std::string, std::string> volumes = config.node.volumes;
+  std::erase_if(volumes, [](const auto& volume) {
+    std::error_code error;
+    return !fs::is_directory(volume.second, error);
+  });
+  return volumes;
+}
+
+workloads::MountIsolation seclusion_for(const Surroundings& around,
+                                        const std::map<std::string, std::string>& env) {
+  workloads::MountIsolation made = around.seclusion;
+  const auto files = env.find(configuration::kFilesVariable);
+  if (files != env.end()) made.shown.push_back(files->second);
+  return made;
+}
+
+Surroundings surroundings(const Config& config) {
+  Surroundings made;
+  made.cluster = config.cluster;
+  made.node = config.node.name;
+  made.data_dir = config.data_dir;
+  made.watchdog = config.failover.watchdog;
+  made.lease_unit = lease_unit_directory();
+  made.agent_id = id_of(config.data_dir);
+  made.env["MUSTER_HTTP_ADDRESS"] = http_address(config);
+  if (config.secured()) made.env["MUSTER_CA"] = public_authorities(config);
+  made.launcher = launcher_for(made.agent_id);
+  made.seclusion = seclusion(config);
+  made.files_dir = real(config.run_dir) + "/" + made.agent_id;
+  made.seclusion.hidden.push_back(made.files_dir);
+  made.seclusion.kept.push_back(made.files_dir + "/");
+  made.as_root = config.allow_root_workloads;
+  made.volumes = present_volumes(config);
+  made.outputs = {config.data_dir + "/logs", config.logs.max_bytes,
+                  static_cast<int>(config.logs.keep)};
+  // Root in a container of root's podman is the node's.
+  if (config.allow_root_workloads) made.podman = config.podman.socket;
+  made.ended_outputs = {config.logs.keep_ended, config.logs.max_ended_bytes};
+  return made;
+}
+
+Status publish_authorities(const Config& config) {
+  if (!config.secured()) return {};
+  const auto failed = [&] {
+    return fail(Code::Internal, "workloads do not see the authorities' certificates in " +
+                                    public_authorities(config) + ": " +
+                                    std::error_code(errno, std::generic_category()).message());
+  };
+  std::string wanted;
+  std::string there;
+  const std::string path = public_authorities(config);
+  const Descriptor source(::open((config.identity.dir + "/ca.pem").c_str(), O_RDONLY | O_CLOEXEC));
+  if (!source.good() || !read_up_to(source.get(), kAuthoritiesBytesMax, wanted)) return failed();
+  const Descriptor old(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
+  if (old.good() && read_up_to(old.get(), kAuthoritiesBytesMax, there) && there == wanted)
+    return {};
+
+  if (::mkdir(public_directory(config).c_str(), 0755) != 0 && errno != EEXIST) return failed();
+  const std::string fresh = path + ".new";
+  const Descriptor file(
+      ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644));
+  // The agent's umask may be stricter than what workloads need.
+  if (!file.good() || !write_all(file.get(), wanted) || ::fchmod(file.get(), 0644) != 0 ||
+      ::chmod(public_directory(config).c_str(), 0755) != 0 ||
+      ::rename(fresh.c_str(), path.c_str()) != 0) {
+    return failed();
+  }
+  return {};
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,63 @@
+// What does every workload on this node find around it, and what not?
+//
+// A driver (files). Blocks; before the control loop runs, or on a thread of its own.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "agent/config/config.h"
+#include "base/error.h"
+#include "workloads/logs/posix_kept_outputs.h"
+#include "workloads/logs/posix_output_relay.h"
+#include "workloads/process/posix_launcher.h"
+#include "workloads/process/posix_mount_isolation.h"
+
+namespace muster::agent {
+
+// In the environment of all that an agent starts: Surroundings::agent_id.
+inline constexpr const char* kAgentVariable = "MUSTER_AGENT_ID";
+
+struct Fencing;
+
+struct Surroundings {
+  std::string cluster;
+  NodeName node;
+  // Of this agent, for ever: whoever uses the same data directory is the same. In the environment
+  // of what it starts and in the names of their control groups.
+  std::string agent_id;
+  std::string cluster_id;                  // empty: not known yet
+  std::map<std::string, std::string> env;  // how workloads reach this agent
+  std::shared_ptr<workloads::Launcher> launcher = std::make_shared<workloads::Launcher>();
+  workloads::MountIsolation seclusion;
+  bool as_root = true;  // workloads may be root
+  workloads::RelayOptions outputs;
+  workloads::OutputLimits ended_outputs;
+  std::string podman;                          // its socket; empty: no container runs here
+  std::map<std::string, std::string> volumes;  // present_volumes()
+  std::string data_dir;
+  std::string files_dir;      // this agent's in run_dir, which several on one machine may share
+  bool files_closed = false;  // to all but root: each instance is shown its own by a mount
+  std::string watchdog;       // a device; empty: none is used
+  std::string lease_unit;     // the directory of muster-lease.socket; empty: there is none
+  std::shared_ptr<Fencing> fencing;  // of open_fencing(); null: nothing is guarded
+};
+
+// Surroundings::seclusion for a program with these variables: it sees the files of its own
+// instance.
+[[nodiscard]] workloads::MountIsolation seclusion_for(
+    const Surroundings& around, const std::map<std::string, std::string>& env);
+
+// Those of node.volumes whose directory is there.
+[[nodiscard]] std::map<std::string, std::string> present_volumes(const Config& config);
+
+// Of the agent with this configuration. Pre: data_dir exists.
+[[nodiscard]] Surroundings surroundings(const Config& config);
+
+// Puts the authorities' certificates, which are public, where workloads see them (MUSTER_CA), if
+// they have changed. Nothing to do in a plain cluster.
+Status publish_authorities(const Config& config);
+
+}  // namespace muster::agent

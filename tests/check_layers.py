@@ -33,6 +33,8 @@ PURE_STD_BANS = r"thread|mutex|shared_mutex|condition_variable|atomic|future|fst
 NAMES = r"\b(?:class|struct|namespace|using|enum class)\s+(\w*(?:Manager|Helper|Util)s?)\b"
 STEM_WORDS = {"manager", "managers", "helper", "helpers", "util", "utils"}
 LINES_MAX = 500
+FILES_MAX = 60
+ONE_FILE_PER_SUBJECT = {"collector/node", "agent/cli", "agent/api"}
 TIMELESS = {("tests", "unit"), ("tests", "sim")}
 SLEEPS = r"\bsleep_(for|until)\b|\b[un]?a?n?o?sleep\s*\("
 
@@ -123,8 +125,21 @@ def check_any(file, text):
                 yield number, "time is virtual here: nothing sleeps"
 
 
+def check_folders(root):
+    """A folder includes only earlier ones, so that there is no cycle, and stays small enough to read."""
+    earlier = set()
+    for one in PLAN["rooms"]:
+        room = one["room"]
+        for other in sorted(set(one["includes"]) - earlier):
+            yield f"cmake/rooms.json: {room}/ includes {other}/, which is not above it"
+        earlier.add(room)
+        files = sum(path.is_file() for path in (root / room).glob("*"))
+        if files > FILES_MAX and room not in ONE_FILE_PER_SUBJECT:
+            yield f"{room}/ has {files} files, at most {FILES_MAX}: split it by feature"
+
+
 def breaches(root):
-    found = []
+    found = list(check_folders(root))
     for folder in [*TOP, "tests"]:
         for path in sorted((root / folder).rglob("*")):
             if path.suffix not in (".h", ".cpp", ".py") or not path.is_file():

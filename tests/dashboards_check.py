@@ -79,7 +79,7 @@ def metrics(expression):
 def own_metrics():
     """Names that the sources declare; a histogram has three series."""
     names = set()
-    for path in (ROOT / "collector").glob("*.cpp"):
+    for path in (ROOT / "collector").rglob("*.cpp"):
         names |= set(re.findall(r'"(muster_[a-z0-9_]+)"', path.read_text()))
     return names | {name + end for name in names if name.endswith("_seconds")
                     for end in ("_bucket", "_sum", "_count")}

@@ -95,11 +95,10 @@ def problems():
                 yield f"{page} does not have the key {name}"
     reference = (ROOT / "docs/REFERENCE.md").read_text(encoding="utf-8")
     events = reference.split("\n## Events\n")[1].split("\n## ")[0]
-    for file in sorted((ROOT / "failover/state").glob("*.cpp")):
-        for said in re.findall(r"\bevent\(([^,;]*),", file.read_text(encoding="utf-8")):
-            for kind in re.findall(r'"([a-z-]+)"', said):
-                if not re.search(rf"(?<![\w-]){kind}(?![\w-])|-{kind.rpartition('-')[2]}(?![\w-])", events):
-                    yield f"docs/REFERENCE.md does not have the event {kind}"
+    messages = (ROOT / "base/model/event_messages.cpp").read_text(encoding="utf-8")
+    for kind in sorted(set(re.findall(r'^ *\{"([a-z-]+)[".]', messages, re.M)) - {"committed"}):  # a decision only
+        if not re.search(rf"(?<![\w-]){kind}(?![\w-])|-{kind.rpartition('-')[2]}(?![\w-])", events):
+            yield f"docs/REFERENCE.md does not have the event {kind}"
     said = literals()
     for line in quoted((ROOT / "docs/TROUBLESHOOTING.md").read_text(encoding="utf-8")):
         for part in filter(None, (part.strip() for part in line.split("..."))):

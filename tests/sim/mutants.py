@@ -11,7 +11,7 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SERVICES = (
-    ("no drain", "agent/core/instance/instance_hooks.cpp", "&& now < drained_at_", "&& false"),
+    ("no drain", "agent/core/instance/instance_reactions.cpp", "&& now < drained_at_", "&& false"),
     ("a drain that forgets the pause of news", "discovery/herald.cpp", "now + kServiceNewsEvery",
      "now + 4 * kServiceNewsEvery"),
     ("gossip is not heeded", "discovery/directory.cpp", "if (news.in_silence && !alone)", "if (!alone)"),
@@ -23,18 +23,19 @@ SERVICES = (
 CONFIG = (
     ("the 30 s are skipped", "configuration/trial.cpp", "now + kTrial", "now"),
     ("a crash is forgotten", "configuration/trial.cpp", 'give_up("crashed", "crashed with it")', "tell(Verdict::Good)"),
-    ("all get what the canary does", "agent/core/coordinator_configuration.cpp",
+    ("all get what the canary does", "agent/core/coordinator/agent_updates.cpp",
      " && configuration::is_due(rollout, agent.node)", ""),
-    ("what a process has seen is forgotten", "agent/core/instance/instance.cpp", "  if (files_) ++files_->saves;",
-     "  if (files_) ++files_->saves;\n  stored.assignment.files_seen = 0;"),
-    ("nobody gets a turn", "failover/placement_turns.cpp", "busy == nullptr && next != nullptr", "false"),
+    ("what a process has seen is forgotten", "agent/core/instance/instance.cpp", "  ++saves_;",
+     "  ++saves_;\n  stored.assignment.files_seen = 0;"),
+    ("nobody gets a turn", "failover/rollout/file_turns.cpp", "busy == nullptr && next != nullptr", "false"),
 )
 ROLLOUTS = (
-    ("no minReady", "failover/placement_verdicts.cpp", "at_ < due && !done(*copy)", "false"),
+    ("no minReady", "failover/rollout/judge.cpp", "draft_.now() < due && !done(*copy)", "false"),
     ("reverts of reverts", "failover/state/commands_revisions.cpp", "if (roll.like != 0)", "if (false)"),
     ("runs without their time", "failover/state/commands_jobs.cpp", "job.last = c.until;", ""),
-    ("no deadline", "failover/placement_verdicts.cpp", "if (at_ < due) return false;", "return false;"),
-    ("every clock is believed", "agent/core/coordinator_timed.cpp", "2 * masters > state.masters.size()", "true"),
+    ("no deadline", "failover/rollout/judge.cpp", "if (draft_.now() < due) return false;", "return false;"),
+    ("every clock is believed", "agent/core/coordinator/coordinator.cpp",
+     "2 * masters > state.masters.size()", "true"),
 )
 MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120"), "rollouts": (ROLLOUTS, "120")}
 

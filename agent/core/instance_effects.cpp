@@ -13,10 +13,10 @@ std::string_view to_text(Hook hook) {
 }
 
 const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook) {
-  static const std::vector<std::string> kNone;
+  static const std::vector<std::string> none;
   if (hook == Hook::PostStart) return spec.post_start;
   if (hook == Hook::PreStop) return spec.pre_stop;
-  if (!spec.group) return kNone;
+  if (!spec.group) return none;
   return hook == Hook::Promote ? spec.group->promote : spec.group->demote;
 }
 

@@ -178,9 +178,10 @@ class Master {
   void join(const Asker& asker, const rpc::Join& join, Instant now);
   void begin_rotation(const Origin& origin, rpc::Rotation rotation, Instant now);
   void submit(const Origin& origin, Command command, Instant now);
-  // Drops those that cannot be kept in the log. Returns how many were proposed.
+  // Drops those that cannot be kept in the log, and logs `dropped` with the cause. Returns how many
+  // were proposed.
   std::size_t propose_all(const Origin& origin, const std::vector<Command>& commands,
-                          const char* what, Instant now);
+                          const char* dropped, Instant now);
   void propose(std::vector<Proposal> proposals, Instant now);
   void finish(const Origin& origin, const Result<Outcome>& result);
   void tell(const Asker& asker, const Result<Outcome>& result);

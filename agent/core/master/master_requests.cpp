@@ -61,14 +61,14 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
 }
 
 std::size_t Master::propose_all(const Origin& origin, const std::vector<Command>& commands,
-                                const char* what, Instant now) {
+                                const char* dropped, Instant now) {
   std::vector<Proposal> proposals;
   for (const Command& command : commands) {
     Result<Proposal> made = proposals_.make(origin, command);
     if (made) {
       proposals.push_back(std::move(*made));
     } else {
-      emit(Notice{Level::Error, what + (" was dropped: " + made.error().text)});
+      emit(Notice{Level::Error, dropped + made.error().text});
     }
   }
   const std::size_t count = proposals.size();

@@ -101,7 +101,7 @@ bool Master::step_alerts(Instant now) {
   if (step.asks_quorum) engine_->read(reads_.add(QuorumReads::Confirmation::Alerts), now);
   if (step.commands.empty()) return false;
   alerts_.on_proposed(
-      propose_all(OwnAlerting{step.term}, step.commands, "a change of alerts", now));
+      propose_all(OwnAlerting{step.term}, step.commands, "a change of alerts was dropped: ", now));
   return true;
 }
 
@@ -164,7 +164,8 @@ bool Master::drain_coordinator(Instant now) {
   for (CoordinatorEffect& effect : effects) {
     std::visit(Overloaded{
                    [&](ProposeBatch& batch) {
-                     if (propose_all(InBatch{batch.batch}, batch.commands, "a decision", now) == 0)
+                     if (propose_all(InBatch{batch.batch}, batch.commands,
+                                     "a decision was dropped: ", now) == 0)
                        coordinator_.on_batch_done(batch.batch);
                    },
                    [&](ConfirmLead&) {

@@ -29,24 +29,26 @@ bool asks_by_a_name(const HttpHead& head) {
   return false;
 }
 
-std::string consul_bytes(const ApiResponse& answer) {
+std::shared_ptr<const std::string> consul_bytes(const ApiResponse& answer) {
   std::string out =
       "HTTP/1.1 " + std::to_string(answer.status) + (answer.status == 200 ? " OK" : " Refused");
   out += "\r\nContent-Type: " + answer.content_type +
          "\r\nContent-Length: " + std::to_string(answer.body.size());
   for (const auto& [name, value] : answer.headers)
     out.append("\r\n").append(name).append(": ").append(value);
-  return out + "\r\n\r\n" + answer.body;
+  return std::make_shared<const std::string>(out + "\r\n\r\n" + answer.body);
 }
 
 }  // namespace
 
 class ConsulServer::Client : public HttpConnection {
  public:
-  using Answers = std::map<std::string, std::string>;  // by target
+  using Answers = std::map<std::string, std::shared_ptr<const std::string>>;  // by target
 
   Client(ConsulServer& owner, ConnectionPtr connection)
-      : HttpConnection(*owner.server_, std::move(connection)), view_(owner.view_) {}
+      : HttpConnection(*owner.server_, std::move(connection)), view_(owner.view_) {
+    linger_bytes_left_ = kLingerBytesMax;
+  }
 
   void next_request() override {
     if (std::exchange(first_, false) && server_.connection_count() > kClientsMax)
@@ -57,8 +59,8 @@ class ConsulServer::Client : public HttpConnection {
 
   void on_news(Answers& made) {
     if (!held_ || must_wait(*held_, *view_)) return;
-    std::string& bytes = made[target_];
-    if (bytes.empty()) bytes = consul_bytes(consul_answer(*held_, *view_));
+    std::shared_ptr<const std::string>& bytes = made[target_];
+    if (!bytes) bytes = consul_bytes(consul_answer(*held_, *view_));
     respond(bytes);
   }
 
@@ -102,16 +104,15 @@ class ConsulServer::Client : public HttpConnection {
     respond(consul_bytes(consul_refusal(status, why).with("Connection", "close")));
   }
 
-  void respond(const std::string& bytes) {
+  void respond(std::shared_ptr<const std::string> bytes) {
     held_.reset();
     set_client_timeout();
-    send(bytes);
+    send(std::move(bytes));
   }
 
   // Not from here: a client that pipelines its requests would make the stack as deep as they are
   // many.
   void on_flushed() override {
-    out_.shrink_to_fit();
     asio::post(server_.io(), [self = shared_as<Client>()] {
       if (!self->client_->is_shut) self->next_request();
     });

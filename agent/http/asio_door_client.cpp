@@ -10,7 +10,6 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kLingerBytesMax = std::size_t{1} << 20;
 // Keys of TLS 1.2 are never changed: a connection ends long before one is worn out.
 constexpr std::size_t kRequestsMax = 100'000;
 constexpr std::string_view kHtmlType = "text/html; charset=utf-8";

@@ -75,12 +75,17 @@ void HttpConnection::read_head() {
 
 void HttpConnection::flush() {
   writing_ = false;
-  std::size_t sent = 0;
-  while (sent < out_.size()) {
-    const Channel::Step step = client_->channel->write(std::string_view(out_).substr(sent));
+  const std::string_view bytes = shared_out_ ? *shared_out_ : out_;
+  std::size_t sent = std::exchange(shared_sent_, 0);
+  while (sent < bytes.size()) {
+    const Channel::Step step = client_->channel->write(bytes.substr(sent));
     if (step.outcome == Channel::Outcome::Ended) return end();
     if (step.outcome != Channel::Outcome::Done) {
-      out_.erase(0, sent);
+      if (shared_out_) {
+        shared_sent_ = sent;
+      } else {
+        out_.erase(0, sent);
+      }
       writing_ = true;
       set_client_timeout();
       return resume_on(*client_, step.outcome, &HttpConnection::flush);
@@ -88,12 +93,12 @@ void HttpConnection::flush() {
     sent += step.bytes;
   }
   out_.clear();
+  shared_out_.reset();
   last_ ? linger() : on_flushed();
 }
 
-void HttpConnection::send(std::string_view bytes) {
-  const Channel::Step step = client_->channel->write(bytes);
-  out_ = bytes.substr(step.outcome == Channel::Outcome::Done ? step.bytes : 0);
+void HttpConnection::send(std::shared_ptr<const std::string> bytes) {
+  shared_out_ = std::move(bytes);
   flush();
 }
 

@@ -38,14 +38,16 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   virtual void on_end() {}
   [[nodiscard]] virtual bool is_amid_request() const { return !in_.empty(); }
 
+  static constexpr std::size_t kLingerBytesMax = std::size_t{1} << 20;  // for a port without bodies
+
   using Step = void (HttpConnection::*)();
   void read_head();
   // True: in_ has grown. False: the connection has ended, or `then` follows when more has come.
   bool read_more(Step then);
   void resume_on(Connection& connection, Channel::Outcome wanted, Step then);
   void flush();
-  void send(
-      std::string_view bytes);  // copies only what the kernel does not take. Pre: out_ is empty
+  // Without a copy: thousands of clients may get the same response. Pre: out_ is empty.
+  void send(std::shared_ptr<const std::string> bytes);
   void linger();
   void set_timeout(Duration timeout);
   void set_client_timeout() { set_timeout(server_.options_.client_timeout); }
@@ -74,6 +76,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
  private:
   bool lingering_ = false;
+  std::shared_ptr<const std::string> shared_out_;  // stands in for out_ after send()
+  std::size_t shared_sent_ = 0;
 };
 
 }  // namespace muster::agent

@@ -291,6 +291,13 @@ class Consul(Case):
         for name in ("web.service.consul", f"web.service.{self.cluster.name}.consul", "web.web.service.consul"):
             self.assertEqual([(one.ttl, one.data) for one in self.dig(name, at="n5").answer], [(3, self.address("n4"))])
 
+    def test_the_body_of_a_refused_request_is_not_read_without_end(self):
+        with socket.create_connection((self.address("n4"), 8500), timeout=10) as client:
+            client.sendall(b"PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000000\r\n\r\n")
+            self.assertIn(b" 405 ", client.recv(4096))
+            with self.assertRaises(ConnectionError):
+                client.sendall(bytes(64 << 20))
+
     def test_a_tag_may_have_dots_and_an_endpoint_is_named_once(self):
         for name in ("v1.2", "v2"):
             self.cluster.apply(external(name, ["10.0.0.53:5432"], name="db"))

@@ -102,6 +102,7 @@ class PostedAlerts {
       in_texts_ = kind == Kind::Object;
       if (!in_texts_) blame("expected an object");
     } else if (member_ == StartsAt || member_ == EndsAt) {
+      if (kind != Kind::Text) return blame("expected a time");
       const Result<WallTime> at = am_time(text);
       if (!at) return blame(at.error().text);
       (member_ == StartsAt ? alert_.starts_at : alert_.ends_at) = *at;
@@ -168,6 +169,9 @@ class PostedAlerts {
 
 Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body, WallTime now,
                                                      std::string& problems) {
+  // The parser would take it for the end of the input.
+  if (body.find('\0') != std::string_view::npos)
+    return fail(Code::InvalidArgument, "body: not JSON: it contains a NUL byte");
   PostedAlerts posted(now, problems);
   if (nlohmann::json::sax_parse(body, &posted)) return std::move(posted.alerts);
   return fail(Code::InvalidArgument, "body: " + posted.refusal);

@@ -198,6 +198,7 @@ class Posted(ReportCase):
         for item, words in (('{"labels": {"a": {"b": "c"}, "d": "e"}}', 'alert 1: labels: "a": expected a text'),
                             ('{"labels": {"a": "b"}, "annotations": ["c"]}', "annotations: expected an object"),
                             ('{"labels": {"a": "b"}, "startsAt": 5}', "startsAt: expected a time"),
+                            ('{"labels": {"a": "b"}}]\0', "NUL byte"),
                             ('[{"labels": {"a": "b"}}]', "at least one label"), ("null", "at least one label"),
                             ('{"labels": {"a": "", "a": "b"}}', 'body: "a" stands there twice'),
                             ('{"labels": {"a": "b"}, "labels": {}}', 'body: "labels" stands there twice'),

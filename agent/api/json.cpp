@@ -29,7 +29,7 @@ json event_json(const EventRecord& event) {
       out[key] = event.number(name);
     } else if (name == "workload" || name == "node" || name == "reason") {
       out[key] = value;
-    } else if (name != "variant") {
+    } else {
       out["details"][key] = value;
     }
   }

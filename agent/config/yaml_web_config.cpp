@@ -319,7 +319,8 @@ Status check_web_config(const Config& config) {
   const auto loaded = load_web_config(config.metrics.web_config, config.door_must_prove());
   if (loaded.config) return {};
   Error wrong = loaded.config.error();
-  if (wrong.text.starts_with("cannot read ")) wrong.text = "metrics.web_config: " + wrong.text;
+  // A problem in the file has its place there; one with reading it needs the key that names it.
+  if (wrong.code != Code::InvalidArgument) wrong.text = "metrics.web_config: " + wrong.text;
   return tl::unexpected<Error>(std::move(wrong));
 }
 

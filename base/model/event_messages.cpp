@@ -75,7 +75,7 @@ constexpr EventMessage kMessages[] = {
     {".phase",
      "instance {instance} of {workload} on {node} is {phase}[, pid {pid}][: {reason}][, not ready: "
      "{probe}][, next start after {next_start}][{?given_up}; nobody tries it again until the "
-     "workload is applied or restarted][ ({repeats} times)]"},
+     "workload is applied or restarted][ (the latest of {repeats})]"},
     {".role", "instance {instance} of {workload} on {node} is {role}[: {reason}]"},
     // Brakes and balance
     {"brake-engaged", "the brake is engaged: {reason}"},

@@ -106,6 +106,8 @@ export interface Step {
   kind: string;
   text: string | string[];
   grounds?: string[];
+  instance?: number;
+  node?: string;
 }
 
 // What `muster why` prints, newest first.

@@ -101,6 +101,8 @@ class Ladder(LadderCase):
         self.cluster.remove("loop")
         self.assertEqual([(one["workload"], one["reason"]) for one in exits], [("loop", "exit 3")])
         self.assertGreater(exits[0]["repeats"], 5)
+        self.assertEqual(exits[0]["details"]["variant"], "phase")
+        self.assertIn(f"(the latest of {exits[0]['repeats']})", exits[0]["text"])
 
     def test_each_step_has_its_own_time(self):
         self.apply("exec sleep 1000", name="slow", readiness={

@@ -10,7 +10,7 @@ import { time } from "../words";
 function about(event: Happening): Child {
   const [kind, name] = event.subject.split("/");
   if (name && kind === "node") return nodeLink(name);
-  const workload = kind === "workload" ? name : /^instance \d+ of (\S+) on /.exec(event.text)?.[1];
+  const workload = kind === "workload" ? name : event.workload;
   return workload ? workloadLink(workload) : event.subject;
 }
 

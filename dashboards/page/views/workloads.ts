@@ -77,7 +77,7 @@ interface Run {
 function runs(name: string, when: string, steps: Step[]): Child {
   const read = detail<{ next: string | null; runs: Run[] }>(`v1/jobs/${encodeURIComponent(name)}`, { when, orStale: true });
   const output = ({ instance }: Run): Child => {
-    const node = steps.flatMap((step) => new RegExp(`^instance ${instance} of \\S+ on (\\S+) `).exec(String(step.text))?.[1] ?? [])[0];
+    const node = steps.find((step) => step.instance === instance && step.node)?.node;
     return node && outputOn(node, String(instance));
   };
   return loaded(read, (job) => [job.next && quiet("Next: ", time(Date.parse(job.next))), table("runs", [

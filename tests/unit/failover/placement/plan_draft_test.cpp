@@ -4,6 +4,7 @@
 #include "failover/jobs/job_planner.h"
 #include "failover/placement/placer.h"
 #include "failover/placement/trimmer.h"
+#include "failover/rollout/every_node_planner.h"
 #include "failover/rollout/judge.h"
 #include "failover/rollout/surge_planner.h"
 #include "tests/unit/failover/plan_fixture.h"
@@ -106,6 +107,19 @@ TEST_F(PlanDraftTest, TheJudgeFailsARolloutAtItsDeadline) {
     EXPECT_EQ(drafted<StepRollout>(), late ? 1U : 0U);
     wall += 24h;
   }
+}
+
+TEST_F(PlanDraftTest, TheEveryNodePlannerPlacesOneInstanceOnEachNode) {
+  nodes(3);
+  WorkloadSpec logs = spec("logs", 1);
+  logs.on_every_node = true;
+  now(PutWorkload{logs});
+  const WorkloadRecord& record = draft_for("logs");
+  const RolloutLimits limits(state, record);
+  EveryNodePlanner(*draft, *holds, *placer, limits).cover_nodes(record);
+  std::multiset<NodeName> chosen;
+  for (const auto& placed : only<PlaceInstance>(draft->plan().commands)) chosen.insert(placed.node);
+  EXPECT_EQ(chosen, (std::multiset<NodeName>{"n1", "n2", "n3"}));
 }
 
 TEST_F(PlanDraftTest, TheJobPlannerPlacesAnAttemptOfARun) {

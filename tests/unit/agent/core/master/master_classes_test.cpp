@@ -151,6 +151,27 @@ TEST_F(MasterClassesTest, AMissingKeyIsReportedOnce) {
   EXPECT_EQ(effects.size(), 1U);
 }
 
+TEST_F(MasterClassesTest, ARotationTakesOneStepAtATimeAndOnlyOnTheCoordinator) {
+  const Sightings sightings;
+  CoordinatorEffects sent;
+  AgentSessions sessions(options.coordinator, "n1", sightings, sent, {});
+  const Issuing issuing(options.issuing);
+  const WallAnchor anchor;
+  KeyRotation rotation(issuing, sessions, anchor, emit);
+  state.gossip_keys = {1, {{"old", "a"}, {"new", "b"}}, "old"};
+  const auto steps = [&] {
+    rotation.look_again();
+    return rotation.step(state, now).has_value();
+  };
+  EXPECT_FALSE(steps());
+  sessions.begin(1, now);
+  EXPECT_TRUE(steps());
+  EXPECT_FALSE(steps());  // the first is not applied yet
+  EXPECT_EQ(rotation.views().size(), 1U);
+  rotation.on_done(false);
+  EXPECT_TRUE(steps());
+}
+
 TEST_F(MasterClassesTest, TheAlertingConfigurationIsReadOnceForEachChange) {
   MasterAlerts alerts(options, "n1", emit);
   EXPECT_TRUE(alerts.follow_configuration(state));

@@ -104,7 +104,7 @@ class Exclusive(Stamping, ClusterCase):
     def test_the_copy_ends_before_another_begins_when_its_agent_is_frozen_or_killed_or_its_node_dies(self):
         cluster = self.cluster
         first = self.place()
-        keeper, = self.cluster.keepers(first.node)
+        keeper, = cluster.wait_for(lambda: cluster.keepers(first.node), "the lease keeper")
         socket = cluster.nodes[first.node].data / "lease-keeper.socket"
         self.assertEqual(stat.S_IMODE(socket.stat().st_mode), 0o600)
         self.assertEqual(os.getsid(keeper), keeper)

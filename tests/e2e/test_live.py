@@ -192,7 +192,10 @@ class Live(Asking, ClusterCase):
         self.assertIn("replaces instance", " ".join(self.cluster.muster("failovers", "n4").stdout.split()))
         self.assertIn("no such failure", self.cluster.muster("failovers", "n99").stdout)
         self.cluster.start("n4").wait_whole()  # the lost copy leaves the record, and the failover stays
-        self.assertEqual(self.failover_of("n4", since), one)
+        later = self.failover_of("n4", since)
+        for step in ("last_heard", "suspected"):  # converted from the monotonic clock at each read
+            self.assertAlmostEqual(later.pop(step)["at_ms"], one.pop(step)["at_ms"], delta=2)
+        self.assertEqual(later, one)
 
     def test_that_of_a_coordinator_has_the_election_and_that_of_a_group_its_new_active_member(self):
         leader = self.cluster.coordinator()

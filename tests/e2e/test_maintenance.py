@@ -9,6 +9,7 @@ import cluster as harness
 from shared import ClusterCase
 
 ON_WORKERS = ["role == worker"]
+UNRELATED = ("node-suspected", "alert-resolved")  # events that can come at any time, also from an earlier test
 
 
 class OperatorCase(ClusterCase):
@@ -228,7 +229,7 @@ class Maintenance(OperatorCase):
                 ("plan --drain n4 --deadline 900h", 1, "720h"), ("plan --apply /no/such", 78, "/no/such")):
             with self.subTest(words=words):
                 self.assertIn(why, self.muster(*words.split(), status=status))
-        self.assertEqual([one for one in self.cluster.events(last) if one["kind"] != "node-suspected"], [])
+        self.assertEqual([one for one in self.cluster.events(last) if one["kind"] not in UNRELATED], [])
 
 
 class WhatIf(OperatorCase):
@@ -255,7 +256,7 @@ class WhatIf(OperatorCase):
         dark = self.plan("--node-fails", masters[0], "--node-fails", masters[1])
         self.assertTrue(dark["quorum_lost"])
         self.assertEqual(self.steps(dark, "place", "stop"), [("stop", "only", holder)])
-        self.assertEqual([one for one in self.cluster.events(last) if one["kind"] != "node-suspected"], [])
+        self.assertEqual([one for one in self.cluster.events(last) if one["kind"] not in UNRELATED], [])
         self.cluster.kill_node(node)
         event = self.cluster.wait_event("placed", last)
         self.assertIn(f"instance {placed['instance']} of web on {placed['node']} placed: {placed['reason']}",

@@ -28,6 +28,8 @@ TEST(Users, AreWhoTheListSaysAlsoByTheirNumber) {
 TEST(Users, AreNotTakenForUnknownWhileTheListCannotBeRead) {
   // What one service cannot read, another that was loaded before may call unknown.
   ASSERT_EQ(::__nss_configure_lookup("passwd", "files"), 0);
+  // UBSan needs a pipe the first time that it checks a virtual call, and none is left below.
+  ASSERT_EQ(std::error_code(EMFILE, std::generic_category()).message(), "Too many open files");
   const Descriptor last(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   rlimit before{};
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);

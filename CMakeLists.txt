@@ -159,7 +159,7 @@ function(muster_folder folder)
   cmake_parse_arguments(arg "" "" "PURE_LINK;DRIVER_LINK" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${folder}/*.h)
-  list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
+  list(FILTER sources EXCLUDE REGEX "/main\\.cpp$|/agent/cli/cli_[^/]*$")  # those are agent_cli's
   muster_split(sources pure_sources driver_sources)
   muster_split(headers pure_headers driver_headers)
   if(folder STREQUAL "failover")  # the one core that wraps a library: raft_* does no IO
@@ -208,8 +208,16 @@ target_link_libraries(agent_embedded PRIVATE muster_options)
 target_compile_options(agent_embedded PRIVATE -Wno-overlength-strings)
 target_link_libraries(agent_core PUBLIC agent_embedded)
 
+# The command line waits for people and the network, so it is optimized for size, which compiles faster. As a library
+# of its own it also keeps CLI11 out of the other batches.
+file(GLOB cli_sources CONFIGURE_DEPENDS agent/cli/cli_*.cpp)
+add_library(agent_cli STATIC ${cli_sources})
+target_link_libraries(agent_cli PUBLIC agent)
+target_compile_options(agent_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-Os>)
+muster_batches(agent_cli)
+
 add_executable(muster agent/main.cpp)
-target_link_libraries(muster PRIVATE agent)
+target_link_libraries(muster PRIVATE agent_cli)
 set_target_properties(muster PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 include(cmake/install.cmake)
 

@@ -33,20 +33,18 @@ class Source:
     used: frozenset[str]  # what it calls, builds or reads without saying of whom
     headers: frozenset[str]  # those of its namespace that it includes, and that they include
     libraries: frozenset[str]  # whose headers come with these
-
-    @property
-    def engine(self) -> bool:
-        """Of consensus: `./run sim mutants` links another one in its place, which must replace it whole."""
-        return pathlib.Path(self.name).name.startswith("raft_")
+    visible: frozenset[str]  # what those headers of the project declare
+    folder: str
+    engine: bool  # of consensus: `./run sim mutants` links another one in its place, which must replace it whole
 
     def hides_from(self, other: Source) -> bool:
         """Would `other` take one of these names for another thing than it does alone?"""
         if self.engine != other.engine:
             return True
-        if self.own & (other.own | other.used | other.aliases.keys()):
+        if not all(self.own.isdisjoint(names) for names in (other.own, other.used, other.aliases)):
             return True
-        if any(names_of(header) & (self.own | self.aliases.keys())
-               for header in other.headers - self.headers):
+        twice = other.visible & (self.own | self.aliases.keys())
+        if twice and any(names_of(header) & twice for header in other.headers - self.headers):
             return True  # one name for two things
         return any(other.aliases.get(name, said if name not in other.used else "") != said
                    for name, said in self.aliases.items())
@@ -104,16 +102,18 @@ def read(name: str) -> Source | None:
     used = re.findall(rf"(?<![\w.>:])(k[A-Z]\w*|{WORD}(?=\s*[({{<]))", code)
     known = headers_of(str(path)) | {str(path)}
     folder = path.parts[2] if path.parts[0] == "tests" else path.parts[0]  # tests/unit/agent/..., agent/...
-    return Source(name, declared(unnamed(text)), aliases, frozenset(used),
-                  headers=frozenset(one for one in known if one.startswith((f"{folder}/", "tests/"))),
-                  libraries=frozenset().union(*(libraries_of(one) for one in known)))
+    headers = frozenset(one for one in known if one.startswith((f"{folder}/", "tests/")))
+    return Source(name, declared(unnamed(text)), aliases, frozenset(used), headers,
+                  libraries=frozenset().union(*(libraries_of(one) for one in known)),
+                  visible=frozenset().union(*(names_of(one) for one in headers)),
+                  folder=str(path.parent), engine=path.name.startswith("raft_"))
 
 
 def cost_of_joining(source: Source, batch: list[Source]) -> tuple[int, bool]:
     """The libraries that the batch would have to read as well, then whether the batch is of other folders."""
-    folders = {pathlib.Path(other.name).parent for other in batch}
+    folders = {other.folder for other in batch}
     return (len(source.libraries.difference(*(other.libraries for other in batch))),
-            bool(folders) and pathlib.Path(source.name).parent not in folders)
+            bool(folders) and source.folder not in folders)
 
 
 def batches(sources: list[Source]) -> list[list[Source]]:

@@ -9,7 +9,8 @@ set(precompiled_core
     <thread> <tuple> <utility> <variant> <vector> <tl/expected.hpp> <nlohmann/json.hpp>)
 # Asio and CLI11 define static objects, so only targets that link them anyway can have their headers.
 set(precompiled_agent ${precompiled_core} <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/post.hpp>
-    <asio/steady_timer.hpp> <asio/thread_pool.hpp> <CLI/CLI.hpp>)
+    <asio/steady_timer.hpp> <asio/thread_pool.hpp>)
+set(precompiled_cli ${precompiled_core} <CLI/CLI.hpp>)
 # A precompiled header must have its user's optimization level. Tests and their tools are compiled with -O0.
 set(precompiled_tool ${precompiled_core})
 set(precompiled_test ${precompiled_core} <gtest/gtest.h>)
@@ -22,6 +23,8 @@ function(muster_precompiled_kind target out)
     set(${out} "" PARENT_SCOPE)
   elseif(target STREQUAL "agent")
     set(${out} agent PARENT_SCOPE)
+  elseif(target STREQUAL "agent_cli")
+    set(${out} cli PARENT_SCOPE)
   elseif(NOT "-O0" IN_LIST options)
     set(${out} core PARENT_SCOPE)
   elseif(target MATCHES "^(unit_|driver_)|_tests$")

@@ -2,11 +2,15 @@ find_package(GTest REQUIRED)
 include(GoogleTest)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-# Tests run once for each time that they are compiled: a quarter less of that is worth more than their speed.
-set(MUSTER_TEST_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O1>)
+# Tests run once for each time that they are compiled, and spend their time in the product, which stays optimized.
+set(MUSTER_TEST_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O0>)
+# What the optimizer of g++ 12 wrongly suspects in the standard library depends on which tests share a batch.
+foreach(warning array-bounds free-nonheap-object maybe-uninitialized nonnull restrict stringop-overflow
+                stringop-overread use-after-free)
+  add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-error=${warning}>)
+endforeach()
 if(MUSTER_PRECOMPILE)
   set(MUSTER_TEST_OPTIONS -O0)
-  add_compile_options(-w)  # the warnings that count for tests are those of g++, in the other presets
 endif()
 
 # tests/unit/<room>/<file>_test.cpp: virtual time, no IO, links the pure half of the folder.
@@ -35,6 +39,7 @@ foreach(folder IN LISTS MUSTER_FOLDERS)
   endif()
 endforeach()
 
+target_link_libraries(driver_agent PRIVATE agent_cli)
 target_link_libraries(unit_alerting PRIVATE failover_core)  # its commands are applied to a real state
 
 # The lists of fields are held against wire.proto.

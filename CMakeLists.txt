@@ -131,17 +131,29 @@ endfunction()
 
 # With MUSTER_BATCHES, those sources of the target that go together are compiled as one.
 function(muster_batches target)
-  if(NOT MUSTER_BATCHES)
-    return()
+  if(MUSTER_BATCHES)
+    set_property(GLOBAL APPEND PROPERTY MUSTER_BATCHED_TARGETS ${target})
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
   endif()
-  get_target_property(sources ${target} SOURCES)
-  execute_process(COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/batches.py ${sources}
+endfunction()
+
+# Call it after the last muster_batches(). One run of the script for all targets reads each header once.
+function(muster_assign_batches)
+  get_property(targets GLOBAL PROPERTY MUSTER_BATCHED_TARGETS)
+  set(lines "")
+  foreach(target IN LISTS targets)
+    get_target_property(sources ${target} SOURCES)
+    string(APPEND lines "${target};${sources}\n")
+  endforeach()
+  file(WRITE ${PROJECT_BINARY_DIR}/batched_sources.txt "${lines}")
+  execute_process(COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/batches.py
+                  INPUT_FILE ${PROJECT_BINARY_DIR}/batched_sources.txt
                   OUTPUT_VARIABLE places OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   foreach(place IN LISTS places)
-    string(REGEX MATCH "^([0-9]+)=(.+)$" place ${place})
-    set_source_files_properties(${CMAKE_MATCH_2} PROPERTIES UNITY_GROUP ${CMAKE_MATCH_1})
+    string(REGEX MATCH "^([^=]+)=([0-9]+)=(.+)$" place ${place})
+    set_source_files_properties(${CMAKE_MATCH_3} TARGET_DIRECTORY ${CMAKE_MATCH_1}
+                                PROPERTIES UNITY_GROUP ${CMAKE_MATCH_2})
   endforeach()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 endfunction()
 
 # muster_library(TARGET SOURCES... HEADERS... LINK...): nothing is made of an empty list.
@@ -234,4 +246,5 @@ if(MUSTER_TESTS)
   add_subdirectory(tests)
 endif()
 
+muster_assign_batches()
 muster_use_precompiled_headers(${PROJECT_SOURCE_DIR})

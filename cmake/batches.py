@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Which sources can be compiled as one?
 
-batches.py SOURCE...    "BATCH=SOURCE;...", a list of CMake's; who has to stay alone is missing
+Reads a line "TARGET;SOURCE;..." for each target and prints the CMake list "TARGET=BATCH=SOURCE;...".
+A source that has to stay alone is left out.
 
 Most of the time that a compiler needs goes into headers, and sources of one batch read them once. But
 what each keeps for itself in an unnamed namespace is then seen by all, so sources that would
@@ -132,9 +133,13 @@ def batches(sources: list[Source]) -> list[list[Source]]:
 
 
 def main() -> None:
-    sources = [source for name in sys.argv[1:] if (source := read(name)) is not None]
-    print(";".join(f"{number}={one.name}" for number, batch in enumerate(batches(sources))
-                   if len(batch) > 1 for one in batch))
+    places: list[str] = []
+    for line in sys.stdin.read().splitlines():
+        target, *names = line.split(";")
+        sources = [source for name in names if (source := read(name)) is not None]
+        places += (f"{target}={number}={one.name}" for number, batch in enumerate(batches(sources))
+                   if len(batch) > 1 for one in batch)
+    print(";".join(places))
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ foreach(warning array-bounds free-nonheap-object maybe-uninitialized nonnull res
 endforeach()
 if(MUSTER_PRECOMPILE)
   set(MUSTER_TEST_OPTIONS -O0)
+  add_compile_options(-w)  # the warnings that count for tests are those of g++, in the other presets
 endif()
 
 # tests/unit/<room>/<file>_test.cpp: virtual time, no IO, links the pure half of the folder.

@@ -111,7 +111,11 @@ class Bed(Nodes):
         return [(copy["node"], copy["pid"]) for copy in workload["instances"] if copy["phase"] == "ready"]
 
     def lone_copy(self):
-        return self.wait_for("one copy", lambda: len(self.copies()) == 1 and self.copies())[0]
+        """The masters list a process that an earlier test has ended until its agent reports again."""
+        def running():
+            copies = self.copies()
+            return len(copies) == 1 and self.runs(*copies[0]) and copies[0]
+        return self.wait_for("one copy", running)
 
     def states(self):
         return {node["name"]: node["state"] for node in json.loads(self.muster("nodes", "-o", "json"))["nodes"]}

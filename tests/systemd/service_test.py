@@ -57,6 +57,7 @@ class Service(bed.Bed):
 
     def test_who_stops_the_service_has_its_work_done_elsewhere(self):
         node, pid = self.lone_copy()
+        self.addCleanup(self.bed, "sh", node, "systemctl", "start", "muster")
         with self.always_ready():
             self.bed("sh", node, "systemctl", "stop", "muster")
         self.assertFalse(self.runs(node, pid))

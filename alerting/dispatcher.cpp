@@ -13,6 +13,8 @@ constexpr Duration kMuteEvery = std::chrono::milliseconds(100);
 
 constexpr std::size_t kUnwrittenMax = 10'000;  // commands that wait for room on the disks
 
+constexpr Duration kHoldMax = std::chrono::seconds(1);  // for the matching of silences
+
 // A note makes each of its alerts anew, while views still have the old ones. So one write has so
 // many at most: the next takes their memory, and the masters' loops see to their other work.
 constexpr std::size_t kNotedAtOnceMax = 1'000;
@@ -32,6 +34,7 @@ Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterStat
       intake_(state),
       pipeline_(options_),
       muting_(state, options_.document, options_.whole_match, wall),
+      silences_(options_.whole_match),
       awaited_until_(now + kNodesAwaited) {
   for (const auto& [name, node] : state.nodes) {
     if (node.state == NodeState::Alive && node.info.history_keep > Duration{0})
@@ -138,18 +141,20 @@ bool Dispatcher::take_question(Instant now) {
   return true;
 }
 
-bool Dispatcher::is_muted(const Alert& alert) const {
-  return muting_.of(alert).any() ||
+bool Dispatcher::is_muted(const std::string& id, const Alert& alert) const {
+  return silences_.mutes(id) || muting_.apart_from_silences(alert).any() ||
          (awaited_until_ != kNever && muting_.may_be_inhibited(alert.labels));
 }
 
 void Dispatcher::fire(const std::string& id, Alert alert) {
-  alert.muted = is_muted(alert);
+  silences_.add(id, alert);
+  alert.muted = is_muted(id, alert);
   pipeline_.put(id, std::move(alert));
 }
 
 void Dispatcher::over(const std::string& id, const Labels& labels, WallTime at, Instant now) {
   pipeline_.end(id, at, now);
+  silences_.erase(id);
   if (forwarding_) forwarding_->end(id, at, now);
   muting_stale_ = muting_stale_ || muting_.may_inhibit(labels);
 }
@@ -221,11 +226,27 @@ void Dispatcher::await_nodes(const ClusterState& state, Instant now) {
   muting_stale_ = true;
 }
 
+void Dispatcher::tell_muted() {
+  pipeline_.mute([&](const std::string& id, const Alert& alert) { return is_muted(id, alert); });
+  answers_due_ = kNever;
+}
+
+bool Dispatcher::is_held(Instant now) {
+  const bool done = silences_.is_done();
+  held_until_ = done ? kNever : std::min(held_until_, now + kHoldMax);
+  if (!done && now < held_until_) return true;
+  if (answers_due_ != kNever && (done || now >= answers_due_)) tell_muted();
+  return false;
+}
+
 void Dispatcher::mute_anew(const ClusterState& state, WallTime wall, Instant now) {
   muting_ = Muting(state, options_.document, options_.whole_match, wall);
-  pipeline_.each_firing(
-      [&](const std::string& id, const Alert& alert) { muting_.add_firing(id, alert.labels); });
-  pipeline_.mute([&](const Alert& alert) { return is_muted(alert); });
+  silences_.set_silences(state, wall);
+  pipeline_.each_firing([&](const std::string& id, const Alert& alert) {
+    muting_.add_firing(id, alert.labels);
+    silences_.recheck(id, alert);
+  });
+  answers_due_ = now;
   muting_stale_ = false;
   muted_at_ = now;
 }
@@ -307,6 +328,7 @@ void Dispatcher::beat(const ClusterState& state, Instant now) {
 void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime wall,
                       Instant now) {
   if (!evaluated_) return;
+  if (silences_.step(now)) answers_due_ = std::min(answers_due_, now + kHoldMax);
   if (old_ && version >= kAlertingSince && outbox_.empty()) upgrade(state);
   if (std::exchange(changed_, false)) {
     if (options_.document->alertmanagers.empty()) {
@@ -331,11 +353,14 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   muting_stale_ = muting_stale_ || !muting_.holds_for(state, wall);
   const auto sends = [&] { return !noted_.empty() && mandate_.holds(now); };
   do {
-    if (muting_stale_ && (sends() || now >= muted_at_ + kMuteEvery)) mute_anew(state, wall, now);
+    const bool due = sends() || now >= muted_at_ + kMuteEvery;
+    if (muting_stale_ && due) mute_anew(state, wall, now);
+    if (is_held(now)) break;
     if (sends()) send_noted(state, wall, now);
     pipeline_.tick(wall, now);
     drain(state);
   } while (sends());
+  silences_.end_step(now);
   if (forwarding_ && now >= forwarding_->deadline()) {
     for (Deliver& order : forwarding_->tick(wall, now)) deliveries_.push_back(std::move(order));
   }
@@ -358,6 +383,7 @@ std::vector<CommandBody> Dispatcher::take_commands(Instant now) {
 
 Instant Dispatcher::deadline() const {
   if (!evaluated_) return kNever;
+  if (!silences_.is_done()) return silences_.deadline();  // within milliseconds
   Instant next = std::min(pipeline_.deadline(), awaited_until_);
   if (muting_stale_) next = std::min(next, muted_at_ + kMuteEvery);
   if (forwarding_) next = std::min(next, forwarding_->deadline());

@@ -18,6 +18,7 @@
 #include "alerting/mandate.h"
 #include "alerting/muting.h"
 #include "alerting/pipeline.h"
+#include "alerting/silence_matching.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 #include "base/model/rpc.h"
@@ -64,7 +65,9 @@ class Dispatcher {
   void over(const std::string& id, const Labels& labels, WallTime at, Instant now);
   void expire(WallTime wall);
   void await_nodes(const ClusterState& state, Instant now);
-  [[nodiscard]] bool is_muted(const Alert& alert) const;
+  [[nodiscard]] bool is_muted(const std::string& id, const Alert& alert) const;
+  [[nodiscard]] bool is_held(Instant now);
+  void tell_muted();
   void mute_anew(const ClusterState& state, WallTime wall, Instant now);
   void send_noted(const ClusterState& state, WallTime wall, Instant now);
   void drain(const ClusterState& state);
@@ -87,6 +90,11 @@ class Dispatcher {
   Muting muting_;
   bool muting_stale_ = true;
   Instant muted_at_{};
+  SilenceMatching silences_;
+  // While alerts wait to be matched against silences, nothing is sent until then. Afterwards those
+  // alerts count as muted.
+  Instant held_until_ = kNever;
+  Instant answers_due_ = kNever;  // the pipeline learns what has been matched since
   std::set<NodeName> awaited_;
   Instant awaited_until_;
   std::deque<CommandBody> outbox_;

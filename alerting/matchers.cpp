@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <numeric>
 #include <optional>
 #include <tuple>
 
@@ -226,6 +228,89 @@ bool matches(const Matchers& matchers, const Labels& labels, const WholeMatch& w
   return std::all_of(matchers.begin(), matchers.end(), [&](const Matcher& matcher) {
     return matches(matcher, text_in(labels, matcher.label), whole_match);
   });
+}
+
+std::uint64_t cost_of(const Matcher& matcher) {
+  constexpr std::uint64_t kUnicodeClass = 1000;
+  constexpr std::uint64_t kCap = std::uint64_t{1} << 24;
+  if (matcher.kind != MatchKind::Regex && matcher.kind != MatchKind::NotRegex) return 1;
+  const std::string_view pattern = matcher.value;
+  std::vector<std::uint64_t> open{0};  // the groups that are not closed yet
+  std::uint64_t last = 0;              // of what a repetition would repeat
+  for (std::size_t i = 0; i < pattern.size(); ++i) {
+    const char c = pattern[i];
+    if (c == '(' || c == '[') {
+      open.push_back(0);
+    } else if ((c == ')' || c == ']') && open.size() > 1) {
+      last = open.back();
+      open.pop_back();
+      open.back() += last;
+    } else if (c == '{') {
+      const std::size_t end = std::min(pattern.find('}', i), pattern.size());
+      const std::string_view counts = pattern.substr(i + 1, end - i - 1);
+      const std::size_t from = counts.ends_with(',') ? 0 : counts.find(',') + 1;  // npos + 1 is 0
+      std::uint16_t times = 0;  // of \p{Greek}, after which `last` still stands
+      std::from_chars(counts.data() + from, counts.data() + counts.size(), times);
+      open.back() += std::min(last * times, kCap) + counts.size();
+      i = end;
+    } else {
+      const bool unicode = c == '\\' && ++i + 1 < pattern.size() && (pattern[i] | ' ') == 'p';
+      if (unicode && pattern[i + 1] != '{') ++i;  // its name is one letter
+      last = unicode ? kUnicodeClass : 1;
+      open.back() += last;
+    }
+  }
+  return std::accumulate(open.begin(), open.end(), std::uint64_t{1});
+}
+
+std::string_view required_prefix(const Matcher& matcher) {
+  const std::string_view value = matcher.value;
+  if (matcher.kind == MatchKind::Like) return value.substr(0, value.find('*'));
+  if (matcher.kind != MatchKind::Regex || value.find('|') != value.npos) return {};
+  const auto plain = [](char c) { return in_identifier(c) || c == '-' || c == '/' || c == ':'; };
+  auto length =
+      static_cast<std::size_t>(std::find_if_not(value.begin(), value.end(), plain) - value.begin());
+  // The last character may be left out, also when flags stand between it and its repetition.
+  if (length != 0 && length != value.size() && value[length] != '.' && value[length] != '[')
+    --length;
+  return value.substr(0, length);
+}
+
+// The longest run of plain characters outside of all groups. It gives up at whatever is unusual.
+std::string required_text(const Matcher& matcher) {
+  const std::string_view value = matcher.value;
+  if (matcher.kind != MatchKind::Regex) return "";
+  for (const char* unusual : {"(?", "\\Q", "[:", "[]", "[^]"}) {
+    if (value.find(unusual) != value.npos) return "";
+  }
+  std::string longest;
+  std::string run;
+  int depth = 0;
+  char closer = 0;  // of the class or count that it is in
+  for (std::size_t i = 0; i < value.size(); ++i) {
+    const bool escaped = value[i] == '\\' && i + 1 < value.size();
+    const char c = value[i += escaped ? 1 : 0];
+    if (escaped && in_identifier(c) && std::string_view("dDsSwW").find(c) == value.npos) return "";
+    if (closer != 0) {
+      if (!escaped && c == closer) closer = 0;
+      if (closer == '}' && c != ',' && (c < '0' || c > '9')) return "";
+      continue;
+    }
+    const bool plain = escaped ? c == '.' || c == '-' || c == '/'
+                               : in_identifier(c) || c == '-' || c == '/' || c == ':';
+    if (plain && depth == 0) {
+      run += c;
+      continue;
+    }
+    const auto is = [&](char special) { return !escaped && c == special; };
+    if (is('|') && depth == 0) return "";
+    if ((is('*') || is('?') || is('{')) && !run.empty()) run.pop_back();
+    if (run.size() > longest.size()) longest = run;
+    run.clear();
+    depth += is('(') ? 1 : is(')') ? -1 : 0;
+    closer = is('[') ? ']' : is('{') ? '}' : '\0';
+  }
+  return run.size() > longest.size() ? run : longest;
 }
 
 WrittenMatcher write_matcher(const Matcher& matcher) {

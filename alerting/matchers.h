@@ -7,6 +7,7 @@
 // So !~ means RE2 when its value is in quotes.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -52,6 +53,14 @@ using Matchers = std::vector<Matcher>;
 // All of them, also when there is none; a label that is missing is empty.
 [[nodiscard]] bool matches(const Matchers& matchers, const Labels& labels,
                            const WholeMatch& whole_match);
+
+// About how many instructions its pattern compiles to; 1 for one that is no regular expression.
+[[nodiscard]] std::uint64_t cost_of(const Matcher& matcher);
+inline constexpr std::uint64_t kSilenceCostMax = 20'000;  // of all its matchers
+// What every value that it matches begins with; may be empty.
+[[nodiscard]] std::string_view required_prefix(const Matcher& matcher);
+// What every value that it matches contains; may be empty.
+[[nodiscard]] std::string required_text(const Matcher& matcher);
 
 // So that read_matcher() gives the same again.
 [[nodiscard]] WrittenMatcher write_matcher(const Matcher& matcher);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "alerting/rules.h"
-#include "alerting/silences.h"
 
 namespace muster::alerting {
 namespace {
@@ -28,16 +27,7 @@ Muting::Muting(const ClusterState& state, std::shared_ptr<const Document> docume
   for (const auto& [id, silence] : state.silences) {
     if (now >= silence.ends) continue;
     until_ = std::min(until_, now < silence.starts ? silence.starts : silence.ends);
-    if (now < silence.starts) continue;
-    // The last: people write the name of the alert first, and what sets this silence apart then.
-    const auto exact =
-        std::find_if(silence.matchers.rbegin(), silence.matchers.rend(),
-                     [](const Matcher& one) { return one.kind == MatchKind::Equal; });
-    if (exact == silence.matchers.rend()) {
-      silences_[""].emplace("", id);
-    } else {
-      silences_[exact->label].emplace(exact->value, id);
-    }
+    if (now >= silence.starts) silences_.add(id, silence);
   }
 }
 
@@ -52,21 +42,16 @@ void Muting::add_firing(const std::string& id, const Labels& labels) {
   }
 }
 
-void Muting::add_silences(const Labels& labels, Muted& muted) const {
-  for (const auto& [label, by_value] : silences_) {
-    const auto [begin, end] = by_value.equal_range(std::string(text_in(labels, label)));
-    for (auto one = begin; one != end; ++one) {
-      if (matches(state_.silences.at(one->second), labels, whole_match_)) {
-        muted.silenced_by.push_back(one->second);
-      }
-    }
-  }
-  std::sort(muted.silenced_by.begin(), muted.silenced_by.end());
+Muted Muting::of(const Alert& alert) const {
+  Muted muted = apart_from_silences(alert);
+  std::uint64_t work = 0;
+  const std::vector<std::string> ids = silences_.matching(alert.labels, whole_match_, work);
+  muted.silenced_by.insert(muted.silenced_by.begin(), ids.begin(), ids.end());
+  return muted;
 }
 
-Muted Muting::of(const Alert& alert) const {
+Muted Muting::apart_from_silences(const Alert& alert) const {
   Muted muted;
-  add_silences(alert.labels, muted);
   if (const std::string_view why = muted_by(state_, alert.labels); !why.empty()) {
     muted.silenced_by.emplace_back(why);
   }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "alerting/document.h"
+#include "alerting/silence_index.h"
 #include "base/model/cluster_state.h"
 
 namespace muster::alerting {
@@ -29,6 +30,7 @@ class Muting {
   // To be called with every alert that fires, muted or not, before the first question.
   void add_firing(const std::string& id, const Labels& labels);
   [[nodiscard]] Muted of(const Alert& alert) const;
+  [[nodiscard]] Muted apart_from_silences(const Alert& alert) const;
 
   // Whether some rule takes such an alert for a source; for a target.
   [[nodiscard]] bool may_inhibit(const Labels& labels) const;
@@ -41,15 +43,13 @@ class Muting {
     std::string any;       // the fingerprint of one
     std::string one_side;  // of one that is no target as well; empty: there is none
   };
-  void add_silences(const Labels& labels, Muted& muted) const;
 
   ClusterState state_;  // its nodes, brake and silences alone
   std::shared_ptr<const Document> document_;
   WholeMatch whole_match_;
   WallTime from_;
   WallTime until_ = WallTime::max();  // a silence begins or ends
-  // Ids of the silences in force, by a label and the value that it must have; by "" the others.
-  std::map<std::string, std::multimap<std::string, std::string>> silences_;
+  SilenceIndex silences_;
   std::vector<std::map<std::string, Sources>> sources_;  // for each rule
 };
 

@@ -100,13 +100,16 @@ void Pipeline::end(const std::string& id, WallTime at, Instant now) {
   forget({id});
 }
 
-void Pipeline::mute(const std::function<bool(const Alert&)>& muted) {
-  alerts_.edit_if(
-      [&](const Tracked& one) { return one.firing && muted(one.alert) != one.alert.muted; },
-      [&](Tracked& one) {
-        one.alert.muted = !one.alert.muted;
-        touch(one);
-      });
+void Pipeline::mute(const std::function<bool(const std::string&, const Alert&)>& muted) {
+  std::vector<std::string> changed;
+  each_firing([&](const std::string& id, const Alert& alert) {
+    if (muted(id, alert) != alert.muted) changed.push_back(id);
+  });
+  for (const std::string& id : changed) {
+    Tracked& one = *alerts_.edit(id);
+    one.alert.muted = !one.alert.muted;
+    touch(one);
+  }
 }
 
 void Pipeline::carry_over(Tracked& tracked, const std::map<std::uint64_t, Flow>& old) {

@@ -49,7 +49,7 @@ class Pipeline {
   void put(const std::string& id, Alert alert);
   void end(const std::string& id, WallTime at, Instant now);
   // Asks anew of each that fires.
-  void mute(const std::function<bool(const Alert&)>& muted);
+  void mute(const std::function<bool(const std::string& id, const Alert&)>& muted);
   // Another document. Who gets an alert by the same way as before keeps what it was told; a new way
   // hears of all that fires. A way that an alert takes no more still hears its end, if that
   // integration is still there; the next coordinator does not know of that. An integration whose

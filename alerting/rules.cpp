@@ -82,7 +82,6 @@ class Evaluation {
   };
   using Troubles = std::map<std::string, std::vector<Trouble>>;  // by workload
   [[nodiscard]] std::optional<Trouble> trouble_of(const Placement& placement) const;
-  [[nodiscard]] WallTime unplaceable_since(const std::string& workload) const;
   [[nodiscard]] bool flaps(const std::vector<Setback>& setbacks) const {
     return flapping_until(setbacks, options_.brakes, now_) > now_;
   }
@@ -389,19 +388,27 @@ void Evaluation::workload_given_up() {
            "; nobody tries it again until it is applied anew or restarted");
 }
 
-WallTime Evaluation::unplaceable_since(const std::string& workload) const {
-  const std::string subject = "workload/" + workload;
-  const auto event = std::find_if(
-      state_.events.rbegin(), state_.events.rend(),
-      [&](const EventRecord& e) { return e.kind == "unplaceable" && e.subject == subject; });
-  if (event != state_.events.rend()) return event->at;
-  const auto record = state_.workloads.find(workload);
-  return record == state_.workloads.end() ? WallTime{} : record->second.applied_at;
-}
-
 void Evaluation::workload_unplaceable() {
+  if (state_.unplaceable.empty()) return;
+  std::map<std::string_view, WallTime> marked;  // by the subject of the newest event
+  for (const EventRecord& event : state_.events) {
+    if (event.kind == "unplaceable") marked[event.subject] = event.at;
+  }
+  std::size_t count = 0;
   for (const auto& [workload, reasons] : state_.unplaceable) {
-    Alert& alert = add("WorkloadUnplaceable", "critical", unplaceable_since(workload),
+    if (count++ == kAlertsOfRuleMax) {
+      add("WorkloadUnplaceable", "critical", alerts_.back().starts_at,
+          "no node can take " + std::to_string(state_.unplaceable.size() - kAlertsOfRuleMax) +
+              " more workloads",
+          "`muster workloads` lists them");
+      return;
+    }
+    const auto event = marked.find("workload/" + workload);
+    const auto record = state_.workloads.find(workload);
+    const WallTime since = event != marked.end()              ? event->second
+                           : record != state_.workloads.end() ? record->second.applied_at
+                                                              : WallTime{};
+    Alert& alert = add("WorkloadUnplaceable", "critical", since,
                        "no node can take workload " + workload, joined(reasons));
     alert.labels.set("workload", workload);
   }

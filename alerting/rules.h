@@ -31,6 +31,9 @@ inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warnin
 inline constexpr std::array<std::string_view, 8> kAlertLabels{
     "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
 
+// Of WorkloadUnplaceable. One more alert, without the label `workload`, stands for the rest.
+inline constexpr std::size_t kAlertsOfRuleMax = 1000;
+
 struct RuleOptions {
   std::string cluster;             // label "cluster" of every alert
   std::uint32_t restarts_min = 3;  // of one copy, before its crash loop is an alert

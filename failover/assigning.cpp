@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <tuple>
+#include <utility>
 
 #include "failover/reconcile.h"
 
@@ -11,7 +12,8 @@ namespace {
 // What assignments_of() reads of a copy, and can change.
 auto assigned(const Placement& copy) {
   return std::make_tuple(copy.lost, copy.wanted, copy.status.phase == Phase::Done, copy.token,
-                         copy.revision, copy.active, copy.lease, copy.turn, std::cref(copy.pins));
+                         copy.revision, copy.active, copy.lease, copy.turn, copy.status.newest_peer,
+                         std::cref(copy.pins));
 }
 
 }  // namespace
@@ -23,8 +25,8 @@ std::set<NodeName> Assigning::follow(const ClusterState& state) {
     nodes.insert(copy.node);
     const auto record = state.workloads.find(copy.workload);
     if (record == state.workloads.end()) return;
-    // The members of a group know of each other, whatever their revisions.
-    if (record->second.spec.group || !record->second.former.empty())
+    // Instances that take turns know of each other, whatever their revisions.
+    if (has_active(record->second.spec) || !record->second.former.empty())
       workloads.insert(copy.workload);
   };
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
@@ -39,6 +41,9 @@ std::set<NodeName> Assigning::follow(const ClusterState& state) {
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     workloads.insert((is != nullptr ? is : was)->first);
   });
+  if (std::exchange(state_.version, state.version) != state.version) {
+    for (const auto& [name, node] : state.nodes) nodes.insert(name);
+  }
   for (const std::string& workload : workloads) {
     for (const Placement* copy : placements_of(state, workload)) nodes.insert(copy->node);
   }

@@ -31,6 +31,7 @@ class PlanningRound {
   [[nodiscard]] Turn turn_of(const WorkloadRecord& record) const;
   void reopen(const std::string& workload);  // one of its instances has changed
   void forget_ended();
+  void note_outcome(const std::string& workload);
   void plan_for(const WorkloadRecord& record);
   void plan_service(const WorkloadRecord& record);
   // Returns why no instance is active, for people; empty: one is.
@@ -48,7 +49,8 @@ class PlanningRound {
 Plan PlanningRound::run() {
   if (holds_.brake().change) draft_.decide(*holds_.brake().change);
   draft_.look_again(holds_.brake().again);
-  std::vector<const WorkloadRecord*> listed = agenda_.take();
+  std::vector<const WorkloadRecord*> listed =
+      agenda_.take(draft_.occupancy(), draft_.circumstances().idle_max);
   draft_.plan().commands.reserve(listed.size());  // each is large, and there may be thousands
   forget_ended();
   // Most have no priority, and are in their order already.
@@ -66,11 +68,22 @@ Plan PlanningRound::run() {
     if (on_workload) on_workload(record->spec.name);
     plan_for(*record);
     for (const std::string& workload : draft_.take_affected()) reopen(workload);
-    if (draft_.is_unsettled()) agenda_.keep(record->spec.name);
+    note_outcome(record->spec.name);
   }
+  draft_.plan().incomplete = agenda_.has_more();
   if (on_workload) on_workload({});
   if (draft_.state().rebalancing) plan_rebalance(draft_);
   return std::move(draft_.plan());
+}
+
+void PlanningRound::note_outcome(const std::string& workload) {
+  const auto why = draft_.plan().waits.find(workload);
+  if (why != draft_.plan().waits.end() && draft_.only_waits() &&
+      draft_.occupancy().copies_of(workload).empty()) {
+    return agenda_.park(workload, why->second);
+  }
+  agenda_.unpark(workload);
+  if (draft_.is_unsettled()) agenda_.keep(workload);
 }
 
 void PlanningRound::plan_for(const WorkloadRecord& record) {
@@ -168,7 +181,9 @@ std::string PlanningRound::activate(const WorkloadRecord& record) {
   Activate& wanted = *next.activate;
   for (const Placement* copy : copies) {
     if (!copy->active || !wanted.forced) continue;
-    const std::string why = holds_.why_not_replaced(record, *copy);
+    std::string why = holds_.why_not_replaced(record, *copy);
+    const auto chosen = std::ranges::find(copies, wanted.instance, &Placement::instance);
+    if (why.empty()) why = holds_.why_not_succeeded(*copy, (*chosen)->node);
     if (why.empty()) break;
     draft_.wait(record, why);
     return wanted.reason + ", and no standby takes over";

@@ -41,6 +41,8 @@ class Planner {
   // that of what differs from the last state, of the nodes that take no copies, and of the
   // workloads that wait.
   [[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside = {});
+  // Plan::waits of the workloads without an instance, also of those that the last plan left out.
+  [[nodiscard]] const CowMap<std::string, std::string>& parked() const { return agenda_.parked(); }
 
  private:
   Occupancy occupancy_;

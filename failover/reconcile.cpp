@@ -49,6 +49,25 @@ std::vector<std::string> other_members(const ClusterState& state, const Placemen
   return hosts;
 }
 
+// What the instances of a workload need to keep one of them active without a coordinator.
+void add_peers(const ClusterState& state, const Placement& self, rpc::Assignment& item) {
+  if (state.version < kPausesSince || self.lease == Duration{0} || self.exclusive) return;
+  const Placements all = placements_of(state, self.workload);
+  // Promises from its own node would say nothing, and would keep a successor waiting for ever.
+  const auto elsewhere =
+      std::ranges::find_if(all, [&](const Placement* other) { return other->node != self.node; });
+  const bool has_peers = elsewhere != all.end() && all.size() <= rpc::kLeasePeersMax + 1;
+  if (has_peers && (*elsewhere)->instance <= self.status.newest_peer)
+    item.newest_peer = self.status.newest_peer;
+  for (const Placement* other : all) {
+    if (other->active) item.active_token = other->token;
+    if (other->instance == self.instance || !has_peers) continue;
+    const auto node = state.nodes.find(other->node);
+    item.peers.push_back(
+        {other->instance, node == state.nodes.end() ? Address{} : node->second.info.gossip});
+  }
+}
+
 }  // namespace
 
 std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const NodeName& node) {
@@ -85,6 +104,7 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Nod
     if (item.spec.group) {
       item.members = other_members(state, placement, placements_of(state, placement.workload));
     }
+    add_peers(state, placement, item);
     items.push_back(std::move(item));
   }
   return items;
@@ -93,7 +113,8 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Nod
 std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node,
                                  const std::vector<InstanceStatus>& statuses) {
   std::vector<InstanceStatus> fresh;
-  for (const InstanceStatus& status : statuses) {
+  for (InstanceStatus status : statuses) {
+    if (state.version < kPausesSince) status.newest_peer = 0;  // an older master would drop it
     const auto found = state.placements.find(status.instance);
     if (found == state.placements.end() || found->second.node != node) continue;
     // How it ended was said once: an agent that was restarted since has forgotten it.

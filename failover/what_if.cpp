@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
 #include "base/problem.h"
+#include "base/quantity.h"
 #include "failover/leases/lease.h"
 #include "failover/reconcile.h"
 #include "failover/state/commands.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {
@@ -189,11 +192,23 @@ class Rehearsal {
     }
   }
 
+  [[nodiscard]] bool stays_in_failsafe(const Placement& copy) const {
+    return copy.status.newest_peer != 0 &&
+           std::ranges::none_of(placements_of(state(), copy.workload), [&](const Placement* one) {
+             return one->lost || out_.failed.contains(one->node);
+           });
+  }
+
   void end_leases() {
     for (const auto& [id, copy] : state().placements) {
       if (!copy.leased() || copy.lost || out_.failed.contains(copy.node)) continue;
-      if (copy.status.phase == Phase::Done) continue;
-      note(copy.exclusive ? Action::Stop : Action::Demote, copy, "nobody renews its lease").at =
+      if (copy.status.phase == Phase::Done || !state().workloads.contains(copy.workload)) continue;
+      const WorkloadSpec& spec = spec_of(state().workloads.at(copy.workload), copy.revision);
+      if (spec.without_quorum == WithoutQuorum::Takeover || stays_in_failsafe(copy)) continue;
+      std::string why = "nobody renews its lease";
+      if (max_pause_of(spec) != Duration{0})
+        why += ": it is paused for " + duration_text(max_pause_of(spec)) + " first";
+      note(copy.exclusive ? Action::Stop : Action::Demote, copy, std::move(why)).at =
           LeaseTimes{copy.lease}.terminate();
     }
     std::stable_sort(out_.steps.begin(), out_.steps.end(),
@@ -234,8 +249,12 @@ class Rehearsal {
 
   void take_turns() {
     Planner planner;
+    Circumstances beside = premises_.beside;
+    beside.lease_ends = [this](const Placement& copy) {
+      return began_ + std::chrono::ceil<milliseconds>(lease_free(copy.workload));
+    };
     for (std::size_t round = 0; round < premises_.rounds_max; ++round) {
-      Plan next = planner.plan(state(), wall(), premises_.beside);
+      Plan next = planner.plan(state(), wall(), beside);
       out_.waits = std::move(next.waits);
       bool decided = false;
       for (const CommandBody& command : next.commands) {

@@ -129,6 +129,8 @@ endforeach()
 add_test(NAME sim.leases COMMAND muster-sim --mode leases --seeds 1..100 --seconds 60)
 add_test(NAME sim.leases.without_margin COMMAND muster-sim --mode leases --seeds 1..200 --seconds 60
                                                 --without-margin --until-violation)
+add_test(NAME sim.leases.thaw_unconfirmed COMMAND muster-sim --mode leases --seeds 1..200 --seconds 60
+                                                  --thaw-unconfirmed --until-violation)
 add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
 add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
 add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
@@ -146,9 +148,11 @@ foreach(seed 559 1675 2824 4858)
 endforeach()
 set_tests_properties(sim.alerts sim.services sim.config sim.config.4740 sim.rollouts sim.rollouts.796
                      sim.rollouts.3268 sim.week
-                     sim.leases sim.leases.without_margin
+                     sim.leases sim.leases.without_margin sim.leases.thaw_unconfirmed
                      PROPERTIES LABELS sim TIMEOUT ${patience})
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
+set_tests_properties(sim.leases.thaw_unconfirmed
+                     PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*(never two|fencing tokens only grow)")
 add_test(NAME sim.consensus.one COMMAND muster-sim --mode consensus --masters 1 --seeds 1..100)
 set_tests_properties(sim.consensus.one PROPERTIES LABELS sim TIMEOUT ${patience})
 

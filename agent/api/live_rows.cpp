@@ -135,15 +135,9 @@ void LiveRows::follow_workloads(const MasterView& master, Touched& touched) {
   const auto add = [&](const auto* was, const auto* is) { names.insert(newest_of(was, is).first); };
   state.workloads.changes_since(before_->workloads, add);
   state.jobs.changes_since(before_->jobs, add);
-  const auto add_keys = [&](const auto& map) {
-    for (const auto& [name, why] : map) names.insert(name);
-  };
-  if (state.unplaceable != before_->unplaceable) {
-    add_keys(state.unplaceable);
-    add_keys(before_->unplaceable);
-  }
-  if (master.waits != waits_ && master.waits) add_keys(*master.waits);
-  if (master.waits != waits_ && waits_) add_keys(*waits_);
+  state.unplaceable.changes_since(before_->unplaceable, add);
+  const Waits none;
+  (master.waits ? *master.waits : none).changes_since(waits_ ? *waits_ : none, add);
   if (!state.nodes.shares_all_with(before_->nodes)) {
     for (const auto& [name, record] : state.workloads) {
       if (record.spec.on_every_node) names.insert(name);

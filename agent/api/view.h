@@ -68,7 +68,7 @@ struct Leaderless {    // a master that knows no leader
 };
 
 // By workload that is not as wanted: what has to happen first, for people.
-using Waits = std::map<std::string, std::string>;
+using Waits = CowMap<std::string, std::string>;
 
 struct MasterView {  // only on masters
   raft::Role role = raft::Role::Follower;

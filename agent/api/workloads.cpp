@@ -9,6 +9,7 @@
 #include "agent/api/json.h"
 #include "agent/api/rollouts.h"
 #include "agent/api/steps.h"
+#include "base/json_text.h"
 #include "base/model/instance_index.h"
 #include "base/model/ladder.h"
 #include "base/problem.h"
@@ -135,6 +136,10 @@ std::set<std::string> names_of(const ClusterState& state) {
   return names;
 }
 
+bool is_listed(const ClusterState& state, const std::string& name) {
+  return state.workloads.contains(name) || !placements_of(state, name).empty();
+}
+
 json any_json(const MasterView& master, const std::string& name) {
   const Placements placed = placements_of(*master.state, name);
   json all = workload_summary(master, name, placed);
@@ -147,7 +152,7 @@ json any_json(const MasterView& master, const std::string& name) {
 ApiResponse why(const ViewRead& read, const std::string& workload, const std::string& instance) {
   const MasterView& master = read.master();
   json steps = workload_steps(*master.state, workload, instance);
-  if (steps.empty() && !names_of(*master.state).contains(workload)) {
+  if (steps.empty() && !is_listed(*master.state, workload)) {
     return problem(Error{Code::NotFound, "no workload is called " + in_quotes(workload)});
   }
   const json body{{"workload", any_json(master, workload)},
@@ -198,19 +203,25 @@ json workload_summary(const MasterView& master, const std::string& name, const P
                                                  : workload_json(master, record->second, placed);
 }
 
+// Item by item: as one JSON tree, 100,000 workloads would take a gigabyte for each request.
 ApiResponse workload_list(const ViewRead& read) {
   const MasterView& master = read.master();
-  json list = json::array();
+  ApiResponse response = listing("workloads", json::array(), master);
+  std::string& body = response.body;
+  const std::string end = body.substr(body.find(']'));
+  body.resize(body.size() - end.size());
   for (const std::string& name : names_of(*master.state)) {
-    list.push_back(any_json(master, name));
+    if (body.back() != '[') body += ',';
+    body += write_json(any_json(master, name));
   }
-  return listing("workloads", std::move(list), master);
+  body += end;
+  return response;
 }
 
 ApiResponse one_workload(const ViewRead& read) {
   const MasterView& master = read.master();
   const std::string& name = read.name;
-  if (!names_of(*master.state).contains(name)) {
+  if (!is_listed(*master.state, name)) {
     return problem(Error{Code::NotFound, "no workload is called " + in_quotes(name)});
   }
   json out = any_json(master, name);

@@ -113,6 +113,28 @@ std::map<std::string, std::int64_t> reverts_so_far(const AgentClient& client) {
   return revisions;
 }
 
+// With one master, or two, the loss of that machine ends every lease.
+void warn_of_single_master(const AgentClient& client, const std::vector<WorkloadSpec>& specs) {
+  const auto depends = [](const WorkloadSpec& spec) {
+    return spec.floating_address && spec.without_quorum != WithoutQuorum::Takeover;
+  };
+  if (std::none_of(specs.begin(), specs.end(), depends)) return;
+  const auto count = [&](const char* list) {  // 0: it is not known, and nothing is claimed
+    const auto answer = client.get(std::string("/v1/") + list);
+    return answer ? field(read_json(*answer), list).size() : 0;
+  };
+  const std::size_t masters = count("masters");
+  if (masters == 0 || masters > 2 || count("nodes") < 2) return;
+  for (const WorkloadSpec& spec : specs) {
+    if (!depends(spec)) continue;
+    const bool may_take_over = has_active(spec) && !spec.group;
+    std::fprintf(stderr,
+                 "muster: warning: the floating IP of %s does not survive the loss of a master, "
+                 "because the rest are no majority: use three masters%s\n",
+                 spec.name.c_str(), may_take_over ? ", or write withoutQuorum: takeover" : "");
+  }
+}
+
 // Checks the file here first, so that a mistake is named by its file, line and column.
 Exit apply(const Target& target, const ApplyArguments& from) {
   const auto patience = parse_duration(from.timeout);
@@ -138,6 +160,7 @@ Exit apply(const Target& target, const ApplyArguments& from) {
     query += (query.empty() ? "?comment=" : "&comment=") + percent_encoded(from.comment);
   const Exit done = say_results(target, client.post("/v1/workloads" + query, std::move(*text)));
   if (done != Exit::Done) return done;
+  warn_of_single_master(client, *specs);
   std::vector<std::string> names;
   for (const WorkloadSpec& spec : *specs) names.push_back(spec.name);
   if (from.wait) return wait_for_workloads(target, names, *patience, over);

@@ -168,6 +168,8 @@ Result<std::string> AgentClient::ask(const char* method, const std::string& path
                                      Headers headers) const {
   auto request = request_to(target_, method, path);
   if (!request) return tl::unexpected<Error>(request.error());
+  // A file may have a thousand workloads, and each waits for the masters' disks.
+  request->timeout += std::chrono::seconds(std::min<std::size_t>(body.size() / 512, 120));
   request->body = std::move(body);
   for (auto& header : headers) request->headers.push_back(std::move(header));
   if (!request->body.empty()) request->headers.emplace_back("Content-Type", "application/yaml");

@@ -63,7 +63,7 @@ std::string forecast_text(const json& body) {
     out += "failing: " + failed + "\n";
   }
   if (yes(body, "quorum_lost")) {
-    out += "NO QUORUM would be left: nothing is moved, and whatever needs a lease ends\n";
+    out += "NO QUORUM would be left: nothing is moved, and exclusive workloads stop\n";
   }
   if (yes(body, "brake")) {
     out += "THE BRAKE would be engaged: the work of failed nodes is not moved\n";

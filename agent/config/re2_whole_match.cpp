@@ -1,23 +1,24 @@
 #include "agent/config/re2_whole_match.h"
 
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 
 #include "agent/config/re2_pattern.h"
 
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kKeptMax = 4096;  // patterns; then it begins anew
+constexpr std::size_t kKeptMax =
+    32768;  // more patterns than silences can have; then it begins anew
 
 using Compiled = Result<std::shared_ptr<const RE2>>;
 
 struct Kept {
   std::mutex mutex;
-  std::map<std::string, Compiled> patterns;
+  std::unordered_map<std::string, Compiled> patterns;
 };
 
 }  // namespace

@@ -169,6 +169,7 @@ struct HookEnded {  // of a RunHook
   std::string text;  // for people: how it ended, or why it did not run
 };
 using failover::AddressChanged;
+using failover::PauseFailed;
 struct FencersChanged {  // NodeInfo::fencers
   std::vector<std::string> fencers;
 };
@@ -260,7 +261,7 @@ using Event = CompiledOnce<std::variant<
     MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested, WallRead,
     SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick, AddressChanged,
     FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed,
-    SamplesTaken>>;
+    SamplesTaken, PauseFailed>>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

@@ -16,6 +16,7 @@
 #include "base/time.h"
 #include "configuration/copy_files.h"
 #include "discovery/service_list.h"
+#include "failover/leases/failsafe.h"
 #include "failover/leases/workload_lease.h"
 #include "health/probes/probe.h"
 #include "health/probes/strain.h"
@@ -26,6 +27,7 @@ namespace muster::agent {
 using failover::DropAddress;
 using failover::Guard;
 using failover::HoldAddress;
+using failover::TellPeer;
 using failover::Unguard;
 using failover::WantLease;
 
@@ -70,7 +72,7 @@ struct RunCheck {  // answered by CheckEnded; an answer after give_up_at does no
   WorkloadSpec spec;
   std::map<std::string, std::string> env;
 };
-enum class Hook { PostStart, PreStop, Promote, Demote };
+enum class Hook { PostStart, PreStop, Promote, Demote, Acquire, Release };
 [[nodiscard]] std::string_view to_text(Hook hook);  // "postStart", "promote", ...: their keys
 // Empty: it has none.
 [[nodiscard]] const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook);
@@ -108,6 +110,7 @@ struct FilesTold {  // status.files is another one
 struct StatusChanged {
   InstanceStatus status;
   std::string workload{};  // empty: nothing is known of it here
+  bool quiet = false;      // nothing for the log
 };
 struct ProbeCounted {  // for metrics
   std::string workload;
@@ -118,7 +121,7 @@ struct ProbeCounted {  // for metrics
 using InstanceEffect =
     std::variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunCheck,
                  RunHook, EndHook, StatusChanged, ProbeCounted, WantLease, Guard, Unguard,
-                 HoldAddress, DropAddress, WriteFiles, NudgeProcess, FilesTold>;
+                 HoldAddress, DropAddress, WriteFiles, NudgeProcess, FilesTold, TellPeer>;
 
 // What all instances of an agent share. Referenced, never copied.
 struct InstanceContext {
@@ -132,6 +135,8 @@ struct InstanceContext {
   configuration::Stock stock{};
   discovery::Naming naming{};
   std::string files_dir{};  // has a directory for each copy with files
+  Instant started{};        // this agent
+  Instant alone_since{};    // it has heard no coordinator; kNever: it is registered
 };
 
 }  // namespace muster::agent

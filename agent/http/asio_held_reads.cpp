@@ -1,8 +1,11 @@
 #include "agent/http/asio_held_reads.h"
 
 #include <algorithm>
+#include <exception>
 #include <string>
 #include <utility>
+
+#include <asio/post.hpp>
 
 #include "agent/api/api.h"
 #include "agent/api/query.h"
@@ -13,6 +16,23 @@ namespace {
 
 constexpr std::size_t kHeldReadsMax = 4096;
 constexpr auto kLookEvery = std::chrono::milliseconds(250);
+
+constexpr std::size_t kOpenMax = 16'384;                  // answers that wait for one thread
+constexpr auto kAgentPatience = std::chrono::seconds(5);  // nobody waits for a later answer
+
+rpc::ReadReply too_busy(std::uint64_t id) {
+  return {id, 503, packed(problem(503, "busy", "the coordinator answers too many reads"))};
+}
+
+rpc::ReadReply reply_to(const rpc::Read& read, const View& view) {
+  try {
+    const auto answer = answer_read(view, read.path, read.query);
+    if (!answer) return {read.id, 503, {}};
+    return {read.id, answer->status, packed(*answer)};
+  } catch (const std::exception& error) {  // out of memory: a question must not end the agent
+    return {read.id, 500, packed(problem(500, "internal error", error.what()))};
+  }
+}
 
 // Of a read that blocks; nothing for one that is answered, or refused, at once.
 std::optional<Blocking> blocking_of(const rpc::Read& read) {
@@ -28,18 +48,31 @@ std::optional<Blocking> blocking_of(const rpc::Read& read) {
 
 }  // namespace
 
-void AsioHeldReads::reply(StreamId stream, const rpc::Read& read, const View& view) {
-  const auto answer = answer_read(view, read.path, read.query);
-  if (!answer) return send_(stream, {read.id, 503, {}});
-  send_(stream, {read.id, answer->status, packed(*answer)});
+void AsioHeldReads::reply(StreamId stream, const rpc::Read& read,
+                          std::shared_ptr<const View> view) {
+  const bool of_alerts =
+      read.path.starts_with("/v1/alerts") || read.path.starts_with("/alertmanager/api/v2/alerts");
+  Lane& lane = of_alerts ? alerts_ : usual_;
+  if (lane.open >= kOpenMax) return send_(stream, too_busy(read.id));
+  if (!lane.thread) lane.thread.emplace(1);
+  ++lane.open;
+  const auto until = std::chrono::steady_clock::now() + kAgentPatience;
+  asio::post(*lane.thread, [this, &lane, stream, read, view = std::move(view), until] {
+    rpc::ReadReply answer =
+        std::chrono::steady_clock::now() < until ? reply_to(read, *view) : too_busy(read.id);
+    asio::post(io_, [this, &lane, stream, answer = std::move(answer)]() mutable {
+      --lane.open;
+      send_(stream, std::move(answer));
+    });
+  });
 }
 
 void AsioHeldReads::answer(StreamId stream, const rpc::Read& read,
                            const std::shared_ptr<const View>& view) {
   auto blocking = blocking_of(read);
-  if (!blocking) return reply(stream, read, *view);
+  if (!blocking) return reply(stream, read, view);
   changes_.observe(view);
-  if (changes_.news(*blocking) || held_.size() >= kHeldReadsMax) return reply(stream, read, *view);
+  if (changes_.news(*blocking) || held_.size() >= kHeldReadsMax) return reply(stream, read, view);
   const auto wait = std::min(blocking->wait, kHeldMax);
   held_.push_back({stream, read, std::move(*blocking), std::chrono::steady_clock::now() + wait});
   if (!std::exchange(armed_, true)) give_up();
@@ -49,7 +82,7 @@ void AsioHeldReads::published(const std::shared_ptr<const View>& view) {
   changes_.observe(view);
   for (auto held = held_.begin(); held != held_.end();) {
     if (changes_.news(held->blocking)) {
-      reply(held->stream, held->read, *view);
+      reply(held->stream, held->read, view);
       held = held_.erase(held);
       continue;
     }

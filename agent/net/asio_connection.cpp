@@ -45,6 +45,14 @@ void set_options(tcp::socket& socket, std::chrono::milliseconds patience) {
   socket.non_blocking(true, ignored);
 }
 
+void retransmit_promptly(tcp::socket& socket) {
+  constexpr int kThinLinearTimeouts = 16;  // TCP_THIN_LINEAR_TIMEOUTS of linux/tcp.h
+  constexpr int kRtoMaxMs = 44;            // TCP_RTO_MAX_MS, since Linux 6.15
+  // Where a kernel lacks one, the stream only recovers later.
+  for (const auto& [name, value] : {std::pair(kThinLinearTimeouts, 1), std::pair(kRtoMaxMs, 1000)})
+    ::setsockopt(socket.native_handle(), IPPROTO_TCP, name, &value, sizeof value);
+}
+
 // --- a connection ---
 Connection::Connection(tcp::socket accepted)
     : socket(std::move(accepted)), timer(socket.get_executor()) {}

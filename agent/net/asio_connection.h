@@ -33,6 +33,9 @@ namespace muster::agent {
 void set_options(asio::ip::tcp::socket& socket,
                  std::chrono::milliseconds patience = std::chrono::seconds(3));
 
+// After a short silence of the network, what was lost is sent again without exponential backoff.
+void retransmit_promptly(asio::ip::tcp::socket& socket);
+
 struct Connection {
   explicit Connection(asio::ip::tcp::socket accepted);
   explicit Connection(asio::io_context& io);

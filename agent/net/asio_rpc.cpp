@@ -259,6 +259,7 @@ class AsioRpc::Impl {
 
   void prepare(Stream& stream, identity::TlsEnd end) {
     set_options(stream.socket);
+    retransmit_promptly(stream.socket);
     const int descriptor = stream.socket.native_handle();
     if (tls_ == nullptr) {
       stream.channel.emplace(descriptor);

@@ -34,7 +34,7 @@ namespace muster {
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
 // kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
-// before kLimitsSince and kTypedEventsSince.
+// before kLimitsSince, kTypedEventsSince and kPausesSince.
 inline constexpr std::uint32_t kStateVersion = 11;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
@@ -194,6 +194,11 @@ struct InstanceStatus {
   WallTime next_start{};  // with Backoff and Refused: when it is tried again; 0: unknown
   Standing standing = Standing::Standby;
   FilesStatus files{};
+  // These two are for failsafe mode (failover/leases/failsafe.h); since kPausesSince.
+  InstanceId newest_peer =
+      0;                      // it needs the promises of all others up to this one; 0: it uses none
+  std::uint64_t follows = 0;  // it promises nothing to an instance with a lower fencing token
+  bool took_over = false;     // it has the floating IP by withoutQuorum: takeover; likewise
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -354,10 +359,10 @@ struct ClusterState {
   CowMap<NodeName, NodeRecord> nodes;
   CowMap<std::string, WorkloadRecord> workloads;
   CowMap<InstanceId, Placement> placements;
-  SharedMap<std::string, std::vector<std::string>> unplaceable;  // workload -> "node: reason"
-  CowMap<std::string, AlertRecord> alerts;                       // by fingerprint
-  SharedMap<std::string, SilenceRecord> silences;                // by id
-  CowList<EventRecord> events;                                   // newest last, at most kEventsMax
+  CowMap<std::string, std::vector<std::string>> unplaceable;  // workload -> "node: reason"
+  CowMap<std::string, AlertRecord> alerts;                    // by fingerprint
+  SharedMap<std::string, SilenceRecord> silences;             // by id
+  CowList<EventRecord> events;                                // newest last, at most kEventsMax
   std::uint64_t next_event = 1;
   InstanceId next_instance = 1;
   std::uint64_t next_token = 1;  // of placements and of leases

@@ -1,18 +1,20 @@
-// Which address floats with a workload?
+// The floating IPs of a workload, parsed.
 #pragma once
 
-#include <optional>
+#include <set>
 
 #include "base/ip_address.h"
 #include "base/model/workload.h"
 
 namespace muster {
 
-// Without the length of its prefix; nothing: none does.
-[[nodiscard]] inline std::optional<IpAddress> floating_ip(const WorkloadSpec& spec) {
-  const auto prefix =
-      spec.floating_address ? parse_prefix(spec.floating_address->ip) : std::nullopt;
-  return prefix ? std::optional(prefix->ip) : std::nullopt;
+// Without the lengths of their prefixes.
+[[nodiscard]] inline std::set<IpAddress> floating_ips(const WorkloadSpec& spec) {
+  std::set<IpAddress> ips;
+  for (const FloatingAddress& address : floating_addresses(spec)) {
+    if (const auto prefix = parse_prefix(address.ip)) ips.insert(prefix->ip);
+  }
+  return ips;
 }
 
 }  // namespace muster

@@ -90,9 +90,12 @@ std::size_t claim_bytes_max(const Claim& claim) {
 }
 
 std::size_t packet_bytes_max(const Packet& packet) {
-  return kEnumerator + fixed64(packet.cluster) + number(packet.sequence) + text(packet.from) +
-         text(packet.target) + record(packet.target_address) + range(packet.protocol) +
-         fixed64(packet.digest) + number(packet.leads_term) + fixed64(packet.cluster_id);
+  constexpr std::size_t kLongestNumber = 11;
+  const std::size_t lease = packet.lease ? submessage(kEnumerator + 5 * kLongestNumber) : 0;
+  return kEnumerator + lease + fixed64(packet.cluster) + number(packet.sequence) +
+         text(packet.from) + text(packet.target) + record(packet.target_address) +
+         range(packet.protocol) + fixed64(packet.digest) + number(packet.leads_term) +
+         fixed64(packet.cluster_id);
 }
 
 }  // namespace muster::gossip

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -77,6 +78,23 @@ struct Claim {
 // NameQuery: at which address is `target` to you? NameReply carries that claim, with its card.
 enum class PacketKind { Ping, IndirectPing, Ack, Nack, Gossip, NameQuery, NameReply };
 
+// From one instance of a workload to another, while no coordinator renews their lease.
+enum class LeaseMessageKind {
+  Request,        // the active one asks for a promise not to take over (failover/leases/failsafe.h)
+  Promise,        // repeats the request
+  Advertisement,  // the sender has the floating IP (failover/leases/address_takeover.h)
+  GaveUp,         // it has had it without a coordinator, until `sent_at_ns`
+};
+struct LeaseMessage {
+  LeaseMessageKind kind = LeaseMessageKind::Request;
+  InstanceId from = 0;
+  InstanceId to = 0;
+  std::uint64_t token = 0;      // the fencing token of the active one
+  std::int64_t sent_at_ns = 0;  // of the request, by its sender's CLOCK_BOOTTIME
+  Duration lease{};
+  bool operator==(const LeaseMessage&) const = default;
+};
+
 // One datagram: a kind of its own plus as many claims as fit.
 struct Packet {
   PacketKind kind = PacketKind::Gossip;
@@ -94,6 +112,7 @@ struct Packet {
   std::vector<Claim> claims;
   // Of this message, by its head and not by its protobuf message: whoever speaks it can read it.
   std::uint32_t version = kProtocolMin;
+  std::optional<LeaseMessage> lease{};  // then it says nothing about membership
   bool operator==(const Packet&) const = default;
 };
 

@@ -79,6 +79,9 @@ struct Register {
 struct LeaseAsk {
   InstanceId instance = 0;  // 0: the coordinator, for its own address
   bool held = false;        // it has it when this is sent
+  // These two: since kPausesSince.
+  std::uint64_t paused_token = 0;  // it is paused, and has had the lease with this fencing token
+  bool promised = false;           // it may have promised the active instance not to take over
   bool operator==(const LeaseAsk&) const = default;
 };
 struct LeaseAnswer {
@@ -87,6 +90,7 @@ struct LeaseAnswer {
   bool taken = false;   // another copy has it
   std::uint64_t token =
       0;  // of a grant: the copy's fencing token, which Assignments may bring later
+  std::uint32_t extension_ms = 0;  // of a grant to an agent that restarts: it lasts so much longer
   bool operator==(const LeaseAnswer&) const = default;
 };
 struct Heartbeat {
@@ -112,6 +116,12 @@ struct StatusReport {
   std::vector<InstanceStatus> statuses;  // those that changed
   bool operator==(const StatusReport&) const = default;
 };
+struct LeasePeer {  // another instance of the workload, which could be made the active one
+  InstanceId instance = 0;
+  Address gossip;  // of its node
+  bool operator==(const LeasePeer&) const = default;
+};
+inline constexpr std::size_t kLeasePeersMax = 15;  // with more there is no failsafe mode
 struct Assignment {
   InstanceId instance = 0;
   std::uint64_t token = 0;
@@ -129,6 +139,10 @@ struct Assignment {
   // Only in Assignments, to agents of kLimitsSince: `spec` has only what differs from the spec of
   // this earlier item (failover/placement/assignment_list.h). 0: `spec` is complete.
   InstanceId spec_of = 0;
+  // For failsafe mode; since kPausesSince.
+  std::vector<LeasePeer> peers{};
+  std::uint64_t active_token = 0;  // of the workload's active instance; 0: none is
+  InstanceId newest_peer = 0;      // InstanceStatus::newest_peer, as the masters have it
   bool operator==(const Assignment&) const = default;
 };
 struct Assignments {  // always the whole list of the node

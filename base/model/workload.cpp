@@ -62,6 +62,22 @@ std::string_view why_not_scalable(const WorkloadSpec& spec) {
   return runs ? "" : "it runs nothing";
 }
 
+std::string_view to_text(WithoutQuorum rule) {
+  switch (rule) {
+    case WithoutQuorum::Stay: return "stay";
+    case WithoutQuorum::Release: return "release";
+    case WithoutQuorum::Takeover: return "takeover";
+  }
+  return "";
+}
+
+std::vector<FloatingAddress> floating_addresses(const WorkloadSpec& spec) {
+  if (!spec.floating_address) return {};
+  std::vector<FloatingAddress> all{*spec.floating_address};
+  all.insert(all.end(), spec.more_addresses.begin(), spec.more_addresses.end());
+  return all;
+}
+
 std::string_view service_of(const WorkloadSpec& spec) {
   if (spec.port == 0 && !spec.auto_port && spec.external.empty()) return {};
   return spec.service && !spec.service->name.empty() ? spec.service->name : spec.name;
@@ -78,7 +94,12 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                limits, post_start, pre_stop, unit, dynamic_user, delegate, image, ports, volumes,
                prefetch, exclusive, lease, floating_address, group, on_return, priority, strategy,
                affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses,
-               files, secret_env, on_file_change, update, scale, job, tolerations] = spec;
+               files, secret_env, on_file_change, update, scale, job, tolerations, max_pause,
+               never_pauses, more_addresses, without_quorum, on_acquire, on_release] = spec;
+  if (max_pause != Duration{0} || never_pauses || !more_addresses.empty() ||
+      without_quorum != WithoutQuorum::Stay || !on_acquire.empty() || !on_release.empty()) {
+    return kPausesSince;
+  }
   if (update || scale || job || !tolerations.empty()) return kRolloutsSince;
   if (is_configured(spec) || on_file_change != OnFileChange{}) return kConfigSince;
   if (service || auto_port || !external.empty() || !uses.empty()) return kServicesSince;

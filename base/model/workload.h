@@ -125,6 +125,17 @@ struct OnFileChange {
 };
 
 inline constexpr Duration kLeaseUsual = std::chrono::seconds(2);
+inline constexpr Duration kDefaultMaxPause = std::chrono::seconds(30);
+// kStateVersion: paused instances, extended leases, failsafe mode and lists of floating IPs.
+inline constexpr std::uint32_t kPausesSince = 11;
+
+// What the active instance does while no coordinator renews its lease.
+enum class WithoutQuorum {
+  Stay,      // it stays active as long as all other instances promise not to take over
+  Release,   // its lease runs out
+  Takeover,  // it keeps its floating IP, and another instance takes it when it is gone
+};
+[[nodiscard]] std::string_view to_text(WithoutQuorum rule);  // "stay", "release", "takeover"
 
 struct WorkloadSpec {
   std::string name;            // valid_name()
@@ -180,6 +191,12 @@ struct WorkloadSpec {
   std::optional<ScaleSpec> scale{};    // then `replicas` is only the first count
   std::optional<JobSpec> job{};        // then `replicas` is 1, and `restart` says never
   std::vector<Toleration> tolerations{};
+  Duration max_pause{0};                          // as max_pause_of(); 0: kDefaultMaxPause
+  bool never_pauses = false;                      // maxPause: 0
+  std::vector<FloatingAddress> more_addresses{};  // that move together with floating_address
+  WithoutQuorum without_quorum = WithoutQuorum::Stay;
+  std::vector<std::string> on_acquire{};  // argv, run before the floating IPs are added
+  std::vector<std::string> on_release{};  // argv, run after they were given up in order
   bool operator==(const WorkloadSpec&) const = default;
 };
 
@@ -207,6 +224,13 @@ inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on ev
   if (!spec.exclusive && !has_active(spec)) return Duration{0};
   return spec.lease == Duration{0} ? kLeaseUsual : spec.lease;
 }
+
+// For how long an instance whose lease has run out is paused before it is killed; 0: not at all.
+[[nodiscard]] inline Duration max_pause_of(const WorkloadSpec& spec) {
+  if (spec.never_pauses || spec.without_quorum == WithoutQuorum::Takeover) return Duration{0};
+  return spec.max_pause == Duration{0} ? kDefaultMaxPause : spec.max_pause;
+}
+[[nodiscard]] std::vector<FloatingAddress> floating_addresses(const WorkloadSpec& spec);
 
 // Of those that `port: auto` gives out: below the ones that Linux takes for outgoing connections.
 inline constexpr std::uint16_t kAutoPortFirst = 20000;

@@ -62,14 +62,20 @@ MESSAGE(rpc::Register,
         list(5, "supplies", &T::supplies, 10 * kTextsMax),
         field(6, "config", &T::config, Optional{}));
 
-MESSAGE(rpc::LeaseAsk, "lease_ask", field(1, "instance", &T::instance), field(2, "held", &T::held));
+MESSAGE(rpc::LeaseAsk,
+        "lease_ask",
+        field(1, "instance", &T::instance),
+        field(2, "held", &T::held),
+        field(3, "paused_token", &T::paused_token),
+        field(4, "promised", &T::promised));
 
 MESSAGE(rpc::LeaseAnswer,
         "lease_answer",
         field(1, "instance", &T::instance),
         field(2, "refusal", &T::refusal, Text{kLabelBytesMax}),
         field(3, "taken", &T::taken),
-        field(4, "token", &T::token));
+        field(4, "token", &T::token),
+        field(5, "extension_ms", &T::extension_ms));
 
 MESSAGE(rpc::Heartbeat,
         "heartbeat",
@@ -91,6 +97,11 @@ MESSAGE(rpc::HeartbeatAck,
 
 MESSAGE(rpc::StatusReport, "status_report", list(1, "statuses", &T::statuses, kInstancesMax));
 
+MESSAGE(rpc::LeasePeer,
+        "lease_peer",
+        field(1, "instance", &T::instance),
+        field(2, "gossip", &T::gossip, Optional{}));
+
 MESSAGE(rpc::Assignment,
         "assignment",
         field(1, "instance", &T::instance),
@@ -104,7 +115,10 @@ MESSAGE(rpc::Assignment,
         list(9, "pins", &T::pins, kTextsMax),
         field(10, "turn", &T::turn),
         field(11, "files_seen", &T::files_seen, Fixed{}),
-        field(12, "spec_of", &T::spec_of));
+        field(12, "spec_of", &T::spec_of),
+        list(13, "peers", &T::peers, rpc::kLeasePeersMax),
+        field(14, "active_token", &T::active_token),
+        field(15, "newest_peer", &T::newest_peer));
 
 struct StoredAssignment {};  // its key is the version of its format
 MESSAGE(StoredAssignment,

@@ -10,6 +10,7 @@
 namespace muster::protobuf {
 
 ENUMERATORS(gossip::MemberState, Alive, Suspect, Failed, Left);
+ENUMERATORS(gossip::LeaseMessageKind, Request, Promise, Advertisement, GaveUp);
 ENUMERATORS(gossip::PacketKind, Ping, IndirectPing, Ack, Nack, Gossip, NameQuery, NameReply);
 
 // Version 1 alone is not written: the first release sent no range.
@@ -61,6 +62,16 @@ struct Quirk<gossip::Claim> {
   }
 };
 
+MESSAGE(
+    gossip::LeaseMessage,
+    "lease_message",
+    field(1, "kind", &T::kind),
+    field(2, "from", &T::from),
+    field(3, "to", &T::to),
+    field(4, "token", &T::token),
+    field(5, "sent_at_ns", &T::sent_at_ns, Range{0, std::numeric_limits<std::int64_t>::max() / 2}),
+    field(6, "lease_ns", &T::lease));
+
 MESSAGE(gossip::Packet,
         "packet",
         field(1, "kind", &T::kind),
@@ -76,6 +87,7 @@ MESSAGE(gossip::Packet,
         field(10, "digest", &T::digest, Fixed{}),
         field(11, "leads_term", &T::leads_term),
         field(12, "cluster_id", &T::cluster_id, Fixed{}),
+        field(13, "lease", &T::lease),
         no_field(&T::version));  // the datagram's head says it
 
 MESSAGE(gossip::Sync,

@@ -122,7 +122,10 @@ MESSAGE(InstanceStatus,
         field(8, "probe", &T::probe, Text{kTextBytesMax}),
         field(9, "next_start_ms", &T::next_start),
         field(10, "standing", &T::standing, Later{}),
-        field(11, "files", &T::files, Optional{}));
+        field(11, "files", &T::files, Optional{}),
+        field(12, "newest_peer", &T::newest_peer),
+        field(13, "follows", &T::follows),
+        field(14, "took_over", &T::took_over));
 
 MESSAGE(Placement,
         "placement",

@@ -13,6 +13,7 @@ inline constexpr Range kWeight{1, kWeightMax};
 ENUMERATORS(ProbeKind, Http, Tcp, Exec, Grpc);
 ENUMERATORS(RestartWhen, Always, OnFailure, Never);
 ENUMERATORS(OnReturn, KeepReplacement, KeepOriginal, BestScore, LongestRunning);
+ENUMERATORS(WithoutQuorum, Stay, Release, Takeover);
 ENUMERATORS(Strategy, Spread, Binpack);
 ENUMERATORS(Balance, RoundRobin, LeastConnections, IpHash);
 ENUMERATORS(HttpVersion, Http1, Http2);
@@ -209,6 +210,12 @@ MESSAGE(WorkloadSpec,
         field(46, "update", &T::update),
         field(47, "scale", &T::scale),
         field(48, "job", &T::job),
-        list(49, "tolerations", &T::tolerations, kTextsMax));
+        list(49, "tolerations", &T::tolerations, kTextsMax),
+        field(50, "max_pause_ns", &T::max_pause),
+        field(51, "never_pauses", &T::never_pauses),
+        list(52, "more_addresses", &T::more_addresses, kTextsMax),
+        field(53, "without_quorum", &T::without_quorum, Later{}),
+        list(54, "on_acquire", &T::on_acquire, kTextsMax, Text{kArgumentBytesMax}),
+        list(55, "on_release", &T::on_release, kTextsMax, Text{kArgumentBytesMax}));
 
 }  // namespace muster::protobuf

@@ -118,7 +118,7 @@ class RaftEngine {
     return open != 0 ? open : library_.committed_configuration_index();
   }
   [[nodiscard]] bool is_server(MasterId id) const { return library_.knows(id); }
-  // Another voter has stored more of the log than this leader.
+  // A majority of the voters have stored more of the log than this leader: they can elect another.
   [[nodiscard]] bool is_behind() const;
   // How the others do, in the order of the configuration; nothing unless leading.
   [[nodiscard]] std::vector<Progress> progress() const;

@@ -241,11 +241,14 @@ std::vector<Progress> RaftEngine::progress() const {
 
 bool RaftEngine::is_behind() const {
   if (!running() || role() != raft::Role::Leader) return false;
-  const std::vector<raft::Server> servers = library_.configuration();
-  return std::any_of(servers.begin(), servers.end(), [this](const raft::Server& server) {
-    return server.voter && server.id != self_ &&
-           library_.match_index(server.id) > library_.last_stored();
-  });
+  std::size_t voters = 0;
+  std::size_t ahead = 0;
+  for (const raft::Server& server : library_.configuration()) {
+    if (!server.voter) continue;
+    ++voters;
+    if (server.id != self_ && library_.match_index(server.id) > library_.last_stored()) ++ahead;
+  }
+  return 2 * ahead > voters;
 }
 
 // --- how old the state may be ------------------------------------------------------------------

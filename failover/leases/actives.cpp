@@ -79,6 +79,19 @@ std::string why_give_way(const ClusterState& state, const WorkloadRecord& record
   return back ? next.node + " is preferred, and well again" : "";
 }
 
+// The instance that has the address by `withoutQuorum: takeover`, if the chosen one has not.
+const Placement* taken_over_by(const ClusterState& state, const WorkloadRecord& record,
+                               const Placements& copies, const Placement* active) {
+  if (record.spec.without_quorum != WithoutQuorum::Takeover) return nullptr;
+  if (active != nullptr && !active->lost && active->status.standing == Standing::Active)
+    return nullptr;
+  for (const Placement* copy : copies) {
+    const bool holds = !copy->active && copy->status.took_over;
+    if (holds && trouble_of(state, *copy).empty()) return copy;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 Succession succession(const ClusterState& state, const WorkloadRecord& record,
@@ -99,6 +112,8 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
     if (copy->active || !why_no_candidate(state, *copy).empty()) continue;
     if (best == nullptr || rank(copy) < rank(best)) best = copy;
   }
+  if (const Placement* holder = taken_over_by(state, record, copies, active))
+    return {Activate{holder->instance, "it took the floating IP over without a quorum"}, ""};
   const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
   if (active == nullptr && awaited != nullptr) {
     if (awaited->node == preferred) {

@@ -15,12 +15,16 @@ inline constexpr Duration kLease = kLeaseUsual;
 // Bound on how much faster one clock may run than another, in thousandths.
 inline constexpr int kDriftPerMille = 10;
 
-// The moments of one lease, from the heartbeat that renewed it: docs/FAILOVER.md has the reasons.
+// The moments of one lease, from the heartbeat that renewed it: docs/LEASES.md has the reasons.
 struct LeaseTimes {
   Duration lease;
   [[nodiscard]] constexpr Duration renew_every() const { return lease / 10; }
-  [[nodiscard]] constexpr Duration terminate() const { return lease * 15 / 20; }  // SIGTERM
-  [[nodiscard]] constexpr Duration kill() const { return lease * 17 / 20; }       // SIGKILL
+  // Without a renewal for so long, the holder turns to the other instances of its workload.
+  [[nodiscard]] constexpr Duration overdue() const { return lease / 4; }
+  [[nodiscard]] constexpr Duration terminate() const {
+    return lease * 15 / 20;
+  }                                                                           // pause, or SIGTERM
+  [[nodiscard]] constexpr Duration kill() const { return lease * 17 / 20; }   // SIGKILL
   [[nodiscard]] constexpr Duration guard() const { return lease * 18 / 20; }  // the second fencer's
   // The granter's: then another may have it.
   [[nodiscard]] constexpr Duration wait() const { return lease + lease * kDriftPerMille / 1000; }

@@ -113,15 +113,17 @@ LeaseGrantor::Answers LeaseGrantor::take_answers(const ClusterState& state, Inst
   return frames;
 }
 
-std::vector<NodeName> LeaseGrantor::take_lapsed(Instant now) {
+std::vector<NodeName> LeaseGrantor::take_lapsed(Instant now, Instant not_before) {
   std::vector<NodeName> lapsed;
   if (now < lapse_check_) return lapsed;
   lapse_check_ = kNever;
   for (const auto& [node, lease] : shortest_) {
     Instant& heard = heard_.try_emplace(node, began_).first->second;
     if (heard == kNever) continue;
-    if (now - heard < lease) {
-      lapse_check_ = std::min(lapse_check_, heard + lease);
+    const Instant lapses =
+        std::max(std::max(heard, table_.extended_until(node)) + lease, not_before);
+    if (now < lapses) {
+      lapse_check_ = std::min(lapse_check_, lapses);
       continue;
     }
     heard = kNever;

@@ -36,7 +36,7 @@ class LeaseGrantor {
 
   [[nodiscard]] Answers take_answers(const ClusterState& state, Instant now);
   // Nodes that have not been heard for as long as one of their leases lasts; each once.
-  [[nodiscard]] std::vector<NodeName> take_lapsed(Instant now);
+  [[nodiscard]] std::vector<NodeName> take_lapsed(Instant now, Instant not_before = {});
   [[nodiscard]] Instant deadline() const { return std::min(retry_at_, lapse_check_); }
 
   [[nodiscard]] const LeaseTable& table() const { return table_; }

@@ -1,7 +1,7 @@
 #include "failover/leases/lease_table.h"
 
 #include <algorithm>
-#include <optional>
+#include <utility>
 
 #include "base/model/floating_ip.h"
 #include "failover/leases/lease.h"
@@ -10,10 +10,25 @@
 namespace muster::failover {
 namespace {
 
-std::optional<IpAddress> address_of(const ClusterState& state, const Placement& copy) {
+std::set<IpAddress> addresses_of(const ClusterState& state, const Placement& copy) {
   const auto record = state.workloads.find(copy.workload);
-  if (record == state.workloads.end()) return std::nullopt;
-  return floating_ip(spec_of(record->second, copy.revision));
+  if (record == state.workloads.end()) return {};
+  return floating_ips(spec_of(record->second, copy.revision));
+}
+
+// For a node whose agent restarts. All masters read that from the state, so the next coordinator
+// honours it too.
+std::chrono::milliseconds extension_of(const ClusterState& state, const Asker& agent) {
+  const auto node = state.nodes.find(agent.node);
+  if (state.version < kPausesSince || node == state.nodes.end()) return {};
+  const NodeRecord& record = node->second;
+  const bool announced = record.parting && record.info.boot == agent.boot;
+  return std::chrono::milliseconds(announced ? record.parting->return_within_ms : 0);
+}
+
+Asker agent_on_record(const ClusterState& state, const NodeName& name) {
+  const auto node = state.nodes.find(name);
+  return {name, node == state.nodes.end() ? "" : node->second.info.boot};
 }
 
 // Its workload was stopped, and maybe applied again: what it says now need not be what the instance
@@ -30,8 +45,17 @@ LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
   for (const auto& [id, copy] : state.placements) {
     if (copy.lease == Duration{0}) continue;  // a standby may have been active a moment ago
     Grant& grant = grants_[copy.workload];
-    grant.until = std::max(grant.until, now + LeaseTimes{copy.lease}.wait());
-    if (const auto ip = address_of(state, copy)) grant.addresses.insert(*ip);
+    const Asker agent = agent_on_record(state, copy.node);
+    const Duration extension = extension_of(state, agent);
+    const bool serves = copy.leased() || copy.status.standing != Standing::Standby;
+    grant.until = std::max(
+        grant.until, now + LeaseTimes{copy.lease + (serves ? extension : Duration{0})}.wait());
+    if (serves && extension != Duration{0}) {
+      grant.extended = true;
+      extensions_[copy.node] = {agent.boot, now + extension};
+    }
+    if (copy.leased() && copy.wanted == Wanted::Run) grant.holder = agent;
+    grant.addresses.merge(addresses_of(state, copy));
     if (may_have_lost_its_spec(state, copy)) grant.any_address_until = grant.until;
   }
 }
@@ -43,6 +67,23 @@ std::string LeaseTable::other_with(const IpAddress& ip, const std::string& workl
     if (has && name != workload && now < grant.until) return name;
   }
   return "";
+}
+
+std::string LeaseTable::why_not_taken(const ClusterState& state, const Placement& copy,
+                                      const Asker& asker, const rpc::LeaseAsk& ask, Instant now) {
+  const Grant& grant = grants_.at(copy.workload);
+  // With the same token it has been the only candidate ever since it had the lease.
+  const bool resumes = ask.paused_token == copy.token;
+  if (now < grant.until && (grant.holder != asker || (grant.instance == 0 && !resumes))) {
+    return grant.instance == 0 ? "an earlier coordinator may have granted it to another copy"
+                               : "an earlier agent of this node has it";
+  }
+  // A node that is cut off answers no check for duplicates.
+  for (const IpAddress& ip : addresses_of(state, copy)) {
+    const std::string other = other_with(ip, copy.workload, now);
+    if (!other.empty()) return "a copy of " + other + " may still have " + ip.text();
+  }
+  return resumes ? "" : failsafe_.why_not(state, copy, ask, now);
 }
 
 rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& asker,
@@ -61,34 +102,41 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
             "instance " + std::to_string(grant.instance) + " on " + grant.holder.node + " has it",
             true};
   }
-  if (copy.lost) return {ask.instance, "its node counts as failed"};
-  const std::optional<IpAddress> ip = address_of(state, copy);
+  // The next agent has given up the extension before it registered, if it knows the instance: it
+  // has adopted its process, or counts a restart.
+  const std::chrono::milliseconds extension = extension_of(state, asker);
+  const bool knows = ask.held || ask.paused_token != 0 ||
+                     (copy.exclusive && copy.status.pid == 0 && copy.status.restarts != 0);
+  if (knows && extension == Duration{0} && (ask.held || grant.holder.node == asker.node) &&
+      std::exchange(grant.extended, false))
+    grant.until = std::min(grant.until, now + LeaseTimes{copy.lease}.wait());
+  const bool its_turn = copy.wanted == Wanted::Run && copy.leased();
+  // A verdict of membership ends no lease: only the choice of a successor does.
+  const bool continues = its_turn && (ask.held || ask.paused_token == copy.token);
+  if (copy.lost && !continues) return {ask.instance, "its node counts as failed"};
   // Who has it is the only one, and may go on while it ends in order.
   if (!ask.held) {
-    if (copy.wanted == Wanted::Stop || !copy.leased())
-      return {ask.instance, "it is another's turn"};
-    if (!free && grant.instance == 0) {
-      return {ask.instance, "an earlier coordinator may have granted it to another copy"};
-    }
-    if (!free && grant.holder != asker)
-      return {ask.instance, "an earlier agent of this node has it"};
-    // A node that is cut off answers no check for duplicates.
-    if (const std::string other = ip ? other_with(*ip, copy.workload, now) : ""; !other.empty()) {
-      return {ask.instance, "a copy of " + other + " may still have " + ip->text()};
-    }
+    if (!its_turn) return {ask.instance, "it is another's turn"};
+    if (std::string why = why_not_taken(state, copy, asker, ask, now); !why.empty())
+      return {ask.instance, std::move(why)};
   }
   if (free) grant = {};
+  grant.extended = extension != Duration{0};
+  if (grant.extended) extensions_[asker.node] = {asker.boot, received + extension};
   grant.instance = copy.instance;
   grant.holder = asker;
-  grant.until = std::max(grant.until, received + LeaseTimes{copy.lease}.wait());
-  if (ip) grant.addresses.insert(*ip);
+  grant.until = std::max(grant.until, received + LeaseTimes{copy.lease + extension}.wait());
+  grant.addresses.merge(addresses_of(state, copy));
   if (now < grant.any_address_until && may_have_lost_its_spec(state, copy))
     grant.any_address_until = grant.until;
   workloads_[asker.node].try_emplace(copy.instance, copy.workload);
-  return {ask.instance, "", false, copy.token};
+  return {ask.instance, "", false, copy.token, static_cast<std::uint32_t>(extension.count())};
 }
 
 bool LeaseTable::keep_only(const Asker& asker, const std::vector<rpc::LeaseAsk>& asks) {
+  const auto extension = extensions_.find(asker.node);
+  if (extension != extensions_.end() && extension->second.boot != asker.boot)
+    extensions_.erase(extension);
   const auto had = workloads_.find(asker.node);
   if (had == workloads_.end()) return false;
   std::set<InstanceId> kept;
@@ -106,6 +154,11 @@ bool LeaseTable::keep_only(const Asker& asker, const std::vector<rpc::LeaseAsk>&
   });
   if (had->second.empty()) workloads_.erase(had);
   return freed;
+}
+
+Instant LeaseTable::extended_until(const NodeName& node) const {
+  const auto found = extensions_.find(node);
+  return found == extensions_.end() ? Instant{} : found->second.until;
 }
 
 Instant LeaseTable::free_at(const Placement& copy) const {

@@ -15,6 +15,7 @@
 #include "base/model/cluster_state.h"
 #include "base/model/rpc.h"
 #include "base/time.h"
+#include "failover/leases/failsafe_gate.h"
 
 namespace muster::failover {
 
@@ -41,19 +42,32 @@ class LeaseTable {
   // Until when this instance may have it. For so long it must stay on record, or the next
   // coordinator would not wait for it.
   [[nodiscard]] Instant held_until(const Placement& copy) const;
+  // Until when the leases of this node need no renewal, because its agent restarts.
+  [[nodiscard]] Instant extended_until(const NodeName& node) const;
 
  private:
+  struct Extension {
+    std::string boot;  // of the agent that has announced its restart
+    Instant until{};
+  };
   struct Grant {
     InstanceId instance = 0;  // 0: not known
-    Asker holder{};
+    Asker holder{};           // without `instance`: the agent that was on record for the holder
     Instant until{};
     std::set<IpAddress> addresses{};  // that its holders may have
     Instant any_address_until{};      // so long it is not known which one an instance has
+    bool extended = false;
   };
   // Another workload whose instance may still have this address; empty: none.
   [[nodiscard]] std::string other_with(const IpAddress& ip, const std::string& workload,
                                        Instant now) const;
+  // For an instance that does not have the lease now; empty: it may take it.
+  [[nodiscard]] std::string why_not_taken(const ClusterState& state, const Placement& copy,
+                                          const Asker& asker, const rpc::LeaseAsk& ask,
+                                          Instant now);
 
+  FailsafeGate failsafe_;
+  std::map<NodeName, Extension> extensions_;
   std::map<std::string, Grant> grants_;                              // by workload
   std::map<NodeName, std::map<InstanceId, std::string>> workloads_;  // that each node was granted
 };

@@ -5,22 +5,57 @@
 
 namespace muster::failover {
 
-void WorkloadLease::resume(Instant guarded_until) {
-  renewed_ = guarded_until - times_.guard();
-  guarded_ = Guarded{guarded_until, true, -1};
+void WorkloadLease::resume(const ResumedGuard& guard) {
+  renewed_ = guard.until - times_.guard();
+  source_ = Source::Promises;  // or it may have been
+  granted_ = *renewed_;
+  token_ = guard.token;
+  guarded_ = Guarded{guard.until, true, -1};
   holding_ = Instant::min();  // the address may be there
 }
 
 void WorkloadLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
   if (!wanted_ || sent_at <= void_until_) return;
   refusal_ = answer.refusal;
-  if (answer.refusal.empty()) renewed_ = std::max(renewed_.value_or(sent_at), sent_at);
+  const bool granted = answer.refusal.empty();
+  // Each turn has a token of its own: with another one, somebody else may have had a turn.
+  if (paused() && (answer.taken || (granted && answer.token != token_))) {
+    token_ = 0;
+    return;
+  }
+  if (granted) {
+    const Instant from = sent_at + std::chrono::milliseconds(answer.extension_ms);
+    if (!renewed_ || from >= *renewed_) {
+      renewed_ = from;
+      source_ = Source::Coordinator;
+    }
+    granted_ = std::max(granted_, sent_at);
+    token_ = answer.token;
+    if (held(now)) paused_until_.reset();
+  }
   // Only where a clock has stood still: it has been over for long.
-  if (answer.taken && held(now) && sent_at > *renewed_) renewed_ = now - times_.kill();
+  if (answer.taken && held(now) && sent_at > *renewed_) {
+    renewed_ = now - times_.kill();
+    token_ = 0;
+  }
 }
 
 void WorkloadLease::on(const AddressChanged& event) {
-  if (holding_) address_ = event;
+  if (holding_) addresses_.insert_or_assign(event.ip, event);
+}
+
+std::optional<AddressChanged> WorkloadLease::address() const {
+  const auto worst = std::ranges::max_element(addresses_, {},
+                                              [](const auto& entry) { return entry.second.state; });
+  if (worst == addresses_.end()) return std::nullopt;
+  const bool all_held = worst->second.state == AddressChanged::State::Held;
+  if (all_held && addresses_.size() < address_count_) return std::nullopt;
+  return worst->second;
+}
+
+bool WorkloadLease::has_address() const {
+  const std::optional<AddressChanged> worst = address();
+  return worst && worst->state == AddressChanged::State::Held;
 }
 
 void WorkloadLease::doubt(Instant now) {
@@ -29,42 +64,85 @@ void WorkloadLease::doubt(Instant now) {
   void_until_ = now - Duration(1);
 }
 
+void WorkloadLease::end_extension(Instant now) {
+  if (renewed_) renewed_ = std::min(*renewed_, now);
+  granted_ = std::min(granted_, now);
+}
+
+void WorkloadLease::renew_by_promises(Instant sent_at, Instant now) {
+  if (!held(now) || sent_at <= std::max(*renewed_, void_until_)) return;
+  renewed_ = sent_at;
+  source_ = Source::Promises;
+}
+
+void WorkloadLease::renew_alone(Instant now) {
+  renewed_ = std::max(renewed_.value_or(now), now);
+  source_ = Source::Itself;
+}
+
+bool WorkloadLease::pause(Duration limit, Instant now) {
+  if (token_ == 0 || !renewed_ || limit == Duration{0} || now >= ends() + limit) return false;
+  // An answer to an earlier heartbeat does not say whether the lease was another's meanwhile.
+  if (!std::exchange(paused_until_, ends() + limit)) void_until_ = now - Duration(1);
+  return true;
+}
+
+void WorkloadLease::end_pause() {
+  paused_until_.reset();
+  token_ = 0;
+}
+
+void WorkloadLease::align_guard(const Needs& needs, bool address, const WorkloadSpec& spec,
+                                Instant now, std::vector<LeaseEffect>& out) {
+  const Instant until = renewed_ ? *renewed_ + times_.guard() : now;
+  const Duration pause = token_ == 0 ? Duration{0} : needs.pause;
+  std::optional<Guarded> guarded;
+  if (address || needs.processes || needs.hook)
+    guarded = Guarded{until, needs.processes, needs.pid, pause, paused()};
+  if (guarded && guarded_ && !renewed_) guarded->until = guarded_->until;
+  if (std::exchange(guarded_, guarded) == guarded) return;
+  if (!guarded) {
+    out.emplace_back(Unguard{instance_});
+    return;
+  }
+  out.emplace_back(Guard{instance_, guarded->until, needs.processes, needs.pid, needs.start_time,
+                         spec, pause, paused(), token_});
+}
+
 std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const WorkloadSpec& spec,
                                               Instant now) {
   std::vector<LeaseEffect> out;
   if (!needs.lease && (wanted_ || renewed_)) {
     renewed_.reset();
+    source_ = Source::Coordinator;
     void_until_ = now;
     refusal_.clear();
+    end_pause();
   }
   aligned_held_ = held(now);
   const bool address = needs.address && aligned_held_ && spec.floating_address;
-  if (!address && std::exchange(holding_, std::nullopt) && spec.floating_address) {
-    out.emplace_back(DropAddress{instance_, *spec.floating_address});
+  if (!address && std::exchange(holding_, std::nullopt)) {
+    for (FloatingAddress& one : floating_addresses(spec))
+      out.emplace_back(DropAddress{instance_, std::move(one)});
   }
-  if (!address) address_.reset();
-
-  const Instant until = renewed_ ? *renewed_ + times_.guard() : now;
-  std::optional<Guarded> guarded;
-  if (address || needs.processes) guarded = Guarded{until, needs.processes, needs.pid};
-  if (guarded && guarded_ && !renewed_) guarded->until = guarded_->until;
-  if (guarded != guarded_) {
-    guarded_ = guarded;
-    if (guarded) {
-      out.emplace_back(
-          Guard{instance_, guarded->until, needs.processes, needs.pid, needs.start_time, spec});
-    } else {
-      out.emplace_back(Unguard{instance_});
-    }
-  }
+  if (!address) addresses_.clear();
+  align_guard(needs, address, spec, now, out);
   if (address && std::exchange(holding_, ends()) != ends()) {
-    out.emplace_back(HoldAddress{instance_, *spec.floating_address, ends()});
+    address_count_ = 1 + spec.more_addresses.size();
+    for (FloatingAddress& one : floating_addresses(spec))
+      out.emplace_back(HoldAddress{instance_, std::move(one), ends()});
   }
-  // Last: whoever hears that it is given back may start at once.
-  const std::optional<Instant> wanted = needs.lease ? std::optional(ends()) : std::nullopt;
-  if (std::exchange(wanted_, wanted) != wanted) {
-    out.emplace_back(WantLease{instance_, needs.lease, ends(), times_.renew_every()});
-  }
+  // Last: whoever hears that it is given back may start at once. An instance that only tries to
+  // take the address over must not push its holder out of the coordinator's table.
+  const bool claims = source_ != Source::Itself || has_address();
+  const WantLease want{instance_,
+                       needs.lease,
+                       claims ? ends() : Instant::min(),
+                       times_.renew_every(),
+                       paused() ? token_ : 0,
+                       needs.promised_until};
+  const std::optional<WantLease> wanted = needs.lease ? std::optional(want) : std::nullopt;
+  if (std::exchange(wanted_, wanted) != wanted) out.emplace_back(want);
   return out;
 }
 

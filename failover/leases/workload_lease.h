@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -23,10 +24,13 @@ struct WantLease {  // for the session: heartbeats ask for it from now on, or no
   bool wanted = false;
   Instant held_until{};  // rpc::LeaseAsk::held
   Duration renew_every{};
+  std::uint64_t paused_token = 0;  // as in rpc::LeaseAsk
+  Instant promised_until{};        // rpc::LeaseAsk::promised
+  bool operator==(const WantLease&) const = default;
 };
-// For the second fencer, which outlives this agent: unless it is told again, it ends the instance
-// at `until` and takes its address away. Said before the instance is started or promoted, and at
-// every renewal. Not answered.
+// For the second fencer, which outlives this agent: unless it is told again, it pauses or ends the
+// instance at `until` and takes its address away. Said before the instance is started or promoted,
+// and at every renewal. Answered only by PauseFailed.
 struct Guard {
   InstanceId instance = 0;  // 0: the coordinator's address
   Instant until{};
@@ -34,6 +38,17 @@ struct Guard {
   std::int64_t pid = 0;    // 0: not known, or it is being started
   std::uint64_t start_time = 0;
   WorkloadSpec spec{};
+  Duration pause{};         // after `until` it is frozen for so long before it is killed
+  bool paused = false;      // it is frozen now, and thawed by a later Guard without this
+  std::uint64_t token = 0;  // with which it has the lease
+};
+struct PauseFailed {  // it could not be frozen, and runs on
+  InstanceId instance = 0;
+  std::string why;
+};
+struct ResumedGuard {  // the last Guard of an earlier agent
+  Instant until{};
+  std::uint64_t token = 0;  // 0: it may not be paused
 };
 struct Unguard {  // nothing of it has to be ended any more; not answered
   InstanceId instance = 0;
@@ -58,6 +73,7 @@ struct AddressChanged {  // of a HoldAddress, until its DropAddress; repeats do 
   InstanceId instance = 0;
   State state = State::Held;
   std::string why{};  // for people; the same words for the same cause
+  std::string ip{};   // FloatingAddress::ip
 };
 using LeaseEffect = std::variant<WantLease, Guard, Unguard, HoldAddress, DropAddress>;
 
@@ -65,12 +81,30 @@ class WorkloadLease {
  public:
   WorkloadLease(InstanceId instance, Duration lease) : instance_(instance), times_{lease} {}
 
-  // It goes on from the last Guard of an earlier agent.
-  void resume(Instant guarded_until);
+  void resume(const ResumedGuard& guard);
   void on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void on(const AddressChanged& event);
   // The machine may have stood still: the lease ends soon, unless it is renewed.
   void doubt(Instant now);
+  // Before this agent registers: the masters forget then that the lease was extended for a restart.
+  void end_extension(Instant now);
+
+  // --- without a coordinator ---
+  // All others have promised not to take over, in answer to what was sent at `sent_at`. Too late
+  // for a lease that has run out.
+  void renew_by_promises(Instant sent_at, Instant now);
+  void renew_alone(Instant now);  // withoutQuorum: takeover
+  [[nodiscard]] bool rests_on_coordinator() const { return source_ == Source::Coordinator; }
+  // From then on the coordinator's renewal is overdue.
+  [[nodiscard]] Instant overdue_at() const { return granted_ + times_.overdue(); }
+  [[nodiscard]] std::uint64_t token() const { return token_; }  // 0: not known
+
+  // --- the pause ---
+  // The lease has run out. It is held again only if the coordinator confirms that nobody else has
+  // had it. False: that cannot be, or `limit` is over.
+  [[nodiscard]] bool pause(Duration limit, Instant now);
+  void end_pause();  // nothing that ran under it goes on
+  [[nodiscard]] bool paused() const { return paused_until_.has_value(); }
 
   struct Needs {
     bool lease = false;      // without it, it is given back
@@ -78,43 +112,57 @@ class WorkloadLease {
     bool processes = false;  // run under it, or may: also after it has run out
     std::int64_t pid = 0;
     std::uint64_t start_time = 0;
+    Duration pause{};          // for how long they may be paused as they are now
+    Instant promised_until{};  // as in WantLease
+    bool hook = false;         // one runs that must not outlast the lease
   };
   // What has to be said so that the world is as `needs` has it; after every change of either.
   [[nodiscard]] std::vector<LeaseEffect> align(const Needs& needs, const WorkloadSpec& spec,
                                                Instant now);
 
   [[nodiscard]] bool held(Instant now) const { return now < ends(); }
-  // Then SIGTERM, and SIGKILL; the past: it was never held.
+  // Then the pause or SIGTERM, and SIGKILL; the past: it was never held.
   [[nodiscard]] Instant ends() const {
     return renewed_ ? *renewed_ + times_.terminate() : Instant::min();
   }
   [[nodiscard]] Instant kill_at() const {
     return renewed_ ? *renewed_ + times_.kill() : Instant::min();
   }
-  // When align() has something to say although nothing has happened.
-  [[nodiscard]] Instant deadline() const { return aligned_held_ ? ends() : kNever; }
-  [[nodiscard]] const std::string& refusal() const { return refusal_; }  // the coordinator's last
-  [[nodiscard]] const std::optional<AddressChanged>& address() const { return address_; }
-  [[nodiscard]] bool has_address() const {
-    return address_ && address_->state == AddressChanged::State::Held;
+  // When align() or pause() has something to say although nothing has happened.
+  [[nodiscard]] Instant deadline() const {
+    return paused_until_.value_or(aligned_held_ ? ends() : kNever);
   }
+  [[nodiscard]] const std::string& refusal() const { return refusal_; }  // the coordinator's last
+  // Of all its addresses the one that is worst off; nothing: some are still being added.
+  [[nodiscard]] std::optional<AddressChanged> address() const;
+  [[nodiscard]] bool has_address() const;
 
  private:
+  enum class Source { Coordinator, Promises, Itself };  // of the last renewal
   struct Guarded {
     Instant until{};
     bool processes = false;
     std::int64_t pid = 0;
+    Duration pause{};
+    bool paused = false;
     bool operator==(const Guarded&) const = default;
   };
+  void align_guard(const Needs& needs, bool address, const WorkloadSpec& spec, Instant now,
+                   std::vector<LeaseEffect>& out);
 
   InstanceId instance_;
   LeaseTimes times_;
   std::optional<Instant> renewed_;
+  Source source_ = Source::Coordinator;
+  Instant granted_{};  // the last renewal by a coordinator
+  std::uint64_t token_ = 0;
+  std::optional<Instant> paused_until_;
   Instant void_until_ = Instant::min();  // heartbeats that were sent until then renew nothing
   std::string refusal_;
-  std::optional<AddressChanged> address_;
+  std::map<std::string, AddressChanged> addresses_;  // by their IPs
+  std::size_t address_count_ = 0;
   // As the world was last told:
-  std::optional<Instant> wanted_;  // WantLease::held_until
+  std::optional<WantLease> wanted_;
   std::optional<Guarded> guarded_;
   std::optional<Instant> holding_;  // HoldAddress::until
   bool aligned_held_ = false;

@@ -11,9 +11,14 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
     everywhere_.clear();
   }
   changed_.clear();
+  const bool same = state.placements.shares_all_with(state_.placements) &&
+                    state.nodes.shares_all_with(state_.nodes) &&
+                    state.workloads.shares_all_with(state_.workloads) &&
+                    state.jobs.shares_all_with(state_.jobs);
+  if (!same) unseen_ = parked_.size();
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr) everywhere_.erase(was->first);
-    if (is == nullptr) return;
+    if (is == nullptr) return unpark(was->first);
     if (is->second.spec.on_every_node && !is->second.spec.job) everywhere_.insert(is->first);
     changed_.push_back(&is->second);
   });
@@ -37,7 +42,10 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
     if (is != nullptr) keep(is->first);
   });
   state_.jobs = state.jobs;
-  for (const auto& [name, reasons] : state.unplaceable) keep(name);
+  state.unplaceable.changes_since(state_.unplaceable, [&](const auto* was, const auto* is) {
+    if (!all) keep((is != nullptr ? is : was)->first);
+  });
+  state_.unplaceable = state.unplaceable;
   state_.workloads = state.workloads;
   state_.placements = state.placements;
   state_.nodes = state.nodes;
@@ -53,7 +61,40 @@ void Agenda::note(const Placement& copy, bool there) {
   if (copy.replaces != 0) moves_.insert(copy.placed_at);
 }
 
-std::vector<const WorkloadRecord*> Agenda::take() {
+void Agenda::park(const std::string& workload, const std::string& why) {
+  const auto known = parked_.find(workload);
+  if (known == parked_.end() || known->second != why) parked_.put(workload, why);
+}
+
+void Agenda::keep_parked(std::size_t most) {
+  const std::size_t count = parked_.size() <= most ? parked_.size() : std::min(most, unseen_);
+  auto next = parked_.lower_bound(next_parked_);
+  for (std::size_t i = 0; i < count; ++i, ++next) {
+    if (next == parked_.end()) next = parked_.begin();
+    keep(next->first);
+  }
+  next_parked_ = next == parked_.end() ? "" : next->first;
+  unseen_ = count == parked_.size() ? 0 : unseen_ - count;
+}
+
+std::vector<const WorkloadRecord*> Agenda::take(const Occupancy& occupancy, std::size_t most) {
+  std::vector<const WorkloadRecord*> changed = take_all();
+  if (changed.size() > most) {
+    std::size_t idle = 0;
+    std::erase_if(changed, [&](const WorkloadRecord* record) {
+      const std::string& name = record->spec.name;
+      if (!occupancy.copies_of(name).empty() || ++idle <= most) return false;
+      if (!parked_.contains(name)) parked_.put(name, "it has not been planned yet");
+      return true;
+    });
+    if (idle > most) unseen_ = parked_.size();
+  }
+  changed_ = std::move(changed);
+  keep_parked(most);
+  return take_all();
+}
+
+std::vector<const WorkloadRecord*> Agenda::take_all() {
   std::vector<std::string> names = std::exchange(names_, {});
   if (changed_.size() == state_.workloads.size()) return std::exchange(changed_, {});
   std::sort(names.begin(), names.end());

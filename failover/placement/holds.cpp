@@ -9,6 +9,7 @@ namespace muster::failover {
 namespace {
 
 constexpr std::chrono::minutes kMinute{1};
+constexpr std::chrono::milliseconds kLookForHeartbeats{200};
 
 }  // namespace
 
@@ -30,10 +31,22 @@ PlacementHolds::Held PlacementHolds::held_back(const WorkloadRecord& record, con
   return held;
 }
 
+// No successor could start before, and until then the holder may be back.
+bool PlacementHolds::is_lease_honoured(const Placement& copy) {
+  const auto& lease_ends = draft_.circumstances().lease_ends;
+  if (!lease_ends || !copy.leased() || !draft_.nodes().has_lost(copy) || done(copy)) return false;
+  const WallTime until = lease_ends(copy) - kSuccessorLead;
+  if (until <= draft_.now()) return false;
+  draft_.look_again(until);
+  return true;
+}
+
 // `copy` has failed, or is lost.
 std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
   if (draft_.nodes().has_lost(copy) && !done(copy) && braking_.holds(copy.node))
     return braking_.why;
+  if (is_lease_honoured(copy))
+    return instance_text(copy) + " is out of reach, but its lease has not run out";
   if (copy.unconfirmed && !record.spec.job)
     return instance_text(copy) + ": " + kOutcomeLostInRestore;
   const Brakes& brakes = draft_.circumstances().brakes;
@@ -44,6 +57,13 @@ std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const
          duration_text(brakes.flaps_within) +
          " is spent: it is not moved until that time is over, or `muster acknowledge workload " +
          record.spec.name + "`";
+}
+
+std::string PlacementHolds::why_not_succeeded(const Placement& holder, const NodeName& successor) {
+  const bool cut_off = !holder.lost && draft_.nodes().has_lost(holder);
+  if (!cut_off || !draft_.circumstances().silent.contains(successor)) return "";
+  draft_.look_again(draft_.now() + kLookForHeartbeats);
+  return instance_text(holder) + " is out of reach, and so is " + successor;
 }
 
 // What a wrong clock dated ahead does not count.

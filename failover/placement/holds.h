@@ -1,7 +1,7 @@
 // Why an instance is not placed, replaced or stopped, although it could be.
 //
-// Core; lives for one plan. It has the mass-failure brake, flap budgets, the rate limit of moves
-// and `after`. Reasons are for people, and empty when nothing is held back.
+// Core; lives for one plan. It has leases that still run, the mass-failure brake, flap budgets, the
+// rate limit of moves and `after`. Reasons are for people, and empty when nothing is held back.
 #pragma once
 
 #include <cstddef>
@@ -27,9 +27,12 @@ class PlacementHolds {
   [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record, const Placement& copy);
   [[nodiscard]] std::string why_no_move(const Placement& replaced);
   [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec);  // WorkloadSpec::after
+  // `holder` may only be paused, and would be killed for a successor that cannot be told either.
+  [[nodiscard]] std::string why_not_succeeded(const Placement& holder, const NodeName& successor);
   void count_move(WallTime at);
 
  private:
+  [[nodiscard]] bool is_lease_honoured(const Placement& copy);
   [[nodiscard]] bool serves(const WorkloadRecord& record) const;
 
   PlanDraft& draft_;

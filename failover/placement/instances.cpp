@@ -1,6 +1,7 @@
 #include "failover/placement/instances.h"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 
 #include "base/model/ladder.h"
@@ -105,6 +106,16 @@ const Placement* given_up_first(const Placements& among, const std::set<Instance
   };
   return *std::min_element(among.begin(), among.end(),
                            [&](const auto* a, const auto* b) { return rank(a) < rank(b); });
+}
+
+Placements crowded_standbys(const Placements& among) {
+  std::map<std::string_view, std::size_t> on_node;
+  for (const Placement* copy : among) ++on_node[copy->node];
+  Placements crowded;
+  std::ranges::copy_if(among, std::back_inserter(crowded), [&](const Placement* copy) {
+    return !copy->active && on_node[copy->node] > 1;
+  });
+  return crowded;
 }
 
 std::string instance_text(const Placement& copy) {

@@ -80,6 +80,9 @@ struct Tally {
 [[nodiscard]] const Placement* given_up_first(const Placements& among,
                                               const std::set<InstanceId>& yielding);
 
+// Of a workload with an active instance: the standbys that share a node with another instance.
+[[nodiscard]] Placements crowded_standbys(const Placements& among);
+
 [[nodiscard]] std::string instance_text(const Placement& copy);  // "instance 7 on n2"
 // "instance 7 on n2 is starting", with what its probe or its agent says of it.
 [[nodiscard]] std::string how_it_is(const Placement& copy);

@@ -98,7 +98,7 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Copies&
                                      const Placement* replaces) const {
   PlacementRequest request;
   request.with_grounds = draft_.circumstances().version >= kGroundsSince;
-  request.after_loss = replaces != nullptr && replaces->lost;
+  request.after_loss = replaces != nullptr && draft_.nodes().has_lost(*replaces);
   if (record.roll.open()) request.gone = record.roll.refused_on;
   if (replaces != nullptr && replaces->revision == record.revision) {
     request.given_up_on = replaces->given_up_on;
@@ -201,6 +201,11 @@ Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement
   Choice choice =
       draft_.occupancy().without(before, [&] { return choose(record.spec, request, replaces); });
   if (choice.node.empty()) return Step::NoRoom;
+  if (std::string why = replaces != nullptr ? holds_.why_not_succeeded(*replaces, choice.node) : "";
+      !why.empty()) {
+    draft_.wait(record, std::move(why));
+    return Step::Waits;
+  }
   const bool room = !draft_.occupancy().why_not(draft_.state().nodes.at(choice.node), record.spec);
   bool waits = false;
   for (const Placement* copy : before) {

@@ -31,12 +31,16 @@ struct Plan {
   // By workload that is not as wanted when all of these are carried out: what has to happen first,
   // for people.
   std::map<std::string, std::string> waits;
-  WallTime again{};  // then time alone changes the plan; 0: never
+  bool incomplete = false;  // by Circumstances::idle_max: the next plan is due at once
+  WallTime again{};         // then time alone changes the plan; 0: never
   void wake_at(WallTime at) {
     if (at != WallTime{} && (again == WallTime{} || at < again)) again = at;
   }
   bool operator==(const Plan&) const = default;
 };
+
+// A successor is chosen so long before a lost instance's lease ends: its assignment comes in time.
+inline constexpr std::chrono::milliseconds kSuccessorLead{150};
 
 // What counts beside the replicated state.
 struct Circumstances {
@@ -50,6 +54,10 @@ struct Circumstances {
   const ReadingTable* readings = nullptr;  // for gates; null: they pass
   bool clock_doubted = false;              // others do not confirm it: it ends no run
   std::set<NodeName> silent{};  // whose heartbeats are overdue: the last choice for what was lost
+  // Until when a lost instance may still have its lease; none: it has not.
+  std::function<WallTime(const Placement&)> lease_ends{};
+  // How many of the workloads without an instance a plan looks at: Agenda::take().
+  std::size_t idle_max = SIZE_MAX;
   // Called with the name of each workload before it is planned, and with none afterwards.
   std::function<void(std::string_view workload)> on_workload{};
 };

@@ -28,6 +28,7 @@ void PlanDraft::begin_workload(const WorkloadRecord& record) {
   in_hand_ = &record;
   copies_.reset();
   unsettled_ = false;
+  only_waits_ = true;
   stuck_ = false;
 }
 
@@ -53,6 +54,7 @@ bool PlanDraft::decide(CommandBody body, const Placements& changes) {
   // Nobody reads them here. One stays, or the list would begin a new chunk for the next.
   while (scratch_.decisions.size() > 1) scratch_.decisions.pop_front();
   unsettled_ = true;
+  only_waits_ = false;
   copies_.reset();
   return fits;
 }
@@ -68,6 +70,7 @@ void PlanDraft::wait(const WorkloadRecord& record, std::string why) {
 
 void PlanDraft::look_again(WallTime at) {
   unsettled_ = true;
+  only_waits_ = false;
   if (at > at_) out_.wake_at(at);
 }
 
@@ -100,6 +103,20 @@ void PlanDraft::find_ousted(const WorkloadRecord& record) {
       nodes_.ousted[copy->instance] = "a rebalance moves it";
     }
   }
+  if (has_active(record.spec) && !record.roll.open()) spread_standbys(record);
+}
+
+// A floating IP whose instances are all on one node has no standby when that node fails.
+void PlanDraft::spread_standbys(const WorkloadRecord& record) {
+  const Copies copies = sorted(occupancy_.copies_of(record.spec.name), record, nodes_);
+  const Placements& all = copies.current;
+  if (all.size() < 2 || all.size() != record.replicas() || !copies.old.empty()) return;
+  const NodeName& node = all.front()->node;
+  if (std::ranges::any_of(all, [&](const Placement* one) { return one->node != node; })) return;
+  keep_on_agenda();  // for a node that comes
+  const NodeName other = occupancy_.choose(record.spec).node;
+  if (other.empty() || other == node || beside_.silent.contains(other)) return;
+  nodes_.ousted[given_up_first(all, {})->instance] = "all instances are on " + node;
 }
 
 void PlanDraft::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {

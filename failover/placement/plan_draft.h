@@ -53,11 +53,15 @@ class PlanDraft {
   void look_again(WallTime at);
   void keep_on_agenda() { unsettled_ = true; }
   [[nodiscard]] bool is_unsettled() const { return unsettled_; }
+  // Nothing was decided for it, and time alone changes nothing.
+  [[nodiscard]] bool only_waits() const { return only_waits_; }
   // An instance is missing, and nothing that is under way will bring it.
   void set_stuck() { stuck_ = true; }
   [[nodiscard]] bool is_stuck() const { return stuck_; }
 
  private:
+  void spread_standbys(const WorkloadRecord& record);
+
   const ClusterState& before_;
   // Has placements only while a command is applied, those that it is about: some commands read all.
   ClusterState scratch_;
@@ -70,6 +74,7 @@ class PlanDraft {
   const WorkloadRecord* in_hand_ = nullptr;
   std::optional<Copies> copies_;
   bool unsettled_ = false;  // something was decided, or is waited for
+  bool only_waits_ = true;
   bool stuck_ = false;
 };
 

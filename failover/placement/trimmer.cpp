@@ -85,6 +85,10 @@ void Trimmer::trim(const WorkloadRecord& record) {
     const Copies& copies = draft_.copies_of(record);
     if (copies.current.size() <= wanted) return;
     const Placement* victim = given_up_first(copies.current, first);
+    if (has_active(record.spec) && !going_nowhere(*victim)) {
+      const Placements crowded = crowded_standbys(copies.current);
+      if (!crowded.empty()) victim = given_up_first(crowded, first);
+    }
     const bool counts = victim->status.phase == Phase::Ready || succeeded(*victim);
     const std::uint32_t ready = copies.proven() - (counts ? 1U : 0U);
     if (ready < wanted && !going_nowhere(*victim)) return draft_.watch(record);

@@ -38,7 +38,8 @@ bool RolloutLimits::is_set_aside(const Placement& copy, bool any_good) const {
   const Roll& roll = record_.roll;
   const auto node = state_.nodes.find(copy.node);
   if (copy.node == roll.refused_on || node == state_.nodes.end() || why_closed(node->second) ||
-      is_only_tainted(node->second, record_.spec))
+      is_only_tainted(node->second, record_.spec) ||
+      node->second.info.state_version < read_since(record_.spec))
     return true;
   const bool as_before = is_new(record_, copy)
                              ? roll.like != 0 && copy.placed_at < record_.applied_at

@@ -38,16 +38,16 @@ Status Applying::check_beside_others(const WorkloadSpec& spec) const {
     return fail(Code::Conflict, "after: " + other + " starts after " + spec.name +
                                     ", so neither could ever start: nothing was changed");
   }
-  const std::optional<IpAddress> ip = floating_ip(spec);
-  if (!ip) return {};
-  const std::string taken = "floatingAddress: " + ip->text() + " is the address of ";
-  for (const std::string& name : workloads_with_same_claims(state, spec)) {
-    if (floating_ip(state.workloads.at(name).spec) != ip) continue;
-    return fail(Code::Conflict, taken + "workload " + name + ": stop that one, or take another");
-  }
-  for (const auto& [name, node] : state.nodes) {
-    if (parse_ip(node.info.rpc.host) != ip) continue;
-    return fail(Code::Conflict, taken + "node " + name + ": take one that no machine has");
+  for (const IpAddress& ip : floating_ips(spec)) {
+    const std::string taken = "floatingAddress: " + ip.text() + " is the address of ";
+    for (const std::string& name : workloads_with_same_claims(state, spec)) {
+      if (!floating_ips(state.workloads.at(name).spec).contains(ip)) continue;
+      return fail(Code::Conflict, taken + "workload " + name + ": stop that one, or take another");
+    }
+    for (const auto& [name, node] : state.nodes) {
+      if (parse_ip(node.info.rpc.host) != ip) continue;
+      return fail(Code::Conflict, taken + "node " + name + ": take one that no machine has");
+    }
   }
   return {};
 }

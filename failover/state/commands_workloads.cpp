@@ -218,6 +218,7 @@ Applying::Said Applying::operator()(const KeepInstance& c) {
 Applying::Said Applying::operator()(const ReportInstances& c) {
   files_events(c.statuses);
   events_.expect(c.statuses);
+  std::vector<std::pair<std::string, std::uint64_t>> promoted;  // workloads, with the token
   for (const InstanceStatus& status : c.statuses) {
     Placement* known = state_.placements.edit(status.instance);
     if (known == nullptr) continue;  // forgotten meanwhile
@@ -228,7 +229,13 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     const bool asked =
         version_ >= kProbesSince && !status.probe.empty() && placement.status.probe != status.probe;
     if (keeps_revisions()) time_readiness(placement, status, at_);
-    const bool turned = std::exchange(placement.status, status).standing != status.standing;
+    const InstanceStatus before = std::exchange(placement.status, status);
+    const bool turned = before.standing != status.standing;
+    // An agent that has just started knows less than the one before it.
+    if (status.newest_peer != 0)
+      placement.status.newest_peer = std::max(before.newest_peer, status.newest_peer);
+    if (turned && (status.standing == Standing::Promoting || status.standing == Standing::Active))
+      promoted.emplace_back(placement.workload, placement.token);
     if (turned && status.standing == Standing::Unfit) ++placement.failed_promotions;
     if (turned && status.standing == Standing::Active) placement.failed_promotions = 0;
     if (turned) {
@@ -252,12 +259,21 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
          {"next_start", version_ >= kNextStartSince ? next_start_delay(status) : ""},
          {"given_up", given_up(state_, placement) == GivenUp::Everywhere ? "true" : ""}});
   }
+  // It got its lease only after the failsafe mode of all before it had ended, and that is for good.
+  for (const auto& successor : promoted) {
+    edit_placements(
+        state_, placements_of(state_, successor.first),
+        [&](const Placement& one) {
+          return one.status.newest_peer != 0 && one.token < successor.second;
+        },
+        [](Placement& one) { one.status.newest_peer = 0; });
+  }
   return "reported";
 }
 
 Applying::Said Applying::operator()(const MarkUnplaceable& c) {
   if (c.reasons.empty()) {
-    if (state_.unplaceable.erase(c.workload) == 0) return "workload was placeable";
+    if (!state_.unplaceable.erase(c.workload)) return "workload was placeable";
     events_.add("placeable", {"workload", c.workload});
     return "workload is placeable again";
   }
@@ -265,7 +281,7 @@ Applying::Said Applying::operator()(const MarkUnplaceable& c) {
     return fail(Code::NotFound, "workload " + c.workload + " was stopped meanwhile");
   }
   const bool known = state_.unplaceable.contains(c.workload);
-  state_.unplaceable[c.workload] = c.reasons;
+  state_.unplaceable.put(c.workload, c.reasons);
   if (known) return "reasons changed";
   std::string reasons = c.reasons.front();
   for (std::size_t i = 1; i < c.reasons.size(); ++i) reasons += "; " + c.reasons[i];

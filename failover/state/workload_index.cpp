@@ -21,7 +21,7 @@ std::vector<std::string> claims_of(const WorkloadSpec& spec) {
   std::vector<std::string> claims;
   if (const std::string_view service = service_of(spec); !service.empty())
     claims.push_back(service_claim(service));
-  if (const auto ip = floating_ip(spec)) claims.push_back("ip " + ip->text());
+  for (const IpAddress& ip : floating_ips(spec)) claims.push_back("ip " + ip.text());
   if (!spec.service) return claims;
   for (const HttpRoute& route : spec.service->routes) claims.push_back("route " + route.text());
   return claims;

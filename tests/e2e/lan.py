@@ -138,6 +138,20 @@ class Lan(harness.Cluster):
                 raise harness.Broken(f"cannot cut {name}: {os.strerror(ctypes.get_errno())}")
         return at
 
+    def silence(self, *names):
+        """The switch forwards nothing for these hosts, or for all. Their links stay up."""
+        self.switch.ip(*(f"link set {self.hosts[name].port} nomaster" for name in names or self.hosts))
+
+    def end_silence(self, *names):
+        self.switch.ip(*(f"link set {self.hosts[name].port} master {BRIDGE}" for name in names or self.hosts))
+
+    def part(self, name, others, parted=True):
+        """No packet passes between one host and the others, as by a firewall; or they pass again."""
+        verb, host = "add" if parted else "delete", self.hosts[name]
+        host.ip(*(f"route {verb} {self.hosts[other].address} dev lo" for other in others))
+        for other in others:
+            self.hosts[other].ip(f"route {verb} {host.address} dev lo")
+
     def plug(self, name):
         self.switch.ip(f"link set {self.hosts[name].port} up")
         flush = "neighbour flush dev eth0"  # what it has asked for in vain, it would not for a second

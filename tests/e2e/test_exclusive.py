@@ -45,6 +45,7 @@ def runs(pid):
 
 class Stamping:
     """For tests with self.cluster, in which the workload `only` writes down when it runs."""
+    max_pause = 0  # test_availability.py has the pauses
 
     def place(self, child="child", **keys):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-stamps-"))
@@ -58,7 +59,8 @@ class Stamping:
     def spec(self, **keys):
         return self.cluster.spec(**{
             "name": "only", "replicas": 1, "exclusive": True, "lease": f"{LEASE:g}s", "stopGracePeriod": "100ms",
-            "constraints": ["role == worker"], "port": None, "readiness": None, "liveness": None, **keys})
+            "constraints": ["role == worker"], "port": None, "readiness": None, "liveness": None,
+            "maxPause": self.max_pause, **keys})
 
     def lives(self):
         """Oldest first."""

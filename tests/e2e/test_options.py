@@ -2,6 +2,7 @@
 import json
 import pathlib
 import re
+import signal
 import subprocess
 import tempfile
 import threading
@@ -110,16 +111,19 @@ class Options(ClusterCase):
         def listed():
             return "n4" in made.muster("masters").stdout
 
-        made.wait_for(listed, "n4 to become a master by its role", 20, 0.1)
+        made.wait_for(lambda: re.search("n4 .*follower", made.muster("masters").stdout),
+                      "n4 to become a master by its role", 20, 0.1)
+        other = next(node.name for node in made.masters() if node.name != made.coordinator())
+        made.wait_for(lambda: made.muster("masters", "transfer", other, timeout=60).returncode == 0,
+                      "the change of the masters to be over", 20, 0.1)
+        made.wait_for(lambda: made.coordinator() == other == made.status("n4")["coordinator"] and
+                      made.status("n4")["registered"], f"{other} to be the coordinator", 20)
+        made.nodes["n4"].agent.send_signal(signal.SIGSTOP)  # once it hears of its removal, it is no candidate
         for verb in ("remove", "add"):
             made.wait_for(  # one change of the masters at a time
                 lambda verb=verb: made.muster("masters", verb, "n4", timeout=60).returncode == 0,
                 f"masters {verb} n4", 20, 0.1)
-            self.assertEqual(listed(), verb == "add")
-        other = next(node.name for node in made.masters() if node.name != made.coordinator())
-        done = made.muster("masters", "transfer", other, timeout=60)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        made.wait_for(lambda: made.coordinator() == other, f"{other} to be the coordinator", 20)
+            made.wait_for(lambda verb=verb: listed() == (verb == "add"), f"the list after {verb}", 20, 0.1)
         for name in made.nodes:
             made.kill_agent(name)
         done = made.muster("recover", "--from-surviving-master", "-c", made.nodes["n1"].config,

@@ -1,5 +1,6 @@
 """Does what the tests of test_containers.py show hold with a real podman?"""
 import os
+import pathlib
 import signal
 import unittest
 
@@ -52,6 +53,22 @@ class Podman(unittest.TestCase):
                               "the volume of its image to be removed", 30, 0.2)
         logs = self.cluster.nodes["n1"].data / "logs"
         self.assertIn("begin\nend\n", [one.read_text() for one in logs.glob("*.log")])
+
+    def test_an_exclusive_container_is_paused_without_its_agent_and_goes_on_with_it(self):
+        self.apply("only", exclusive=True)
+        self.addCleanup(self.cluster.remove, "only")
+        pid = self.wait_phase("only", "ready")["pid"]
+        mounts = [line.split() for line in pathlib.Path("/proc/mounts").read_text().splitlines()]
+        root = next((mount[1] for mount in mounts if mount[2] == "cgroup2"), None)
+        group = pathlib.Path(f"/proc/{pid}/cgroup").read_text().rpartition("0::")[2].strip()
+        if not root or "libpod-" not in group:
+            self.skipTest("the container has no control group of version 2")
+        events = pathlib.Path(root + group, "cgroup.events")
+        self.cluster.kill_agent("n1")
+        self.cluster.wait_for(lambda: "frozen 1" in events.read_text(), "it to be frozen")
+        self.cluster.start("n1")
+        self.cluster.wait_for(lambda: "frozen 0" in events.read_text(), "it to be thawed", 20)
+        self.assertEqual(self.wait_phase("only", "ready")["pid"], pid)
 
     def test_a_container_has_its_files_and_secrets_and_hears_of_a_change(self):
         def put(*words, text):

@@ -28,6 +28,11 @@ class Silences(ClusterCase):
         time.sleep(1)  # the others' time to come, if they came
         self.assertEqual(self.heard("db", since) + self.heard("webs", since), [])
 
+    def test_a_regular_expression_that_is_too_costly_is_refused(self):
+        refused = self.cluster.muster("silence", "add", r'node=~"\pL{30}"')
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("too costly", refused.stderr)
+
     def test_all_but_some_can_be_silenced(self):
         since = time.time()
         made = self.cluster.muster("silence", "add", 'workload!~"shop.*"')

@@ -49,7 +49,8 @@ class Twice(unittest.TestCase):
 
     def witness(self, role: str, node: str, token: int = 1) -> "subprocess.Popen[bytes]":
         process = subprocess.Popen([HERE / "witness.sh", role, self.place], start_new_session=True,
-                                   env={**os.environ, "MUSTER_NODE": node, "MUSTER_FENCING_TOKEN": str(token)})
+                                   env={**os.environ, "MUSTER_NODE": node, "MUSTER_INSTANCE_ID": node,
+                                        "MUSTER_FENCING_TOKEN": str(token)})
         self.addCleanup(self.end, process)
         return process
 
@@ -88,7 +89,7 @@ class Twice(unittest.TestCase):
         self.witness("promote", "n3").wait()
         self.assertEqual(self.said(3), [])
         self.witness("promote", "n1").wait()
-        self.assertRegex(self.said(5)[0], "beside n3")
+        self.assertRegex(self.said(5)[0], "beside instance n3")
 
     def test_a_token_that_goes_back(self) -> None:
         (self.place / "said").write_text("began 5 n1 now\nbegan 4 n2 now\n")

@@ -1,5 +1,7 @@
 """Is anything there twice? Leased copies say so themselves (witness.sh); floating addresses are asked for by ARP."""
 import collections
+import contextlib
+import fcntl
 import pathlib
 import socket
 import threading
@@ -24,8 +26,21 @@ class Witnesses:
             (directory / name).mkdir(parents=True)
             (directory / name / "said").touch()
 
+    def acts(self, name: str, instance: str) -> bool:
+        """It is active, lives, and is not frozen."""
+        folder = self.directory / name
+        with contextlib.suppress(OSError):  # without a freezer
+            if (folder / f"freezer.{instance}").read_text() == "1\n":
+                return False
+        with open(folder / f"member.{instance}") as lock:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return (folder / f"active.{instance}").exists()
+        return False
+
     def check(self) -> list[str]:
-        """What they have said since the last time."""
+        """What they have said since the last time, and who acts beside another now, as after a thaw."""
         wrong = []
         for name in self.read:
             for line in (self.directory / name / "said").read_text().splitlines()[self.read[name]:]:
@@ -38,6 +53,11 @@ class Witnesses:
                     wrong.append(f"{name} began on {node} with the token {token} after {self.token[name]}")
                 self.token[name] = int(token)
                 self.beginnings += 1
+            acting = sorted(mark.suffix[1:] for mark in (self.directory / name).glob("active.*"))
+            for _ in range(2):  # looking takes time, in which one may follow another
+                acting = [instance for instance in acting if self.acts(name, instance)]
+            if len(acting) > 1:
+                wrong.append(f"the instances {' and '.join(acting)} of {name} act at once")
         return wrong
 
 

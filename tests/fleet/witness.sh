@@ -1,35 +1,37 @@
 #!/bin/sh
 # witness.sh ROLE DIRECTORY: a copy that notices when it is there twice, and says so in DIRECTORY/said.
 # All nodes share the directory and the kernel, so a lock is held exactly as long as its process lives.
+# A process whose control group is frozen lives, but does not act; twice.py sees to it that it stays so.
 #   exclusive                         the copy of an exclusive workload
 #   member, check, promote, demote    a member of a group, and its hooks
 set -eu
 cd "$2"
+self=$MUSTER_INSTANCE_ID
 say() { echo "$1 $MUSTER_FENCING_TOKEN $MUSTER_NODE $(date -u +%T.%3NZ) ${2:-}" >>said; }
 lives() { ! flock --shared --nonblock "member.$1" true; }
+acts() { ! grep -qsx 1 "freezer.$1" && lives "$1"; }
+
+live() {
+  rm -f "active.$self"
+  ln -sf "$(findmnt -nft cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)/cgroup.freeze" "freezer.$self"
+  exec 9>>"member.$self"
+  flock --timeout 1 9 || { say twice "beside itself" && flock 9; }
+}
+
+begin() {
+  : >"active.$self"
+  for mark in active.*; do
+    other=${mark#active.}
+    if [ "$other" != "$self" ] && acts "$other" && [ -e "$mark" ]; then say twice "beside instance $other"; fi
+  done
+  say began
+}
 
 case $1 in
-  exclusive)
-    exec 9>>lock
-    flock --nonblock 9 || { say twice && flock 9; }
-    say began
-    exec sleep infinity
-    ;;
-  member)
-    rm -f "active.$MUSTER_NODE"
-    exec 9>>"member.$MUSTER_NODE"
-    flock 9
-    exec sleep infinity
-    ;;
-  check) lives "$MUSTER_NODE" ;;
-  promote)
-    : >"active.$MUSTER_NODE"
-    for mark in active.*; do
-      other=${mark#active.}
-      if [ "$other" != "$MUSTER_NODE" ] && lives "$other" && [ -e "$mark" ]; then say twice "beside $other"; fi
-    done
-    say began
-    ;;
-  demote) rm -f "active.$MUSTER_NODE" ;;
+  exclusive) live && begin && exec sleep infinity ;;
+  member) live && exec sleep infinity ;;
+  check) lives "$self" ;;
+  promote) begin ;;
+  demote) rm -f "active.$self" ;;
   *) exit 2 ;;
 esac

@@ -56,7 +56,9 @@ std::vector<CommandBody> StateReaders::plan(const ClusterState& state, WallTime 
   if (rng.chance(10)) beside.suspected = {any_key(state.nodes, rng)};
   failover::Plan plan = planner_.plan(state, now, beside);
   add(plan.commands);
-  waits_ = std::make_shared<const agent::Waits>(std::move(plan.waits));
+  agent::Waits waits;
+  for (const auto& [name, why] : plan.waits) waits.put(name, why);
+  waits_ = std::make_shared<const agent::Waits>(waits);
   if (rng.chance(1)) {  // `muster plan`
     failover::Supposition supposed;
     (rng.chance(50) ? supposed.drain : supposed.zone) = rng.chance(50) ? "a" : "n1";

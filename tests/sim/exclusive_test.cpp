@@ -120,7 +120,7 @@ TEST_F(Leased, ACoordinatorWithoutAQuorumRenewsNothing) {
   const NodeName node = serving();
   world->partition({node, world->coordinator()});
   world->run_for(1850ms);
-  EXPECT_EQ(pid_on(node), 0);
+  EXPECT_NE(world->processes_on(node).at(pid_on(node)).paused_since, kNever);
   EXPECT_TRUE(moves_from(node, 3s));
 }
 
@@ -141,8 +141,10 @@ TEST_F(Leased, WithoutMastersOnlyWhatIsLeasedEndsAndTheirReturnChangesNothingEls
   const std::vector<std::int64_t> before = pids();
   for (const char* master : {"n1", "n2", "n3"}) world->power_off(master);
   world->run_for(2s);
-  EXPECT_TRUE(world->processes("db").empty());
+  EXPECT_NE(world->processes("db").at(0).paused_since, kNever);
   EXPECT_TRUE(world->holders_of(kFloatingIp).empty());
+  world->run_for(kDefaultMaxPause);
+  EXPECT_TRUE(world->processes("db").empty());
   world->run_for(10min);
   for (const char* master : {"n1", "n2", "n3"}) world->start(master);
   EXPECT_TRUE(

@@ -33,9 +33,18 @@ struct Process {
   Instant started{};
   bool exclusive = false;
   bool promoted = false;
-  bool leased = false;    // its end takes time, as that of real ones does
-  bool stubborn = false;  // only SIGKILL ends it
-  std::string files{};    // that it has seen
+  bool leased = false;                // its end takes time, as that of real ones does
+  bool stubborn = false;              // only SIGKILL ends it
+  std::string files{};                // that it has seen
+  Instant paused_since = kNever;      // it is frozen, and so does not act
+  std::uint64_t acts_with = 0;        // the fencing token with which it began to, last
+  Instant hook_ran = Instant::min();  // last
+  bool hook_failed = false;
+  bool was_pausable = false;    // by the last word of its agent to the second fencer
+  bool stored_active = true;    // the agent that has adopted it knew that its promotion was over
+  Instant guarded_at = kNever;  // when its agent last said that it may be active
+  bool killed = false;
+  bool judged = false;  // its end, by the EndChecker
 };
 
 // A floating address that the driver was told to hold.
@@ -107,7 +116,8 @@ struct Host {
   configuration::KeepTrial trial;                                  // on its disk
   std::uint64_t configs_used = 0;
   std::map<std::int64_t, Process> processes;
-  std::map<InstanceId, agent::Guard> guards;  // of its second fencer
+  std::map<InstanceId, agent::Guard> guards;          // of its second fencer
+  std::map<InstanceId, std::uint64_t> fencer_rounds;  // only the newest timer of each counts
   std::map<InstanceId, Floating> addresses;
   StreamId next_accepted = 0;
 

@@ -39,6 +39,7 @@ struct Arguments {
   bool json = false;
   bool until_violation = false;
   bool without_margin = false;
+  bool thaws_unconfirmed = false;
 };
 
 class Stopwatch {
@@ -199,6 +200,7 @@ int run(const Arguments& arguments) {
   if (arguments.mode == "rollouts") options.mode = Mode::Rollouts;
   if (arguments.mode == "leases") options.mode = Mode::Leases;
   options.without_margin = arguments.without_margin;
+  options.thaws_unconfirmed = arguments.thaws_unconfirmed;
   options.nodes = arguments.nodes;
   options.masters = arguments.masters;
   options.time = std::chrono::duration_cast<Duration>(
@@ -278,6 +280,8 @@ int main(int argc, char** argv) {
   app.add_flag("--until-violation", arguments.until_violation, "end after the first one");
   app.add_flag("--without-margin", arguments.without_margin,
                "fencers act only when a lease is over, which must be noticed");
+  app.add_flag("--thaw-unconfirmed", arguments.thaws_unconfirmed,
+               "agents thaw without a confirmation, which must be noticed");
   app.add_flag("--json", arguments.json, "one line of JSON a seed");
   try {
     app.parse(argc, argv);

@@ -37,6 +37,7 @@ std::string command_of(const SeedOptions& options) {
   if (options.mode == Mode::Config) command += " --mode config";
   if (options.mode == Mode::Rollouts) command += " --mode rollouts";
   if (options.without_margin) command += " --without-margin";
+  if (options.thaws_unconfirmed) command += " --thaw-unconfirmed";
   command += " --seed " + std::to_string(options.seed);
   if (options.nodes != 0) command += " --nodes " + std::to_string(options.nodes);
   if (options.masters != 0) command += " --masters " + std::to_string(options.masters);

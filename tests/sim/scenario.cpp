@@ -17,7 +17,7 @@ constexpr Duration kLook = std::chrono::milliseconds(1);
 
 // "" once it holds; what is otherwise when `within` has passed.
 Action await(Condition condition, Duration within) {
-  return [condition = std::move(condition), within](Stage& stage) {
+  return [condition = std::move(condition), within](Scene& stage) {
     const Instant end = stage.world.now() + within;
     std::string otherwise = condition(stage.world);
     while (!otherwise.empty() && stage.world.now() < end) {
@@ -29,7 +29,7 @@ Action await(Condition condition, Duration within) {
 }
 
 Action hold(Condition condition, Duration time) {
-  return [condition = std::move(condition), time](Stage& stage) {
+  return [condition = std::move(condition), time](Scene& stage) {
     const Instant end = stage.world.now() + time;
     std::string otherwise = condition(stage.world);
     while (otherwise.empty() && stage.world.now() < end) {
@@ -141,7 +141,7 @@ ScenarioReport run_scenario(const Scenario& scenario, std::optional<std::uint64_
   options.masters = scenario.masters;
   World world(options, seed.value_or(scenario.seed));
   world.trace().keep();
-  Stage stage{world, world.now()};
+  Scene stage{world, world.now()};
   ScenarioReport report;
   for (const ScenarioStep& step : scenario.steps) {
     const std::string where = scenario.file + ":" + std::to_string(step.line) + ": " + step.text;

@@ -18,13 +18,13 @@
 namespace muster::sim {
 
 // What a script works on while it runs.
-struct Stage {
+struct Scene {
   World& world;
   Instant begun{};
 };
 
 // Carries one line out; the text says what went otherwise, empty: nothing.
-using Action = std::function<std::string(Stage&)>;
+using Action = std::function<std::string(Scene&)>;
 
 struct ScenarioStep {
   int line = 0;

@@ -81,6 +81,8 @@ class Client {
     spec.stop_grace = std::chrono::seconds(3);
     spec.update = quick_update();
     if (rng_.chance(20)) spec.lease = std::chrono::seconds(3);
+    if (rng_.chance(30)) spec.max_pause = std::chrono::seconds(4);
+    spec.never_pauses = spec.max_pause == Duration{0} && rng_.chance(20);
     spec.exclusive = kind < 2;
     spec.replicas = spec.exclusive ? 1 : 2;
     if (kind != 0) spec.floating_address = {"10.9.0." + std::to_string(kind) + "/24", "eth0"};
@@ -115,6 +117,7 @@ class SeedRun {
     world.skewed_clocks = kinds_.contains(Fault::ClockSkew);
     world.small_snapshots = kinds_.contains(Fault::SmallSnapshots);
     world.without_margin = options_.without_margin;
+    world.thaws_unconfirmed = options_.thaws_unconfirmed;
     // Two clocks differ by the bound at most.
     if (options_.mode == Mode::Leases) world.skew_ppm = failover::kDriftPerMille * 1000 / 2 - 50;
     world_.emplace(world, rng_.next());

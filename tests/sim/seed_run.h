@@ -33,6 +33,7 @@ struct SeedOptions {
   Duration time = std::chrono::seconds(120);
   std::optional<std::set<Fault>> faults;  // nothing: the seed draws
   bool without_margin = false;            // WorldOptions
+  bool thaws_unconfirmed = false;         // likewise
 };
 
 struct SeedReport {

@@ -43,6 +43,9 @@ std::string text_of(const std::vector<gossip::Claim>& claims) {
 struct Describe {
   std::string operator()(const agent::PacketArrived& event) const {
     const gossip::Packet& packet = event.packet;
+    if (packet.lease)
+      return "lease message " + std::to_string(static_cast<int>(packet.lease->kind)) + " from " +
+             packet.from;
     std::string text = kind_of(packet.kind);
     text += " " + std::to_string(packet.sequence) + " from " + packet.from;
     if (!packet.target.empty()) text += " for " + packet.target;

@@ -23,6 +23,7 @@
 #include "base/time.h"
 #include "checkers.h"
 #include "config_checker.h"
+#include "end_checker.h"
 #include "host.h"
 #include "membership_checker.h"
 #include "network.h"
@@ -45,6 +46,8 @@ struct WorldOptions {
   int skew_ppm = 200;  // of skewed clocks, to either side
   // What the checkers must notice: the second fencer acts only when the whole lease is over.
   bool without_margin = false;
+  // Likewise: an agent takes any answer of a coordinator for leave to thaw what it has paused.
+  bool thaws_unconfirmed = false;
 };
 
 struct Answer {  // of a receiver
@@ -231,8 +234,11 @@ class World {
   void end_process(HostId id, std::int64_t pid, Duration after, const std::string& how);
 
   // world_leases.cpp
-  void check_only(HostId id, const Process& process, std::uint64_t token);
-  void run_fencer(HostId id, InstanceId instance);
+  void check_only(HostId id, Process& process, std::uint64_t token);
+  void pause(HostId id, Process& process);
+  void run_fencer(HostId id, InstanceId instance, std::uint64_t round);
+  static void forge_confirmations(const Host& host, rpc::HeartbeatAck& ack);
+  void check_end(HostId id, Process& process);  // muster is about to end it
   void add_address(HostId id, std::uint64_t life, InstanceId instance);
   void lose_everything(Host& host);  // that ran there
 
@@ -306,6 +312,7 @@ class World {
   std::uint64_t last_exchange_ = 0;
   std::int64_t last_pid_ = 1000;
   std::map<std::string, std::uint64_t> tokens_;  // the highest that each workload has acted with
+  EndChecker ends_of_processes_;
   std::uint64_t last_request_ = 0;
   std::map<std::uint64_t, Result<Outcome>> write_results_;
   std::vector<Delivered> delivered_;

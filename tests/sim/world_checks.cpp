@@ -28,11 +28,24 @@ std::string copies_text(const ClusterState& state, const std::string& workload) 
 
 void World::observe(HostId id) {
   Host& host = hosts_[id];
-  if (const agent::Master* master = host.node->master()) consensus_.happened(id, *master, now());
+  if (const agent::Master* master = host.node->master()) {
+    consensus_.happened(id, *master, now());
+    for (std::string& wrong : ends_of_processes_.on_state(master->state(), {now(), wall(host)}))
+      violations_.add(
+          {now(), "a lease is honoured for its whole length", std::move(wrong), {names_[id]}});
+  }
   services_.observe(id, *host.node, now());
   if (++host.unobserved * kSquareAnEvent < hosts_.size() * hosts_.size()) return;
   host.unobserved = 0;
   compare_views(id);
+}
+
+void World::check_end(HostId id, Process& process) {
+  if (std::exchange(process.judged, true)) return;
+  std::string wrong = ends_of_processes_.judge(hosts_[id], process, now());
+  if (!wrong.empty())
+    violations_.add(
+        {now(), "every process that is ended has a cause", std::move(wrong), {names_[id]}});
 }
 
 // Both lists are in the order of names.

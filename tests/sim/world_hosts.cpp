@@ -87,7 +87,10 @@ agent::Recovered World::recover(const Host& host) const {
       found.assignment.files_seen = seen->second;
     recovered.instances.push_back({std::move(found), running});
     const auto guard = host.guards.find(instance);
-    if (guard != host.guards.end()) recovered.instances.back().guarded_until = guard->second.until;
+    if (guard == host.guards.end()) continue;
+    recovered.instances.back().guarded_until = guard->second.until;
+    if (guard->second.pause != Duration{0})
+      recovered.instances.back().pause_token = guard->second.token;
   }
   return recovered;
 }
@@ -111,6 +114,11 @@ void World::start(const NodeName& name) {
   gossip_addresses_[host.options.info.gossip] = id;
   rpc_addresses_[host.options.info.rpc] = id;
   if (host.options.info.master) consensus_.started(id, host.log.durable());
+  for (auto& [pid, process] : host.processes) {
+    const auto stored = host.instances.durable.find(process.instance);
+    process.stored_active =
+        stored != host.instances.durable.end() && stored->second.assignment.active;
+  }
   host.node = std::make_unique<agent::Node>(host.options, recover(host), codec_, wall(host),
                                             local(host, now()));
   assess(id);

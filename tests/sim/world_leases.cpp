@@ -12,15 +12,16 @@ constexpr Duration kAddressTakes = std::chrono::milliseconds(150);
 
 }  // namespace
 
-// It begins to run, or is promoted.
-void World::check_only(HostId id, const Process& process, std::uint64_t token) {
+// It begins to run, is promoted or is thawed.
+void World::check_only(HostId id, Process& process, std::uint64_t token) {
+  process.acts_with = token;
   const std::string which = "instance " + std::to_string(process.instance) + " of " +
                             process.workload + " on " + names_[id];
   trace_.add(now(), names_[id], "** " + which + " acts with token " + std::to_string(token));
   for (HostId there = 0; there < hosts_.size(); ++there) {
     for (const auto& [pid, other] : hosts_[there].processes) {
       if (other.workload != process.workload || pid == process.pid) continue;
-      if (!other.exclusive && !other.promoted) continue;
+      if ((!other.exclusive && !other.promoted) || other.paused_since != kNever) continue;
       violations_.add({now(),
                        "never two exclusive or active copies",
                        which + " begins beside instance " + std::to_string(other.instance) +
@@ -47,30 +48,67 @@ void World::lose_everything(Host& host) {
 
 void World::act(HostId id, Host& host, agent::Guard& effect) {
   const InstanceId instance = effect.instance;
-  if (host.guards.insert_or_assign(instance, std::move(effect)).second) run_fencer(id, instance);
+  const bool holds = !effect.paused && local(host, now()) < effect.until && effect.token != 0;
+  for (auto& [pid, process] : host.processes) {
+    if (process.instance != instance || !effect.processes) continue;
+    if (holds) process.guarded_at = now();
+    if (holds) process.was_pausable = effect.pause != Duration{0};
+    if (effect.paused) pause(id, process);
+    if (!holds || process.killed || std::exchange(process.paused_since, kNever) == kNever) continue;
+    check_only(id, process, process.acts_with);
+  }
+  const auto before = host.guards.find(instance);
+  const bool sooner = before == host.guards.end() || effect.until < before->second.until ||
+                      before->second.until <= local(host, now());
+  host.guards.insert_or_assign(instance, std::move(effect));
+  if (sooner) run_fencer(id, instance, ++host.fencer_rounds[instance]);
 }
 
 void World::act(HostId /*id*/, Host& host, agent::Unguard& effect) {
   host.guards.erase(effect.instance);
 }
 
-void World::run_fencer(HostId id, InstanceId instance) {
+void World::pause(HostId id, Process& process) {
+  if (process.paused_since != kNever) return;
+  process.paused_since = now();
+  trace_.add(now(), names_[id], "** instance " + std::to_string(process.instance) + " is paused");
+}
+
+void World::run_fencer(HostId id, InstanceId instance, std::uint64_t round) {
   Host& host = hosts_[id];
-  const auto guard = host.guards.find(instance);
-  if (guard == host.guards.end()) return;
-  const failover::LeaseTimes times{instance == 0 ? kLeaseUsual : lease_of(guard->second.spec)};
+  const auto found = host.guards.find(instance);
+  if (found == host.guards.end() || host.fencer_rounds[instance] != round) return;
+  const agent::Guard& guard = found->second;
+  const auto again = [&](Instant when) {
+    at(global(host, when), [this, id, instance, round] { run_fencer(id, instance, round); });
+  };
+  const failover::LeaseTimes times{instance == 0 ? kLeaseUsual : lease_of(guard.spec)};
   const Instant due =
-      guard->second.until + (options_.without_margin ? times.lease - times.guard() : Duration{0});
-  if (local(host, now()) < due) {
-    return at(global(host, due), [this, id, instance] { run_fencer(id, instance); });
-  }
-  trace_.add(now(), names_[id], "** the second fencer ends instance " + std::to_string(instance));
-  for (const auto& [pid, process] : host.processes) {
-    if (process.instance == instance && guard->second.processes)
-      end_process(id, pid, rng_.below(kEndTakes), "signal 9");
-  }
+      guard.until + (options_.without_margin ? times.lease - times.guard() : Duration{0});
+  if (local(host, now()) < due) return again(due);
   host.addresses.erase(instance);
-  host.guards.erase(guard);
+  const bool pauses = local(host, now()) < due + guard.pause;
+  if (!pauses)
+    trace_.add(now(), names_[id], "** the second fencer ends instance " + std::to_string(instance));
+  for (auto& [pid, process] : host.processes) {
+    if (process.instance != instance || !guard.processes) continue;
+    if (pauses) {
+      pause(id, process);
+      continue;
+    }
+    check_end(id, process);
+    process.killed = true;
+    end_process(id, pid, rng_.below(kEndTakes), "signal 9");
+  }
+  if (pauses) return again(due + guard.pause);
+  host.guards.erase(found);
+}
+
+// The mutant of WorldOptions::thaws_unconfirmed.
+void World::forge_confirmations(const Host& host, rpc::HeartbeatAck& ack) {
+  for (const auto& [instance, guard] : host.guards) {
+    if (guard.paused) ack.leases.push_back({instance, "", false, guard.token});
+  }
 }
 
 void World::act(HostId id, Host& host, agent::HoldAddress& effect) {
@@ -97,7 +135,7 @@ void World::add_address(HostId id, std::uint64_t life, InstanceId instance) {
     }
   }
   address.added = true;
-  arrive(id, life, agent::AddressChanged{instance});
+  arrive(id, life, agent::AddressChanged{.instance = instance, .ip = address.ip});
 }
 
 void World::act(HostId /*id*/, Host& host, agent::DropAddress& effect) {

@@ -174,6 +174,11 @@ void World::act(HostId id, Host& host, agent::SendFrame& effect) {
     services_.tells(id, *news, now());
   const auto found = ends_.find({id, effect.stream});
   if (found == ends_.end() || found->second.peer_stream == 0) return;
+  if (auto* ack = std::get_if<rpc::HeartbeatAck>(&effect.frame)) {
+    const Instant asked = global(hosts_[found->second.peer], Instant(Duration(ack->sent_at_ns)));
+    ends_of_processes_.on_answer(*ack, asked, now());
+    if (options_.thaws_unconfirmed) forge_confirmations(hosts_[found->second.peer], *ack);
+  }
   if (const auto* consensus = std::get_if<rpc::Consensus>(&effect.frame)) {
     StreamEnd& end = found->second;
     end.first_said = std::min(end.first_said, now());

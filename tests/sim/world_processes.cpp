@@ -95,10 +95,13 @@ void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
   if (const NodeName leader = drains ? coordinator() : ""; !leader.empty()) {
     services_.terminated(id, effect, id_of(leader), hosts_[id_of(leader)].well_since, now());
   }
+  if (const auto found = host.processes.find(effect.pid); found != host.processes.end())
+    check_end(id, found->second);
   if (const auto found = host.processes.find(effect.pid);
       found != host.processes.end() && found->second.leased) {
     const bool kill = effect.signal == agent::Signal::Kill;
-    if (!kill && found->second.stubborn) return;
+    if (!kill && (found->second.stubborn || found->second.paused_since != kNever)) return;
+    found->second.killed = true;
     return end_process(id, effect.pid, rng_.below(kEndTakes), kill ? "signal 9" : "exit 0");
   }
   if (const auto found = host.processes.find(effect.pid); found != host.processes.end()) {
@@ -120,8 +123,9 @@ void World::act(HostId id, Host& host, agent::WatchProcess& effect) {
 
 void World::act(HostId id, Host& host, agent::RunCheck& effect) {
   const bool runs =
-      std::any_of(host.processes.begin(), host.processes.end(),
-                  [&](const auto& entry) { return entry.second.instance == effect.instance; });
+      std::any_of(host.processes.begin(), host.processes.end(), [&](const auto& entry) {
+        return entry.second.instance == effect.instance && entry.second.paused_since == kNever;
+      });
   const auto result = runs ? health::CheckResult::Passed : health::CheckResult::Failed;
   post(id, host.life, kCheck,
        agent::CheckEnded{effect.instance, effect.role, effect.id, result, ""});
@@ -135,6 +139,8 @@ void World::act(HostId id, Host& host, agent::RunHook& effect) {
   const bool passes = !fails_here && (program != "flaky" || rng_.chance(75));
   for (auto& [pid, process] : host.processes) {
     if (process.instance != effect.instance) continue;
+    process.hook_failed = process.hook_failed || !passes;
+    process.hook_ran = now();
     if (effect.hook == agent::Hook::Demote && passes) process.promoted = false;
     if (effect.hook != agent::Hook::Promote) continue;
     check_only(id, process, std::stoull(effect.env.at("MUSTER_FENCING_TOKEN")));

@@ -57,7 +57,7 @@ class Journal(bed.Bed):
     def refused(self, node, change, reason):
         self.assertNotEqual(self.configure(node, change), 0)
         self.assertEqual(self.property(node, "ExecMainStatus"), "78")
-        self.assertIn(reason, "\n".join(self.texts(node, "--priority=err")))
+        self.wait_for(f"{reason!r} in the journal", lambda: reason in "\n".join(self.texts(node, "--priority=err")))
         self.doCleanups()
         self.assertEqual(self.property(node, "ActiveState"), "active")
 

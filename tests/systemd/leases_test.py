@@ -28,6 +28,7 @@ def now():
 class Exclusive(bed.Bed):
     """n2 runs a process, a transient service and a unit of its own, each exclusive."""
     lease = LEASE
+    max_pause = 0
 
     @classmethod
     def install(cls, disk, i):
@@ -45,6 +46,7 @@ class Exclusive(bed.Bed):
         for name, keys in KINDS.items():
             self.muster("apply", "-f", "-", input=json.dumps({
                 "name": name, "exclusive": True, "lease": f"{self.lease:g}s", "constraints": ["node == n2"],
+                "maxPause": self.max_pause,
                 "stopGracePeriod": "1s", "restart": {"initialDelay": "200ms", "maxDelay": "1s"}, **keys}))
         self.pids = self.wait_for("all to run", self.running, 40)
 
@@ -93,6 +95,54 @@ class Restart(Exclusive):
 
     def test_copies_outlive_a_restart_of_their_agent(self):
         self.assert_all_outlive("systemctl restart muster")
+
+
+class Pauses(Exclusive):
+    max_pause = "8s"
+
+    def pause_by(self, script):
+        since = float(self.shell(f"{script}; cat /proc/uptime").split()[0])
+        self.wait_for("the lease to be long over", lambda: now() > since + LEASE + 1)
+        self.assertNotIn("10.77.0.50", self.shell("cat /proc/net/fib_trie"))
+        self.assertLess(max(max(self.stamps(name).values()) for name in KINDS), since + LEASE)
+        self.assertTrue(all(self.runs("n2", pid) for pid in self.pids.values()))
+        return since
+
+    def test_the_agent_pauses_them_while_the_master_is_frozen(self):
+        self.addCleanup(self.bed, "sh", "n1", "sh", "-c", f"kill -CONT {AGENT}")
+        self.bed("sh", "n1", "sh", "-c", f"kill -STOP {AGENT}")
+        self.pause_by("true")
+        self.doCleanups()
+        self.assertEqual(self.wait_for("all to run", self.running), self.pids)
+
+    def test_the_keeper_pauses_them_and_the_agent_thaws_them(self):
+        self.addCleanup(self.shell, f"kill -CONT {AGENT}")
+        self.pause_by(f"kill -STOP {AGENT}")
+        self.doCleanups()
+        self.assertEqual(self.wait_for("all to run", self.running), self.pids)
+
+    def assert_ended_in_pause(self, since):
+        """Restart= has begun no process either. Without an agent one stays a zombie."""
+        def all_ended():
+            states = self.shell(" ".join(["cat", *(f"/proc/{pid}/stat" for pid in self.pids.values()), "|| true"]))
+            return all(line.split()[2] == "Z" for line in states.splitlines())
+        self.wait_for("all to be killed", all_ended)
+        self.assertLess(max(max(self.stamps(name).values()) for name in KINDS), since + LEASE)
+
+    def test_the_agent_kills_them_after_max_pause(self):
+        self.addCleanup(self.bed, "sh", "n1", "sh", "-c", f"kill -CONT {AGENT}")
+        self.bed("sh", "n1", "sh", "-c", f"kill -STOP {AGENT}")
+        self.assert_ended_in_pause(self.pause_by("true"))
+
+    def test_the_keeper_kills_them_after_max_pause(self):
+        drop_in = "/run/systemd/system/muster.service.d"
+        self.shell(f"mkdir -p {drop_in}; printf '[Service]\\nRestart=no\\n' >{drop_in}/no.conf; "
+                   "systemctl daemon-reload")
+        self.addCleanup(self.shell, f"rm -r {drop_in}; systemctl daemon-reload; systemctl start muster")
+        since = self.pause_by(f"kill -KILL {AGENT}")
+        self.wait_for("no keeper", lambda: self.shell("systemctl show -P ActiveState muster-lease") == "inactive\n")
+        self.assert_ended_in_pause(since)
+        self.assertIn(self.shell("systemctl show -P ActiveState stamp"), ("inactive\n", "failed\n"))
 
 
 class Leases(Exclusive):

@@ -1,28 +1,31 @@
 #!/usr/bin/env bash
-# released.sh DIRECTORY
-# Builds the first release from this clone's history: DIRECTORY/muster and DIRECTORY/muster.service. Does nothing if
-# they are there already. Not optimised, and in batches, for that takes a fraction of the time.
+# released.sh DIRECTORY [COMMIT]
+# Builds COMMIT, or else the first release, from this clone's history: DIRECTORY/muster and DIRECTORY/muster.service.
+# Does nothing if they are there already. Not optimised, and in batches, for that takes a fraction of the time.
 set -euo pipefail
-RELEASE=2e9f99a
+FIRST=2e9f99a
 BATCHES=0634be2 # whose way to make batches is known to suit it
-directory=$(readlink -m "${1:?usage: released.sh DIRECTORY}")
+directory=$(readlink -m "${1:?usage: released.sh DIRECTORY [COMMIT]}")
+release=${2:-$FIRST}
 [[ ! -x $directory/muster ]] || exit 0
 cd "$(dirname "$(readlink -f "$0")")/../.."
-git cat-file -e "$RELEASE" || { echo "this clone has no history back to $RELEASE" >&2; exit 1; }
+git cat-file -e "$release" || { echo "this clone has no history back to $release" >&2; exit 1; }
 
 tree=$directory/source
 mkdir -p "$tree"
-git archive "$RELEASE" | tar -x -C "$tree"
-git archive "$BATCHES" cmake/batches.py | tar -x -C "$tree"
-{
-  echo 'find_package(Python3 REQUIRED COMPONENTS Interpreter)'
-  git show "$BATCHES:CMakeLists.txt" | sed -n '/^function(muster_batches /,/^endfunction/p'
-  printf 'muster_batches(%s)\n' {base,collector,health,identity,failover,alerting,agent}{,_core}
-  # These have a name for one thing that others of their batch have for another.
-  printf 'set_property(SOURCE agent/%s.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)\n' \
-    asio_rpc asio_front_client cli_agent
-} >>"$tree/CMakeLists.txt"
-cmake -S "$tree" -B "$tree/build" -G Ninja -DMUSTER_TESTS=OFF -DMUSTER_BATCHES=ON \
-  -DCMAKE_CXX_FLAGS='-O0 -g0 -w -DNDEBUG' >/dev/null
+git archive "$release" | tar -x -C "$tree"
+if [[ $release == "$FIRST" ]]; then # it has no batches of its own
+  git archive "$BATCHES" cmake/batches.py | tar -x -C "$tree"
+  {
+    echo 'find_package(Python3 REQUIRED COMPONENTS Interpreter)'
+    git show "$BATCHES:CMakeLists.txt" | sed -n '/^function(muster_batches /,/^endfunction/p'
+    printf 'muster_batches(%s)\n' {base,collector,health,identity,failover,alerting,agent}{,_core}
+    # These have a name for one thing that others of their batch have for another.
+    printf 'set_property(SOURCE agent/%s.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)\n' \
+      asio_rpc asio_front_client cli_agent
+  } >>"$tree/CMakeLists.txt"
+fi
+cmake -S "$tree" -B "$tree/build" -G Ninja -DMUSTER_TESTS=OFF -DMUSTER_BATCHES=ON --no-warn-unused-cli \
+  -DMUSTER_PAGE=OFF -DCMAKE_CXX_FLAGS='-O0 -g0 -w -DNDEBUG' >/dev/null
 cmake --build "$tree/build" --target muster
 cp "$tree/systemd/muster.service" "$tree/build/muster" "$directory"

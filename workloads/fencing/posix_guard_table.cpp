@@ -26,8 +26,11 @@ std::string lines_of_guard(const GuardedCopy& copy) {
         copy.group, copy.agent, copy.cluster, copy.node, copy.address.ip, copy.address.interface}) {
     text.append(line).append("\n");
   }
-  if (copy.promoting || !copy.hook_group.empty())
-    text.append(copy.promoting ? "1\n" : "0\n").append(copy.hook_group).append("\n");
+  text.append(copy.promoting ? "1\n" : "0\n").append(copy.hook_group).append("\n");
+  text.append(std::to_string(copy.pause.count())).append(copy.paused ? "\n1\n" : "\n0\n");
+  text.append(std::to_string(copy.token)).append("\n").append(copy.address_hook_group).append("\n");
+  for (const FloatingAddress& address : copy.more_addresses)
+    text.append(address.ip).append("\n").append(address.interface).append("\n");
   return text;
 }
 
@@ -54,6 +57,13 @@ GuardedCopy guard_of_lines(std::string_view text) {
   }
   copy.promoting = number(0) != 0;
   copy.hook_group = line();
+  copy.pause = Duration(number(Duration::rep{0}));
+  copy.paused = number(0) != 0;
+  copy.token = number(std::uint64_t{0});
+  copy.address_hook_group = line();
+  // An empty line ends them, should a later version add more.
+  for (std::string ip = line(); !ip.empty(); ip = line())
+    copy.more_addresses.push_back({ip, line()});
   return copy;
 }
 

@@ -1,4 +1,4 @@
-// What must be ended when, unless its agent says otherwise before?
+// What must be paused or ended when, unless its agent says otherwise before?
 //
 // A driver (a file in memory: memfd_create(2), or below /run), so that nothing here waits for a
 // disk or for another process. One agent writes it, lease keepers read it and note what they have
@@ -14,6 +14,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/io/posix_file.h"
@@ -36,6 +37,16 @@ struct GuardedCopy {
   FloatingAddress address{};  // without ip: none
   bool promoting = false;     // a program that has kPromotingVariable runs beside it
   std::string hook_group{};   // the name of the control group of a hook that may run; empty: none
+  Duration pause{};           // it is frozen at `until`, and killed so much later
+  // Its agent has frozen it, and `until` includes the pause: a keeper that is older than pauses
+  // does not kill it early.
+  bool paused = false;
+  std::uint64_t token = 0;           // Guard::token
+  std::string address_hook_group{};  // as hook_group, of onAcquire or onRelease
+  std::vector<FloatingAddress> more_addresses{};
+
+  [[nodiscard]] Instant kill_at() const { return paused ? until : until + pause; }
+  [[nodiscard]] Instant lease_ends() const { return kill_at() - pause; }
 };
 
 // Of a promote hook: the number of its instance.

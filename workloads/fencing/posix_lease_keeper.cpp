@@ -21,6 +21,7 @@
 
 #include "base/io/posix_passing.h"
 #include "workloads/fencing/posix_overdue.h"
+#include "workloads/fencing/posix_paused.h"
 #include "workloads/fencing/posix_watchdog.h"
 #include "workloads/systemd/sd_lease_unit.h"
 
@@ -98,7 +99,11 @@ class LeaseKeeper {
     Duration promise = kPromiseMax;
     OverdueCopies::Due due;
     for (const auto& [slot, entry] : all.entries) {
-      const Instant until = entry.copy.until;
+      Instant until = entry.copy.until;
+      if (is_in_pause(entry.copy, now)) {
+        until = keep_paused(entry) ? entry.copy.kill_at() : now;
+        next = std::min(next, now + (entry.copy.driver == "systemd" ? kChaseTick : kKeeperTick));
+      }
       if (until > now) {
         next = std::min(next, until);
         promise = std::min(promise, until - now - kSystemdTimerSlack);
@@ -107,12 +112,13 @@ class LeaseKeeper {
       due.emplace(slot, entry);
       next = std::min(next, now + (until > now - kChaseFor ? kChaseTick : kKeeperTick));
     }
+    paused_.sweep();
     if (role_ == KeeperRole::Unit) {
       promise = std::max(promise, kPromiseMin);
       promise_systemd(promise);
       next = std::min(next, now + promise / 4);
     }
-    const OverdueCopies::Outcome outcome = overdue_.end(due);
+    const OverdueCopies::Outcome outcome = overdue_.end(due, now);
     for (const GuardTable::Slot slot : outcome.ended) {
       table_.note_ended(slot, due.at(slot).sum);
       all.entries.erase(slot);
@@ -122,6 +128,21 @@ class LeaseKeeper {
     }
     if (all.whole) see_to_watchdog(all, outcome.survivors);
     return next;
+  }
+
+  static bool is_in_pause(const GuardedCopy& copy, Instant now) {
+    return !copy.driver.empty() && (copy.paused || copy.until <= now) && now < copy.kill_at();
+  }
+
+  // False: it has to be ended.
+  bool keep_paused(const GuardTable::Entry& entry) {
+    const PausedInstances::Outcome outcome = paused_.hold(entry);
+    if (outcome == PausedInstances::Outcome::Frozen) {
+      tell(news_of(KeeperNews::Kind::Paused, "the lease keeper has paused " +
+                                                 guarded_text(entry.copy) +
+                                                 ": its lease was not renewed"));
+    }
+    return outcome != PausedInstances::Outcome::Failed;
   }
 
   void see_to_watchdog(const GuardTable::Contents& all, bool survivors) {
@@ -190,6 +211,7 @@ class LeaseKeeper {
   Descriptor listener_;
   const Descriptor timer_{::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC)};
   std::vector<Descriptor> agents_;
+  PausedInstances paused_;
   OverdueCopies overdue_;
   WatchdogDevice device_;
   KeeperNews watchdog_news_;

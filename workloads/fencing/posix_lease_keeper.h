@@ -1,4 +1,4 @@
-// Who ends leased instances when their agent is frozen, killed or starved?
+// Who pauses and ends leased instances when their agent is frozen, killed or starved?
 //
 // A driver (unix(7), timerfd): the whole of a small process, the lease keeper. All that it knows is
 // in a GuardTable, so any keeper goes on where another was killed. It ends when nothing is guarded
@@ -31,7 +31,7 @@ inline constexpr const char* kLeaseKeeperSocket = "lease-keeper.socket";
 
 // One packet from a keeper to its agents; the layout is for ever. The first comes with the table.
 struct KeeperNews {
-  enum class Kind : std::uint8_t { Watchdog, Ended };
+  enum class Kind : std::uint8_t { Watchdog, Ended, Paused };
   Kind kind = Kind::Watchdog;
   std::array<char, 255> text{};  // for people, before a zero. Watchdog: empty when it is in order
 };

@@ -6,12 +6,15 @@
 #include <string_view>
 #include <utility>
 
-#include "workloads/addresses/posix_addresses.h"
+#include "workloads/fencing/posix_freezer.h"
+#include "workloads/fencing/posix_paused.h"
 #include "workloads/process/posix_control_groups.h"
 #include "workloads/process/posix_lineage.h"
 
 namespace muster::workloads {
 namespace {
+
+constexpr Duration kSystemdPatience = std::chrono::seconds(2);
 
 using MembersByGroup = std::map<std::string, std::vector<ProcStat>, std::less<>>;
 
@@ -102,14 +105,28 @@ bool OverdueCopies::kill(const GuardedCopy& copy, std::vector<ProcStat> members,
   return !members.empty();
 }
 
-OverdueCopies::Outcome OverdueCopies::end(const Due& due) {
+// Its successor may run already, so nothing of it may: not even a process that Restart= begins.
+void OverdueCopies::end_pause(const GuardedCopy& copy, Chase& chase, Instant now) {
+  const Result<std::string> group = freezer_of(copy);
+  if (!group || chase.spared_until != Instant{}) return;
+  const bool frozen = is_frozen(*group);
+  if (copy.driver == "systemd" && (frozen ? seal_frozen(*group).has_value() : is_sealed(*group))) {
+    chase.spared_until = now + kSystemdPatience;
+  } else if (frozen) {
+    kill_frozen(*group);
+  }
+}
+
+OverdueCopies::Outcome OverdueCopies::end(const Due& due, Instant now) {
   std::set<std::string> units;
   std::map<std::uint64_t, Chase> chases;
   for (const auto& [slot, entry] : due) {
     const GuardedCopy& copy = entry.copy;
     chases[entry.sum] = std::move(chases_[entry.sum]);
     if (copy.driver == "systemd") units.insert(copy.group);
-    if (!copy.driver.empty()) (void)signal_group(copy.leader.pid, copy.leader.start_time, SIGSTOP);
+    if (copy.driver.empty()) continue;
+    (void)signal_group(copy.leader.pid, copy.leader.start_time, SIGSTOP);
+    end_pause(copy, chases[entry.sum], now);
   }
   chases_ = std::move(chases);
   MembersByGroup hooks = members_by_group(due, &GuardedCopy::hook_group);
@@ -120,12 +137,19 @@ OverdueCopies::Outcome OverdueCopies::end(const Due& due) {
     }
   }
   units_.pursue(units);
+  hooks = members_by_group(due, &GuardedCopy::address_hook_group);
+  for (const auto& [slot, entry] : due) {
+    const GuardedCopy hook{.hook_group = entry.copy.address_hook_group};
+    for (const ProcStat& one : kill_hook(hook, hooks[hook.hook_group]))
+      chases_[entry.sum].killed.insert({one.pid, one.start_time});
+  }
 
   MembersByGroup members = members_by_group(due, &GuardedCopy::group);
   Outcome outcome;
   for (const auto& [slot, entry] : due) {
     const GuardedCopy& copy = entry.copy;
     Chase& chase = chases_[entry.sum];
+    if (now < chase.spared_until && !units_.done(copy.group)) continue;
     const bool found = !copy.driver.empty() && kill(copy, members[copy.group], chase);
     std::erase_if(chase.killed,
                   [](const Process& one) { return has_ended(one.pid, one.start_time); });
@@ -136,9 +160,7 @@ OverdueCopies::Outcome OverdueCopies::end(const Due& due) {
     }
   }
   for (const auto& [slot, entry] : due) {
-    if (entry.copy.address.ip.empty() || std::exchange(chases_[entry.sum].addressed, true))
-      continue;
-    (void)remove_address(entry.copy.address);  // else the kernel does, a little later
+    if (!std::exchange(chases_[entry.sum].addressed, true)) remove_addresses(entry.copy);
   }
   return outcome;
 }

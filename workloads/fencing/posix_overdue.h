@@ -27,7 +27,7 @@ class OverdueCopies {
   };
   // SIGKILL for all that they run, and their addresses go. Again and again, with those that have
   // not ended, and once without any.
-  [[nodiscard]] Outcome end(const Due& due);
+  [[nodiscard]] Outcome end(const Due& due, Instant now);
   [[nodiscard]] std::pair<int, short> awaited() const { return units_.awaited(); }
 
  private:
@@ -35,7 +35,9 @@ class OverdueCopies {
     bool grouped = false;  // it has been seen in a control group, which knows all of it
     bool addressed = false;
     std::set<Process> killed{};
+    Instant spared_until{};  // a paused unit: systemd is to stop it first
   };
+  static void end_pause(const GuardedCopy& copy, Chase& chase, Instant now);
   // False: nothing of it was found.
   bool kill(const GuardedCopy& copy, std::vector<ProcStat> members, Chase& chase) const;
 

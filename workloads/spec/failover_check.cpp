@@ -5,12 +5,14 @@
 
 #include "base/ids.h"
 #include "base/ip_address.h"
+#include "base/model/floating_ip.h"
 #include "base/quantity.h"
 
 namespace muster::workloads {
 namespace {
 
 constexpr std::size_t kNamesMax = 32;
+constexpr Duration kPauseLimit = std::chrono::hours(24);
 constexpr std::uint32_t kStandbysMax = 15;
 constexpr std::size_t kInterfaceBytesMax = 15;  // IFNAMSIZ
 
@@ -87,6 +89,45 @@ void check_lease(const WorkloadSpec& spec, std::vector<Problem>& out) {
   }
 }
 
+void check_pause(const WorkloadSpec& spec, std::vector<Problem>& out) {
+  if (spec.max_pause == Duration{0} && !spec.never_pauses) return;
+  if (lease_of(spec) == Duration{0}) {
+    out.push_back({"maxPause", "has no meaning without exclusive, group or floatingAddress"});
+  } else if (spec.without_quorum == WithoutQuorum::Takeover) {
+    out.push_back({"maxPause", "has no meaning with withoutQuorum: takeover"});
+  } else if (spec.max_pause < Duration{0} || spec.max_pause > kPauseLimit) {
+    out.push_back({"maxPause", duration_text(spec.max_pause) + " is not between 0s and " +
+                                   duration_text(kPauseLimit)});
+  }
+}
+
+void check_floating_addresses(const WorkloadSpec& spec, std::vector<Problem>& out) {
+  const std::vector<FloatingAddress> all = floating_addresses(spec);
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const std::string index = all.size() == 1 ? "" : "[" + std::to_string(i) + "]";
+    for (Problem& problem : address_problems("floatingAddress" + index, all[i]))
+      out.push_back(std::move(problem));
+  }
+  if (all.size() > kFloatingAddressesMax) {
+    out.push_back({"floatingAddress",
+                   "has more than " + std::to_string(kFloatingAddressesMax) + " addresses"});
+  } else if (out.empty() && floating_ips(spec).size() != all.size()) {
+    out.push_back({"floatingAddress", "has the same IP twice"});
+  }
+  for (const auto& [key, command] :
+       {std::pair("onAcquire", &spec.on_acquire), std::pair("onRelease", &spec.on_release)}) {
+    if (all.empty() && !command->empty())
+      out.push_back({key, "has no meaning without floatingAddress"});
+  }
+  if (spec.without_quorum == WithoutQuorum::Stay) return;
+  if (!has_active(spec)) {
+    out.push_back({"withoutQuorum", "is only for a group, or for replicas with a floatingAddress"});
+  } else if (spec.group && spec.without_quorum == WithoutQuorum::Takeover) {
+    out.push_back({"withoutQuorum",
+                   "takeover could make two members of a group active: write stay or release"});
+  }
+}
+
 }  // namespace
 
 void check_names(const char* path, const std::vector<std::string>& names,
@@ -123,9 +164,10 @@ std::vector<Problem> address_problems(const std::string& path, const FloatingAdd
 
 std::vector<Problem> failover_problems(const WorkloadSpec& spec) {
   std::vector<Problem> out;
-  if (spec.floating_address) out = address_problems("floatingAddress", *spec.floating_address);
+  check_floating_addresses(spec, out);
   if (spec.group) check_group(spec, *spec.group, out);
   check_lease(spec, out);
+  check_pause(spec, out);
   if (spec.priority > kPriorityMax) {
     out.push_back({"priority", std::to_string(spec.priority) + " is not between 0 and " +
                                    std::to_string(kPriorityMax)});

@@ -16,6 +16,7 @@ namespace muster::workloads {
 
 inline constexpr Duration kLeaseMin = std::chrono::seconds(1);  // addresses live for whole seconds
 inline constexpr Duration kLeaseMax = std::chrono::minutes(10);
+inline constexpr std::size_t kFloatingAddressesMax = 8;  // they fit into a slot of the lease keeper
 inline constexpr std::uint32_t kPriorityMax = 1000;
 
 [[nodiscard]] std::vector<Problem> failover_problems(const WorkloadSpec& spec);

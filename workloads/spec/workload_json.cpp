@@ -74,6 +74,21 @@ struct JsonKeys {
   void optional_duration(const char* key, Duration value) {
     if (value != Duration::zero()) duration(key, value);
   }
+  void pause(const char* key, Duration value, bool never) {
+    never ? duration(key, Duration{0}) : optional_duration(key, value);
+  }
+  void floating(const char* key, const std::optional<FloatingAddress>& first,
+                const std::vector<FloatingAddress>& more) {
+    if (!first) return;
+    const auto object_of = [](const FloatingAddress& address) {
+      JsonKeys in;
+      in.text("ip", address.ip);
+      in.text("interface", address.interface);
+      return std::move(in.out);
+    };
+    out[key] = more.empty() ? object_of(*first) : json::array({object_of(*first)});
+    for (const FloatingAddress& address : more) out[key].push_back(object_of(address));
+  }
   void seconds(const char* key, Duration value) { out[key] = muster::seconds(value); }
   void grace(const char* key, Duration value) {
     if (value != Duration::zero()) seconds(key, value);

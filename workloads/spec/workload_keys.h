@@ -66,7 +66,8 @@ void workload_keys(Spec& spec, Keys& keys) {
          pre_stop, unit, dynamic_user, delegate, image, ports, volumes, prefetch, exclusive, lease,
          floating_address, group, on_return, priority, strategy, affinity, anti_affinity,
          host_volumes, after, service, auto_port, external, uses, files, secret_env, on_file_change,
-         update, scale, job, tolerations] = spec;
+         update, scale, job, tolerations, max_pause, never_pauses, more_addresses, without_quorum,
+         on_acquire, on_release] = spec;
   keys.name("name", name);
   keys.copies(replicas, on_every_node);
   keys.text("driver", driver);
@@ -97,11 +98,11 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.duration("stopGracePeriod", stop_grace);
   keys.flag("exclusive", exclusive);
   keys.optional_duration("lease", lease);
-  keys.part("floatingAddress", floating_address, [](auto& part, auto& in) {
-    auto& [ip, interface] = part;
-    in.text("ip", ip);
-    in.text("interface", interface);
-  });
+  keys.pause("maxPause", max_pause, never_pauses);
+  keys.floating("floatingAddress", floating_address, more_addresses);
+  keys.choice("withoutQuorum", without_quorum, WithoutQuorum::Takeover);
+  keys.optional_command("onAcquire", on_acquire);
+  keys.optional_command("onRelease", on_release);
   keys.part("group", group, [](auto& part, auto& in) {
     auto& [standbys, promote, demote, check, timeout, prefer, failback] = part;
     in.count("standbys", standbys);

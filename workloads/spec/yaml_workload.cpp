@@ -13,6 +13,7 @@
 #include "workloads/spec/workload_check.h"
 #include "workloads/spec/workload_keys.h"
 #include "workloads/spec/yaml_files.h"
+#include "workloads/spec/yaml_leases.h"
 #include "workloads/spec/yaml_rules.h"
 
 namespace muster::workloads {
@@ -85,6 +86,8 @@ constexpr std::array kForeign{
     ForeignKey{"After", "write after"},
     ForeignKey{"priorityClassName", "write priority, a number"},
     ForeignKey{"virtual_ipaddress", "write floatingAddress: {ip: ..., interface: ...}"},
+    ForeignKey{"notify_master", "write onAcquire, a list"},
+    ForeignKey{"notify_backup", "write onRelease, a list"},
     ForeignKey{"constraint", "write constraints, such as [\"disk == ssd\"]"},
     ForeignKey{"apiVersion",
                "this is a file for Kubernetes: a workload begins with name and command"},
@@ -282,6 +285,13 @@ class YamlKeys {
   void flag(const char* key, bool& out) { from_.key(key).read(out); }
   void duration(const char* key, Duration& out) { from_.key(key).read_duration(out); }
   void optional_duration(const char* key, Duration& out) { duration(key, out); }
+  void pause(const char* key, Duration& out, bool& never) {
+    read_max_pause(from_.key(key), out, never);
+  }
+  void floating(const char* key, std::optional<FloatingAddress>& first,
+                std::vector<FloatingAddress>& more) {
+    read_floating_addresses(from_.key(key), first, more);
+  }
   void seconds(const char* key, Duration& out) { from_.key(key).read_seconds(out); }
   void grace(const char* key, Duration& out) {
     const YamlNode at = from_.key(key);

@@ -221,6 +221,7 @@ bool AgentSessions::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, In
   agent.last_heard = now;
   agent.beat = beat;
   agent.beat_at = now;
+  if (!agent.info.master) workers_heard_ = now;
   refuse_contenders(agent, now);
   return std::exchange(agent.given_up, false);
 }

@@ -95,6 +95,8 @@ class AgentSessions {
   // What an agent said of instances that are forgotten by now is of no use any more.
   void prune_reports(StreamId stream, const ClusterState& state);
 
+  // The last heartbeat of an agent that is no master.
+  [[nodiscard]] Instant workers_heard() const { return workers_heard_; }
   [[nodiscard]] const Agents& all() const { return agents_; }
   [[nodiscard]] AgentSession* registered(StreamId stream);                // null: it is not
   [[nodiscard]] const AgentSession* of_node(const NodeName& node) const;  // likewise
@@ -142,6 +144,7 @@ class AgentSessions {
   std::uint64_t term_ = 0;
   bool active_ = false;
   Instant silence_check_ = kNever;
+  Instant workers_heard_ = Instant::min();
   rpc::Facts facts_;
   rpc::AlertRules rules_;
 };

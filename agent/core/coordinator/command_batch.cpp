@@ -4,6 +4,7 @@
 
 #include "agent/api/command_kinds.h"
 #include "agent/core/common_version.h"
+#include "failover/leases/lease.h"
 #include "failover/state/commands.h"
 
 namespace muster::agent {
@@ -19,13 +20,29 @@ void CommandBatch::add_all(std::vector<CommandBody> bodies) {
   for (CommandBody& body : bodies) add(std::move(body));
 }
 
-// An instance stays on record while it may have a lease: the next coordinator goes by that.
+// An instance whose node has left in failsafe mode may still be ending under its last promises.
+Duration CommandBatch::rest_of_promises(const Placement& copy) const {
+  const auto node = scratch_.nodes.find(copy.node);
+  if (copy.status.newest_peer == 0 || node == scratch_.nodes.end()) return {};
+  const NodeRecord& record = node->second;
+  if (record.state != NodeState::Left || at_ < record.since) return {};
+  return failover::LeaseTimes{copy.lease}.wait() - (at_ - record.since);
+}
+
+// An instance stays on record while it may have a lease, and an announced restart while it extends
+// one: the next coordinator goes by that.
 bool CommandBatch::is_too_early(const CommandBody& body) {
+  if (const auto* failed = std::get_if<NodeFailed>(&body)) {
+    const Instant extended = leases_.extended_until(failed->node);
+    if (extended > now_) again_ = std::min(again_, extended);
+    return extended > now_;
+  }
   const auto* forget = std::get_if<ForgetInstance>(&body);
   if (forget == nullptr) return false;
   const auto copy = scratch().placements.find(forget->instance);
   if (copy == scratch().placements.end()) return false;
-  const Instant until = leases_.held_until(copy->second);
+  const Instant until =
+      std::max(leases_.held_until(copy->second), now_ + rest_of_promises(copy->second));
   if (until <= now_) return false;
   again_ = std::min(again_, until);
   // An agent's registration is said once: the plan forgets what has ended.

@@ -31,6 +31,7 @@ class CommandBatch {
 
  private:
   bool is_too_early(const CommandBody& body);
+  [[nodiscard]] Duration rest_of_promises(const Placement& copy) const;
 
   ClusterState scratch_;
   WallTime at_;

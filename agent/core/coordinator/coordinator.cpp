@@ -15,6 +15,9 @@ namespace {
 // Making a batch looks at every node, and N nodes have news N times as often. So a millisecond lies
 // between two batches for so many nodes, and that work keeps its share of the time at any size.
 constexpr std::size_t kNodesPerPause = 50;
+// A plan looks at so many workloads that have no instance, and pauses a millisecond for so many.
+constexpr std::size_t kIdleWorkloadsMax = 500;
+constexpr std::size_t kIdleWorkloadsPerPause = 25;
 constexpr std::chrono::seconds kClockSetMin{2};  // less is what time services do, or a busy machine
 
 }  // namespace
@@ -189,8 +192,9 @@ void Coordinator::grant_leases(const ClusterState& state, Instant now) {
   for (auto& [stream, answer] : granting.take_answers(state, now))
     effects_.emplace_back(SendFrame{stream, std::move(answer)});
   if (granting.take_question()) effects_.emplace_back(ConfirmLead{});
-  // Its leased instances have ended, however well membership sees it: they go elsewhere at once.
-  for (const NodeName& node : granting.take_lapsed(now)) {
+  // Its leased instances are paused or have ended, however well membership sees it: they go
+  // elsewhere at once.
+  for (const NodeName& node : granting.take_lapsed(now, verdicts_.patient_until())) {
     sessions_.disconnect(node, "agent " + node + " renews no lease");
     verdicts_.on_lease_lapsed(node, now);
     dirty_ = true;
@@ -245,6 +249,11 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
       !batch.scratch().jobs.empty() && !is_clock_believed(batch.scratch(), batch.at(), now);
   failover::Plan timed = timed_plan(batch.scratch(), batch.at(), doubted);
   batch.add_all(std::move(timed.commands));
+  const auto lease_ends = [&](const Placement& copy) {
+    const Instant until =
+        std::max({term_->granting->table().held_until(copy), verdicts_.patient_until(), now});
+    return batch.at() + failover::in_ms(until - now);
+  };
   const failover::Circumstances beside{.brakes = options_.brakes,
                                        .suspected = verdicts_.suspected(),
                                        .version = written_for_,
@@ -254,12 +263,22 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
                                        .readings = &term_->sampling.readings(),
                                        .clock_doubted = doubted,
                                        .silent = verdicts_.silent(now),
+                                       .lease_ends = lease_ends,
+                                       .idle_max = kIdleWorkloadsMax,
                                        .on_workload = options_.abort_recorder.set_workload};
   failover::Plan plan = term_->planner.plan(batch.scratch(), batch.at(), beside);
   batch.add_all(std::move(plan.commands));
   plan.waits.merge(timed.waits);
   plan.wake_at(timed.again);
-  waits_ = std::make_shared<const Waits>(std::move(plan.waits));
+  Waits waits = term_->planner.parked();
+  pacer_.on_work(now, std::chrono::milliseconds(std::min(waits.size(), kIdleWorkloadsMax) /
+                                                kIdleWorkloadsPerPause));
+  for (auto& [workload, why] : plan.waits) {
+    const auto known = waits.find(workload);
+    if (known == waits.end() || known->second != why) waits.put(workload, std::move(why));
+  }
+  waits_ = std::make_shared<const Waits>(std::move(waits));
+  dirty_ = dirty_ || plan.incomplete;
   plan_check_ = batch.again();
   if (plan.again <= batch.at()) return;
   // The wall clock may be set meanwhile.
@@ -306,7 +325,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
     plan_check_ = kNever;
     dirty_ = true;
   }
-  if (term.proposed || !dirty_ || now < not_before_) return;
+  if (!pacer_.is_due(now) || term.proposed || !dirty_ || now < not_before_) return;
   dirty_ = false;
   const std::uint64_t id = ++last_batch_;
   std::vector<Command> commands = decide(state, wall, now);
@@ -336,7 +355,8 @@ Instant Coordinator::deadline() const {
   const Instant checks = std::min({sessions_.deadline(), verdicts_.deadline(), plan_check_,
                                    term_->granting ? term_->granting->deadline() : kNever,
                                    term_->updates.deadline(), term_->sampling.deadline()});
-  return dirty_ && !term_->proposed ? std::min(not_before_, checks) : checks;
+  return dirty_ && !term_->proposed ? std::min(std::max(not_before_, pacer_.deadline()), checks)
+                                    : checks;
 }
 
 std::vector<CoordinatorEffect> Coordinator::take_effects() { return std::exchange(effects_, {}); }

@@ -19,6 +19,7 @@
 #include "agent/core/coordinator/agent_updates.h"
 #include "agent/core/coordinator/coordinator_options.h"
 #include "agent/core/coordinator/failure_verdicts.h"
+#include "base/pacer.h"
 #include "failover/autoscale/sampling.h"
 #include "failover/jobs/cron_scheduler.h"
 #include "failover/leases/lease_grantor.h"
@@ -66,7 +67,8 @@ class Coordinator {
 
   // --- what it decides from ---
   void on_sighting(const NodeName& node, const Sighting& sighting);
-  void on_quorum_back(Instant now) { verdicts_.on_quorum_back(now); }  // on every master
+  void on_quorum_back(Instant now) { verdicts_.on_quorum_back(now); }        // on every master
+  void on_isolation_over(Instant now) { verdicts_.on_isolation_over(now); }  // likewise
   void note(CommandBody body);  // to be proposed with the next batch
   // Commands are written for masters that read this (agent/core/common_version.h), and wait if they
   // cannot be.
@@ -95,6 +97,7 @@ class Coordinator {
   [[nodiscard]] std::vector<CoordinatorEffect> take_effects();
 
   [[nodiscard]] const AgentSessions& sessions() const { return sessions_; }
+  [[nodiscard]] const FailureVerdicts& verdicts() const { return verdicts_; }
   // failover::Plan::waits of the last plan; null while this is not the coordinator.
   [[nodiscard]] const std::shared_ptr<const Waits>& waits() const { return waits_; }
   // What its autoscalers last worked out; null: it has none.
@@ -156,6 +159,7 @@ class Coordinator {
   std::uint64_t last_batch_ = 0;
   Instant not_before_{};  // of the next batch
   std::vector<CommandBody> notes_;
+  Pacer pacer_;  // of plans
   std::shared_ptr<const Waits> waits_;
 };
 

@@ -25,6 +25,8 @@ struct CoordinatorOptions {
   // perhaps cut off itself; of a node whose agent is registered, for unseen_max. Nor one of a node
   // whose heartbeats go on.
   Duration doubt_max = std::chrono::seconds(5);
+  // After this master has heard no other one for a while, no failure counts for so long.
+  Duration after_isolation = std::chrono::seconds(4);
   // A registered agent that says nothing for this long is cut off; membership judges the node.
   Duration silence_max = std::chrono::seconds(3);
   // A node on record that lives is cut off when its agent has not been registered for this.

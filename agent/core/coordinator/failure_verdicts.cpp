@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/instance_index.h"
 #include "identity/joining.h"
 
 namespace muster::agent {
@@ -17,6 +18,7 @@ constexpr Duration kForgetEvery = std::chrono::minutes(1);  // a look at who is 
 // More than two heartbeats. A node that went down with one that has failed by now is silent as
 // long.
 constexpr Duration kSilentAfter = std::chrono::seconds(1);
+constexpr Duration kTimeToRegister = std::chrono::seconds(2);  // with a new coordinator
 
 }  // namespace
 
@@ -68,6 +70,7 @@ void FailureVerdicts::on_quorum_back(Instant now) {
 }
 
 bool FailureVerdicts::is_doubted(const NodeName& node, Instant now) {
+  if (waits_until(patient_until_, now)) return true;
   if (!doubted_.contains(node)) return false;
   const Instant until =
       quorum_back_ + (has_stream(node) ? options_.unseen_max : options_.doubt_max);
@@ -127,7 +130,10 @@ std::vector<NodeName> FailureVerdicts::forgettable(const ClusterState& state, Wa
   if (options_.forget_after == Duration::zero()) return names;
   for (const auto& [name, record] : state.nodes) {
     const bool dead = record.state != NodeState::Alive && !state.masters.contains(name);
-    if (dead && wall - record.since >= options_.forget_after) names.push_back(name);
+    if (!dead || wall - record.since < options_.forget_after) continue;
+    // Only an operator can know that an instance in failsafe mode has ended.
+    const auto in_failsafe = [](const Placement* one) { return one->status.newest_peer != 0; };
+    if (std::ranges::none_of(placements_on(state, name), in_failsafe)) names.push_back(name);
   }
   return names;
 }
@@ -164,6 +170,20 @@ bool FailureVerdicts::tick(const ClusterState& state, WallTime wall, Instant now
 
 Instant FailureVerdicts::deadline() const {
   return std::min({unseen_check_, forget_check_, cut_off_check_, expected_check_});
+}
+
+bool FailureVerdicts::is_cut_from_workers(const ClusterState& state, Duration silence,
+                                          bool also_cut_off, Instant now) const {
+  const Instant heard = sessions_.workers_heard();
+  const Instant since = heard >= began_ ? heard : began_ + kTimeToRegister;
+  if (now - since < silence || now < patient_until_) return false;
+  return std::any_of(state.nodes.begin(), state.nodes.end(), [&](const auto& entry) {
+    const NodeRecord& record = entry.second;
+    const auto seen = sightings_.find(entry.first);
+    return !record.info.master && record.state == NodeState::Alive && !record.parting &&
+           (also_cut_off || !record.cut_off) && seen != sightings_.end() &&
+           seen->second.state == MemberState::Alive;
+  });
 }
 
 std::set<NodeName> FailureVerdicts::suspected() const {

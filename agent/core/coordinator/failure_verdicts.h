@@ -25,6 +25,10 @@ class FailureVerdicts {
 
   void on_sighting(const NodeName& node, const Sighting& sighting);
   void on_quorum_back(Instant now);
+  // This master has heard no other one for a while. The fault may have been everybody's.
+  void on_isolation_over(Instant now) { patient_until_ = now + options_.after_isolation; }
+  // Until then the agents have not had the time to come back, and no silence counts against them.
+  [[nodiscard]] Instant patient_until() const { return patient_until_; }
   void on_lease_lapsed(const NodeName& node, Instant now);  // it is cut off at once
   void begin(Instant now);                                  // a term as the coordinator
   void schedule_forgetting(Instant now);  // CoordinatorOptions::forget_after has changed
@@ -36,6 +40,11 @@ class FailureVerdicts {
   [[nodiscard]] std::vector<CommandBody> take_cut_offs(const ClusterState& state, Instant now);
   // The dead nodes whose time is over.
   [[nodiscard]] std::vector<NodeName> forgettable(const ClusterState& state, WallTime wall) const;
+
+  // Membership sees workers alive, and none has been heard for `silence`. Those that are on record
+  // as cut off count only with `also_cut_off`.
+  [[nodiscard]] bool is_cut_from_workers(const ClusterState& state, Duration silence,
+                                         bool also_cut_off, Instant now) const;
 
   // For the planner.
   [[nodiscard]] std::set<NodeName> suspected() const;
@@ -59,6 +68,7 @@ class FailureVerdicts {
   Instant began_{};
   std::set<NodeName> doubted_;  // not seen alive since quorum_back_
   Instant quorum_back_{};
+  Instant patient_until_{};
   std::map<NodeName, Instant> contradicted_;   // failed to membership and registered, since when
   std::map<NodeName, std::string> suspected_;  // suspicions not proposed yet, with evidence
   std::map<NodeName, Instant> unheard_;   // nodes on record without a registered agent, since when

@@ -24,14 +24,15 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
       policy_(assignment_.spec.restart, restarts) {
   status_.instance = assignment_.instance;
   status_.restarts = restarts;
-  if (lease_of(spec()) != Duration{0}) lease_.emplace(status_.instance, lease_of(spec()));
+  make_lease();
+  if (lease_) lease_->on_assignment(assignment_);
   if (is_configured(spec())) files_.emplace(context_, assignment_, status_).begin(now);
   enter(Saving{false}, Phase::Starting, "", now);
   save();
 }
 
 Instance::Instance(InstanceContext& context, const workloads::StoredInstance& running, Duration age,
-                   std::optional<Instant> guarded_until, Instant now)
+                   const std::optional<failover::ResumedGuard>& guard, Instant now)
     : context_(context),
       assignment_(running.assignment),
       policy_(assignment_.spec.restart, running.restarts) {
@@ -53,7 +54,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
     enter(Up{}, phase_up(), std::string(kAdopted), now);
     listed_ = true;  // the masters keep to that until its probe says otherwise
   }
-  adopt_lease(guarded_until, running.may_be_active, now);
+  adopt_lease(guard, running.may_be_active, now);
 }
 
 Instance::Instance(InstanceContext& context, const workloads::StoredInstance& stored,
@@ -83,8 +84,11 @@ std::map<std::string, std::string> Instance::environment() const {
         discovery::reached_at(name, used->second.terms, context_.naming);
   }
   if (files_) files_->add_variables(env);
-  if (const std::optional<FloatingAddress>& address = spec().floating_address) {
-    env["MUSTER_FLOATING_ADDRESS"] = address->ip.substr(0, address->ip.find('/'));
+  for (const FloatingAddress& address : floating_addresses(spec())) {
+    const std::string ip = address.ip.substr(0, address.ip.find('/'));
+    std::string& all = env["MUSTER_FLOATING_ADDRESSES"];
+    if (all.empty()) env["MUSTER_FLOATING_ADDRESS"] = ip;
+    all += (all.empty() ? "" : " ") + ip;
   }
   if (spec().group) {
     env["MUSTER_ROLE"] = promoted_ && !hooks_.any() ? "active" : "standby";
@@ -145,7 +149,7 @@ void Instance::on(const InstanceSaved& event, Instant now) {
 
 void Instance::launch(Instant now) {
   if (const std::string why = why_not_yet(now); !why.empty()) {
-    const auto& address = lease_ ? lease_->address() : std::nullopt;
+    const auto address = lease_ ? lease_->address() : std::nullopt;
     const bool never = address && address->state == AddressChanged::State::Impossible;
     if (std::holds_alternative<Awaiting>(stage_) && status_.why == why) return;
     return enter(Awaiting{}, never ? Phase::Refused : Phase::Starting, why, now);
@@ -158,7 +162,7 @@ void Instance::launch(Instant now) {
   align(now);  // its fencer knows of it first
   context_.effects.emplace_back(StartProcess{status_.instance, ++attempt_, assignment_.spec,
                                              environment(),
-                                             spec().exclusive ? lease_->ends() : kNever});
+                                             spec().exclusive ? lease_->term().ends() : kNever});
 }
 
 void Instance::on(const ProcessStarted& event, Instant now) {
@@ -172,7 +176,7 @@ void Instance::on(const ProcessStarted& event, Instant now) {
   post_start_due_ = !spec().post_start.empty();
   save();
   if (unwanted) return stop(now);
-  if (spec().exclusive && !lease_->held(now)) return fence(now);
+  if (spec().exclusive && !lease_->term().held(now)) return fence(now);
   follow(event.progress, "", now);
 }
 
@@ -189,6 +193,7 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   const bool anew = event.restarts != 0 || event.progress != Progress::Up;  // also by hand
   if (anew) post_start_due_ = !spec().post_start.empty();
   if (anew) started_ = false;
+  if (is_paused() && (!same || anew)) fence(now);  // that process is not frozen
   // Every start makes a standby, unless a promote that still runs has reached the new process.
   const bool again = event.progress != Progress::Ending && (anew || progress_ == Progress::Ending);
   const bool amid = again && event.progress != Progress::Restarting && hooks_.is(Hook::Promote);
@@ -267,6 +272,7 @@ void Instance::stop(Instant now) {
     if (!std::exchange(launching->unwanted, true)) signal(Signal::Terminate);
     return;
   }
+  if (is_paused() && needs().processes) fence(now);
   const auto* ending = std::get_if<Ending>(&stage_);
   if (over() || (ending != nullptr && ending->doom.empty())) return;
   probes_.drop_fatal();  // their failures no longer count
@@ -289,6 +295,7 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
   probes_.drop();
   hooks_.drop();
+  if (is_paused()) lease_->term().end_pause();
   const auto* ending = std::get_if<Ending>(&stage_);
   const bool demoted = ending == nullptr && status_.standing == Standing::Demoting;  // by its hook
   step_back();

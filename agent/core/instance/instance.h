@@ -15,6 +15,7 @@
 
 #include "agent/core/instance/instance_files.h"
 #include "agent/core/instance/instance_hooks.h"
+#include "agent/core/instance/instance_lease.h"
 #include "agent/core/instance/instance_probes.h"
 #include "agent/core/instance_effects.h"
 #include "failover/leases/workload_lease.h"
@@ -32,9 +33,9 @@ class Instance {
   Instance(InstanceContext& context, rpc::Assignment assignment, std::uint32_t restarts,
            Instant now);
   // A process that ran before this agent did.
-  // `age`: for how long it has run. `guarded_until`: as RecoveredInstance.
+  // `age`: for how long it has run. `guard`: as RecoveredInstance.
   Instance(InstanceContext& context, const workloads::StoredInstance& running, Duration age,
-           std::optional<Instant> guarded_until, Instant now);
+           const std::optional<failover::ResumedGuard>& guard, Instant now);
   // One that ran before this agent did, has ended since and is never to be started again.
   struct Ended {};
   Instance(InstanceContext& context, const workloads::StoredInstance& stored, Ended ended,
@@ -49,7 +50,8 @@ class Instance {
   // Does what its lease asks for now. Before and after everything else that it is told.
   void heed_lease(Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
-  void doubt_lease(Instant now);  // as WorkloadLease::doubt()
+  void doubt_lease(Instant now);          // as WorkloadLease::doubt()
+  void end_lease_extension(Instant now);  // as WorkloadLease::end_extension()
   // InstanceContext::stock may have changed, by something that happened `at`.
   void on_stock(WallTime at, Instant now);
   void heed_files(Instant now);  // does what they ask for now; after everything that it is told
@@ -64,6 +66,8 @@ class Instance {
   void on(const CheckEnded& event, bool late, Instant now);
   void on(const HookEnded& event, Instant now);
   void on(const AddressChanged& event, Instant now);
+  void on(const PauseFailed& event, Instant now);
+  void on(const gossip::LeaseMessage& message, Instant now);
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;
 
@@ -79,6 +83,8 @@ class Instance {
   }  // nothing: no probe has had an answer
   // Nothing of it runs and nothing of it will.
   [[nodiscard]] bool over() const { return std::holds_alternative<Over>(stage_); }
+  // Nor does its onRelease hook.
+  [[nodiscard]] bool finished() const { return over() && !(lease_ && lease_->is_releasing()); }
   // Its state could not be written and is written again later.
   [[nodiscard]] bool unsaved() const { return save_retry_at_ != kNever; }
 
@@ -139,19 +145,25 @@ class Instance {
   // drain puts `kill_at` off. Pre: it is Ending.
   void terminate(Instant kill_at, Instant now);
   [[nodiscard]] bool follows_files() const {
-    return files_ && !over() && status_.phase != Phase::Stopping;
+    return files_ && !over() && status_.phase != Phase::Stopping && !is_paused();
   }
   [[nodiscard]] InstanceFiles::Process process() const;
   [[nodiscard]] bool begin_with_files(Instant now);  // false: which ones is being stored first
 
-  // instance_leases.cpp
+  // instance_turns.cpp
   [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may
   [[nodiscard]] std::string why_no_lease() const;
   [[nodiscard]] failover::WorkloadLease::Needs needs() const;
   void align(Instant now);
   void align(const failover::WorkloadLease::Needs& wanted, Instant now);
-  void adopt_lease(std::optional<Instant> guarded_until, bool may_be_active, Instant now);
-  void fence(Instant now);
+  void adopt_lease(const std::optional<failover::ResumedGuard>& guard, bool may_be_active,
+                   Instant now);
+  void make_lease();
+  [[nodiscard]] bool is_paused() const { return lease_ && lease_->term().paused(); }
+  [[nodiscard]] Duration pause_limit() const;  // 0: as it is now, it cannot be paused
+  [[nodiscard]] bool pause(Instant now);       // false: it cannot be, or no longer
+  void resume(Instant now);
+  void fence(Instant now, const std::string& why = "its lease has run out");
   void heed_turn(Instant now);  // whether it shall be the active one
   void promote(Instant now);
   void start_promote_hook(const Status& saved, Instant now);  // if one waits for that save
@@ -175,10 +187,10 @@ class Instance {
   int saves_ = 0;  // that are not answered
   InstanceProbes probes_{context_, assignment_};
   InstanceHooks hooks_{context_, assignment_};
-  bool post_start_due_ = false;  // of its present process, and it has not ended well yet
-  bool started_ = false;         // its present process has passed its startup probe
-  std::optional<failover::WorkloadLease> lease_;  // where lease_of() its spec is not 0
-  std::string lease_remark_;  // what status_.why last said of a lease that it waits for
+  bool post_start_due_ = false;         // of its present process, and it has not ended well yet
+  bool started_ = false;                // its present process has passed its startup probe
+  std::optional<InstanceLease> lease_;  // where lease_of() its spec is not 0
+  std::string lease_remark_;            // what status_.why last said of a lease that it waits for
   // It was promoted, or may have been, and is no standby before it is demoted or has ended.
   bool promoted_ = false;
   Instant fit_at_ = kNever;              // of one that is Unfit

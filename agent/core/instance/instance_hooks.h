@@ -14,9 +14,10 @@ namespace muster::agent {
 
 class InstanceHooks {
  public:
-  // Pre: both outlive it.
-  InstanceHooks(InstanceContext& context, const rpc::Assignment& assignment)
-      : context_(context), assignment_(assignment) {}
+  // Pre: both outlive it. The ids of its RunHooks begin after `last_id`.
+  InstanceHooks(InstanceContext& context, const rpc::Assignment& assignment,
+                std::uint64_t last_id = 0)
+      : context_(context), assignment_(assignment), last_(last_id) {}
 
   void begin(Hook hook, std::map<std::string, std::string> env, Instant by, Instant now);
   // A promote that must not start before StoredInstance::may_be_active is stored.
@@ -43,7 +44,7 @@ class InstanceHooks {
   InstanceContext& context_;
   const rpc::Assignment& assignment_;
   std::optional<Running> running_;
-  std::uint64_t last_ = 0;
+  std::uint64_t last_;
 };
 
 }  // namespace muster::agent

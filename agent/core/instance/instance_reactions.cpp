@@ -69,6 +69,7 @@ void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
 // --- hooks, and the end of its process ---
 
 void Instance::on(const HookEnded& event, Instant now) {
+  if (lease_ && lease_->on(event, now)) return;
   const std::optional<Hook> hook = hooks_.on(event);
   if (hook)
     on_hook_ended(*hook, event.passed ? "" : std::string(to_text(*hook)) + " failed: " + event.text,

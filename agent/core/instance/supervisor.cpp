@@ -8,6 +8,15 @@ namespace {
 
 // Later than this, what did not answer in time may have had no chance to.
 constexpr Duration kLate = std::chrono::milliseconds(500);
+// More than an election takes, so that a cluster which boots as a whole starts nothing twice.
+constexpr Duration kCoordinatorPatience = std::chrono::seconds(10);
+
+// A service that may run twice. A member of a group starts as a standby.
+bool starts_without_quorum(const rpc::Assignment& assignment) {
+  const WorkloadSpec& spec = assignment.spec;
+  return !spec.exclusive && !spec.job && spec.restart.when == RestartWhen::Always &&
+         !assignment.unmanaged;
+}
 
 }  // namespace
 
@@ -17,15 +26,21 @@ Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
                        std::string files_dir)
     : context_{std::move(cluster), std::move(node), std::move(address), wall, rng, effects_} {
   context_.files_dir = std::move(files_dir);
+  context_.started = now;
+  context_.alone_since = now;
   for (const RecoveredInstance& found : recovered) {
     const InstanceId id = found.stored.assignment.instance;
     if (found.running) {
-      instances_.try_emplace(id, context_, found.stored, found.age, found.guarded_until, now);
+      std::optional<failover::ResumedGuard> guard;
+      if (found.guarded_until) guard = {*found.guarded_until, found.pause_token};
+      instances_.try_emplace(id, context_, found.stored, found.age, guard, now);
     } else if ((found.stored.pid != 0 || found.stored.ran_before_reboot) &&
                found.stored.assignment.spec.restart.when == RestartWhen::Never) {
       instances_.try_emplace(id, context_, found.stored, Instance::Ended{}, now);
     } else {
-      remembered_[id] = found.stored.restarts;
+      remembered_[id] = found.stored;
+      if (starts_without_quorum(found.stored.assignment))
+        start_alone_at_ = now + kCoordinatorPatience;
     }
   }
   for (auto& [id, instance] : instances_) changed(instance, now);
@@ -35,6 +50,7 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
   if (assignments.epoch < epoch_) return;
   epoch_ = assignments.epoch;
   heard_ = true;
+  start_alone_at_ = kNever;
   listed_.clear();
   for (const rpc::Assignment& item : assignments.items) {
     listed_.insert(item.instance);
@@ -57,10 +73,10 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
       continue;
     }
     const auto known = remembered_.find(item.instance);
-    const std::uint32_t restarts = known == remembered_.end() ? 0 : known->second + 1;
+    const std::uint32_t restarts = known == remembered_.end() ? 0 : known->second.restarts + 1;
     instances_.try_emplace(item.instance, context_, item, restarts, now);
   }
-  for (const auto& [id, restarts] : std::exchange(remembered_, {})) {
+  for (const auto& [id, stored] : std::exchange(remembered_, {})) {
     if (!instances_.contains(id)) effects_.emplace_back(ForgetStored{id});
   }
   for (auto& [id, instance] : instances_) {
@@ -98,7 +114,7 @@ void Supervisor::tell_stock(WallTime at, Instant now) {
 void Supervisor::sweep() {
   if (!heard_) return;
   for (auto it = instances_.begin(); it != instances_.end();) {
-    if (listed_.contains(it->first) || !it->second.over()) {
+    if (listed_.contains(it->first) || !it->second.finished()) {
       ++it;
       continue;
     }
@@ -111,6 +127,7 @@ void Supervisor::sweep() {
 
 Instant Supervisor::stop_all(Instant now) {
   Duration slowest{};
+  start_alone_at_ = kNever;
   for (auto& [id, instance] : instances_) {
     instance.stop(now);
     changed(instance, now);
@@ -152,6 +169,52 @@ void Supervisor::on(const HookEnded& event, Instant now) { tell(event, now); }
 void Supervisor::on(const FilesWritten& event, Instant now) { tell(event, now); }
 void Supervisor::on(const AddressChanged& event, Instant now) { tell(event, now); }
 
+void Supervisor::on(const PauseFailed& event, Instant now) { tell(event, now); }
+
+void Supervisor::on(const gossip::LeaseMessage& message, Instant now) {
+  const auto found = instances_.find(message.to);
+  if (found == instances_.end()) return;
+  found->second.heed_lease(now);
+  found->second.on(message, now);
+  changed(found->second, now);
+}
+
+void Supervisor::on_registering(Instant now) {
+  context_.alone_since = kNever;
+  start_alone_at_ = kNever;
+  for (auto& [id, instance] : instances_) {
+    if (lease_of(instance.spec()) == Duration{0}) continue;
+    instance.end_lease_extension(now);
+    changed(instance, now);
+  }
+}
+
+void Supervisor::on_coordinator_lost(Instant last_heard, Instant now) {
+  context_.alone_since = last_heard;
+  if (!heard_ && !remembered_.empty()) start_alone_at_ = now + kCoordinatorPatience;
+  for (auto& [id, instance] : instances_) {
+    if (instance.spec().without_quorum == WithoutQuorum::Takeover) changed(instance, now);
+  }
+}
+
+void Supervisor::start_alone(Instant now) {
+  start_alone_at_ = kNever;
+  for (auto it = remembered_.begin(); it != remembered_.end();) {
+    if (!starts_without_quorum(it->second.assignment)) {
+      ++it;
+      continue;
+    }
+    rpc::Assignment assignment = std::move(it->second.assignment);
+    assignment.active = false;
+    assignment.active_token = 0;  // it may be out of date: nothing is promised by it
+    const std::uint32_t restarts = it->second.restarts + 1;
+    changed(instances_.try_emplace(it->first, context_, std::move(assignment), restarts, now)
+                .first->second,
+            now);
+    it = remembered_.erase(it);
+  }
+}
+
 void Supervisor::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
   const auto found = instances_.find(answer.instance);
   if (found == instances_.end()) return;
@@ -173,6 +236,7 @@ bool Supervisor::late(Instant now) const {
 }
 
 void Supervisor::tick(Instant now) {
+  if (now >= start_alone_at_) start_alone(now);
   std::vector<InstanceId> due;
   for (const auto& [at, id] : due_) {
     if (at > now) break;
@@ -186,7 +250,9 @@ void Supervisor::tick(Instant now) {
   }
 }
 
-Instant Supervisor::deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
+Instant Supervisor::deadline() const {
+  return std::min(start_alone_at_, due_.empty() ? kNever : due_.begin()->first);
+}
 
 std::vector<InstanceEffect> Supervisor::take_effects() { return std::exchange(effects_, {}); }
 
@@ -198,7 +264,7 @@ std::vector<InstanceStatus> Supervisor::statuses() const {
 
 bool Supervisor::idle() const {
   return std::all_of(instances_.begin(), instances_.end(),
-                     [](const auto& entry) { return entry.second.over(); });
+                     [](const auto& entry) { return entry.second.finished(); });
 }
 
 bool Supervisor::unsaved() const {

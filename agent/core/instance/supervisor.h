@@ -1,8 +1,9 @@
 // Which copies does this node run, and are they as the coordinator wants them?
 //
 // A core; owned by Node. It keeps one Instance for each assigned copy and works on when nobody can
-// be asked: losing every master stops and starts nothing. Nothing is started after a restart of the
-// agent before the coordinator has said what is still wanted; what runs is adopted at once.
+// be asked: losing every master stops and starts nothing. What runs when the agent starts is
+// adopted at once. The rest waits for the coordinator; without one, what needs no lease is started
+// anyway.
 #pragma once
 
 #include <map>
@@ -23,6 +24,7 @@ struct RecoveredInstance {
   Duration age{0};       // for how long it has run
   // Of the last Guard that its fencer was given in this boot; nothing: none, or nobody knows.
   std::optional<Instant> guarded_until{};
+  std::uint64_t pause_token = 0;  // ResumedGuard::token
 };
 
 class Supervisor {
@@ -58,6 +60,11 @@ class Supervisor {
   void on(const AddressChanged& event, Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void doubt_leases(Instant now);  // as WorkloadLease::doubt()
+  void on(const PauseFailed& event, Instant now);
+  void on(const gossip::LeaseMessage& message, Instant now);
+  void on_registering(Instant now);  // its effects must be carried out before Register is sent
+  void on_coordinator_lost(Instant last_heard, Instant now);
+  void on_refused() { start_alone_at_ = kNever; }  // by a master: it starts nothing by itself
 
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -77,6 +84,7 @@ class Supervisor {
   template <class Event, class... More>
   void tell(const Event& event, Instant now, More... more);
   void tell_stock(WallTime at, Instant now);
+  void start_alone(Instant now);
   void sweep();  // drops what is over and no longer asked for
   // A deadline passed long ago: this agent was stalled.
   [[nodiscard]] bool late(Instant now) const;
@@ -87,10 +95,11 @@ class Supervisor {
   // When each has something to do: there may be thousands, and one is looked for after every event.
   std::set<std::pair<Instant, InstanceId>> due_;
   std::map<InstanceId, Instant> due_of_;
-  std::map<InstanceId, std::uint32_t> remembered_;  // stored, not running: restarts so far
-  std::uint64_t epoch_ = 0;                         // of the newest coordinator heard
-  bool heard_ = false;                              // listed_ means something
-  std::set<InstanceId> listed_;                     // by the coordinator, last
+  std::map<InstanceId, workloads::StoredInstance> remembered_;  // stored, not running
+  Instant start_alone_at_ = kNever;                             // those, without a coordinator
+  std::uint64_t epoch_ = 0;                                     // of the newest coordinator heard
+  bool heard_ = false;                                          // listed_ means something
+  std::set<InstanceId> listed_;                                 // by the coordinator, last
 };
 
 }  // namespace muster::agent

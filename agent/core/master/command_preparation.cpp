@@ -79,8 +79,8 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
 }
 
 Status CommandPreparation::check_lease(const WorkloadSpec& spec) const {
-  const std::optional<IpAddress> ip = floating_ip(spec);
-  if (ip && ip == context_.options.own_address) {
+  const std::optional<IpAddress>& ip = context_.options.own_address;
+  if (ip && floating_ips(spec).contains(*ip)) {
     return fail(Code::Conflict, "floatingAddress: " + ip->text() +
                                     " is the address of the coordinator: take another");
   }
@@ -174,6 +174,15 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
       alert.ends_at = command.at + lasts;
       if (alert.starts_at > alert.ends_at)
         alert.starts_at = command.at;  // by a clock that is ahead
+    }
+  }
+  if (const auto* silence = std::get_if<PutSilence>(&command.body)) {
+    std::uint64_t cost = 0;
+    for (const Matcher& matcher : silence->silence.matchers) cost += alerting::cost_of(matcher);
+    if (cost > alerting::kSilenceCostMax) {
+      return fail(Code::InvalidArgument,
+                  "its regular expressions are too costly to try on every alert: use smaller "
+                  "counts in {}, and fewer Unicode classes");
     }
   }
   const auto* put = std::get_if<PutAlertDocument>(&command.body);

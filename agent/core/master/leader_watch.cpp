@@ -9,6 +9,7 @@ namespace {
 
 constexpr Duration kKnockEvery = std::chrono::milliseconds(10);
 constexpr Duration kKnockFor = std::chrono::milliseconds(200);  // then silence alone counts
+constexpr Duration kGiveWayEvery = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -52,6 +53,16 @@ bool LeaderWatch::on_nobody_listens(const NodeName& node) {
   if (node.empty() || node != name_ || node == self_) return false;
   knock_at_ = kNever;
   return true;
+}
+
+bool LeaderWatch::take_turn_to_give_way(Instant now) {
+  if (gave_way_ && now - *gave_way_ < kGiveWayEvery) return false;
+  gave_way_ = now;
+  return true;
+}
+
+bool LeaderWatch::has_rested(Instant now) const {
+  return !gave_way_ || now - *gave_way_ >= std::chrono::hours(1);
 }
 
 bool LeaderWatch::look(bool belongs, Instant now) {

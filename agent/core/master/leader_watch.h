@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <utility>
 
 #include "agent/api/view.h"
 #include "agent/core/electorate.h"
@@ -39,6 +40,18 @@ class LeaderWatch {
   [[nodiscard]] bool take_knock(Instant now);                  // true: connect to name() now
   [[nodiscard]] bool on_nobody_listens(const NodeName& node);  // true: the leader's process is gone
 
+  // A consensus message has come. Returns for how long none had.
+  [[nodiscard]] Duration on_master_heard(Instant now) {
+    return now - std::exchange(master_heard_, now).value_or(now);
+  }
+  // Returns how long ago this master last ran.
+  [[nodiscard]] Duration on_turn(Instant now) {
+    return now - std::exchange(turn_, now).value_or(now);
+  }
+  // True once in a while at most: where no master reaches the workers, the lead must come to rest.
+  [[nodiscard]] bool take_turn_to_give_way(Instant now);
+  [[nodiscard]] bool has_rested(Instant now) const;  // it has not given way for a long time
+
   // `belongs`: this master is no spare. True: is_quorum_lost() has changed.
   [[nodiscard]] bool look(bool belongs, Instant now);
   [[nodiscard]] bool is_quorum_lost() const { return quorum_lost_; }
@@ -57,6 +70,9 @@ class LeaderWatch {
   Instant watched_since_;  // without a leader
   WallTime leaderless_at_;
   bool quorum_lost_ = false;
+  std::optional<Instant> master_heard_;
+  std::optional<Instant> turn_;
+  std::optional<Instant> gave_way_;
 };
 
 }  // namespace muster::agent

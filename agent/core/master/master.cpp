@@ -148,6 +148,9 @@ void Master::on_consensus(const NodeName& from, MasterId id, const Address& rpc,
   if (where == others.end()) return;  // membership has not told yet where to answer
   links_.set_others(others);
   learn_leader();
+  // Longer than the death of a leader keeps the masters quiet.
+  const Duration isolation = 2 * options_.raft.election_timeout + options_.raft.heartbeat_interval;
+  if (leader_.on_master_heard(now) > isolation) coordinator_.on_isolation_over(now);
   engine_->on_message(id, where->second.text(), message, now);
   settle(now);
 }
@@ -202,6 +205,7 @@ void Master::tick(Instant now) {
   breaker_.tick(now);
   if (coordinating_ && disks_.is_due(now)) disks_.look(servers_view(), now);
   watch_leader(now);
+  watch_workers(now);
   if (alerts_.is_evaluation_due(now)) evaluate_alerts(now);
   for (Effect& answer : reads_.relays().tick(now)) emit(std::move(answer));
   settle(now);
@@ -212,8 +216,8 @@ void Master::watch_disk(Instant now) {
     emit(Notice{disk_.hangs() ? Level::Error : Level::Info, *news});
   }
   if (!disk_.is_time_to_hand_over(now) || engine_->role() != raft::Role::Leader) return;
-  // Where all disks hang, as those of one host do, another coordinator would be no better.
-  if (disk_.hangs() && !engine_->is_behind()) return;
+  // Renewals need no disk, but votes do: without a majority of working disks nobody would lead.
+  if (disk_.hangs() ? !engine_->is_behind() : disks_.is_lost()) return;
   if (engine_->transfer(0, now)) {
     emit(Notice{Level::Warning, "handing leadership over: this disk fails"});
   }

@@ -98,7 +98,7 @@ class Master {
                 Instant now);
   [[nodiscard]] bool active() const { return coordinating_.has_value(); }  // it is the coordinator
   // Who should lead in place of this coordinator when it goes; 0: there is nobody, or it is none.
-  [[nodiscard]] MasterId successor(Instant now) const;
+  [[nodiscard]] MasterId successor(Instant now, bool in_turn = false) const;
   [[nodiscard]] raft::Term term() const { return engine_->term(); }
   [[nodiscard]] raft::Index commit() const { return engine_->commit_index(); }
   [[nodiscard]] const ClusterState& state() const {
@@ -202,6 +202,7 @@ class Master {
   [[nodiscard]] std::vector<ServerView> servers_view() const;
   void publish_facts();
   void yield_lead(Instant now);
+  void watch_workers(Instant now);
 
   void hint(const NodeName& node, Instant now);
   void watch_disk(Instant now);

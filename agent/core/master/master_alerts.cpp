@@ -8,6 +8,7 @@ namespace muster::agent {
 
 namespace {
 
+constexpr std::size_t kAlertsPerPause = 10;  // of a millisecond
 constexpr Duration kEvaluateEvery = std::chrono::seconds(1);
 
 alerting::DeliveryOptions alerting_of(const MasterOptions& options) {
@@ -74,6 +75,9 @@ void MasterAlerts::on_settings(const alerting::DeliveryOptions& configured,
 void MasterAlerts::evaluate_own(std::optional<WallTime> quorum_lost_since,
                                 const ClusterState& state, WallTime wall, Instant now) {
   next_evaluation_ = now + kEvaluateEvery;
+  not_before_ =
+      now + std::chrono::milliseconds(
+                std::min(state.unplaceable.size(), alerting::kAlertsOfRuleMax) / kAlertsPerPause);
   std::optional<alerting::Alert> lost;
   if (quorum_lost_since)
     lost = alerting::quorum_lost(options_.rules.cluster, self_, *quorum_lost_since);

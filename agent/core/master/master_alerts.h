@@ -4,6 +4,7 @@
 // A core; owned by Master, which proposes the dispatcher's commands and reports how they ended.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -31,6 +32,11 @@ class MasterAlerts {
 
   // --- on every master ---
   [[nodiscard]] bool is_evaluation_due(Instant now) const { return now >= next_evaluation_; }
+  // True: evaluate now. With many alerts that is put off a little, so that changes share one.
+  [[nodiscard]] bool on_state_changed(Instant now) {
+    if (now < not_before_) next_evaluation_ = std::min(next_evaluation_, not_before_);
+    return now >= not_before_;
+  }
   void evaluate_own(std::optional<WallTime> quorum_lost_since, const ClusterState& state,
                     WallTime wall, Instant now);
   void deliver_own(WallTime wall, Instant now);
@@ -81,6 +87,7 @@ class MasterAlerts {
   std::optional<std::pair<std::uint64_t, WallTime>> revision_;
   alerting::LoneAlert quorum_lost_{in_force_};
   Instant next_evaluation_ = kNever;
+  Instant not_before_{};  // for a change of the state
   std::optional<Role> role_;
 };
 

@@ -165,12 +165,19 @@ void Master::publish_facts() {
 
 // --- giving the lead up in time ---
 
-MasterId Master::successor(Instant now) const {
+// `in_turn`: the next by name, so that repeated hand-overs reach every master.
+MasterId Master::successor(Instant now, bool in_turn) const {
   if (!coordinating_) return 0;
   const ClusterState& state = replica_.state();
   MasterId best = 0;
   std::pair<bool, raft::Index> furthest{false, 0};  // with the keys of secrets, then by its log
-  for (const ServerView& server : servers_view()) {
+  std::vector<ServerView> servers = servers_view();
+  if (in_turn) {  // of equals the last one is taken
+    std::ranges::sort(servers, std::greater(), [&](const ServerView& one) {
+      return std::pair(one.name < self_.name, one.name);
+    });
+  }
+  for (const ServerView& server : servers) {
     const auto node = state.nodes.find(server.name);
     if (!server.voter || server.name == self_.name || node == state.nodes.end()) continue;
     const bool heard =
@@ -178,12 +185,25 @@ MasterId Master::successor(Instant now) const {
     const bool stays =
         node->second.state == NodeState::Alive && !node->second.vacates() && !node->second.parting;
     const std::pair rank(configuration::lack_of(state, node->second.info.secret_keys).empty(),
-                         server.match);
+                         in_turn ? 0 : server.match);
     if (!heard || !stays || server.disk_failing || rank < furthest) continue;
     best = electorate_.id_of(server.name);
     furthest = rank;
   }
   return best;
+}
+
+// Early enough for the next coordinator to renew their leases.
+void Master::watch_workers(Instant now) {
+  const Duration silence = std::max<Duration>(std::chrono::milliseconds(1200), options_.lease_min);
+  const bool first = leader_.has_rested(now);  // a worker may be cut off from all, and for good
+  if (!coordinating_ || !coordinator_.verdicts().is_cut_from_workers(state(), silence, first, now))
+    return;
+  const MasterId next = successor(now, true);
+  if (next == 0 || !leader_.take_turn_to_give_way(now) || !engine_->transfer(next, now)) return;
+  emit(Notice{Level::Warning,
+              "handing leadership over to " + electorate_.name_of(next) +
+                  ": no worker reaches this node, although membership sees them alive"});
 }
 
 void Master::yield_lead(Instant now) {

@@ -12,6 +12,9 @@
 namespace muster::agent {
 namespace {
 
+// A master runs once a second at least. After a longer gap it has heard nobody, whoever has spoken.
+constexpr Duration kStalledAfter = std::chrono::milliseconds(1500);
+
 // The journal has the coordinator's decisions. Pre: `command` has made the newest event.
 std::optional<Notice> notice_of_decision(const Command& command, const ClusterState& state) {
   const auto is = [&]<class... Kinds>() {
@@ -34,6 +37,7 @@ std::optional<Notice> notice_of_decision(const Command& command, const ClusterSt
 // In this order until nobody has anything left to say: what consensus agreed on is applied, the
 // coordinator decides on the new state and proposes, consensus takes the proposal.
 void Master::settle(Instant now) {
+  if (leader_.on_turn(now) > kStalledAfter) coordinator_.on_isolation_over(now);
   bool proposed = false;
   do {
     drain_links(now);
@@ -41,7 +45,7 @@ void Master::settle(Instant now) {
     follow_alerting();
     if (replica_.take_changed()) {
       coordinator_.on_state(state());
-      if (coordinating_) evaluate_alerts(now);
+      if (coordinating_ && alerts_.on_state_changed(now)) evaluate_alerts(now);
     }
     proposed = step_alerts(now);
     submit_own_commands(now);

@@ -93,6 +93,12 @@ void Node::handle(const Event& event, Instant now) {
 }
 
 void Node::on(const PacketArrived& event, Instant now) {
+  if (const gossip::Packet& packet = event.packet; packet.lease) {
+    const bool ours = packet.cluster == fnv1a64(options_.cluster) &&
+                      packet.cluster_id == gossip::cluster_number(cluster_id());
+    if (ours) supervisor_.on(*packet.lease, now);
+    return;
+  }
   last_heard_ = now;
   swim_.on_packet(event.from, event.packet, now);
 }

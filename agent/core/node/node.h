@@ -152,6 +152,7 @@ class Node {
   void on(const ProcessExited& event, Instant now) { supervisor_.on(event, now); }
   void on(const CheckEnded& event, Instant now) { supervisor_.on(event, now); }
   void on(const HookEnded& event, Instant now) { supervisor_.on(event, now); }
+  void on(const PauseFailed& event, Instant now) { supervisor_.on(event, now); }
 
   // node_streams.cpp
   void on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, Instant now);
@@ -208,6 +209,7 @@ class Node {
   bool drain_swim(Instant now);
   bool drain_session(Instant now);
   bool drain_supervisor(Instant now);
+  void tell_peer(TellPeer order);
   bool hold_own_address(Instant now);  // false: there was nothing to do
   void on_leases(const LeasesAnswered& answered, Instant now);
   bool drain_master(Instant now);
@@ -269,10 +271,11 @@ class Node {
   mutable MembersShown shown_;
   struct Going {  // what comes before it leaves, or restarts
     Parting parting;
-    bool known = false;        // to the masters
-    Instant by{};              // nobody is waited for any longer
-    Instant alone_by{};        // ... without a coordinator
-    Instant lead_by = kNever;  // ... to take this one's office over
+    bool known = false;                // to the masters
+    Instant by{};                      // nobody is waited for any longer
+    Instant alone_by{};                // ... without a coordinator
+    Instant lead_by = kNever;          // ... to take this one's office over
+    Instant extension_asked = kNever;  // heartbeats from then on extend its leases for a restart
   };
   std::optional<Going> going_;
   std::optional<Instant> begun_;  // when this agent did; nothing once a coordinator took it

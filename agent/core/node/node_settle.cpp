@@ -141,6 +141,8 @@ bool Node::drain_session(Instant now) {
                      emit(Notice{Level::Info,
                                  "registered with coordinator " + up.coordinator,
                                  {.node = up.coordinator}});
+                     supervisor_.on_registering(now);
+                     drain_supervisor(now);
                      reports_.clear();  // the registration says everything
                      send_register();
                      begun_.reset();
@@ -163,12 +165,14 @@ bool Node::drain_session(Instant now) {
                      for (Effect& heard : questions_.coordinator_lost(down.why)) {
                        emit(std::move(heard));
                      }
+                     supervisor_.on_coordinator_lost(down.last_heard, now);
                      renewing_.on_disconnected(now);
                      trial_.on_coordinator(false, now);
                      directory_.on_coordinator_lost(wall_.wall_at(now));
                    },
                    [&](LeasesAnswered& answered) { on_leases(answered, now); },
                    [&](SessionRebuffed& rebuffed) {
+                     supervisor_.on_refused();
                      emit(Notice{Level::Error, rebuffed.why, {.node = rebuffed.master}});
                    },
                    [&](SessionRefused& refused) {
@@ -212,7 +216,11 @@ void Node::send_reports() {
 }
 
 void Node::on_leases(const LeasesAnswered& answered, Instant now) {
-  for (const rpc::LeaseAnswer& answer : answered.answers) {
+  // Only an agent that ends now takes an extension: it says nothing more that could undo it.
+  const bool ends = going_ && answered.sent_at >= going_->extension_asked;
+  if (ends) going_->by = now;
+  for (rpc::LeaseAnswer answer : answered.answers) {
+    if (!ends) answer.extension_ms = 0;
     if (answer.instance != 0) supervisor_.on_lease(answer, answered.sent_at, now);
     if (answer.instance == 0 && own_address_)
       own_address_->on_answer(answer, answered.sent_at, now);
@@ -233,14 +241,25 @@ bool Node::hold_own_address(Instant now) {
   return !effects.empty();
 }
 
+void Node::tell_peer(TellPeer order) {
+  gossip::Packet packet;
+  packet.cluster = fnv1a64(options_.cluster);
+  packet.cluster_id = gossip::cluster_number(cluster_id());
+  packet.from = options_.info.name;
+  packet.protocol = options_.swim.protocol;
+  packet.lease = order.message;
+  emit(health::SendPacket{std::move(order.to), std::move(packet)});
+}
+
 bool Node::drain_supervisor(Instant now) {
   std::vector<InstanceEffect> effects = supervisor_.take_effects();
   for (InstanceEffect& effect : effects) {
     std::visit(Overloaded{
                    [&](StatusChanged& changed) {
                      reports_[changed.status.instance] = changed.status;
-                     emit(notice_of(changed));
+                     if (!changed.quiet) emit(notice_of(changed));
                    },
+                   [&](TellPeer& order) { tell_peer(std::move(order)); },
                    [&](FilesTold& told) { tell_files(told, now); },
                    [&](ProbeCounted& probe) {
                      emit(Measured{"muster_probe_results_total",

@@ -2,8 +2,8 @@
 //
 // Who leaves has its work taken over first: the coordinator places instances elsewhere and stops
 // each one here when it is not needed any more. Who restarts has the masters know it, so that they
-// wait for it before they replace what runs on here. Without a coordinator nobody is waited for,
-// but by an agent that has only just begun and may find one.
+// wait for it before they replace what runs on here, and extend its leases for that time. Without a
+// coordinator nobody is waited for, but by an agent that has only just begun and may find one.
 #include <algorithm>
 #include <utility>
 
@@ -47,6 +47,11 @@ void Node::on_parting_known(const Parting& parting, Instant now) {
   if (!going_ || going_->known || going_->parting != parting) return;
   going_->known = true;
   going_->by = now + kMovePatience;
+  if (parting.for_good()) return;
+  const bool extends = session_.wants_leases() && session_.peer_reads() >= kPausesSince;
+  going_->by = extends ? now + kKnownPatience : now;
+  going_->extension_asked = now;
+  session_.beat_now(now);
 }
 
 bool Node::part(Instant now) {
@@ -54,7 +59,8 @@ bool Node::part(Instant now) {
   if (session_.registered()) going_->alone_by = now + kAlonePatience;
   const bool given_up = now >= std::min(going_->by, going_->alone_by);
   if (!going_->parting.for_good()) {
-    if (!going_->known && !given_up) return false;
+    if (!given_up) return false;
+    drain_supervisor(now);  // the lease keeper gets the extended leases first
     halted_ = true;
     emit(Halt{0, "stopping to be started again; workloads run on"});
     return false;
@@ -62,7 +68,7 @@ bool Node::part(Instant now) {
   // What runs on every node is replaced nowhere.
   const bool moved = std::all_of(
       supervisor_.instances().begin(), supervisor_.instances().end(),
-      [](const auto& one) { return one.second.over() || one.second.spec().on_every_node; });
+      [](const auto& one) { return one.second.finished() || one.second.spec().on_every_node; });
   if (now >= going_->lead_by || (master_ && !master_->active())) going_->lead_by = kNever;
   if ((!moved || going_->lead_by != kNever) && !given_up) return false;
   leave(now);

@@ -53,7 +53,7 @@ void Session::connect_next(Instant now) {
 }
 
 void Session::drop(const std::string& why, Instant retry_at) {
-  if (state_ == State::Registered) effects_.emplace_back(SessionDown{peer_, why});
+  if (state_ == State::Registered) effects_.emplace_back(SessionDown{peer_, why, last_ack_});
   state_ = State::Idle;
   clocks_.reset();
   successor_.clear();
@@ -209,7 +209,8 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
     return;
   }
   if (const NodeName next = successor_; address_of(next)) return on_coordinator(next, now);
-  if (state_ == State::Registered) effects_.emplace_back(SessionDown{peer_, "stepped down"});
+  if (state_ == State::Registered)
+    effects_.emplace_back(SessionDown{peer_, "stepped down", last_ack_});
   state_ = State::Waiting;
   deadline_ = now + options_.patience;
 }
@@ -297,7 +298,8 @@ void Session::beat(Instant now) {
                       wall_.wall_at(now)};
   Duration interval = options_.heartbeat_interval;
   for (const auto& [instance, lease] : wanted_) {
-    beat.leases.push_back({instance, now < lease.held_until});
+    beat.leases.push_back(
+        {instance, now < lease.held_until, lease.paused_token, now < lease.promised_until});
     interval = std::min(interval, lease.renew_every);
   }
   effects_.emplace_back(SendFrame{stream_, std::move(beat)});
@@ -305,6 +307,7 @@ void Session::beat(Instant now) {
 }
 
 void Session::want(const WantLease& lease, Instant now) {
+  if (lease.paused_token != 0) beat_now(now);
   const bool news = lease.wanted ? wanted_.insert_or_assign(lease.instance, lease).second
                                  : wanted_.erase(lease.instance) != 0;
   if (news) beat_now(now);

@@ -49,6 +49,7 @@ struct SessionUp {  // registered: Node sends Register itself through send()
 struct SessionDown {
   NodeName coordinator;  // the one that was lost
   std::string why;
+  Instant last_heard{};
 };
 struct SessionRefused {  // final: this agent must not go on as it is
   std::string why;
@@ -101,9 +102,10 @@ class Session {
   // From now on Hellos say this.
   void set_cluster_id(const std::string& id) { hello_.cluster_id = id; }
 
-  // A heartbeat is due at once when a lease is newly wanted or given back.
+  // A heartbeat is due at once when a lease is newly wanted, paused or given back.
   void want(const failover::WantLease& lease, Instant now);
   void beat_now(Instant now);
+  [[nodiscard]] bool wants_leases() const { return !wanted_.empty(); }
 
   // Sends on the registered stream; false, and nothing sent, when there is none.
   bool send(rpc::Frame frame);

@@ -28,6 +28,8 @@ class AsioAddresses::Impl {
     const asio::steady_timer first(thread_);  // takes the descriptors of all, while there are some
   }
   ~Impl() {
+    // The last renewal may be the one that has to last through a restart.
+    asio::post(thread_, std::packaged_task<void()>([] {})).wait();
     thread_.stop();
     thread_.join();
   }
@@ -84,19 +86,15 @@ class AsioAddresses::Impl {
   asio::io_context& io_;
   Happened happened_;
   asio::thread_pool thread_{1};
-  std::map<InstanceId, Held> claims_;
+  std::map<std::pair<InstanceId, FloatingAddress>, Held> claims_;
   workloads::NeighbourVoice voice_;
   std::optional<asio::thread_pool> closing_;  // of listeners, which blocks
 };
 
 void AsioAddresses::Impl::hold(const HoldAddress& order) {
-  if (const auto old = claims_.find(order.instance);
-      old != claims_.end() && old->second->order.address != order.address) {
-    drop({order.instance, old->second->order.address});
-  }
   // A lifetime is as short as a lease. Where this is forbidden, the control thread has said so.
   if (claims_.empty()) std::ignore = take_precedence();
-  Held& claim = claims_[order.instance];
+  Held& claim = claims_[{order.instance, order.address}];
   if (!claim) claim = std::make_shared<Claim>(thread_, order);
   claim->order.until = order.until;
   const std::optional<IpPrefix> prefix = parse_prefix(order.address.ip);
@@ -106,7 +104,7 @@ void AsioAddresses::Impl::hold(const HoldAddress& order) {
 }
 
 void AsioAddresses::Impl::drop(const DropAddress& order) {
-  if (const auto gone = claims_.extract(order.instance)) end_check(*gone.mapped());
+  if (const auto gone = claims_.extract({order.instance, order.address})) end_check(*gone.mapped());
   const std::optional<IpPrefix> prefix = parse_prefix(order.address.ip);
   if (!prefix || owned(prefix->ip)) return;
   // Also without a claim: an earlier agent may have added it.
@@ -249,10 +247,11 @@ void AsioAddresses::Impl::tell(const Held& claim, State state, const std::string
     say(Level::Warning, "nobody reaches " + claim->prefix.ip.text() + " here any more: " + why);
   }
   claim->told.emplace(state, why);
-  asio::post(io_, [this, weak = std::weak_ptr(claim),
-                   event = AddressChanged{claim->order.instance, state, why}] {
-    if (!weak.expired()) happened_(event);
-  });
+  asio::post(io_,
+             [this, weak = std::weak_ptr(claim),
+              event = AddressChanged{claim->order.instance, state, why, claim->order.address.ip}] {
+               if (!weak.expired()) happened_(event);
+             });
 }
 
 AsioAddresses::AsioAddresses(asio::io_context& io, Happened happened)

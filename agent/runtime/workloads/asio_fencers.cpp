@@ -19,6 +19,7 @@
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/posix_fencing.h"
+#include "workloads/fencing/posix_freezer.h"
 #include "workloads/fencing/posix_lease_keeper.h"
 #include "workloads/process/posix_proc.h"
 #include "workloads/spec/unit_name.h"
@@ -29,6 +30,8 @@ namespace {
 // A keeper that cannot be had is tried again so often, and one that is not needed is let go then.
 constexpr std::chrono::seconds kFencersLook{1};
 constexpr int kSilentLooksMax = 5;
+// For so long a keeper may still act on what it has read before a renewal.
+constexpr std::chrono::seconds kKeeperMayLag{5};
 
 }  // namespace
 
@@ -79,12 +82,19 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     if (order.processes && order.pid == 0) copy.leader = own.copy.leader;
     copy.promoting = own.copy.promoting;
     copy.hook_group = own.copy.hook_group;
-    const bool news = fresh || copy.until < own.copy.until || own.copy.driver != copy.driver ||
-                      own.copy.until <= control_now();
+    copy.address_hook_group = own.copy.address_hook_group;
+    const bool replaced = copy.driver.empty() || copy.leader != own.copy.leader;
+    if (replaced) kill_if_frozen(own);
+    const Instant now = control_now();
+    if (fresh ? is_inherited(order.instance) : own.copy.lease_ends() <= now + kFencersLook / 10)
+      own.may_be_frozen_until = now + kKeeperMayLag;
+    const bool news = fresh || order.paused || copy.until < own.copy.until ||
+                      own.copy.driver != copy.driver || own.copy.until <= now;
     const failover::LeaseTimes times{lease_of(order.spec)};
     own.ends = order.processes ? order.until - (times.guard() - times.terminate()) : kNever;
     own.copy = std::move(copy);
-    write(own);
+    if (order.paused && order.processes) freeze(own);
+    is_to_thaw(own) ? thaw(own) : write(own);
     if (fresh && own.written) supersede(own.copy);
     if (news) wake();
     if (fresh) call();
@@ -105,16 +115,38 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     write(found->second);
   }
 
+  void guard_address_hook(InstanceId instance, const std::string& group) {
+    const auto found = own_.find(instance);
+    if (found == own_.end()) return;
+    found->second.copy.address_hook_group = group;
+    write(found->second);
+  }
+
   void unguard_hook(InstanceId instance, const std::string& group) {
     const auto found = own_.find(instance);
     if (found != own_.end() && found->second.copy.hook_group == group)
       guard_hook(instance, "", false);
+    if (found != own_.end() && found->second.copy.address_hook_group == group)
+      guard_address_hook(instance, "");
   }
 
   void unguard(InstanceId instance) {
-    if (const auto own = own_.extract(instance)) release(own.mapped().slot);
+    if (auto own = own_.extract(instance)) {
+      kill_if_frozen(own.mapped());
+      release(own.mapped().slot);
+    }
     supersede({.instance = instance, .agent = around_.agent_id});
     wake();
+  }
+
+  void before_kill(InstanceId instance) {
+    const auto found = own_.find(instance);
+    if (found == own_.end()) return;
+    Own& own = found->second;
+    find_frozen(own);
+    const bool is_unit = own.copy.driver == "systemd" && !own.frozen.empty();
+    if (is_unit && workloads::seal_frozen(own.frozen)) own.frozen.clear();  // systemd kills it
+    kill_if_frozen(own);
   }
 
   void when_kept(std::function<void()> then) {
@@ -133,7 +165,69 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     workloads::GuardedCopy copy{};
     Instant ends = kNever;
     bool written = true;
+    std::string frozen{};           // the directory of its control group, while that is frozen
+    Instant may_be_frozen_until{};  // by a keeper, without this agent knowing
   };
+
+  // --- pauses ---
+
+  void freeze(Own& own) {
+    Result<std::string> group = own.frozen.empty() ? workloads::freezer_of(own.copy) : own.frozen;
+    const Status frozen =
+        group ? workloads::set_frozen(*group, true) : tl::unexpected(group.error());
+    if (frozen) {
+      own.frozen = std::move(*group);
+      // An older keeper would not notice when systemd restarts a unit: it shall kill that in time.
+      if (own.copy.driver == "systemd") return;
+      own.copy.until = own.copy.kill_at();
+      own.copy.paused = true;
+      return;
+    }
+    own.copy.pause = Duration{0};
+    asio::post(io_, [self = shared_from_this(),
+                     event = PauseFailed{own.copy.instance, frozen.error().text}] {
+      if (!self->stopped_) self->happened_(event);
+    });
+  }
+
+  static void find_frozen(Own& own) {
+    if (!own.frozen.empty() || own.copy.driver.empty() || control_now() >= own.may_be_frozen_until)
+      return;
+    const Result<std::string> group = workloads::freezer_of(own.copy);
+    if (group && workloads::is_frozen(*group)) own.frozen = *group;
+  }
+
+  static bool is_to_thaw(Own& own) {
+    if (own.copy.paused || own.copy.driver.empty() || control_now() >= own.ends) return false;
+    find_frozen(own);
+    return !own.frozen.empty();
+  }
+
+  // Should this agent stall before the thaw, the keeper must kill: it could not keep it frozen.
+  void thaw(Own& own) {
+    const Duration pause = std::exchange(own.copy.pause, Duration{0});
+    write(own);
+    if (const Status thawed = workloads::set_frozen(own.frozen, false); !thawed) {
+      say(Level::Error,
+          guarded_text(own.copy) + " cannot be thawed, and is killed: " + thawed.error().text,
+          {.instance = own.copy.instance});
+      kill_if_frozen(own);
+    }
+    own.frozen.clear();
+    own.may_be_frozen_until = control_now() + kKeeperMayLag;
+    own.copy.pause = pause;
+    write(own);
+    wake();
+  }
+
+  static void kill_if_frozen(Own& own) {
+    if (!own.frozen.empty()) workloads::kill_frozen(std::exchange(own.frozen, {}));
+  }
+
+  [[nodiscard]] bool is_inherited(InstanceId instance) const {
+    return std::ranges::any_of(inherited_,
+                               [&](const auto& one) { return one.second.instance == instance; });
+  }
 
   // --- the table ---
 
@@ -143,6 +237,9 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     copy.cluster = around_.cluster;
     copy.node = around_.node;
     copy.address = order.spec.floating_address.value_or(FloatingAddress{});
+    copy.more_addresses = order.spec.more_addresses;
+    copy.pause = order.pause;
+    copy.token = order.token;
     if (!order.processes) return copy;
     copy.driver = order.spec.driver;
     copy.leader = {order.pid, order.start_time};
@@ -185,10 +282,13 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
         at = inherited_.erase(at);
         continue;
       }
-      if (!old.address.ip.empty() && old.address == copy.address) {
-        old.address = {};
+      const auto is_taken = [&](const FloatingAddress& address) {
+        return address == copy.address || std::ranges::count(copy.more_addresses, address) != 0;
+      };
+      const bool first = !old.address.ip.empty() && is_taken(old.address);
+      if (first) old.address = {};
+      if (std::erase_if(old.more_addresses, is_taken) != 0 || first)
         (void)fencing_->table.write(slot, old);
-      }
       ++at;
     }
   }
@@ -283,6 +383,12 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
       if (news.kind == workloads::KeeperNews::Kind::Watchdog && (greeted_ || !text.empty())) {
         fencing_->watchdog = text.empty();
       }
+      if (news.kind == workloads::KeeperNews::Kind::Paused) {  // perhaps as its lease was renewed
+        for (auto& [instance, own] : own_) {
+          own.may_be_frozen_until = control_now() + kKeeperMayLag;
+          if (is_to_thaw(own)) thaw(own);
+        }
+      }
       greeted_ = true;
       lacking_ = false;
     }
@@ -367,11 +473,15 @@ AsioFencers::~AsioFencers() { impl_->stop(); }
 
 void AsioFencers::guard(const Guard& order) { impl_->guard(order); }
 void AsioFencers::unguard(const Unguard& order) { impl_->unguard(order.instance); }
+void AsioFencers::before_kill(InstanceId instance) { impl_->before_kill(instance); }
 void AsioFencers::guard_process(InstanceId instance, const workloads::Process& process) {
   impl_->guard_process(instance, process);
 }
 void AsioFencers::guard_hook(InstanceId instance, const std::string& group, bool promotes) {
   impl_->guard_hook(instance, group, promotes);
+}
+void AsioFencers::guard_address_hook(InstanceId instance, const std::string& group) {
+  impl_->guard_address_hook(instance, group);
 }
 void AsioFencers::unguard_hook(InstanceId instance, const std::string& group) {
   impl_->unguard_hook(instance, group);

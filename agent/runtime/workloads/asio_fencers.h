@@ -1,4 +1,4 @@
-// Who ends leased instances when this agent cannot?
+// Who pauses leased instances, and ends them when this agent cannot?
 //
 // A driver (Asio around workloads/fencing/posix_guard_table and posix_lease_keeper). Called on the
 // control thread, on which its Events come too, never from within a call. A guard is in the table
@@ -28,10 +28,12 @@ class AsioFencers {
 
   void guard(const Guard& order);
   void unguard(const Unguard& order);
+  void before_kill(InstanceId instance);  // kills what is frozen of it, and thaws the empty group
   // Its process is made and waits for its start: no Guard has that pid yet.
   void guard_process(InstanceId instance, const workloads::Process& process);
   // A hook is about to begin in the control group with this name.
   void guard_hook(InstanceId instance, const std::string& group, bool promotes);
+  void guard_address_hook(InstanceId instance, const std::string& group);  // may run beside that
   // That hook has ended. Does nothing if another has begun since.
   void unguard_hook(InstanceId instance, const std::string& group);
 

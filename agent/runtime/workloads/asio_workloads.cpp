@@ -82,6 +82,7 @@ void AsioWorkloads::start(StartProcess& effect) {
 }
 
 void AsioWorkloads::act(SignalProcess& effect) {
+  if (effect.signal == Signal::Kill) fencers_.before_kill(effect.instance);
   if (InstanceDriver* driver = driver_of(effect.spec)) {
     driver->signal(effect);
     if (driver != &units_ || effect.signal != Signal::Kill) return;
@@ -130,7 +131,8 @@ void AsioWorkloads::act(RunCheck& effect) {
 }
 
 void AsioWorkloads::act(RunHook& effect) {
-  if (effect.hook != Hook::Promote) return run_hook(std::move(effect));
+  if (effect.hook != Hook::Promote && effect.hook != Hook::Acquire)
+    return run_hook(std::move(effect));
   fencers_.when_kept([this, hook = std::move(effect)] { run_hook(hook); });
 }
 
@@ -144,6 +146,13 @@ void AsioWorkloads::run_hook(RunHook effect) {
   order.spec = std::move(effect.spec);
   order.env = std::move(effect.env);
   add_volumes(order.spec, order.env);
+  // These two are about the node's network, and may run while there is no container.
+  const bool for_address = effect.hook == Hook::Acquire || effect.hook == Hook::Release;
+  if (for_address && order.spec.driver == "podman") {
+    order.spec.driver = "process";
+    order.spec.user.clear();
+    order.spec.working_dir.clear();
+  }
   const std::pair key{effect.instance, effect.id};
   const bool promotes = effect.hook == Hook::Promote && order.spec.driver != "podman";
   if (promotes) order.env[workloads::kPromotingVariable] = std::to_string(order.instance);
@@ -151,6 +160,7 @@ void AsioWorkloads::run_hook(RunHook effect) {
   const auto group = std::make_shared<std::string>();
   const auto guard = [&](const std::string& name) {
     *group = name;
+    if (for_address) return fencers_.guard_address_hook(order.instance, name);
     fencers_.guard_hook(order.instance, name, promotes);
   };
   const auto tell = [this, key, group](health::CheckResult result, std::string text) {

@@ -84,7 +84,9 @@ void resume_guards(std::vector<RecoveredInstance>& recovered, const Surroundings
     });
     if (found == recovered.end() || copy.agent != around.agent_id) continue;
     if (found->running) {
-      found->guarded_until = copy.until;
+      found->guarded_until = copy.lease_ends();
+      if (copy.pause != Duration{0} && (!entry.ended || copy.driver.empty()))
+        found->pause_token = copy.token;
     } else if (copy.driver == "process" && !entry.ended) {
       copy.driver.clear();
       copy.group.clear();

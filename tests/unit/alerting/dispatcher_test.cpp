@@ -78,6 +78,28 @@ struct DispatcherTest : testing::Test {
   std::optional<Dispatcher> dispatcher;
 };
 
+TEST_F(DispatcherTest, ManySilencesAreMatchedInSlicesAndNothingIsSentBefore) {
+  std::size_t tried = 0;
+  DeliveryOptions options{document};
+  options.whole_match = [&](std::string_view text, const std::string& pattern) {
+    ++tried;
+    return Result<bool>(pattern == ".*|7" && text != "A");
+  };
+  for (int i = 0; i < 300; ++i) {
+    const Matcher matcher{"alertname", MatchKind::Regex, ".*|" + std::to_string(i)};
+    state.silences[std::to_string(i)] = {{matcher}, wall(), wall() + 1h, "", ""};
+    cluster.push_back({{{"alertname", i == 0 ? "A" : "B" + std::to_string(i)}}, {}, wall()});
+  }
+  dispatcher.emplace(options, "n1", state, version, wall(), now);
+  dispatcher->of_cluster(cluster);
+  std::string told;
+  for (int step = 0; step < 1500; ++step) {
+    told += during(10ms);
+    ASSERT_LT(std::exchange(tried, 0), 300U * 300U / 2);
+  }
+  EXPECT_EQ(told, "+A");
+}
+
 TEST_F(DispatcherTest, BesideAnOldMasterItWritesWhatThatOneReadsAndRepeatsNothingAfterItsUpgrade) {
   version = 3;
   cluster = {{{{"alertname", "NodeFailed"}}, {}, wall()}};

@@ -289,6 +289,14 @@ TEST_F(RulesTest, AnUnplaceableWorkloadListsItsReasonsSinceTheEvent) {
   EXPECT_EQ(alerts[0].annotations.at("description"), "n1: not enough memory; n2: failed");
 }
 
+TEST_F(RulesTest, OneAlertStandsForTheUnplaceableWorkloadsBeyondTheLimit) {
+  for (std::size_t i = 0; i < kAlertsOfRuleMax + 7; ++i)
+    state.unplaceable.put("w" + std::to_string(i), {"n1: failed"});
+  const auto alerts = now();
+  ASSERT_EQ(alerts.size(), kAlertsOfRuleMax + 1);
+  EXPECT_EQ(alerts.back().annotations.at("summary"), "no node can take 7 more workloads");
+}
+
 TEST_F(RulesTest, AChangeOfCoordinatorFiresForAMinute) {
   elected("n2", "n2 is coordinator in term 7, after n1 (n1 lost its quorum, after a while)", kNow);
   const auto alerts = at(kNow + seconds(60) - milliseconds(1));

@@ -76,8 +76,8 @@ TEST_F(WhatIfTest, AnExclusiveCopyWaitsForTheLeaseAndUnderANewCoordinatorForAllO
   WorkloadSpec spec = spec_in("b");
   spec.exclusive = true;
   run(spec);
-  EXPECT_EQ(steps({.fail = {"n4"}}).back(), "place n5 800 5100");
-  EXPECT_EQ(steps({.fail = {"n1", "n4"}}).back(), "place n5 800 5500");
+  EXPECT_EQ(steps({.fail = {"n4"}}).back(), "place n5 1870 5100");
+  EXPECT_EQ(steps({.fail = {"n1", "n4"}}).back(), "place n5 2320 5500");
   EXPECT_EQ(steps({.drain = "n4"}), (Lines{"stop n4 0", "place n5 0 3000"}));
   EXPECT_EQ(steps({.zone = "a"}), (Lines{"stop n4 1500"})) << "no quorum";
 }
@@ -88,7 +88,7 @@ TEST_F(WhatIfTest, AStandbyTakesOverOrTheActiveOneIsDemotedWithoutAQuorum) {
   spec.replicas = 2;
   run(spec);
   const Lines lines = steps({.fail = {"n4"}});
-  EXPECT_EQ(std::count(lines.begin(), lines.end(), "activate n5 800 2100"), 1);
+  EXPECT_EQ(std::count(lines.begin(), lines.end(), "activate n5 1870 2100"), 1);
   EXPECT_EQ(steps({.fail = {"n1", "n2"}}), (Lines{"demote n4 1500"}));
 }
 

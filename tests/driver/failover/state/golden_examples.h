@@ -43,6 +43,7 @@ class Examples {
     for (CommandBody& body : rollout_examples(13)) add(std::move(body), {}, ann_, 0, 10);
     for (CommandBody& body : job_examples(16, at_)) add(std::move(body), {}, ann_, 0, 10);
     for (CommandBody& body : limit_examples()) add(std::move(body), {}, ann_, 0, 11);
+    pauses();
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -274,6 +275,24 @@ class Examples {
     spec.liveness->service = "shop";
     add4(PutWorkload{spec});
     all_.back().version = 5;
+  }
+
+  void pauses() {
+    WorkloadSpec spec;
+    spec.name = "edge";
+    spec.command = {"/usr/bin/edge"};
+    spec.floating_address = {"10.0.9.1/32", "eth0"};
+    spec.more_addresses = {{"10.0.9.2/32", "eth0"}};
+    spec.max_pause = std::chrono::seconds(5);
+    spec.without_quorum = WithoutQuorum::Release;
+    spec.on_acquire = {"/usr/bin/cloud", "attach"};
+    spec.on_release = {"/usr/bin/cloud", "detach"};
+    add(PutWorkload{spec}, {}, ann_, 0, kPausesSince);
+    spec.name = "edge-2";
+    spec.floating_address->ip = "10.0.9.3/32";
+    spec.max_pause = {};
+    spec.never_pauses = true;
+    add(PutWorkload{spec}, {}, ann_, 0, kPausesSince);  // its second address is taken
   }
 
   static constexpr std::uint64_t kRenewedAt = 1174;

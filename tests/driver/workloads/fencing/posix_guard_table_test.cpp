@@ -39,7 +39,10 @@ TEST(GuardTable, KeepsItsLayout) {
       2, {7, Instant(Duration(5)), "process", {3, 4}, "g", "a", "c", "n", {"10.0.0.5/24", "e0"}}));
   std::string bytes(1024, 'x');
   ASSERT_EQ(::pread(table.descriptor(), bytes.data(), bytes.size(), 2048), 1016);
-  EXPECT_STREQ(bytes.c_str() + 8, "7\n5\nprocess\n3\n4\ng\na\nc\nn\n10.0.0.5/24\ne0\n");
+  EXPECT_STREQ(
+      bytes.c_str() + 8,
+      "7\n5\nprocess\n3\n4\ng\na\nc\nn\n10.0.0.5/24\ne0\n"
+      "0\n\n0\n0\n0\n\n");  // lines that were added later, and that older keepers pass over
   const GuardTable::Contents all = table.read();
   ASSERT_EQ(all.entries.size(), 1U);
   EXPECT_EQ(all.entries.at(2).copy.leader, (Process{3, 4}));
@@ -94,11 +97,11 @@ TEST(OverdueCopies, FindsACopyWhosePidNobodyToldAndNotThatOfAnotherAgent) {
   const Process stranger = begin("b");
   const OverdueCopies::Due due{{1, {{7, {}, "process", {}, cluster, "a", cluster, "n"}, 1}}};
   OverdueCopies overdue;
-  EXPECT_TRUE(overdue.end(due).survivors);
+  EXPECT_TRUE(overdue.end(due, Instant{}).survivors);
   int status = 0;
   ::waitpid(static_cast<pid_t>(own.pid), &status, 0);
   EXPECT_EQ(exit_from(status).signal, SIGKILL);
-  EXPECT_EQ(overdue.end(due).ended.size(), 1U);
+  EXPECT_EQ(overdue.end(due, Instant{}).ended.size(), 1U);
   EXPECT_TRUE(signal_group(stranger.pid, stranger.start_time, SIGTERM));
   ::waitpid(static_cast<pid_t>(stranger.pid), &status, 0);
   EXPECT_EQ(exit_from(status).signal, SIGTERM);

@@ -86,7 +86,9 @@ struct LiveRowsTest : failover::StateTest {
     MasterView master;
     master.has_leader = true;
     master.state = std::make_shared<const ClusterState>(state);
-    master.waits = std::make_shared<const Waits>(failover::plan(state, wall, {}).waits);
+    Waits waits;
+    for (const auto& [name, why] : failover::plan(state, wall, {}).waits) waits.put(name, why);
+    master.waits = std::make_shared<const Waits>(waits);
     made.master = std::make_shared<const MasterView>(std::move(master));
     return made;
   }

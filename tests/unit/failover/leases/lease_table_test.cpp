@@ -106,10 +106,25 @@ TEST_F(LeaseTableTest, ANewCoordinatorRenewsAtOnceAndGrantsOnlyAfterALease) {
   EXPECT_EQ(refusal(first, 1, true), "");
 }
 
-TEST_F(LeaseTableTest, ACopyOnAFailedNodeIsNotRenewed) {
+TEST_F(LeaseTableTest, ACopyOnAFailedNodeIsRenewedUntilItHasASuccessor) {
   EXPECT_EQ(refusal(first, 1), "");
   ASSERT_TRUE(put(NodeFailed{"n1", "silent"}));
+  EXPECT_EQ(refusal(first, 1, true), "");
+  EXPECT_EQ(refusal(first, 1), "its node counts as failed");
+  replace();
   EXPECT_EQ(refusal(first, 1, true), "its node counts as failed");
+}
+
+TEST_F(LeaseTableTest, ANewCoordinatorLetsAPausedCopyResumeAtOnceUnlessItHasASuccessor) {
+  const Asker on_record{"n1", state.nodes.at("n1").info.boot};
+  const rpc::LeaseAsk paused{1, false, placement(1).token};
+  const auto resumes = [&](const Asker& asker) {
+    return LeaseTable(state, now).answer(state, asker, paused, now, now).refusal.empty();
+  };
+  EXPECT_TRUE(resumes(on_record));
+  EXPECT_FALSE(resumes({"n1", "a clone"}));
+  replace();
+  EXPECT_FALSE(resumes(on_record));
 }
 
 }  // namespace

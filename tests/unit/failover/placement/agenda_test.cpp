@@ -120,6 +120,39 @@ TEST_F(EventfulTest, APlannerPlansAsOneThatHasSeenNoEarlierState) {
   }
 }
 
+TEST_F(EventfulTest, WorkloadsWithoutAnInstanceArePlannedSomeAtATimeUntilAllHadTheirTurn) {
+  node("n1");
+  for (int i = 0; i < 50; ++i) {
+    WorkloadSpec picky = spec("w" + std::to_string(i), 1);
+    picky.constraints = {{"node", true, "n2"}};
+    picky.resources = {};
+    ASSERT_TRUE(put(PutWorkload{picky}));
+  }
+  Planner planner;
+  std::size_t idle = 0;
+  Circumstances beside{.idle_max = 5};
+  beside.on_workload = [&](std::string_view name) {
+    idle += !name.empty() && placements_of(state, std::string(name)).empty();
+  };
+  const auto plan_until_calm = [&] {
+    for (int plans = 0; plans < 100; ++plans) {
+      Plan next = planner.plan(state, wall, beside);
+      EXPECT_LE(std::exchange(idle, 0), 10U);
+      if (next.commands.empty() && !next.incomplete) return;
+      for (CommandBody& command : next.commands) ASSERT_TRUE(put(std::move(command)));
+    }
+    FAIL() << "it never comes to rest";
+  };
+  plan_until_calm();
+  EXPECT_EQ(state.unplaceable.size(), 50U);
+  EXPECT_EQ(planner.parked().size(), 50U);
+  EXPECT_EQ(planner.parked().at("w7"), "no node can take another copy");
+  node("n2");
+  plan_until_calm();
+  EXPECT_EQ(state.placements.size(), 50U);
+  EXPECT_TRUE(planner.parked().empty());
+}
+
 TEST_F(EventfulTest, NoNodesAssignmentsChangeUnnoticed) {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     Assigning kept;
@@ -142,13 +175,13 @@ TEST_F(EventfulTest, AReportOfOneCopyConcernsItsWorkloadAloneAndNoAssignment) {
   Agenda agenda;
   Assigning assigning;
   agenda.follow(state, occupancy, kStateVersion);
-  EXPECT_EQ(agenda.take().size(), 3U);
+  EXPECT_EQ(agenda.take(occupancy, SIZE_MAX).size(), 3U);
   EXPECT_EQ(assigning.follow(state), std::set<NodeName>{"n1"});
 
   report(copies("b").front(), Phase::Running);
   occupancy.follow(state);
   agenda.follow(state, occupancy, kStateVersion);
-  EXPECT_EQ(agenda.take(), std::vector{&state.workloads.at("b")});
+  EXPECT_EQ(agenda.take(occupancy, SIZE_MAX), std::vector{&state.workloads.at("b")});
   EXPECT_EQ(assigning.follow(state), std::set<NodeName>());
 }
 

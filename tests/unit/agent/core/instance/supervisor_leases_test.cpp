@@ -229,6 +229,16 @@ TEST_F(SupervisorLeases, AMemberThatCannotBeStoredIsNotPromoted) {
   EXPECT_TRUE(only<RunHook>().empty());
   EXPECT_EQ(status().standing, Standing::Unfit);
   EXPECT_EQ(status().why, "it is not promoted: the disk is full");
+  EXPECT_TRUE(only<SignalProcess>().empty());
+}
+
+TEST_F(SupervisorLeases, AMemberWhoseLeaseRunsOutBeforePromoteRunsKeepsRunning) {
+  running(member(true));
+  saved(1);
+  grant();
+  tick_at(now + 1500ms);
+  EXPECT_TRUE(only<SignalProcess>().empty());
+  EXPECT_EQ(status().standing, Standing::Standby);
 }
 
 TEST_F(SupervisorLeases, AMemberWhoseTurnPassesBeforePromoteRunsKeepsRunning) {

@@ -2,17 +2,20 @@
 //
 // An exclusive instance: lease, address, start. One of a group: start as a standby; when it is
 // ready and its turn has come, lease, promote, address; and back again in the reverse order. A
-// member of which nobody knows what it is, is ended: every start makes a standby.
+// member of which nobody knows what it is, is ended: every start makes a standby. When the lease
+// runs out, the instance is paused until the coordinator says whether it may go on.
 #include <algorithm>
 #include <utility>
 
 #include "agent/core/instance/instance.h"
+#include "base/model/legacy_texts.h"
 
 namespace muster::agent {
 namespace {
 
 // The coordinator has tried the others by then.
 constexpr Duration kUnfitFor = std::chrono::seconds(5);
+constexpr const char* kPausedText = "paused: its lease has run out";
 
 // For a member that has to end before the next one is promoted.
 Duration member_grace(const WorkloadSpec& spec) {
@@ -25,6 +28,11 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   assignment_.token = assignment.token;
   assignment_.active = assignment.active;
   assignment_.members = assignment.members;
+  if (lease_) lease_->on_assignment(assignment);
+  const bool advertises = spec().without_quorum == WithoutQuorum::Takeover;  // also after a reboot
+  if (std::exchange(assignment_.peers, assignment.peers) != assignment.peers && advertises &&
+      runs())
+    save();
   if (files_ && !over() && files_->take_pins(assignment, now)) {
     if (std::holds_alternative<Awaiting>(stage_) && !spec().uses.empty()) launch(now);
     if (!std::holds_alternative<Saving>(stage_)) save();
@@ -39,6 +47,7 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   if (!std::holds_alternative<Saving>(stage_)) save();
   if (std::holds_alternative<Awaiting>(stage_)) return launch(now);
   if (!std::holds_alternative<Up>(stage_) || progress_ != Progress::Up || post_start_due_) return;
+  if (is_paused()) return;  // its probes begin again with it
   const bool ready = status_.phase == Phase::Ready;
   begin_probes(now, true);
   // What was ready is taken to be so until its probe says otherwise.
@@ -46,37 +55,61 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   if (!ready && !assignment_.unmanaged) enter(Up{}, phase_up(), "", now);
 }
 
-void Instance::adopt_lease(std::optional<Instant> guarded_until, bool may_be_active, Instant now) {
+void Instance::make_lease() {
   if (lease_of(spec()) == Duration{0}) return;
-  lease_.emplace(status_.instance, lease_of(spec()));
-  if (guarded_until) lease_->resume(*guarded_until);
-  if (spec().exclusive || !(guarded_until || assignment_.active || may_be_active)) return;
+  lease_.emplace(context_, assignment_, status_, [this] { return environment(); });
+}
+
+void Instance::adopt_lease(const std::optional<failover::ResumedGuard>& guard, bool may_be_active,
+                           Instant now) {
+  make_lease();
+  if (!lease_) return;
+  lease_->adopt(guard);
+  if (guard) assignment_.token = std::max(assignment_.token, guard->token);
+  if (spec().exclusive || !(guard || assignment_.active || may_be_active)) return;
   promoted_ = true;
   if (spec().group && !assignment_.active) {
     stand(Standing::Demoting, "");
     return doom(member_grace(spec()), "its agent ended amid a promotion or demotion", now);
   }
-  assignment_.active = true;  // until the coordinator says otherwise
-  stand(Standing::Active, status_.why);
+  const bool was_active = std::exchange(assignment_.active, true);  // until it is told otherwise
+  stand(was_active || spec().on_acquire.empty() ? Standing::Active : Standing::Promoting,
+        status_.why);
 }
 
 void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
   if (!lease_) return;
   // Another's turn may have come and gone since its assignment.
   assignment_.token = std::max(assignment_.token, answer.token);
-  lease_->on_answer(answer, sent_at, now);
+  const bool was_paused = is_paused();
+  lease_->term().on_answer(answer, sent_at, now);
+  if (was_paused && !is_paused()) resume(now);
 }
 
 void Instance::doubt_lease(Instant now) {
-  if (lease_) lease_->doubt(now);
+  if (lease_) lease_->term().doubt(now);
+}
+
+void Instance::end_lease_extension(Instant now) {
+  if (lease_) lease_->term().end_extension(now);
 }
 
 void Instance::on(const AddressChanged& event, Instant /*now*/) {
-  if (lease_) lease_->on(event);
+  if (lease_) lease_->term().on(event);
+}
+
+void Instance::on(const gossip::LeaseMessage& message, Instant now) {
+  if (lease_ && !over()) lease_->on(message, promoted_, now);
+}
+
+void Instance::on(const PauseFailed& event, Instant now) {
+  if (!is_paused()) return;
+  lease_->term().end_pause();
+  fence(now, "its lease has run out, and it cannot be paused: " + event.why);
 }
 
 std::string Instance::why_no_lease() const {
-  const std::string& refusal = lease_->refusal();
+  const std::string& refusal = lease_->term().refusal();
   return "waits for its lease" + (refusal.empty() ? "" : ": " + refusal);
 }
 
@@ -88,20 +121,25 @@ std::string Instance::why_not_yet(Instant now) const {
   }
   if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
   if (!spec().exclusive) return "";
-  if (!lease_->held(now)) return why_no_lease();
-  if (!spec().floating_address || lease_->has_address()) return "";
-  return "waits for its address" + (lease_->address() ? ": " + lease_->address()->why : "");
+  if (!lease_->term().held(now)) return why_no_lease();
+  if (!spec().floating_address || lease_->term().has_address()) return "";
+  const std::optional<AddressChanged> address = lease_->address();
+  return "waits for its address" + (address ? ": " + address->why : "");
 }
 
 failover::WorkloadLease::Needs Instance::needs() const {
   const bool there = runs() || std::holds_alternative<Launching>(stage_);
-  if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_};
-  const bool candidate = assignment_.active && !assignment_.unmanaged &&
+  if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_, pause_limit()};
+  const bool candidate = lease_->shall_be_active() && !assignment_.unmanaged &&
                          status_.standing == Standing::Standby && status_.phase == Phase::Ready;
   const bool promoting = status_.standing == Standing::Promoting && !hooks_.any() &&
                          std::holds_alternative<Up>(stage_);
-  return {promoted_ || candidate, promoted_ && (promoting || status_.standing == Standing::Active),
-          promoted_ && spec().group, status_.pid, start_time_};
+  return {promoted_ || candidate,
+          promoted_ && (promoting || status_.standing == Standing::Active),
+          promoted_ && spec().group,
+          status_.pid,
+          start_time_,
+          pause_limit()};
 }
 
 void Instance::align(Instant now) {
@@ -109,59 +147,90 @@ void Instance::align(Instant now) {
 }
 
 void Instance::align(const failover::WorkloadLease::Needs& wanted, Instant now) {
-  for (failover::LeaseEffect& effect : lease_->align(wanted, spec(), now)) {
-    std::visit([&](auto& what) { context_.effects.emplace_back(std::move(what)); }, effect);
-  }
+  lease_->align(wanted, promoted_, now);
 }
 
 void Instance::heed_lease(Instant now) {
   if (!lease_) return;
-  if (!lease_->held(now)) {
+  lease_->keep_up(is_up(), now);
+  if (!lease_->term().held(now) && !pause(now)) {
+    if (hooks_.is_held()) demote(now);  // its promote hook has not begun, so it is a standby still
     if (runs() && needs().processes) fence(now);
     if (promoted_ && !spec().group) {
       promoted_ = false;
+      lease_->term().end_pause();
       stand(Standing::Standby, "its lease has run out");
       save();
     }
   }
   if (std::holds_alternative<Awaiting>(stage_)) launch(now);
-  if (!spec().exclusive && std::holds_alternative<Up>(stage_)) heed_turn(now);
+  if (!spec().exclusive && is_up() && !is_paused()) heed_turn(now);
   if (spec().group) note_listed(now);
   align(now);
 }
 
+// A hook runs outside of the instance's control group, and would go on.
+Duration Instance::pause_limit() const {
+  const bool steady = is_up() && progress_ == Progress::Up && !hooks_.any() && !lease_->runs_hook();
+  const bool its_turn = spec().exclusive || (promoted_ && assignment_.active);
+  return steady && its_turn ? max_pause_of(spec()) : Duration{0};
+}
+
+// Its phase stays as it is: an instance that is not ready would be failed over.
+bool Instance::pause(Instant now) {
+  const bool begins = !is_paused();
+  if (!lease_->term().pause(pause_limit(), now)) return false;
+  if (!begins || !needs().processes) return true;
+  probes_.drop();
+  if (status_.why == kAdopted) return true;  // the masters go by what they knew of it
+  status_.why = kPausedText;
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+  return true;
+}
+
+void Instance::resume(Instant now) {
+  if (!needs().processes) return;
+  align(now);  // it is thawed before it is probed
+  begin_probes(now, true);
+  if (status_.phase == Phase::Ready) probes_.assume_ready();
+  if (status_.why != kPausedText) return;
+  status_.why = status_.phase == Phase::Ready ? remark_ : "";
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
 // No hook delays it, and no renewal that comes late takes it back.
-void Instance::fence(Instant now) {
+void Instance::fence(Instant now, const std::string& why) {
+  const bool frozen = is_paused();
+  lease_->term().end_pause();
   const auto* ending = std::get_if<Ending>(&stage_);
   if (ending != nullptr && ending->fenced) return;
-  Ending fenced = ending != nullptr ? *ending : Ending{kNever, "its lease has run out"};
-  fenced.kill_at = std::min(fenced.kill_at, std::max(lease_->kill_at(), now));
+  Ending fenced = ending != nullptr ? *ending : Ending{kNever, why};
+  fenced.kill_at = std::min(fenced.kill_at, frozen ? now : std::max(lease_->term().kill_at(), now));
   fenced.fenced = true;
   fenced.draining = false;
   const bool late = fenced.kill_at <= now;
   hooks_.drop();
   probes_.drop();
   if (promoted_ && status_.standing != Standing::Unfit) status_.standing = Standing::Demoting;
-  enter(fenced, fenced.doom.empty() ? Phase::Stopping : Phase::Running, "its lease has run out",
-        now);
+  enter(fenced, fenced.doom.empty() ? Phase::Stopping : Phase::Running, why, now);
   signal(late ? Signal::Kill : Signal::Terminate);
 }
 
 void Instance::heed_turn(Instant now) {
   const Standing standing = status_.standing;
   const bool up = standing == Standing::Promoting || standing == Standing::Active;
-  if (up && !assignment_.active) return demote(now);
+  if (up && !lease_->shall_be_active()) return demote(now);
   if (standing == Standing::Standby && needs().lease) {
-    if (lease_->held(now)) return promote(now);
-    lease_remark_ = lease_->refusal().empty() ? "" : why_no_lease();
+    if (lease_->term().held(now)) return promote(now);
+    lease_remark_ = lease_->term().refusal().empty() ? "" : why_no_lease();
     return stand(standing, lease_remark_);
   }
   if (standing == Standing::Standby && !lease_remark_.empty() && status_.why == lease_remark_) {
     return stand(standing, remark_);  // its turn has passed
   }
   if (!up || hooks_.any()) return;
-  const std::optional<AddressChanged>& address = lease_->address();
-  if (!spec().floating_address || lease_->has_address()) {
+  const std::optional<AddressChanged> address = lease_->address();
+  if (!spec().floating_address || lease_->term().has_address()) {
     if (standing == Standing::Active) return;
     stand(Standing::Active, "");
     save();
@@ -188,8 +257,11 @@ void Instance::promote(Instant now) {
 void Instance::start_promote_hook(const Status& saved, Instant now) {
   if (!hooks_.is_held()) return;
   hooks_.drop();
-  if (!saved) return unfit("it is not promoted: " + saved.error().text, now);
-  begin_hook(Hook::Promote, now + spec().group->timeout, now);
+  if (saved) return begin_hook(Hook::Promote, now + spec().group->timeout, now);
+  promoted_ = false;  // nothing has touched it, so it runs on as a standby
+  stand(Standing::Unfit, "it is not promoted: " + saved.error().text);
+  fit_at_ = now + kUnfitFor;
+  save_retry_at_ = std::min(save_retry_at_, fit_at_);
 }
 
 void Instance::demote(Instant now) {
@@ -210,8 +282,14 @@ void Instance::demote(Instant now) {
 }
 
 void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now) {
-  if (auto* ending = std::get_if<Ending>(&stage_)) {  // it keeps its lease until it has ended
+  if (auto* ending = std::get_if<Ending>(&stage_)) {
     ending->remark = failure;
+    // Unless it has become a standby, it keeps its lease until it has ended.
+    if (hook == Hook::Demote && failure.empty()) {
+      step_back();
+      context_.effects.emplace_back(StatusChanged{status_, spec().name});
+      save();
+    }
     return terminate(ending->kill_at, now);
   }
   if (hook == Hook::Promote) return failure.empty() ? heed_turn(now) : unfit(failure, now);
@@ -241,6 +319,7 @@ void Instance::stand(Standing standing, const std::string& why) {
 
 void Instance::step_back() {
   if (!std::exchange(promoted_, false)) return;
+  status_.newest_peer = 0;
   if (status_.standing != Standing::Unfit) status_.standing = Standing::Standby;
 }
 

@@ -1,0 +1,72 @@
+#include "agent/core/instance/address_hooks.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kAddressHookTimeout = std::chrono::seconds(30);
+constexpr Duration kAcquireRetry = std::chrono::seconds(5);
+constexpr std::uint64_t kAddressHookIds = std::uint64_t{1} << 32;  // above the instance's others
+
+}  // namespace
+
+AddressHooks::AddressHooks(InstanceContext& context, const rpc::Assignment& assignment,
+                           Environment environment)
+    : assignment_(assignment),
+      hooks_(context, assignment, kAddressHookIds),
+      environment_(std::move(environment)) {}
+
+void AddressHooks::follow(bool wanted, const failover::WorkloadLease& lease, Instant now) {
+  if (now >= hooks_.deadline()) on_ended(hooks_.kill_overdue(), "it did not end in time", now);
+  if (!lease.held(now)) {
+    hooks_.drop();
+    // A pause ends only if nobody else has had the address.
+    if (!lease.paused() || !acquired()) state_ = State::Idle;
+    acquire_failure_.clear();
+    return;
+  }
+  if (wanted && (state_ == State::Idle || (state_ == State::Failed && now >= retry_at_)))
+    return run(Hook::Acquire, now);
+  if (wanted || state_ == State::Idle || releasing()) return;
+  hooks_.drop();
+  acquire_failure_.clear();
+  run(Hook::Release, now);  // also after an onAcquire that failed: it may have done a part
+}
+
+void AddressHooks::acquire_again(Instant now) {
+  if (!acquired()) return;
+  hooks_.drop();
+  run(Hook::Acquire, now);
+  state_ = State::Acquired;
+}
+
+void AddressHooks::run(Hook hook, Instant now) {
+  if (command_of(assignment_.spec, hook).empty()) return on_ended(hook, "", now);
+  state_ = hook == Hook::Acquire ? State::Acquiring : State::Releasing;
+  hooks_.begin(hook, environment_(), now + kAddressHookTimeout, now);
+}
+
+bool AddressHooks::on(const HookEnded& event, Instant now) {
+  const std::optional<Hook> hook = hooks_.on(event);
+  if (!hook) return false;
+  on_ended(*hook, event.passed ? "" : event.text.empty() ? "no reason given" : event.text, now);
+  return true;
+}
+
+void AddressHooks::on_ended(Hook hook, const std::string& failure, Instant now) {
+  const std::string text =
+      failure.empty() ? "" : std::string(to_text(hook)) + " failed: " + failure;
+  if (hook == Hook::Release) {
+    state_ = State::Idle;
+    release_failure_ = text;
+    return;
+  }
+  state_ = failure.empty() ? State::Acquired : State::Failed;
+  acquire_failure_ = text;
+  retry_at_ = now + kAcquireRetry;
+}
+
+Instant AddressHooks::deadline() const {
+  return state_ == State::Failed ? retry_at_ : hooks_.deadline();
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,128 @@
+#include "agent/core/instance/instance_lease.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace muster::agent {
+namespace {
+
+constexpr const char* kAloneText = "stays active without a coordinator";
+
+bool may_use_failsafe(const WorkloadSpec& spec) {
+  return has_active(spec) && spec.without_quorum == WithoutQuorum::Stay;
+}
+
+}  // namespace
+
+InstanceLease::InstanceLease(InstanceContext& context, const rpc::Assignment& assignment,
+                             InstanceStatus& status, AddressHooks::Environment environment)
+    : context_(context),
+      assignment_(assignment),
+      status_(status),
+      lease_(assignment.instance, lease_of(assignment.spec)),
+      failsafe_(assignment.instance, lease_of(assignment.spec), context.started),
+      hooks_(context, assignment, std::move(environment)) {
+  if (assignment.spec.without_quorum == WithoutQuorum::Takeover)
+    takeover_.emplace(assignment.instance, lease_of(assignment.spec));
+}
+
+void InstanceLease::adopt(const std::optional<failover::ResumedGuard>& guard) {
+  if (!guard) return;
+  lease_.resume(*guard);
+  if (assignment_.spec.exclusive || assignment_.active) hooks_.adopt();
+  if (may_use_failsafe(assignment_.spec))
+    status_.newest_peer = 1;  // it may have, and knows no peer
+}
+
+void InstanceLease::on_assignment(const rpc::Assignment& assignment) {
+  failsafe_.on_assignment(assignment);
+  if (takeover_) takeover_->on_assignment();
+}
+
+void InstanceLease::on(const gossip::LeaseMessage& message, bool promoted, Instant now) {
+  switch (message.kind) {
+    case gossip::LeaseMessageKind::Request:
+      if (promoted || shall_be_active() || takeover_) return;
+      if (auto promise = failsafe_.promise(message, now)) tell({std::move(*promise)});
+      return;
+    case gossip::LeaseMessageKind::Promise: return failsafe_.on_promise(message, lease_, now);
+    case gossip::LeaseMessageKind::Advertisement:
+      if (takeover_) takeover_->on_advertisement(message.from, lease_, now);
+      return;
+    case gossip::LeaseMessageKind::GaveUp:
+      if (takeover_ && takeover_->on_gave_up(message) && lease_.held(now)) acquire_again_ = true;
+      return;
+  }
+}
+
+void InstanceLease::keep_up(bool serves, Instant now) {
+  if (takeover_) {
+    const bool ready =
+        serves && status_.phase == Phase::Ready && status_.standing != Standing::Unfit;
+    return tell(takeover_->step({ready, assignment_.active, context_.alone_since},
+                                assignment_.peers, lease_, now));
+  }
+  const bool active = serves && assignment_.active && status_.newest_peer != 0;
+  tell(failsafe_.request(active, lease_, now));
+}
+
+void InstanceLease::tell(std::vector<TellPeer> messages) {
+  for (TellPeer& message : messages) {
+    if (!message.to.host.empty()) context_.effects.emplace_back(std::move(message));
+  }
+}
+
+void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, Instant now) {
+  std::vector<InstanceEffect>& effects = context_.effects;
+  const std::ptrdiff_t first = std::ssize(effects);
+  hooks_.follow(needs.address, lease_, now);
+  if (std::exchange(acquire_again_, false)) hooks_.acquire_again(now);
+  const std::ptrdiff_t after_hooks = std::ssize(effects);
+  needs.hook = hooks_.running();
+  if (needs.hook) needs.pause = Duration{0};
+  needs.address = needs.address && hooks_.acquired();
+  needs.lease = needs.lease || hooks_.releasing();
+  if (has_active(assignment_.spec)) needs.promised_until = failsafe_.promised_until();
+  for (failover::LeaseEffect& effect : lease_.align(needs, assignment_.spec, now)) {
+    std::visit([&](auto& what) { effects.emplace_back(std::move(what)); }, effect);
+  }
+  // A hook begins when the lease keeper knows of the instance, and its addresses are gone.
+  std::rotate(effects.begin() + first, effects.begin() + after_hooks, effects.end());
+  if (takeover_) {
+    const bool has = hooks_.acquired() || (hooks_.running() && !hooks_.releasing());
+    tell(takeover_->follow_address(has, assignment_.peers, lease_, now));
+  }
+  report(promoted, now);
+}
+
+void InstanceLease::report(bool promoted, Instant now) {
+  const auto told = std::tuple(status_.newest_peer, status_.follows, status_.took_over);
+  const bool failsafe = promoted && may_use_failsafe(assignment_.spec);
+  status_.newest_peer = failsafe ? failsafe_.newest_peer(status_.newest_peer, lease_) : 0;
+  status_.follows = failsafe_.follows();
+  status_.took_over = shall_be_active() && !assignment_.active && lease_.has_address();
+  const std::string failure = hooks_.take_release_failure();
+  if (!failure.empty()) status_.why = failure;
+  const bool alone = lease_.held(now) && !lease_.rests_on_coordinator() && lease_.token() != 0 &&
+                     context_.alone_since != kNever && context_.alone_since != context_.started;
+  const bool says = alone ? status_.why.empty() : status_.why == kAloneText;
+  if (says) status_.why = alone ? kAloneText : "";
+  if (says || !failure.empty() ||
+      told != std::tuple(status_.newest_peer, status_.follows, status_.took_over))
+    context_.effects.emplace_back(
+        StatusChanged{status_, assignment_.spec.name, failure.empty() && !says});
+}
+
+std::optional<AddressChanged> InstanceLease::address() const {
+  if (hooks_.acquire_failure().empty()) return lease_.address();
+  return AddressChanged{assignment_.instance, AddressChanged::State::Impossible,
+                        hooks_.acquire_failure()};
+}
+
+Instant InstanceLease::deadline() const {
+  return std::min({lease_.deadline(), failsafe_.deadline(), hooks_.deadline(),
+                   takeover_ ? takeover_->deadline() : kNever});
+}
+
+}  // namespace muster::agent

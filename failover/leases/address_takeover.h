@@ -1,0 +1,64 @@
+// `withoutQuorum: takeover`: the instances of a workload keep its floating IP among themselves
+// while they hear no coordinator, as VRRP routers do.
+//
+// A core; owned by an Instance. The holder renews its own lease and advertises that to the others.
+// One that hears no advertisement for a lease takes over, after the check for a duplicate address.
+// Of two holders that hear each other, the one with the lower number stays. Whoever gives the
+// address up says so, because a cloud provider may still route it there.
+#pragma once
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/model/rpc.h"
+#include "failover/leases/failsafe.h"
+#include "failover/leases/workload_lease.h"
+
+namespace muster::failover {
+
+class AddressTakeover {
+ public:
+  AddressTakeover(InstanceId instance, Duration lease) : instance_(instance), times_{lease} {}
+
+  struct Situation {
+    bool ready = false;     // it could serve
+    bool chosen = false;    // by the coordinator, to be the active one
+    Instant alone_since{};  // its agent has heard no coordinator; kNever: it is registered
+  };
+  // Renews the lease if that is up to this instance. Returns the advertisements that are due.
+  [[nodiscard]] std::vector<TellPeer> step(const Situation& situation,
+                                           const std::vector<rpc::LeasePeer>& peers,
+                                           WorkloadLease& lease, Instant now);
+  // After each step(). `has`: the address, or its onAcquire runs. Returns what is due likewise.
+  [[nodiscard]] std::vector<TellPeer> follow_address(bool has,
+                                                     const std::vector<rpc::LeasePeer>& peers,
+                                                     const WorkloadLease& lease, Instant now);
+  // True: it is no repetition.
+  [[nodiscard]] bool on_gave_up(const gossip::LeaseMessage& message) {
+    return std::exchange(heard_gave_up_, message.sent_at_ns) != message.sent_at_ns;
+  }
+  void on_assignment() { claim_ = Claim::None; }  // the coordinator decides again
+  void on_advertisement(InstanceId from, const WorkloadLease& lease, Instant now);
+
+  [[nodiscard]] bool shall_be_active(bool chosen) const {
+    return claim_ == Claim::Taken || (chosen && claim_ != Claim::Yielded);
+  }
+  [[nodiscard]] Instant deadline() const { return std::min(due_, tell_at_); }
+
+ private:
+  enum class Claim { None, Taken, Yielded };
+
+  InstanceId instance_;
+  LeaseTimes times_;
+  Claim claim_ = Claim::None;
+  Instant advertised_ = Instant::min();  // by another instance
+  Instant renewed_ = Instant::min();
+  Instant due_ = kNever;
+  bool has_alone_ = false;  // the address, without a coordinator's lease
+  Instant gave_up_{};
+  Instant tell_at_ = kNever;  // of that
+  std::int64_t heard_gave_up_ = 0;
+};
+
+}  // namespace muster::failover

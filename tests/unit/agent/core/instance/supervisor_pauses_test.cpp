@@ -1,0 +1,132 @@
+// When is an instance whose lease has run out paused, thawed or killed? And its address hooks.
+#include "tests/unit/agent/core/instance/supervisor_fixture.h"
+
+namespace muster::agent {
+namespace {
+
+struct SupervisorPauses : SupervisorTest {
+  static constexpr std::uint64_t kToken = 71;
+  static rpc::Assignment exclusive() {
+    rpc::Assignment item = run(1);
+    item.spec.exclusive = true;
+    return item;
+  }
+  void answer(const rpc::LeaseAnswer& said, Duration sent_before = {}) {
+    now += 1ms;
+    supervisor->on_lease(said, now - sent_before, now);
+    take();
+  }
+  void grant() { answer({1, "", false, kToken}); }
+  void leased(const rpc::Assignment& item) {
+    begin();
+    assign({item});
+    saved(1);
+    grant();
+  }
+  void paused(const rpc::Assignment& item = exclusive()) {
+    leased(item);
+    started(1, 1, 100);
+    tick_at(now + 1500ms);
+  }
+  bool killed() {
+    const auto signals = only<SignalProcess>();
+    return !signals.empty() && signals[0].signal == Signal::Kill;
+  }
+};
+
+TEST_F(SupervisorPauses, ItIsFrozenAndThawedWithTheSameToken) {
+  paused();
+  EXPECT_TRUE(only<SignalProcess>().empty());
+  EXPECT_TRUE(only<Guard>().at(0).paused);
+  EXPECT_EQ(only<WantLease>().at(0).paused_token, kToken);
+  EXPECT_EQ(phase(), Phase::Ready);
+  tick_at(now + 29s);
+  grant();
+  EXPECT_FALSE(only<Guard>().at(0).paused);
+  EXPECT_EQ(status().pid, 100);
+  EXPECT_EQ(status().why, "");
+}
+
+TEST_F(SupervisorPauses, AGrantThatWasAskedForBeforeThePauseThawsNothing) {
+  paused();
+  answer({1, "", false, kToken}, 100ms);
+  EXPECT_TRUE(only<Guard>().empty());
+}
+
+TEST_F(SupervisorPauses, ItIsKilledWhenAnotherHasHadTheLease) {
+  paused();
+  answer({1, "instance 2 on n2 has it", true});
+  EXPECT_TRUE(killed());
+  paused();
+  answer({1, "", false, kToken + 2});
+  EXPECT_TRUE(killed());
+}
+
+TEST_F(SupervisorPauses, ItIsKilledAfterMaxPauseAndWhenItIsStopped) {
+  paused();
+  EXPECT_EQ(supervisor->deadline(), now + 30s);
+  next();
+  EXPECT_TRUE(killed());
+  paused();
+  assign({});
+  EXPECT_TRUE(killed());
+}
+
+TEST_F(SupervisorPauses, WithoutAFreezerOrWithMaxPauseZeroItGetsSigterm) {
+  paused();
+  supervisor->on(PauseFailed{1, "no freezer"}, now);
+  take();
+  EXPECT_EQ(only<SignalProcess>().at(0).signal, Signal::Terminate);
+  rpc::Assignment never = exclusive();
+  never.spec.never_pauses = true;
+  paused(never);
+  EXPECT_EQ(only<SignalProcess>().at(0).signal, Signal::Terminate);
+}
+
+TEST_F(SupervisorPauses, ItIsNotProbedMeanwhile) {
+  rpc::Assignment probed = exclusive();
+  probed.spec.liveness = probe(1);
+  paused(probed);
+  tick_at(now + 10s);
+  EXPECT_TRUE(only<RunCheck>().empty());
+  grant();
+  tick_at(now + 1s);
+  EXPECT_EQ(only<RunCheck>().size(), 1U);
+}
+
+TEST_F(SupervisorPauses, TheNextAgentKeepsWhatTheKeeperHasPaused) {
+  begin({RecoveredInstance{{exclusive(), 100, 5, 0}, true, 9s, now - 5s, kToken}});
+  EXPECT_TRUE(only<Guard>().at(0).paused);
+  grant();
+  EXPECT_FALSE(only<Guard>().at(0).paused);
+}
+
+TEST_F(SupervisorPauses, OnAcquireComesBeforeAllAddressesAndOnReleaseBeforeTheLeaseIsGivenBack) {
+  rpc::Assignment item = exclusive();
+  item.spec.floating_address = {"10.0.0.50/24", "eth0"};
+  item.spec.more_addresses = {{"10.0.0.51/32", "eth0"}};
+  item.spec.on_acquire = item.spec.on_release = {"cloud"};
+  leased(item);
+  EXPECT_TRUE(only<HoldAddress>().empty());
+  EXPECT_EQ(only<RunHook>().at(0).env.at("MUSTER_FLOATING_ADDRESSES"), "10.0.0.50 10.0.0.51");
+  hook_ended(only<RunHook>().at(0), true);
+  const std::vector<HoldAddress> held = only<HoldAddress>();
+  ASSERT_EQ(held.size(), 2U);
+  for (const HoldAddress& one : held) {
+    EXPECT_TRUE(only<StartProcess>().empty());
+    supervisor->on(AddressChanged{.instance = 1, .ip = one.address.ip}, now);
+    take();
+  }
+  started(1, 1, 100);
+  assign({});
+  exited(100);
+  EXPECT_EQ(only<DropAddress>().size(), 2U);
+  EXPECT_TRUE(only<WantLease>().empty());
+  EXPECT_FALSE(supervisor->idle());
+  hook_ended(only<RunHook>().at(0), true);
+  EXPECT_FALSE(only<WantLease>().at(0).wanted);
+  EXPECT_TRUE(supervisor->idle());
+}
+
+}  // namespace
+}  // namespace muster::agent

@@ -1,0 +1,81 @@
+#include "workloads/fencing/posix_freezer.h"
+
+#include <cerrno>
+#include <csignal>
+#include <filesystem>
+#include <system_error>
+
+#include <fcntl.h>
+
+#include "workloads/process/posix_control_groups.h"
+#include "workloads/process/posix_proc.h"
+
+namespace muster::workloads {
+namespace {
+
+constexpr const char* kSealedGroup = "/muster-paused";
+
+Status write_to(const std::string& path, const std::string& text) {
+  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  if (file.good() && write_all(file.get(), text)) return {};
+  return fail(Code::Internal, path + ": " + std::generic_category().message(errno));
+}
+
+bool is_group_of(const GuardedCopy& copy, const std::string& name) {
+  if (copy.driver != "podman") return name == copy.group;
+  return name.starts_with("libpod-") && !name.starts_with("libpod-conmon-");
+}
+
+}  // namespace
+
+Result<std::string> freezer_of(const GuardedCopy& copy) {
+  const std::string cgroup =
+      read_proc("/proc/" + std::to_string(copy.leader.pid) + "/cgroup").value_or("");
+  if (copy.leader.pid == 0 || has_ended(copy.leader.pid, copy.leader.start_time))
+    return fail(Code::NotFound, "its main process is gone");
+  const ControlGroupPaths directories = control_group_directories(
+      control_group_paths(cgroup), read_proc("/proc/self/mountinfo").value_or(""));
+  const auto unified = directories.find(kUnified);
+  if (unified != directories.end()) {
+    for (std::filesystem::path path = unified->second; path.has_relative_path();
+         path = path.parent_path()) {
+      if (is_group_of(copy, path.filename())) return path.string();
+    }
+  }
+  return fail(Code::NotFound, "it has no control group of version 2");
+}
+
+Status set_frozen(const std::string& group, bool frozen) {
+  return write_to(group + "/cgroup.freeze", frozen ? "1" : "0");
+}
+
+bool is_frozen(const std::string& group) {
+  return read_proc(group + "/cgroup.freeze").value_or("").starts_with('1');
+}
+
+void kill_frozen(const std::string& group) {
+  if (!kill_control_group(group)) {
+    // Frozen processes neither fork nor end, so the list holds.
+    for (const std::int64_t pid : control_group_members(group)) {
+      if (::kill(static_cast<pid_t>(pid), SIGKILL) != 0 && errno != ESRCH) return;
+    }
+  }
+  (void)set_frozen(group, false);  // it fails where the group is gone already
+}
+
+Status seal_frozen(const std::string& group) {
+  const std::string sealed = group + kSealedGroup;
+  std::error_code error;
+  std::filesystem::create_directory(sealed, error);
+  if (error) return fail(Code::Internal, sealed + ": " + error.message());
+  if (Status frozen = set_frozen(sealed, true); !frozen) return frozen;
+  for (const std::int64_t pid : control_group_members(group)) {
+    if (Status moved = write_to(sealed + "/cgroup.procs", std::to_string(pid)); !moved)
+      return moved;
+  }
+  return set_frozen(group, false);  // for its ExecStop=
+}
+
+bool is_sealed(const std::string& group) { return is_frozen(group + kSealedGroup); }
+
+}  // namespace muster::workloads

@@ -1,0 +1,28 @@
+// Freezes and thaws the processes of a leased instance.
+//
+// A driver (Linux 5.2: cgroup.freeze of control groups version 2). Free functions without state;
+// any thread. A frozen process runs no instruction of its own, and SIGKILL still ends it.
+#pragma once
+
+#include <string>
+
+#include "base/error.h"
+#include "workloads/fencing/posix_guard_table.h"
+
+namespace muster::workloads {
+
+// The directory of the control group that has all its processes. Fails when its first process has
+// ended, or is in no such group.
+[[nodiscard]] Result<std::string> freezer_of(const GuardedCopy& copy);
+
+Status set_frozen(const std::string& group, bool frozen);
+[[nodiscard]] bool is_frozen(const std::string& group);
+// SIGKILL for all in it. Then it is thawed, for whatever is started there next.
+void kill_frozen(const std::string& group);
+
+// For a unit, whose Restart= would answer a kill, and which systemd thaws when it is told to stop
+// it: moves its processes into a group below that stays frozen. It is never thawed again.
+[[nodiscard]] Status seal_frozen(const std::string& group);
+[[nodiscard]] bool is_sealed(const std::string& group);
+
+}  // namespace muster::workloads

@@ -1,0 +1,19 @@
+// Reads the keys of a workload that are about its lease and its floating IPs.
+//
+// A driver (YAML); a part of yaml_workload.h.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "base/io/yaml_reader.h"
+#include "base/model/workload.h"
+
+namespace muster::workloads {
+
+// One {ip, interface}, or a list of them.
+void read_floating_addresses(const YamlNode& from, std::optional<FloatingAddress>& first,
+                             std::vector<FloatingAddress>& more);
+void read_max_pause(const YamlNode& from, Duration& out, bool& never);
+
+}  // namespace muster::workloads

@@ -5,7 +5,8 @@ By name only: failover measures work and addresses that move, against keepalived
 minutes; membership against serf, in 45; masters against etcd, in 25; metrics against node_exporter, in 5; health
 probes, restarts, units and an upgrade, in 10; alerts against Alertmanager, in 15; discovery against
 unbound, dnsmasq, nginx and HAProxy, as root, in 10; config against etcd, in 5; rollouts, with scaling and jobs,
-against cron, as root, in 20; page against netdata, as root, in 15 and an hour.
+against cron, as root, in 20; page against netdata, as root, in 15 and an hour; availability against keepalived and
+Patroni, as root, in two hours.
 """
 import argparse
 import importlib
@@ -16,6 +17,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "e2e")]
 
 import alerts  # noqa: E402
+import availability  # noqa: E402
 import cluster as harness  # noqa: E402
 import config  # noqa: E402
 import discovery  # noqa: E402
@@ -32,7 +34,7 @@ from figures import Figures  # noqa: E402
 NAMES = ("failover", "coordinator", "idle", "adoption")
 MODES = {"failover": failover.MODES, "health": health.MODES, "membership": membership.MODES, "masters": masters.MODES,
          "metrics": metrics.MODES, "alerts": alerts.MODES, "discovery": discovery.MODES, "config": config.MODES,
-         "rollouts": rollouts.MODES, "page": page.MODES}
+         "rollouts": rollouts.MODES, "page": page.MODES, "availability": availability.MODES}
 
 
 def say(text):
@@ -99,7 +101,7 @@ def measure(options):
     trials = options.trials or {"failover": 50, "rollouts": 50, "page": None}.get(options.name, 20)
     if options.name == "page":
         private_net.enter(say)
-    if options.name in ("failover", "health", "alerts", "discovery", "config", "rollouts", "page"):
+    if options.name in ("failover", "health", "alerts", "discovery", "config", "rollouts", "page", "availability"):
         modes = modes_of(options)
         parts = [modes[mode] for mode in options.only or modes]
     else:

@@ -199,6 +199,21 @@ TEST_F(Availability, AnAnnouncedRestartTakesEightSeconds) {
   }
 }
 
+TEST_F(Availability, ARestartIsAnnouncedDuringAnElection) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+    SCOPED_TRACE(seed);
+    form(seed, {exclusive()});
+    const NodeName holder = server_of(specs.front());
+    world->kill_node(world->coordinator());
+    world->run_for(10ms);
+    world->restart(holder);
+    EXPECT_TRUE(is_served_for(8s));
+    ASSERT_FALSE(world->alive(holder));
+    world->start(holder);
+    expect_unharmed(0s);
+  }
+}
+
 TEST_F(Availability, AfterARestartTheLeaseIsAsShortAsBefore) {
   form(1, {exclusive()});
   const NodeName holder = server_of(specs.front());
@@ -283,7 +298,9 @@ TEST_F(Availability, TheLeadGoesOnToTheOnlyMasterThatReachesTheWorkers) {
         world->cut(worker, master);
       }
     }
-    expect_unharmed(10s);
+    world->run_for(10s);
+    EXPECT_TRUE(is_served_for(12s));
+    EXPECT_EQ(world->violation(), "");
   }
 }
 

@@ -3,7 +3,7 @@
 // Who leaves has its work taken over first: the coordinator places instances elsewhere and stops
 // each one here when it is not needed any more. Who restarts has the masters know it, so that they
 // wait for it before they replace what runs on here, and extend its leases for that time. Without a
-// coordinator nobody is waited for, but by an agent that has only just begun and may find one.
+// coordinator nobody is waited for, but by an agent that has only just begun or that holds leases.
 #include <algorithm>
 #include <utility>
 
@@ -19,6 +19,12 @@ constexpr Duration kAlonePatience = std::chrono::seconds(3);  // a new coordinat
 // The masters agree on a word, unless one is too old for it.
 constexpr Duration kKnownPatience = std::chrono::seconds(1);
 constexpr Duration kLeavePatience = std::chrono::seconds(10);
+
+// What the next agent of a master needs before it can renew a lease, on a busy machine.
+std::chrono::seconds time_to_load(const ClusterState& state) {
+  constexpr std::uint64_t kBytesPerSecond = 10'000'000;
+  return std::chrono::seconds((state.kv_bytes + state.config_bytes) / kBytesPerSecond);
+}
 
 }  // namespace
 
@@ -38,9 +44,13 @@ void Node::on(const LeaveRequested& /*event*/, Instant now) {
 
 void Node::on(const RestartRequested& /*event*/, Instant now) {
   if (leaving_ || going_) return;
-  const auto wait = std::chrono::duration_cast<std::chrono::milliseconds>(options_.return_within);
-  going_ = Going{{static_cast<std::uint32_t>(wait.count())}, false, now + kKnownPatience, now};
-  if (going_->parting.for_good() || !say_parting()) going_->by = now;
+  auto wait = std::chrono::duration_cast<std::chrono::milliseconds>(options_.return_within);
+  if (master_ && wait.count() != 0) wait += time_to_load(master_->state());
+  // An election under way must not cost the leases their extension.
+  const bool patient = wait.count() != 0 && session_.wants_leases();
+  const Instant by = now + (patient ? kAlonePatience : kKnownPatience);
+  going_ = Going{{static_cast<std::uint32_t>(wait.count())}, false, by, patient ? by : now};
+  if (going_->parting.for_good() || (!say_parting() && !patient)) going_->by = now;
 }
 
 void Node::on_parting_known(const Parting& parting, Instant now) {

@@ -123,7 +123,10 @@ void World::deliver(HostId to, const agent::Event& event) {
                     static_cast<std::uint64_t>(now().time_since_epoch().count()));
   if (trace_.on()) trace_.add(now(), names_[to], describe(event));
   services_.arrived(to, event, now());
-  const auto handle = [&] { host.node->handle(event, local(host, now())); };
+  // The driver reads both clocks in one turn, however long that turn has had to wait.
+  const bool reads_wall = std::holds_alternative<agent::WallRead>(event);
+  const agent::Event reading = agent::WallRead{wall(host)};
+  const auto handle = [&] { host.node->handle(reads_wall ? reading : event, local(host, now())); };
   around_turn ? around_turn(to, std::ref(handle)) : handle();
   carry_out(to);
   if (host.node && host.cost > Duration::zero()) {

@@ -119,7 +119,12 @@ void World::start(const NodeName& name) {
     process.stored_active =
         stored != host.instances.durable.end() && stored->second.assignment.active;
   }
-  host.node = std::make_unique<agent::Node>(host.options, recover(host), codec_, wall(host),
+  agent::Recovered recovered = recover(host);
+  for (const auto& found : recovered.instances) {  // as resume_guards() does
+    const auto guard = host.guards.find(found.stored.assignment.instance);
+    if (!found.running && guard != host.guards.end()) guard->second.processes = false;
+  }
+  host.node = std::make_unique<agent::Node>(host.options, std::move(recovered), codec_, wall(host),
                                             local(host, now()));
   assess(id);
   resume_streams();

@@ -154,7 +154,11 @@ def cut_off(bed, _trial, _share):
 
 
 def post(bed, path, body, method="POST"):
-    answer = harness.request(bed.cluster.nodes[leaders(bed)[0]].address, method, path, body, timeout=120)
+    """A client repeats what was not possible at the moment."""
+    def taken():
+        answer = harness.request(bed.cluster.nodes[leaders(bed)[0]].address, method, path, body, timeout=120)
+        return answer.status != 503 and [answer]
+    answer, = harness.wait_for(taken, f"{method} {path}", 120, 0.2)
     if answer.status >= 300:
         raise harness.Failure(f"{method} {path}: {answer.status} {answer.body[:200]}")
     return answer.body
@@ -164,6 +168,8 @@ def restart_master(bed, trial, share):
     """The exclusive instance runs on a master, and the masters keep 240 MB of values."""
     for number in range(480) if trial == 0 else ():
         post(bed, f"/v1/kv/k{number}", os.urandom(250_000).hex(), "PUT")
+    if trial == 0:
+        harness.pause(20)  # the restart is not to wait for the snapshots of those writes
     host = bed.holder("exclusive")
     if trial % 2 and leaders(bed) != [host]:
         bed.cluster.muster("masters", "transfer", host).check_returncode()
@@ -267,9 +273,10 @@ MODES = dict(itertools.chain(
     [row("away", away, {**UNHARMED, "late": 0.5}),
      row("away-30s", functools.partial(away, lease=30), {**UNHARMED, "late": 1.5}, lease="30s"),
      row("restart", restart, {**UNHARMED, "down": 0}),
-     row("restart-master", restart_master, {**UNHARMED, "down": 0}, peers=False, exclusive_on="master"),
+     row("restart-master", restart_master, {**UNHARMED, "down": 0}, peers=False, exclusive_on="master",
+         own_disks=()),
      row("no-quorum", no_quorum, {**UNHARMED, "down": 3}, most=3),
      row("cut-off", cut_off, {**UNHARMED, "down": 5}),
-     row("limits", limits, {**UNHARMED, "down": 0}, peers=False),
+     row("limits", limits, {**UNHARMED, "down": 0}, peers=False, own_disks=()),
      row("shutdown", functools.partial(ends, in_order=True), {"failovers": 1, "down beyond hooks": 1}),
      row("death", functools.partial(ends, in_order=False), {"failovers": 1})]))

@@ -114,12 +114,13 @@ class Lan(lan.Lan):
 
 
 class Bed(contextlib.ExitStack):
-    """`lease`: of muster's workloads; None: the default. `exclusive_on`: the role of that workload's node."""
+    """`lease`: of muster's workloads; None: the default. `exclusive_on`: the role of that workload's node.
+    `own_disks`: the nodes whose state directory is on a disk()."""
 
-    def __init__(self, lease=None, peers=True, exclusive_on="worker"):
+    def __init__(self, lease=None, peers=True, exclusive_on="worker", own_disks=MASTERS):
         super().__init__()
         self.lease, self.with_peers, self.clients, self.disks = lease, peers, {}, {}
-        self.exclusive_on = exclusive_on
+        self.exclusive_on, self.own_disks = exclusive_on, own_disks
 
     def __enter__(self):
         super().__enter__()
@@ -154,7 +155,7 @@ class Bed(contextlib.ExitStack):
         cluster = self.cluster = Lan(3, 4, "failover: {flaps: 0}\n", "bench")
         self.callback(lambda: hasattr(self, "database") and self.database.close())
         self.callback(cluster.close)
-        for name in MASTERS:
+        for name in self.own_disks:
             node = cluster.nodes[name]
             node.config.write_text(node.config.read_text().replace(str(node.data), str(self.disk(name) / "muster")))
         router = cluster.nodes[ROUTER]

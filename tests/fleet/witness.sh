@@ -6,7 +6,7 @@
 #   member, check, promote, demote    a member of a group, and its hooks
 set -eu
 cd "$2"
-self=$MUSTER_INSTANCE_ID
+self=${MUSTER_INSTANCE_ID:-$(cat "on.$MUSTER_NODE")} # hooks are not told
 say() { echo "$1 $MUSTER_FENCING_TOKEN $MUSTER_NODE $(date -u +%T.%3NZ) ${2:-}" >>said; }
 lives() { ! flock --shared --nonblock "member.$1" true; }
 acts() { ! grep -qsx 1 "freezer.$1" && lives "$1"; }
@@ -29,7 +29,7 @@ begin() {
 
 case $1 in
   exclusive) live && begin && exec sleep infinity ;;
-  member) live && exec sleep infinity ;;
+  member) live && echo "$self" >"on.$MUSTER_NODE" && exec sleep infinity ;;
   check) lives "$self" ;;
   promote) begin ;;
   demote) rm -f "active.$self" ;;

@@ -108,9 +108,13 @@ class Pauses(Exclusive):
         self.assertTrue(all(self.runs("n2", pid) for pid in self.pids.values()))
         return since
 
-    def test_the_agent_pauses_them_while_the_master_is_frozen(self):
-        self.addCleanup(self.bed, "sh", "n1", "sh", "-c", f"kill -CONT {AGENT}")
-        self.bed("sh", "n1", "sh", "-c", f"kill -STOP {AGENT}")
+    def cut_master_off(self):
+        """A frozen one would be restarted by systemd's watchdog."""
+        self.addCleanup(self.bed, "sh", "n1", "ip", "link", "set", "eth0", "up")
+        self.bed("sh", "n1", "ip", "link", "set", "eth0", "down")
+
+    def test_the_agent_pauses_them_while_the_master_is_cut_off(self):
+        self.cut_master_off()
         self.pause_by("true")
         self.doCleanups()
         self.assertEqual(self.wait_for("all to run", self.running), self.pids)
@@ -130,8 +134,7 @@ class Pauses(Exclusive):
         self.assertLess(max(max(self.stamps(name).values()) for name in KINDS), since + LEASE)
 
     def test_the_agent_kills_them_after_max_pause(self):
-        self.addCleanup(self.bed, "sh", "n1", "sh", "-c", f"kill -CONT {AGENT}")
-        self.bed("sh", "n1", "sh", "-c", f"kill -STOP {AGENT}")
+        self.cut_master_off()
         self.assert_ended_in_pause(self.pause_by("true"))
 
     def test_the_keeper_kills_them_after_max_pause(self):

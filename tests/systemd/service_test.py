@@ -50,10 +50,11 @@ class Service(bed.Bed):
         self.bed("sh", node, "systemctl", "restart", "muster")
         self.assertTrue(self.runs(*before))
         self.assertIn(node, "".join(self.events("node-restarting")))
-        self.bed("sh", node, "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "muster")
+        pinned = self.place("pinned")  # what can move may do so before a crashed agent is back
+        self.bed("sh", "n3", "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "muster")
         self.wait_for("the agent", lambda: "active" in self.bed(
-            "sh", node, "sh", "-c", "systemctl is-active muster || true").split())
-        self.assertTrue(self.runs(*before))
+            "sh", "n3", "sh", "-c", "systemctl is-active muster || true").split())
+        self.assertTrue(self.runs("n3", pinned))
 
     def test_who_stops_the_service_has_its_work_done_elsewhere(self):
         node, pid = self.lone_copy()

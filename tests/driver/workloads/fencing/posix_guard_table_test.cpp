@@ -116,7 +116,7 @@ TEST(OverdueCopies, KillsThePromotionOfThatCopyAlone) {
   const Process other = begin("8");
   const GuardTable table = empty_guard_table();
   ASSERT_TRUE(table.write(1, {.instance = 7, .agent = agent, .promoting = true}));
-  (void)OverdueCopies().end(table.read().entries);
+  (void)OverdueCopies().end(table.read().entries, Instant{});
   for (const auto& [process, signal] : {std::pair{own, SIGKILL}, std::pair{other, SIGTERM}}) {
     (void)signal_group(process.pid, process.start_time, SIGTERM);
     int status = 0;

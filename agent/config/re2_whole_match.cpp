@@ -11,8 +11,8 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kKeptMax =
-    32768;  // more patterns than silences can have; then it begins anew
+// More patterns than silences can have. The cache is cleared when it is full.
+constexpr std::size_t kKeptMax = 32768;
 
 using Compiled = Result<std::shared_ptr<const RE2>>;
 

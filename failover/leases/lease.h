@@ -19,11 +19,10 @@ inline constexpr int kDriftPerMille = 10;
 struct LeaseTimes {
   Duration lease;
   [[nodiscard]] constexpr Duration renew_every() const { return lease / 10; }
-  // Without a renewal for so long, the holder turns to the other instances of its workload.
+  // After this time without a renewal, the holder asks the other instances of its workload.
   [[nodiscard]] constexpr Duration overdue() const { return lease / 4; }
-  [[nodiscard]] constexpr Duration terminate() const {
-    return lease * 15 / 20;
-  }                                                                           // pause, or SIGTERM
+  // When the instance is paused, or gets SIGTERM.
+  [[nodiscard]] constexpr Duration terminate() const { return lease * 15 / 20; }
   [[nodiscard]] constexpr Duration kill() const { return lease * 17 / 20; }   // SIGKILL
   [[nodiscard]] constexpr Duration guard() const { return lease * 18 / 20; }  // the second fencer's
   // The granter's: then another may have it.

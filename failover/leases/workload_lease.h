@@ -38,7 +38,7 @@ struct Guard {
   std::int64_t pid = 0;    // 0: not known, or it is being started
   std::uint64_t start_time = 0;
   WorkloadSpec spec{};
-  Duration pause{};         // after `until` it is frozen for so long before it is killed
+  Duration pause{};         // how long it stays frozen after `until` before it is killed
   bool paused = false;      // it is frozen now, and thawed by a later Guard without this
   std::uint64_t token = 0;  // with which it has the lease
 };

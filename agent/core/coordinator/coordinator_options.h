@@ -25,7 +25,7 @@ struct CoordinatorOptions {
   // perhaps cut off itself; of a node whose agent is registered, for unseen_max. Nor one of a node
   // whose heartbeats go on.
   Duration doubt_max = std::chrono::seconds(5);
-  // After this master has heard no other one for a while, no failure counts for so long.
+  // How long failures are ignored after this master was isolated from the other masters.
   Duration after_isolation = std::chrono::seconds(4);
   // A registered agent that says nothing for this long is cut off; membership judges the node.
   Duration silence_max = std::chrono::seconds(3);

@@ -30,7 +30,7 @@ namespace {
 // A keeper that cannot be had is tried again so often, and one that is not needed is let go then.
 constexpr std::chrono::seconds kFencersLook{1};
 constexpr int kSilentLooksMax = 5;
-// For so long a keeper may still act on what it has read before a renewal.
+// How long a keeper may still act on what it read before a renewal.
 constexpr std::chrono::seconds kKeeperMayLag{5};
 
 }  // namespace

@@ -320,7 +320,7 @@ TEST_F(SupervisorTest, HowAnAdoptedProcessEndedIsUnknownSoItCountsAsAFailure) {
 TEST_F(SupervisorTest, WhatRunsNoMoreIsStartedOnlyWhenItIsStillWanted) {
   begin({{{run(1), 100, 5, 3}, false}, {{run(2), 200, 5, 0}, false}});
   EXPECT_TRUE(effects.empty()) << "nobody has said yet what is wanted";
-  EXPECT_EQ(supervisor->deadline(), now + 10s) << "for so long a coordinator is waited for";
+  EXPECT_EQ(supervisor->deadline(), now + 10s) << "it waits 10 s for a coordinator";
   assign({run(1)});
   ASSERT_EQ(only<SaveInstance>().size(), 1U);
   EXPECT_EQ(only<SaveInstance>()[0].stored.restarts, 4U);

@@ -27,7 +27,7 @@ void Intake::adopt(const ClusterState& state) {
   for (const auto& [id, alert] : state.alerts) {
     if (alert.over || alert.source == AlertSource::Outside) continue;
     const NodeName owner(alert.source == AlertSource::Node ? text_in(alert.labels, "node") : "");
-    owned_[owner].emplace(id, alert.annotations);
+    owned_[owner].emplace(id, Firing{alert.annotations, alert.starts_at});
     const auto node = nodes_.find(owner);
     const bool runs_rules =
         node != nodes_.end() && node->second.info.state_version >= kAlertingSince;
@@ -53,13 +53,15 @@ void Intake::take(const NodeName& owner, const std::vector<AlertRecord>& firing,
   }
   for (const auto& [id, alert] : said) {
     const auto known = owned.find(id);
-    if (known != owned.end() && known->second == alert->annotations) continue;
+    if (known != owned.end() && known->second.annotations == alert->annotations) continue;
     if (known == owned.end() && !owner.empty() && owned.size() >= kAlertsOfNodeMax) continue;
     // What a node says of the cluster's own alerts counts for nothing.
     if (!owner.empty() && owned_[""].contains(id)) continue;
-    owned[id] = alert->annotations;
-    changes_[id] = {source_of(owner),
-                    AlertRecord{alert->labels, alert->annotations, alert->starts_at}};
+    // One of the cluster keeps its start for as long as it fires.
+    const WallTime since =
+        owner.empty() && known != owned.end() ? known->second.starts_at : alert->starts_at;
+    owned[id] = {alert->annotations, since};
+    changes_[id] = {source_of(owner), AlertRecord{alert->labels, alert->annotations, since}};
   }
   if (owned.empty()) owned_.erase(owner);
 }

@@ -40,7 +40,11 @@ class Intake {
   [[nodiscard]] std::vector<ChangeAlerts> take_changes();
 
  private:
-  using Owned = std::map<std::string, Labels>;  // annotations, by fingerprint
+  struct Firing {
+    Labels annotations;
+    WallTime starts_at{};
+  };
+  using Owned = std::map<std::string, Firing>;  // by fingerprint
   struct Change {
     AlertSource source = AlertSource::Cluster;
     std::optional<AlertRecord> firing;  // nothing: it has ended

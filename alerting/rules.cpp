@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "alerting/availability_rules.h"
 #include "base/model/instance_index.h"
 #include "base/model/ladder.h"
 #include "base/model/legacy_texts.h"
@@ -394,8 +395,17 @@ void Evaluation::workload_unplaceable() {
   for (const EventRecord& event : state_.events) {
     if (event.kind == "unplaceable") marked[event.subject] = event.at;
   }
+  const std::size_t maintained = nodes_in_maintenance(state_, now_);
+  const auto is_planned = [&](const WorkloadRecord& record) {
+    const auto is_ready = [](auto* one) { return !one->lost && one->status.phase == Phase::Ready; };
+    const auto ready = std::ranges::count_if(placements_of(state_, record.spec.name), is_ready);
+    return static_cast<std::size_t>(ready) + maintained >= record.replicas() &&
+           is_served(state_, record);
+  };
   std::size_t count = 0;
   for (const auto& [workload, reasons] : state_.unplaceable) {
+    const auto record = state_.workloads.find(workload);
+    if (maintained != 0 && record != state_.workloads.end() && is_planned(record->second)) continue;
     if (count++ == kAlertsOfRuleMax) {
       add("WorkloadUnplaceable", "critical", alerts_.back().starts_at,
           "no node can take " + std::to_string(state_.unplaceable.size() - kAlertsOfRuleMax) +
@@ -404,7 +414,6 @@ void Evaluation::workload_unplaceable() {
       return;
     }
     const auto event = marked.find("workload/" + workload);
-    const auto record = state_.workloads.find(workload);
     const WallTime since = event != marked.end()              ? event->second
                            : record != state_.workloads.end() ? record->second.applied_at
                                                               : WallTime{};

@@ -31,7 +31,8 @@ inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warnin
 inline constexpr std::array<std::string_view, 8> kAlertLabels{
     "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
 
-// Of WorkloadUnplaceable. One more alert, without the label `workload`, stands for the rest.
+// Of WorkloadUnplaceable and WorkloadDown. One more alert, without the label `workload`, stands for
+// the rest.
 inline constexpr std::size_t kAlertsOfRuleMax = 1000;
 
 struct RuleOptions {
@@ -61,7 +62,8 @@ struct RuleOptions {
 //                       for that and is not settled yet, or is a job that failed for good
 //   WorkloadFlapping    its flap budget is spent
 //   WorkloadGivenUp     a copy failed as often as it may, and nobody tries it again
-//   WorkloadUnplaceable a copy finds no node
+//   WorkloadUnplaceable a copy finds no node, unless the workload is served and lacks only the
+//                       instances of nodes in maintenance
 // Time alone makes some of them begin and end: call it on every change and once a second. Who
 // does so hands in the same `known` each time, which changes nothing but the cost.
 [[nodiscard]] std::vector<Alert> evaluate(const ClusterState& state, WallTime now,

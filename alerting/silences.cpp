@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "alerting/availability_rules.h"
 #include "alerting/rules.h"
 #include "base/problem.h"
 
@@ -42,6 +43,7 @@ std::string doubt_of(const Matcher& matcher, const WholeMatch& whole_match) {
   }
   if (kind == MatchKind::NotEqual || kind == MatchKind::NotLike || kind == MatchKind::NotRegex)
     return {};
+  if (matcher.label == "alertname" && unless_among(kAvailabilityAlertNames, "").empty()) return {};
   if (matcher.label == "alertname") return unless_among(kAlertNames, "is called ");
   if (matcher.label == "severity") return unless_among(kSeverities, "has the severity ");
   const bool is_name =

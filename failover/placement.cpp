@@ -8,6 +8,7 @@
 #include "failover/leases/actives.h"
 #include "failover/placement/placer.h"
 #include "failover/placement/rebalance.h"
+#include "failover/placement/relocation.h"
 #include "failover/placement/trimmer.h"
 #include "failover/rollout/every_node_planner.h"
 #include "failover/rollout/file_turns.h"
@@ -100,7 +101,7 @@ void PlanningRound::plan_for(const WorkloadRecord& record) {
         {"it may have run since the restored snapshot was taken: if it has not, `muster restart " +
          name + "`"});
   }
-  draft_.find_ousted(record);
+  find_ousted(draft_, record);
   record.spec.job ? JobPlanner(draft_, holds_, placer_).run_job(record) : plan_service(record);
 }
 
@@ -125,7 +126,7 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   }
   grant_turns(draft_, limits, record);
   draft_.watch(record);
-  if (rolls) judge.conclude(record);
+  if (rolls && !judge.judge_refusal(record)) judge.conclude(record);
   if (inactive.empty()) return;
   draft_.keep_on_agenda();
   std::string& why = draft_.plan().waits[record.spec.name];
@@ -175,15 +176,17 @@ std::string PlanningRound::activate(const WorkloadRecord& record) {
   if (!has_active(spec) || draft_.circumstances().version < Activate::kKind.since) return "";
   if (record.replicas() == 0 && !spec.on_every_node) return "";
   const Placements& copies = draft_.occupancy().copies_of(spec.name);
-  Succession next = succession(draft_.state(), record, copies, draft_.now());
+  Succession next =
+      succession(draft_.state(), record, copies, draft_.now(), draft_.circumstances().brakes);
   if (next.again != WallTime{}) draft_.look_again(next.again);
   if (!next.activate) return std::move(next.wait);
   Activate& wanted = *next.activate;
   for (const Placement* copy : copies) {
     if (!copy->active || !wanted.forced) continue;
-    std::string why = holds_.why_not_replaced(record, *copy);
-    const auto chosen = std::ranges::find(copies, wanted.instance, &Placement::instance);
-    if (why.empty()) why = holds_.why_not_succeeded(*copy, (*chosen)->node);
+    const NodeName& next =
+        (*std::ranges::find(copies, wanted.instance, &Placement::instance))->node;
+    std::string why = holds_.why_no_failover(record, *copy, next);
+    if (why.empty()) why = holds_.why_not_succeeded(*copy, next);
     if (why.empty()) break;
     draft_.wait(record, why);
     return wanted.reason + ", and no standby takes over";

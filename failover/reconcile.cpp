@@ -115,6 +115,10 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
   std::vector<InstanceStatus> fresh;
   for (InstanceStatus status : statuses) {
     if (state.version < kPausesSince) status.newest_peer = 0;  // an older master would drop it
+    if (state.version < kConditionsSince) {
+      status.cannot_start = status.was_ready = false;
+      status.blind.clear();
+    }
     const auto found = state.placements.find(status.instance);
     if (found == state.placements.end() || found->second.node != node) continue;
     // How it ended was said once: an agent that was restarted since has forgotten it.

@@ -134,6 +134,7 @@ add_test(NAME sim.leases.thaw_unconfirmed COMMAND muster-sim --mode leases --see
 add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
 add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
 add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
+add_test(NAME sim.everything COMMAND muster-sim --mode everything --seeds 1..100)
 add_test(NAME sim.rollouts COMMAND muster-sim --mode rollouts --seeds 1..100)
 add_test(NAME sim.week COMMAND muster-sim --mode week --nodes 100)
 # A node that was passed over is left without a copy; a new spec comes as the canary gets healthy;
@@ -147,7 +148,7 @@ foreach(seed 559 1675 2824 4858)
   set_tests_properties(sim.alerts.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 set_tests_properties(sim.alerts sim.services sim.config sim.config.4740 sim.rollouts sim.rollouts.796
-                     sim.rollouts.3268 sim.week
+                     sim.rollouts.3268 sim.everything sim.week
                      sim.leases sim.leases.without_margin sim.leases.thaw_unconfirmed
                      PROPERTIES LABELS sim TIMEOUT ${patience})
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")

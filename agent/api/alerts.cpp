@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/json.h"
+#include "alerting/availability_rules.h"
 #include "alerting/intake.h"
 #include "alerting/routing.h"
 #include "alerting/rules.h"
@@ -97,13 +98,16 @@ std::vector<ShownAlert> alerts_now(const View& view) {
     const auto kept = state.alerts.find(one.id);
     if (kept == state.alerts.end() || kept->second.over) continue;
     one.record = &kept->second;
+    one.alert.starts_at = kept->second.starts_at;
     one.alert.acknowledged_until = alerting::alert_of(kept->second).acknowledged_until;
   }
   for (const auto& [id, record] : state.alerts) {
-    const bool suspension =  // it does not follow from the state, so its record counts
+    const std::string_view name = text_in(record.labels, "alertname");
+    const bool by_record =  // it does not follow from the state
         record.source == AlertSource::Cluster &&
-        text_in(record.labels, "alertname") == "PlannerSuspended";
-    const bool fires = suspension || record.source == AlertSource::Node ||
+        (name == "PlannerSuspended" ||
+         std::ranges::count(alerting::kAvailabilityAlertNames, name) != 0);
+    const bool fires = by_record || record.source == AlertSource::Node ||
                        (record.source == AlertSource::Outside && view.now < record.ends_at);
     if (fires && !record.over) all.push_back({id, alerting::alert_of(record), &record});
   }

@@ -138,6 +138,13 @@ json drivers_json(const NodeInfo& info) {
 
 }  // namespace
 
+static json conditions_json(const NodeConditions& conditions) {
+  json all = json::array();
+  for (const NodeCondition& one : conditions)
+    all.push_back({{"kind", to_text(one.kind)}, {"text", one.text}});
+  return all;
+}
+
 json node_json(const NodeRecord& record, const Placements& placed) {
   const NodeInfo& info = record.info;
   Resources reserved;
@@ -155,6 +162,7 @@ json node_json(const NodeRecord& record, const Placements& placed) {
           {"labels", labels_json(info.labels)},
           {"own_labels", labels_json(record.own_labels())},
           {"taints", std::move(taints)},
+          {"conditions", conditions_json(record.conditions)},
           {"removed", record.marks.removed},
           {"address", info.http.host},
           {"http", address_text(info.http)},
@@ -193,6 +201,16 @@ ApiResponse readiness(const ViewRead& read) {
   return {why.empty() ? 200 : 503, std::string(kTextType), (why.empty() ? "ready" : why) + "\n"};
 }
 
+static json blocked_json(const View& view) {
+  json all = json::array();
+  if (!view.blocked.empty()) all.push_back({{"node", view.self.name}, {"why", view.blocked}});
+  if (!view.master) return all;
+  for (const auto& [node, why] : view.master->unreachable) {
+    if (node != view.self.name) all.push_back({{"node", node}, {"why", why}});
+  }
+  return all;
+}
+
 ApiResponse agent_status(const ViewRead& read) {
   const View& view = read.view;
   json out{{"cluster", view.cluster},
@@ -208,6 +226,8 @@ ApiResponse agent_status(const ViewRead& read) {
            {"outsiders", outsiders(view)},
            {"lease_remaining_ms", view.lease_remaining_ms},
            {"state_failing", view.state_failing},
+           {"conditions", conditions_json(view.conditions)},
+           {"blocked", blocked_json(view)},
            {"unfenced_nodes", unfenced_nodes(view)},
            {"dns", {{"listen", address_text(view.naming.dns)}, {"domain", view.naming.domain}}},
            {"parts", parts_json(view)},

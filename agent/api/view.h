@@ -90,6 +90,7 @@ struct MasterView {  // only on masters
   std::shared_ptr<const ClusterState> state;           // never null
   std::shared_ptr<const Waits> waits;                  // null: only the coordinator knows
   std::shared_ptr<const failover::Scalings> scalings;  // likewise
+  std::map<NodeName, std::string> unreachable;         // and why; only the coordinator knows
   alerting::WholeMatch whole_match{};                  // for silences; any thread
   std::string external_url{};                          // that its notifications name
   Brakes brakes{};                                     // as this master is set
@@ -129,6 +130,8 @@ struct View {
   bool registered = false;     // with the coordinator
   std::string refusal;         // why a master refused this agent; empty: none did, or it is over
   bool state_failing = false;  // it cannot write what it runs: it starts nothing new
+  NodeConditions conditions;   // that this agent has found
+  std::string blocked;         // rpc::NodeHealth::blocked
   NodeName coordinator;        // empty: none known
   WallTime now{};
   WallAnchor clock;  // this agent's, for what is told in Instants

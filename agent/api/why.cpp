@@ -9,6 +9,7 @@
 #include "agent/api/alerts.h"
 #include "agent/api/json.h"
 #include "agent/api/steps.h"
+#include "alerting/availability_rules.h"
 #include "alerting/node/builtin_rules.h"
 #include "alerting/rules.h"
 #include "base/problem.h"
@@ -242,6 +243,7 @@ std::vector<std::string> explain(const MemberEvent& event, const WallAnchor& clo
 ApiResponse why_alert(const ViewRead& read) {
   const MasterView& master = read.master();
   std::set<std::string> names(alerting::kAlertNames.begin(), alerting::kAlertNames.end());
+  names.insert(alerting::kAvailabilityAlertNames.begin(), alerting::kAvailabilityAlertNames.end());
   for (const alerting::NodeRule& rule : alerting::all_rules(master.document->nodes))
     names.insert(rule.alert);
   // By its id, also when it is over; or all of a name.

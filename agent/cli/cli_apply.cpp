@@ -41,7 +41,20 @@ struct Plan {
   std::string name;
   std::string what;  // "would be created", "would change", "would stay as it is", ...
   std::vector<Difference> differences;
+  bool restarts = false;
+  std::string effect{};  // on what runs, for people
 };
+
+void find_effect(Plan& plan, const json& there, const WorkloadSpec& spec) {
+  const auto before = workloads::parse_workloads(write_json(there), spec.name);
+  if (!before || before->size() != 1) return;  // a newer master has keys that are not known here
+  plan.restarts = !runs_the_same(before->front(), spec);
+  plan.effect = !plan.restarts               ? "nothing would restart"
+                : !spec.job                  ? "its instances would be restarted"
+                : spec.job->schedule.empty() ? "the job would run again"
+                                             : "its next run would use the new spec";
+  plan.restarts = plan.restarts && !(spec.job && !spec.job->schedule.empty());
+}
 
 Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
   const auto answer = client.get("/v1/workloads/" + spec.name);
@@ -58,17 +71,20 @@ Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
               : !plan.differences.empty() ? "would change"
               : again                     ? "would be tried again"
                                           : "would stay as it is";
+  if (there.is_object() && !plan.differences.empty()) find_effect(plan, there, spec);
   return plan;
 }
 
 void print_plan(const Plan& plan) {
   std::printf("workload %s %s\n", plan.name.c_str(), plan.what.c_str());
   print_differences(plan.differences);
+  if (!plan.effect.empty()) std::printf("  %s\n", plan.effect.c_str());
 }
 
 json plan_json(const Plan& plan) {
   return {{"name", plan.name},
           {"result", plan.what},
+          {"restarts", plan.restarts},
           {"differences", differences_json(plan.differences)}};
 }
 

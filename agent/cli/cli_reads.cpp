@@ -90,6 +90,9 @@ std::string status_text(const Target& target, const json& body) {
   }
   if (!working.empty()) line("for services", working);
   if (yes(body, "state_failing")) line("DISK", "this agent cannot write: it starts nothing new");
+  for (const json& one : objects(body, "conditions")) line("UNHEALTHY", text(one, "text"));
+  for (const json& one : objects(body, "blocked"))
+    line("BLOCKED", text(one, "node") + ": " + text(one, "why"));
   if (yes(body, "disk_failing")) line("DISK", "the consensus log cannot be written");
   for (const json& one : objects(body, "outsiders")) {
     line("OTHER CLUSTER", text(one, "name") + " at " + text(one, "address") +
@@ -179,8 +182,16 @@ std::string labels_text(const json& node) {
 
 std::string nodes_text(const json& body) {
   TextTable table({"NAME", "STATE", "FOR", "ROLE", "ZONE", "COPIES", "CPU", "MiB", "HTTP",
-                   "FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE", "LABELS", "TAINTS"});
+                   "FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE", "LABELS", "TAINTS",
+                   "CONDITIONS"});
+  std::string unhealthy;
   for (const json& one : field(body, "nodes")) {
+    std::string kinds;
+    for (const json& condition : objects(one, "conditions")) {
+      const std::string kind = text(condition, "kind");
+      if (!kinds.ends_with(kind)) kinds += (kinds.empty() ? "" : ",") + kind;
+      unhealthy += text(one, "name") + " is unhealthy: " + text(condition, "text") + "\n";
+    }
     const std::size_t failures = objects(one, "setbacks").size();
     table.add({text(one, "name"), node_state(one), age(one, "since_ms"),
                yes(one, "master") ? "master" : "worker", or_dash(text(one, "zone")),
@@ -188,10 +199,11 @@ std::string nodes_text(const json& body) {
                cores_text(one), memory_text(one), or_dash(text(one, "http")),
                or_dash(words_in(one, "fencers", ",")), volumes_text(one),
                failures == 0 ? "-" : std::to_string(failures), maintenance_text(one),
-               labels_text(one), or_dash(words_in(one, "taints", ","))});
+               labels_text(one), or_dash(words_in(one, "taints", ",")), or_dash(kinds)});
   }
-  table.drop_unused({"FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE", "LABELS", "TAINTS"});
-  return stale_line(body) + table.text() + unkept_limits_text(body);
+  table.drop_unused(
+      {"FENCERS", "VOLUMES", "FAILURES", "MAINTENANCE", "LABELS", "TAINTS", "CONDITIONS"});
+  return stale_line(body) + table.text() + unhealthy + unkept_limits_text(body);
 }
 
 }  // namespace

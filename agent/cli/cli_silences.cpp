@@ -14,6 +14,7 @@
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/text_table.h"
 #include "agent/config/re2_whole_match.h"
+#include "alerting/availability_rules.h"
 #include "alerting/matchers.h"
 #include "alerting/node/builtin_rules.h"
 #include "alerting/rules.h"
@@ -100,6 +101,8 @@ void say_doubts(const Target& target, const SilenceRecord& silence) {
 std::string alerts_there_are() {
   std::string text = "Alerts of the cluster itself:";
   for (const std::string_view name : alerting::kAlertNames) text += " " + std::string(name);
+  for (const std::string_view name : alerting::kAvailabilityAlertNames)
+    text += " " + std::string(name);
   text += "\nTheir labels:";
   for (const std::string_view label : alerting::kAlertLabels) text += " " + std::string(label);
   return text;

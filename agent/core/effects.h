@@ -70,6 +70,14 @@ struct KeepSupplies {  // for the next agent of this boot; not answered
 struct TakeSamples {  // these alone from now on; answered by a SamplesTaken each kSampleEvery
   SamplesWanted wanted;
 };
+struct WatchLinks {  // these alone from now on; answered by LinkChanged
+  std::vector<std::string> interfaces;
+};
+struct CheckStart {  // pulls its image, and starts nothing; answered by one StartCheckEnded
+  rpc::StartCheck check;
+  configuration::Stock stock{};
+  std::map<std::string, std::string> node{};  // configuration::node_names()
+};
 struct BeginLeaving {};  // as if it had been told to stop; answered by LeaveRequested
 
 enum class Level { Info, Warning, Error };
@@ -106,7 +114,7 @@ using Effect = CompiledOnce<std::variant<
     AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts, MakeCertificateRequest,
     StoreCertificate, RetireMaster, Notice, Measured, Halt, Guard, Unguard, HoldAddress,
     DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies, configuration::KeepTrial,
-    configuration::UseAgentsConfig, TakeSamples, BeginLeaving>>;
+    configuration::UseAgentsConfig, TakeSamples, BeginLeaving, WatchLinks, CheckStart>>;
 
 }  // namespace muster::agent
 

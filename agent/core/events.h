@@ -248,6 +248,16 @@ struct AgentsConfigUsed {  // of a UseAgentsConfig
 struct SamplesTaken {
   Readings readings;
 };
+struct StateDirectoryChecked {  // whenever the answer changes
+  std::string trouble;          // for people; empty: it can be written, and has room
+};
+struct LinkChanged {  // of an interface in WatchLinks; the first only if it has trouble
+  std::string interface;
+  enum class State { Up, Down, Missing } state = State::Up;
+};
+struct StartCheckEnded {  // of a CheckStart
+  rpc::StartChecked result;
+};
 struct LeaveRequested {};    // answered by Halt{0} when everything has ended
 struct RestartRequested {};  // answered by Halt{0}; workloads run on
 struct Tick {};              // deadline() has come
@@ -261,7 +271,7 @@ using Event = CompiledOnce<std::variant<
     MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested, WallRead,
     SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick, AddressChanged,
     FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed,
-    SamplesTaken, PauseFailed>>;
+    SamplesTaken, PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded>>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

@@ -164,9 +164,11 @@ std::shared_ptr<const ClusterState> AsioHttp::who_may_ask() const {
 Result<Caller> AsioHttp::authenticate(const Credentials& shown) {
   const auto state = who_may_ask();
   if (state->index == 0) {
+    const std::string blocked = behind_.views.read()->blocked;
     return fail(Code::Unavailable,
                 "who may ask is not known yet: this agent has just started and has heard no "
-                "coordinator since; nothing was checked");
+                "coordinator since; nothing was checked" +
+                    (blocked.empty() ? "" : "; it " + blocked));
   }
   Caller caller;
   caller.actor.address = shown.address;

@@ -15,6 +15,7 @@
 #include "failover/consensus/sqlite_log_store.h"
 #include "failover/consensus/state_check.h"
 #include "workloads/logs/posix_logs.h"
+#include "workloads/process/posix_start_check.h"
 
 namespace muster::agent {
 
@@ -72,6 +73,9 @@ void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
   asio::post(disk_, [this] {
     const Status published = publish_authorities(config_);
     if (!published) say(Level::Warning, published.error().text);
+    const std::string trouble = workloads::directory_trouble(config_.data_dir, !trouble_.empty());
+    if (std::exchange(trouble_, trouble) != trouble)
+      asio::post(io_, [this, trouble] { happened_(StateDirectoryChecked{trouble}); });
   });
 }
 

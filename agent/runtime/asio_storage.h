@@ -52,6 +52,7 @@ class AsioStorage {
   asio::io_context& io_;
   Happened happened_;
   LogsConfig logs_;
+  std::string trouble_;  // of the state directory, as last told; on disk_
   asio::thread_pool disk_{1};
   asio::thread_pool encoder_{1};
   AsioSnapshots snapshots_;  // after what it runs on

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "agent/api/alerts.h"
+#include "alerting/availability_rules.h"
 #include "failover/placement.h"
 
 namespace muster::agent {
@@ -79,6 +80,43 @@ void measure_rules(collector::Instruments& to, const ClusterState& state) {
   to.replace("muster_job_last_success_timestamp_seconds", successes);
   to.replace("muster_job_failed", failures);
   to.replace("muster_job_next_run_timestamp_seconds", due);
+}
+
+void measure_fitness(collector::Instruments& to, const MasterView& master) {
+  const ClusterState& state = *master.state;
+  Series conditions;
+  Series left;
+  for (const auto& [name, node] : state.nodes) {
+    std::set<std::string> kinds;
+    for (const NodeCondition& one : node.conditions) kinds.emplace(to_text(one.kind));
+    for (const std::string& kind : kinds)
+      conditions.push_back({{{"member", name}, {"kind", kind}}, 1});
+    if (node.state == NodeState::Left)
+      left.push_back({{{"member", name}}, unix_seconds(node.since)});
+  }
+  Series unreachable;
+  for (const auto& [name, why] : master.unreachable) unreachable.push_back({{{"member", name}}, 1});
+  std::map<std::string, double> counts;
+  for (const auto& [id, copy] : state.placements) {
+    if (!copy.lost && !copy.status.blind.empty()) ++counts[copy.workload];
+  }
+  Series blind;
+  for (const auto& [name, count] : counts) blind.push_back({{{"workload", name}}, count});
+  Series served;
+  Series reverted;
+  for (const auto& [name, record] : state.workloads) {
+    const Labels labels{{"workload", name}};
+    if (alerting::is_wanted(state, record))
+      served.push_back({labels, alerting::is_served(state, record) ? 1 : 0});
+    if (record.roll.like != 0 && !record.roll.why.empty())
+      reverted.push_back({labels, unix_seconds(record.applied_at)});
+  }
+  to.replace("muster_node_condition", conditions);
+  to.replace("muster_node_left_timestamp_seconds", left);
+  to.replace("muster_node_unreachable", unreachable);
+  to.replace("muster_probe_blind_instances", blind);
+  to.replace("muster_workload_up", served);
+  to.replace("muster_rollout_reverted_timestamp_seconds", reverted);
 }
 
 void measure_alerts(collector::Instruments& to, const View& view) {
@@ -256,6 +294,12 @@ void Measures::forget_mastery() {
                            "muster_workload_active",
                            "muster_workload_unmanaged",
                            "muster_node_maintenance",
+                           "muster_node_condition",
+                           "muster_node_left_timestamp_seconds",
+                           "muster_node_unreachable",
+                           "muster_probe_blind_instances",
+                           "muster_workload_up",
+                           "muster_rollout_reverted_timestamp_seconds",
                            "muster_brake_engaged",
                            "muster_rollout_state",
                            "muster_scale_wanted",
@@ -305,6 +349,7 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   measure_masters(to_, view);
   measure_state(to_, *view.master);
   measure_alerts(to_, view);
+  measure_fitness(to_, *view.master);
   measure_failover(to_, *view.master->state);
   measure_rules(to_, *view.master->state);
 }

@@ -21,6 +21,7 @@
 #include "base/model/event.h"
 #include "base/model/key_value.h"
 #include "base/model/limits.h"
+#include "base/model/node_condition.h"
 #include "base/model/remembered_requests.h"
 #include "base/model/revisions.h"
 #include "base/model/workload.h"
@@ -34,7 +35,7 @@ namespace muster {
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
 // kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
-// before kLimitsSince, kTypedEventsSince and kPausesSince.
+// before kLimitsSince, kTypedEventsSince, kPausesSince and kConditionsSince.
 inline constexpr std::uint32_t kStateVersion = 11;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
@@ -120,6 +121,10 @@ struct NodeRecord {
   WallTime drain_by{};              // with Draining: what is still there then is stopped
   std::vector<Setback> setbacks{};  // since they were acknowledged; oldest first
   NodeMarks marks{};
+  // These three: since kConditionsSince.
+  NodeConditions conditions{};
+  WallTime unhealthy_since{};  // it has had conditions without a break
+  WallTime recovered_at{};     // a condition ended, or it came back: what had failed may work now
   [[nodiscard]] const std::map<std::string, std::string>& own_labels() const {
     return marks.labels.empty() ? info.labels : marks.own_labels;
   }
@@ -151,6 +156,9 @@ struct WorkloadRecord {
   // It runs only once and had no instance in the state that was restored, so it may have run since.
   // It is not started until its next revision. Since kLimitsSince.
   bool may_have_run = false;
+  // These two: since kConditionsSince.
+  std::vector<StartFailure> start_failures{};  // oldest first
+  bool after_met = false;  // this revision was placed, so what it starts `after` was there once
   // How many copies it wants, unless it is a job or on every node.
   [[nodiscard]] std::uint32_t replicas() const { return count ? count->copies : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;
@@ -199,6 +207,10 @@ struct InstanceStatus {
       0;                      // it needs the promises of all others up to this one; 0: it uses none
   std::uint64_t follows = 0;  // it promises nothing to an instance with a lower fencing token
   bool took_over = false;     // it has the floating IP by withoutQuorum: takeover; likewise
+  // These three: since kConditionsSince.
+  bool cannot_start = false;  // for a fault of its node; Phase::Refused says the same
+  bool was_ready = false;     // with Phase::Running: its present process has been ready
+  std::string blind{};        // why a probe has not been run for a minute; empty: they are run
   bool operator==(const InstanceStatus&) const = default;
 };
 

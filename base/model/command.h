@@ -308,6 +308,13 @@ struct NodeCutOff {  // or, with `cut_off` false, reached again: NodeRecord::cut
   bool cut_off = true;
   bool operator==(const NodeCutOff&) const = default;
 };
+struct SetConditions {  // NodeRecord::conditions
+  static constexpr CommandKind kKind{
+      .field = 81, .name = "set-conditions", .since = kConditionsSince};
+  NodeName node;
+  NodeConditions conditions;
+  bool operator==(const SetConditions&) const = default;
+};
 struct NodeParting {  // NodeRecord::parting
   static constexpr CommandKind kKind{.field = 46, .name = "node-parting", .since = 4};
   NodeName node;
@@ -395,7 +402,7 @@ using CommandBody = CompiledOnce<std::variant<
     NoteTelling, AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal,
     GrantTurn, StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
     Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance, StepRebalance,
-    KeepMasters>>;
+    KeepMasters, SetConditions>>;
 extern template class CompiledOnce<CommandBody::Variant>;
 
 template <class... Bodies>

@@ -15,6 +15,8 @@ constexpr EventMessage kMessages[] = {
     {"node-suspected", "{reason}"},
     {"node-failed", "{node} failed: {reason}"},
     {"node-left", "{node} left by itself"},
+    {"node-unhealthy", "{node} is unhealthy: {reason}"},
+    {"node-healthy", "{node} is healthy again"},
     {"node-cut-off",
      "{node} is alive, and its agent is not registered with the coordinator: nothing is placed "
      "there"},

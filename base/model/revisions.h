@@ -95,6 +95,7 @@ struct RunTask {
   std::uint32_t failures = 0;
   WallTime not_before{};
   std::vector<NodeName> failed_on{};  // of one for any node: the last kFailedOnMax
+  std::uint32_t losses = 0;           // TaskEnd::Lost; since kConditionsSince
   bool operator==(const RunTask&) const = default;
 };
 
@@ -120,6 +121,7 @@ struct JobRun {
   InstanceId instance = 0;       // the last of those
   std::uint32_t missed = 0;      // with Missed: so many times in a row, up to `scheduled`
   std::string why{};             // for people: the last failure, or why it was missed
+  bool placed = false;           // it has had an attempt; since kConditionsSince
   bool operator==(const JobRun&) const = default;
 };
 // As a CronJob's; and of those that were replaced or missed as many as of those that failed.

@@ -84,9 +84,10 @@ struct KeepSchedule {
 enum class TaskEnd {
   Succeeded,
   Failed,
-  Lost,      // nobody knows how it ended: it is repeated, and uses no retry up
-  Skipped,   // its node is none for this job
-  Abandoned  // its node is gone: it has failed for good
+  Lost,       // nobody knows how it ended: it is repeated, and uses no retry up
+  Skipped,    // its node is none for this job
+  Abandoned,  // its node is gone: it has failed for good
+  Moved       // its node could not start it, or had to give it up; since kConditionsSince
 };
 struct TaskNews {
   NodeName node;            // RunTask::node
@@ -101,6 +102,7 @@ struct AdvanceRun {  // it ends with its last task
   std::uint64_t run = 0;
   std::vector<TaskNews> news{};
   std::string failure{};  // it fails now, for this
+  bool missed = false;    // with `failure`: it never started; since kConditionsSince
   bool operator==(const AdvanceRun&) const = default;
 };
 enum class JobOrder { Start, Suspend, Resume };

@@ -93,6 +93,32 @@ struct LeaseAnswer {
   std::uint32_t extension_ms = 0;  // of a grant to an agent that restarts: it lasts so much longer
   bool operator==(const LeaseAnswer&) const = default;
 };
+// Before a working instance is stopped for a successor, the successor's node prepares its start.
+// Coordinator to agents of kConditionsSince: always all that are wanted of the node.
+struct StartCheck {
+  std::uint64_t revision = 0;
+  WorkloadSpec spec;
+  Pins pins{};  // the node is supplied with these for as long as it is asked
+  bool operator==(const StartCheck&) const = default;
+};
+struct StartChecks {
+  std::vector<StartCheck> items;
+  bool operator==(const StartChecks&) const = default;
+};
+inline constexpr std::size_t kStartChecksMax = 32;  // of one node at once
+struct StartChecked {
+  std::string workload;
+  std::uint64_t revision = 0;
+  std::string failure{};  // for people; empty: nothing speaks against a start
+  bool waits = false;     // with `failure`: for a service that has no ready instance now
+  bool operator==(const StartChecked&) const = default;
+};
+struct NodeHealth {  // since kConditionsSince
+  NodeConditions conditions{};
+  std::vector<StartChecked> checked{};
+  std::string blocked{};  // a port or protocol that does not get through, for people
+  bool operator==(const NodeHealth&) const = default;
+};
 struct Heartbeat {
   std::uint64_t sequence = 0;
   std::int64_t sent_at_ns = 0;  // CLOCK_BOOTTIME of the agent; it counts its lease from here
@@ -100,6 +126,7 @@ struct Heartbeat {
   bool disk_failing = false;    // of a master: its log cannot be written
   WallTime clock{};             // of the agent's machine; WallTime{}: an older agent
   std::vector<LeaseAsk> leases{};
+  NodeHealth health{};
   bool operator==(const Heartbeat&) const = default;
 };
 struct HeartbeatAck {
@@ -282,7 +309,7 @@ using Frame = CompiledOnce<std::variant<
     Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments, Write,
     WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts, FactsInstalled, Join, Renew,
     Rotate, CertifyUser, Parting, AlertRules, NodeAlerts, ServiceUpdate, ConfigUpdate, AgentsConfig,
-    AgentsReport, SamplesWanted, Readings, Dismissal>>;
+    AgentsReport, SamplesWanted, Readings, Dismissal, StartChecks>>;
 
 }  // namespace muster::rpc
 

@@ -34,6 +34,7 @@ const UpdateSpec& update_of(const WorkloadSpec& spec) {
 bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
   WorkloadSpec counted = one;
   counted.replicas = other.replicas;
+  counted.labels = other.labels;
   counted.on_return = other.on_return;
   counted.priority = other.priority;
   counted.strategy = other.strategy;

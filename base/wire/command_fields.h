@@ -33,6 +33,10 @@ MESSAGE(NodeCutOff,
         "node_cut_off",
         field(1, "node", &T::node, Name{}),
         field(2, "cut_off", &T::cut_off));
+MESSAGE(SetConditions,
+        "set_conditions",
+        field(1, "node", &T::node, Name{}),
+        list(2, "conditions", &T::conditions, kConditionsMax));
 MESSAGE(NodeParting,
         "node_parting",
         field(1, "node", &T::node, Name{}),

@@ -77,6 +77,24 @@ MESSAGE(rpc::LeaseAnswer,
         field(4, "token", &T::token),
         field(5, "extension_ms", &T::extension_ms));
 
+MESSAGE(rpc::StartCheck,
+        "start_check",
+        field(1, "revision", &T::revision),
+        field(2, "spec", &T::spec, Required{}),
+        list(3, "pins", &T::pins, kTextsMax));
+MESSAGE(rpc::StartChecks, "start_checks", list(1, "items", &T::items, rpc::kStartChecksMax));
+MESSAGE(rpc::StartChecked,
+        "start_checked",
+        field(1, "workload", &T::workload, Name{}),
+        field(2, "revision", &T::revision),
+        field(3, "failure", &T::failure, Text{kLabelBytesMax}),
+        field(4, "waits", &T::waits));
+MESSAGE(rpc::NodeHealth,
+        "node_health",
+        list(1, "conditions", &T::conditions, kConditionsMax),
+        list(2, "checked", &T::checked, rpc::kStartChecksMax),
+        field(3, "blocked", &T::blocked, Text{kLabelBytesMax}));
+
 MESSAGE(rpc::Heartbeat,
         "heartbeat",
         field(1, "sequence", &T::sequence),
@@ -84,7 +102,8 @@ MESSAGE(rpc::Heartbeat,
         field(3, "applied", &T::applied),
         field(4, "disk_failing", &T::disk_failing),
         field(5, "clock_ms", &T::clock),
-        list(6, "leases", &T::leases, kInstancesMax));
+        list(6, "leases", &T::leases, kInstancesMax),
+        field(7, "health", &T::health, Optional{}));
 
 MESSAGE(rpc::HeartbeatAck,
         "heartbeat_ack",
@@ -316,7 +335,8 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<AgentsReport>(26),
                                                  as<SamplesWanted>(27),
                                                  as<Readings>(28),
-                                                 as<rpc::Dismissal>(29));
+                                                 as<rpc::Dismissal>(29),
+                                                 as<rpc::StartChecks>(30));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

@@ -16,7 +16,7 @@ ENUMERATORS(RunState, Running, Succeeded, Failed, Replaced, Missed);
 ENUMERATORS(TaintEffect, NoSchedule, NoExecute);
 ENUMERATORS(RollStep, Await, Promote, Finish, Fail, LackData, PassOver);
 ENUMERATORS(RollOrder, Pause, Resume, Promote, Revert);
-ENUMERATORS(TaskEnd, Succeeded, Failed, Lost, Skipped, Abandoned);
+ENUMERATORS(TaskEnd, Succeeded, Failed, Lost, Skipped, Abandoned, Moved);
 ENUMERATORS(JobOrder, Start, Suspend, Resume);
 
 // --- state ---
@@ -53,7 +53,8 @@ MESSAGE(RunTask,
         field(1, "node", &T::node, NameOrNone{}),
         field(2, "failures", &T::failures),
         field(3, "not_before_ms", &T::not_before),
-        list(4, "failed_on", &T::failed_on, kTextsMax, Name{}));
+        list(4, "failed_on", &T::failed_on, kTextsMax, Name{}),
+        field(5, "losses", &T::losses));
 MESSAGE(JobRun,
         "job_run",
         field(1, "number", &T::number),
@@ -68,7 +69,8 @@ MESSAGE(JobRun,
         field(10, "attempts", &T::attempts),
         field(11, "instance", &T::instance),
         field(12, "missed", &T::missed),
-        field(13, "why", &T::why, Text{kTextBytesMax}));
+        field(13, "why", &T::why, Text{kTextBytesMax}),
+        field(14, "placed", &T::placed));
 MESSAGE(JobRecord,
         "job_record",
         field(1, "key", kKey, Name{}),
@@ -148,7 +150,8 @@ MESSAGE(AdvanceRun,
         field(1, "workload", &T::workload, Name{}),
         field(2, "run", &T::run),
         list(3, "news", &T::news, kTextsMax),
-        field(4, "failure", &T::failure, Text{kTextBytesMax}));
+        field(4, "failure", &T::failure, Text{kTextBytesMax}),
+        field(5, "missed", &T::missed));
 MESSAGE(SteerJob,
         "steer_job",
         field(1, "workload", &T::workload, Name{}),

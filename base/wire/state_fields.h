@@ -20,6 +20,7 @@ inline constexpr Range kPid{0, std::numeric_limits<std::int32_t>::max()};
 
 ENUMERATORS(NodeState, Alive, Failed, Left);
 ENUMERATORS(Phase, Pending, Starting, Running, Ready, Backoff, Done, Stopping, Stopped, Refused);
+ENUMERATORS(ConditionKind, StateDirectory, Interface, Clock, Starts);
 ENUMERATORS(Wanted, Run, Stop);
 ENUMERATORS(Maintenance, None, Cordoned, Draining);
 ENUMERATORS(Standing, Standby, Promoting, Active, Demoting, Unfit);
@@ -76,6 +77,19 @@ MESSAGE(Setback,
 
 MESSAGE(Parting, "parting", field(1, "return_within_ms", &T::return_within_ms));
 
+MESSAGE(NodeCondition,
+        "node_condition",
+        field(1, "kind", &T::kind),
+        field(2, "text", &T::text, Text{kTextBytesMax}),
+        field(3, "interface", &T::interface, Text{kLabelBytesMax}));
+
+MESSAGE(StartFailure,
+        "start_failure",
+        field(1, "node", &T::node, Name{}),
+        field(2, "revision", &T::revision),
+        field(3, "at_ms", &T::at),
+        field(4, "why", &T::why, Text{kTextBytesMax}));
+
 MESSAGE(NodeRecord,
         "node_record",
         field(1, "key", kKey, Name{}),
@@ -87,7 +101,10 @@ MESSAGE(NodeRecord,
         field(7, "maintenance", &T::maintenance, Later{}),
         field(8, "drain_by_ms", &T::drain_by),
         list(9, "setbacks", &T::setbacks, 16 * kSetbacksMax),
-        field(10, "marks", &T::marks, Optional{}));
+        field(10, "marks", &T::marks, Optional{}),
+        list(11, "conditions", &T::conditions, kConditionsMax),
+        field(12, "unhealthy_since_ms", &T::unhealthy_since),
+        field(13, "recovered_at_ms", &T::recovered_at));
 
 MESSAGE(FormerSpec,
         "former_spec",
@@ -108,7 +125,9 @@ MESSAGE(WorkloadRecord,
         list(9, "pins", &T::pins, kTextsMax),
         field(10, "roll", &T::roll, Optional{}),
         field(11, "count", &T::count),
-        field(12, "may_have_run", &T::may_have_run));
+        field(12, "may_have_run", &T::may_have_run),
+        list(13, "start_failures", &T::start_failures, 16 * kStartFailuresMax),
+        field(14, "after_met", &T::after_met));
 
 MESSAGE(InstanceStatus,
         "instance_status",
@@ -125,7 +144,10 @@ MESSAGE(InstanceStatus,
         field(11, "files", &T::files, Optional{}),
         field(12, "newest_peer", &T::newest_peer),
         field(13, "follows", &T::follows),
-        field(14, "took_over", &T::took_over));
+        field(14, "took_over", &T::took_over),
+        field(15, "cannot_start", &T::cannot_start),
+        field(16, "was_ready", &T::was_ready),
+        field(17, "blind", &T::blind, Text{kTextBytesMax}));
 
 MESSAGE(Placement,
         "placement",

@@ -40,10 +40,16 @@ groups:
         annotations:
           summary: "The cluster {{ $labels.cluster }} elected a coordinator {{ $value }} times in 15 minutes"
           description: Are the masters' disks or the network between them too slow? `muster masters` says why the last one was held.
-      - alert: MusterNoMasterToLose
-        expr: cluster:muster_masters_spare:count < 1 and cluster:muster_masters_voting:count > 2
-        for: 2m
-        labels: {severity: warning}
+      - alert: MusterNoMasterToLose # the built-in MasterRedundancyLost; quiet while all missing masters are in maintenance
+        expr: |
+          cluster:muster_masters_spare:count < 1 and cluster:muster_masters_voting:count > 2
+            and on (cluster) (
+              (muster_master_vote == 1 and on (instance) muster_is_coordinator == 1)
+                unless on (instance, master) (
+                  muster_master_lag_entries unless on (instance, master) muster_master_last_contact_seconds > 10)
+                unless on (instance, master) label_replace(muster_node_maintenance, "master", "$1", "member", "(.*)"))
+        for: 1m
+        labels: {severity: critical}
         annotations:
           summary: "No further master of the cluster {{ $labels.cluster }} may be lost"
           description: "`muster masters` says which ones are not heard."
@@ -139,6 +145,37 @@ groups:
         annotations:
           summary: "Failed nodes in the cluster {{ $labels.cluster }}: {{ $value }}"
           description: "`muster nodes` says which, `muster why node NAME` who accused and who confirmed."
+      - alert: MusterNodeUnhealthy
+        expr: |
+          max by (cluster, node) (label_replace(
+            muster_node_condition and on (instance) muster_is_coordinator == 1
+              unless on (instance, member) muster_node_maintenance,
+            "node", "$1", "member", "(.*)"))
+        for: 10s
+        labels: {severity: warning}
+        annotations:
+          summary: "The node {{ $labels.node }} is unhealthy"
+          description: "`muster nodes` shows its conditions. Placement avoids the node until they end."
+      - alert: MusterNodeLeft
+        expr: |
+          max by (cluster, node) (label_replace(
+            time() - muster_node_left_timestamp_seconds >= 600 and on (instance) muster_is_coordinator == 1
+              unless on (instance, member) muster_node_maintenance,
+            "node", "$1", "member", "(.*)"))
+        labels: {severity: warning}
+        annotations:
+          summary: "The node {{ $labels.node }} was shut down and has not come back"
+          description: "Start the node. If the shutdown is intended, use `muster node cordon` or `muster node forget`."
+      - alert: MusterNodeUnreachable # the series appears after 15 s
+        expr: |
+          max by (cluster, node) (label_replace(
+            muster_node_unreachable and on (instance) muster_is_coordinator == 1
+              unless on (instance, member) muster_node_maintenance,
+            "node", "$1", "member", "(.*)"))
+        labels: {severity: critical}
+        annotations:
+          summary: "The node {{ $labels.node }} is unreachable"
+          description: "`muster status` on the node or on the coordinator names the blocked port. Check the firewall."
       - alert: MusterMemberSuspected
         expr: muster_members{state="suspect"} > 0
         for: 2m
@@ -206,11 +243,11 @@ groups:
   - name: muster.workloads
     rules:
       - alert: MusterWorkloadDown
-        expr: workload:muster_workload_ready:max == 0 and workload:muster_workload_wanted:max > workload:muster_workload_done:max
+        expr: max by (cluster, workload) (muster_workload_up and on (instance) muster_is_coordinator == 1) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No copy of {{ $labels.workload }} is ready"
+          summary: "No instance of {{ $labels.workload }} is ready"
           description: "`muster workloads {{ $labels.workload }}` and `muster logs {{ $labels.workload }}` say why."
       - alert: MusterWorkloadShort
         expr: workload:muster_workload_wanted:max - workload:muster_workload_ready:max - workload:muster_workload_done:max > 0
@@ -234,6 +271,12 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the {{ $labels.probe }} probes of {{ $labels.workload }} on {{ $labels.node }} fail"
           description: "`muster workloads {{ $labels.workload }}` has the last answer."
+      - alert: MusterProbeBlind # the series appears after a minute
+        expr: max by (cluster, workload) (muster_probe_blind_instances and on (instance) muster_is_coordinator == 1) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Instances of {{ $labels.workload }} with a probe that cannot be run: {{ $value }}"
+          description: "`muster alerts` says why. The health of these instances is unknown."
       - alert: MusterRolloutFailed
         expr: max by (cluster, workload) (muster_rollout_state and on (instance) muster_is_coordinator == 1) == 6
         labels: {severity: critical}
@@ -241,11 +284,13 @@ groups:
           summary: "The roll-out of {{ $labels.workload }} cannot go on"
           description: "`muster rollout status {{ $labels.workload }}` says why. Resume or revert it, or apply another spec."
       - alert: MusterRolloutReverted
-        expr: max by (cluster, workload) (muster_rollout_state and on (instance) muster_is_coordinator == 1) == 5
+        expr: |
+          time() - max by (cluster, workload) (
+            muster_rollout_reverted_timestamp_seconds and on (instance) muster_is_coordinator == 1) < 3600
         labels: {severity: warning}
         annotations:
-          summary: "The last change of {{ $labels.workload }} was reverted"
-          description: "`muster rollout history {{ $labels.workload }}` says why. This ends with its next roll-out."
+          summary: "The last change of {{ $labels.workload }} was rolled back"
+          description: "`muster rollout history {{ $labels.workload }}` says why. This ends with the next change, or in an hour."
       - alert: MusterJobFailed
         expr: max by (cluster, workload) (muster_job_failed and on (instance) muster_is_coordinator == 1) == 1
         labels: {severity: warning}

@@ -91,11 +91,34 @@ tests:
       - {series: 'muster_master_vote{cluster="test", instance="10.1.0.1:7948", job="node", master="t1", node="t1"}', values: '1x60'}
       - {series: 'muster_master_lag_entries{cluster="test", instance="10.1.0.1:7948", job="node", master="t1", node="t1"}', values: '0x60'}
     alert_rule_test:
-      - {alertname: MusterNoMasterToLose, eval_time: 8m, exp_alerts: []}
+      - {alertname: MusterNoMasterToLose, eval_time: 7m, exp_alerts: []}
       - alertname: MusterNoMasterToLose
-        eval_time: 10m
+        eval_time: 8m
         exp_alerts:
-          - exp_labels: {cluster: "prod", severity: "warning"}
+          - exp_labels: {cluster: "prod", severity: "critical"}
+            exp_annotations:
+              summary: "No further master of the cluster prod may be lost"
+              description: "`muster masters` says which ones are not heard."
+  - name: "MusterNoMasterToLose is quiet while the missing master is in maintenance"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x5'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x5'}
+      - {series: 'muster_master_vote{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", master="n1"}', values: '1x5'}
+      - {series: 'muster_master_vote{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", master="n2"}', values: '1x5'}
+      - {series: 'muster_master_vote{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", master="n3"}', values: '1x5'}
+      - {series: 'muster_master_lag_entries{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", master="n1"}', values: '0x5'}
+      - {series: 'muster_master_lag_entries{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", master="n2"}', values: '0x5'}
+      - {series: 'muster_master_lag_entries{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", master="n3"}', values: '0x5'}
+      - {series: 'muster_master_last_contact_seconds{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", master="n3"}', values: '60+60x5'}
+      - {series: 'muster_node_maintenance{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n2", mode="cordoned"}', values: '1x5'}
+      - {series: 'muster_node_maintenance{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n3", mode="draining"}', values: '1 1 1 stale'}
+    alert_rule_test:
+      - {alertname: MusterNoMasterToLose, eval_time: 3m, exp_alerts: []}
+      - alertname: MusterNoMasterToLose
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", severity: "critical"}
             exp_annotations:
               summary: "No further master of the cluster prod may be lost"
               description: "`muster masters` says which ones are not heard."
@@ -260,6 +283,64 @@ tests:
             exp_annotations:
               summary: "Failed nodes in the cluster prod: 1"
               description: "`muster nodes` says which, `muster why node NAME` who accused and who confirmed."
+  - name: "MusterNodeUnhealthy"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x5'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x5'}
+      - {series: 'muster_node_condition{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n4", kind="clock"}', values: '_ 1 1 stale'}
+      - {series: 'muster_node_condition{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n4", kind="starts"}', values: '_ 1 1 stale'}
+      - {series: 'muster_node_condition{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n5", kind="clock"}', values: '1x5'}
+      - {series: 'muster_node_condition{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", member="n6", kind="clock"}', values: '1x5'}
+      - {series: 'muster_node_maintenance{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n5", mode="cordoned"}', values: '1x5'}
+    alert_rule_test:
+      - {alertname: MusterNodeUnhealthy, eval_time: 1m, exp_alerts: []}
+      - alertname: MusterNodeUnhealthy
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", node: "n4", severity: "warning"}
+            exp_annotations:
+              summary: "The node n4 is unhealthy"
+              description: "`muster nodes` shows its conditions. Placement avoids the node until they end."
+      - {alertname: MusterNodeUnhealthy, eval_time: 3m, exp_alerts: []}
+  - name: "MusterNodeLeft"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x5'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x5'}
+      - {series: 'muster_node_left_timestamp_seconds{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n4"}', values: '-480 -480 -480 stale'}
+      - {series: 'muster_node_left_timestamp_seconds{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n5"}', values: '-900x5'}
+      - {series: 'muster_node_left_timestamp_seconds{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", member="n6"}', values: '-900x5'}
+      - {series: 'muster_node_maintenance{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n5", mode="cordoned"}', values: '1x5'}
+    alert_rule_test:
+      - {alertname: MusterNodeLeft, eval_time: 1m, exp_alerts: []}
+      - alertname: MusterNodeLeft
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", node: "n4", severity: "warning"}
+            exp_annotations:
+              summary: "The node n4 was shut down and has not come back"
+              description: "Start the node. If the shutdown is intended, use `muster node cordon` or `muster node forget`."
+      - {alertname: MusterNodeLeft, eval_time: 3m, exp_alerts: []}
+  - name: "MusterNodeUnreachable"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x5'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x5'}
+      - {series: 'muster_node_unreachable{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n4"}', values: '_ 1 stale'}
+      - {series: 'muster_node_unreachable{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n5"}', values: '1x5'}
+      - {series: 'muster_node_unreachable{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", member="n6"}', values: '1x5'}
+      - {series: 'muster_node_maintenance{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", member="n5", mode="cordoned"}', values: '1x5'}
+    alert_rule_test:
+      - {alertname: MusterNodeUnreachable, eval_time: 0m, exp_alerts: []}
+      - alertname: MusterNodeUnreachable
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", node: "n4", severity: "critical"}
+            exp_annotations:
+              summary: "The node n4 is unreachable"
+              description: "`muster status` on the node or on the coordinator names the blocked port. Check the firewall."
+      - {alertname: MusterNodeUnreachable, eval_time: 2m, exp_alerts: []}
   - name: "MusterMemberSuspected"
     interval: 1m
     input_series:
@@ -403,25 +484,21 @@ tests:
   - name: "MusterWorkloadDown"
     interval: 1m
     input_series:
-      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x240'}
-      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x240'}
-      - {series: 'muster_workload_wanted{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="idle"}', values: '0x60'}
-      - {series: 'muster_workload_wanted{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="job"}', values: '1x60'}
-      - {series: 'muster_workload_instances{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="job", phase="done"}', values: '1x60'}
-      - {series: 'muster_workload_wanted{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web"}', values: '2x60'}
-      - {series: 'muster_workload_wanted{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="api"}', values: '1x60'}
-      - {series: 'muster_workload_instances{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="api", phase="ready"}', values: '1x60'}
-      - {series: 'muster_workload_instances{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web", phase="backoff"}', values: '2x60'}
-      - {series: 'muster_workload_instances{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web", phase="ready"}', values: '2x3'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x5'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x5'}
+      - {series: 'muster_workload_up{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web"}', values: '1 0 0 1'}
+      - {series: 'muster_workload_up{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="api"}', values: '1x5'}
+      - {series: 'muster_workload_up{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", workload="api"}', values: '0x5'}
     alert_rule_test:
-      - {alertname: MusterWorkloadDown, eval_time: 9m, exp_alerts: []}
+      - {alertname: MusterWorkloadDown, eval_time: 1m, exp_alerts: []}
       - alertname: MusterWorkloadDown
-        eval_time: 12m
+        eval_time: 2m
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "critical", workload: "web"}
             exp_annotations:
-              summary: "No copy of web is ready"
+              summary: "No instance of web is ready"
               description: "`muster workloads web` and `muster logs web` say why."
+      - {alertname: MusterWorkloadDown, eval_time: 3m, exp_alerts: []}
   - name: "MusterWorkloadShort"
     interval: 1m
     input_series:
@@ -443,6 +520,23 @@ tests:
             exp_annotations:
               summary: "Copies of web that are missing: 1"
               description: "`muster workloads web` says what they wait for."
+  - name: "MusterProbeBlind"
+    interval: 1m
+    input_series:
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x5'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x5'}
+      - {series: 'muster_probe_blind_instances{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web"}', values: '_ 2 stale'}
+      - {series: 'muster_probe_blind_instances{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", workload="api"}', values: '1x5'}
+    alert_rule_test:
+      - {alertname: MusterProbeBlind, eval_time: 0m, exp_alerts: []}
+      - alertname: MusterProbeBlind
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", severity: "warning", workload: "web"}
+            exp_annotations:
+              summary: "Instances of web with a probe that cannot be run: 2"
+              description: "`muster alerts` says why. The health of these instances is unknown."
+      - {alertname: MusterProbeBlind, eval_time: 2m, exp_alerts: []}
   - name: "MusterRolloutFailed"
     interval: 1m
     input_series:
@@ -464,21 +558,20 @@ tests:
   - name: "MusterRolloutReverted"
     interval: 1m
     input_series:
-      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x20'}
-      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x20'}
-      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web"}', values: '0 1 2 3 6 4 5x4 1x9'}
-      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="other"}', values: '0x20'}
-      - {series: 'muster_rollout_state{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", workload="other"}', values: '5x20'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x5'}
+      - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x5'}
+      - {series: 'muster_rollout_reverted_timestamp_seconds{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", workload="web"}', values: '_ -3480x4'}
+      - {series: 'muster_rollout_reverted_timestamp_seconds{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", workload="api"}', values: '0x5'}
     alert_rule_test:
-      - {alertname: MusterRolloutReverted, eval_time: 5m, exp_alerts: []}
+      - {alertname: MusterRolloutReverted, eval_time: 0m, exp_alerts: []}
       - alertname: MusterRolloutReverted
-        eval_time: 8m
+        eval_time: 1m
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "warning", workload: "web"}
             exp_annotations:
-              summary: "The last change of web was reverted"
-              description: "`muster rollout history web` says why. This ends with its next roll-out."
-      - {alertname: MusterRolloutReverted, eval_time: 12m, exp_alerts: []}
+              summary: "The last change of web was rolled back"
+              description: "`muster rollout history web` says why. This ends with the next change, or in an hour."
+      - {alertname: MusterRolloutReverted, eval_time: 2m, exp_alerts: []}
   - name: "MusterJobFailed"
     interval: 1m
     input_series:

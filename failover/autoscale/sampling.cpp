@@ -12,8 +12,11 @@ namespace {
 
 constexpr Duration kLookEvery = std::chrono::milliseconds(500);  // at most
 
+// One that has been ready may be unready for its load.
 bool is_measured(const Placement& copy) {
-  return copy.status.phase == Phase::Ready && copy.wanted == Wanted::Run && !copy.lost;
+  const InstanceStatus& status = copy.status;
+  return (status.phase == Phase::Ready || (status.phase == Phase::Running && status.was_ready)) &&
+         copy.wanted == Wanted::Run && !copy.lost;
 }
 
 }  // namespace
@@ -57,14 +60,18 @@ void Sampling::ask(const ClusterState& state, const WorkloadRecord& record, cons
   }
 }
 
-Observed Sampling::observed(const WorkloadRecord& record, const Measure& measure) const {
+Observed Sampling::observed(const WorkloadRecord& record, const ScaleTarget& target) const {
+  const Measure& measure = target.measure;
   const bool for_all = measure.kind == MeasureKind::Prometheus;
   Observed seen;
   std::uint32_t ready = 0;
   for (const Placement* copy : placements_of(state_, record.spec.name)) {
     if (!is_measured(*copy)) continue;
-    ++ready;
     const Reading* read = readings_.of(*copy, measure);
+    // One that is not ready counts only for scaling up.
+    const bool overloaded = read != nullptr && read->problem.empty() && read->value > target.target;
+    if (copy->status.phase != Phase::Ready && !overloaded && !for_all) continue;
+    ++ready;
     if (read != nullptr && read->problem.empty()) {
       if (!for_all || seen.values.empty())
         seen.values[copy->instance] = from_millionths(read->value);
@@ -85,7 +92,7 @@ Scaling Sampling::scale(const WorkloadRecord& record, bool no_room, Instant now,
   Scaled& scaled = scaled_.try_emplace(name, Scaled{{copies, now}}).first->second;
   Autoscaler::Situation there{copies, {}, record.roll.open(), no_room};
   for (const ScaleTarget& one : record.spec.scale->metrics)
-    there.seen.push_back(observed(record, one.measure));
+    there.seen.push_back(observed(record, one));
   Scaling scaling = scaled.autoscaler.decide(*record.spec.scale, std::move(there), now);
   if (record.unmanaged || (record.count && record.count->pinned)) {
     scaling.copies = copies;

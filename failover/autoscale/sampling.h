@@ -45,7 +45,7 @@ class Sampling {
   };
   void ask(const ClusterState& state, const WorkloadRecord& record, const Measure& measure,
            bool only_new);
-  [[nodiscard]] Observed observed(const WorkloadRecord& record, const Measure& measure) const;
+  [[nodiscard]] Observed observed(const WorkloadRecord& record, const ScaleTarget& target) const;
   [[nodiscard]] Scaling scale(const WorkloadRecord& record, bool no_room, Instant now, Look& out);
 
   ClusterState state_;  // its workloads and placements, with their index

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/placement/feasibility.h"
@@ -11,7 +12,8 @@ namespace muster::failover {
 namespace {
 
 constexpr Portion kParallelUsual{10, true};
-constexpr std::uint32_t kUnknownEndsMax = 2;  // that use no retry up
+constexpr std::uint32_t kUnknownEndsMax = 2;      // that use no retry up
+constexpr std::chrono::minutes kNodePatience{1};  // before a lost attempt is repeated
 
 }  // namespace
 
@@ -34,7 +36,51 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
     draft_.keep_on_agenda();
     if (!advance(record, run, attempts[run.number])) attempt(record, run, attempts[run.number]);
   }
-  if (!draft_.is_stuck()) draft_.placeable(name);
+  // Between a run that found no node and the next one, its alert goes on.
+  const bool still = draft_.is_unplaceable(name) && !record.spec.on_every_node && !job.suspended &&
+                     !record.spec.job->schedule.empty() &&
+                     draft_.occupancy().copies_of(name).empty() &&
+                     draft_.occupancy().choose(record.spec).node.empty();
+  if (still) draft_.keep_on_agenda();
+  if (!draft_.is_stuck() && !still) draft_.placeable(name);
+}
+
+bool JobPlanner::has_another_node(const WorkloadRecord& record, const RunTask& task,
+                                  const Placement& attempt) const {
+  if (!task.node.empty() || task.failed_on.size() >= kFailedOnMax ||
+      draft_.circumstances().version < kConditionsSince)
+    return false;
+  const Choice other = draft_.occupancy().choose(record.spec, task.failed_on, attempt.node);
+  return !other.node.empty() && !other.last_resort;
+}
+
+// The attempt may run on there, and be further than a new one.
+bool JobPlanner::waits_for_node(const WorkloadRecord& record, const Placement& lost) {
+  const auto node = draft_.state().nodes.find(lost.node);
+  if (node == draft_.state().nodes.end() || node->second.state != NodeState::Failed) return false;
+  const WallTime until = draft_.since(node->second.since) + kNodePatience;
+  if (draft_.now() >= until) return false;
+  draft_.look_again(until);
+  draft_.wait(record, instance_text(lost) + " is out of reach: its node is awaited for a minute");
+  return true;
+}
+
+bool JobPlanner::is_next_run_due(const WorkloadRecord& record, const JobRun& run) {
+  const JobRecord& job = draft_.state().jobs.at(record.spec.name);
+  if (record.spec.job->schedule.empty() || draft_.circumstances().clock_doubted) return false;
+  if (job.last > run.scheduled) return true;
+  if (job.suspended || job.next == WallTime{}) return false;
+  draft_.look_again(job.next);
+  return draft_.now() >= job.next;
+}
+
+std::string JobPlanner::why_too_late(const WorkloadRecord& record, const JobRun& run) {
+  const Duration deadline = record.spec.job->starting_deadline;
+  if (deadline == Duration{0} || draft_.circumstances().clock_doubted) return "";
+  const WallTime until = run.scheduled + in_ms(deadline);
+  draft_.look_again(until + std::chrono::milliseconds(1));
+  if (draft_.now() <= until) return "";
+  return "it could not start within its startingDeadline of " + duration_text(deadline);
 }
 
 std::optional<TaskNews> JobPlanner::news_of(const WorkloadRecord& record, const RunTask& task,
@@ -64,28 +110,35 @@ std::optional<TaskNews> JobPlanner::news_of(const WorkloadRecord& record, const 
     return news(TaskEnd::Abandoned, instance_text(copy) + ": " +
                                         (done(copy) ? copy.status.why : kOutcomeLostInRestore));
   }
+  if (cannot_start(copy.status) && has_another_node(record, task, copy))
+    return news(TaskEnd::Moved, instance_text(copy) + ": " + copy.status.why);
   if (going_nowhere(copy) && !unknown)
     return news(TaskEnd::Failed, instance_text(copy) + ": " + copy.status.why);
   std::string why;
   if (unknown) {
     why = kUnwatched;
   } else if (draft_.nodes().has_lost(copy) || (gone && copy.status.phase == Phase::Pending)) {
+    if (waits_for_node(record, copy)) return std::nullopt;
     why = "is lost with its node";
   } else if (draft_.nodes().ousted.contains(copy.instance)) {
     why = "was ended, for " + draft_.nodes().ousted.at(copy.instance);
   } else if (!gone && found->second.maintenance == Maintenance::Draining) {
     draft_.look_again(found->second.drain_by);  // until then it may finish
-    if (draft_.now() >= found->second.drain_by) why = "was ended at the deadline of a drain";
+    if (draft_.now() >= found->second.drain_by && !draft_.circumstances().clock_doubted)
+      why = "was ended at the deadline of a drain";
   }
   if (why.empty()) return std::nullopt;
   why = instance_text(copy) + " " + why;
   if (!task.node.empty() && !unknown) return news(TaskEnd::Abandoned, std::move(why));
-  // It may be what restarts its agent.
-  if (unknown &&
+  // It may be what takes its node down, or restarts its agent.
+  if ((unknown || copy.lost) && task.losses >= kUnknownEndsMax)
+    return news(TaskEnd::Abandoned, why + ", for the third time");
+  if (unknown && draft_.state().version < kConditionsSince &&
       task.failed_on.size() >= std::min<std::size_t>(task.failures + kUnknownEndsMax, kFailedOnMax))
     return news(TaskEnd::Failed, why + ", again and again");
   std::string held = holds_.why_not_replaced(record, copy);
-  if (held.empty()) return news(TaskEnd::Lost, std::move(why));
+  const bool by_order = !unknown && !gone && draft_.circumstances().version >= kConditionsSince;
+  if (held.empty()) return news(by_order ? TaskEnd::Moved : TaskEnd::Lost, std::move(why));
   draft_.wait(record, std::move(held));
   return std::nullopt;
 }
@@ -111,6 +164,13 @@ bool JobPlanner::advance(const WorkloadRecord& record, const JobRun& run,
     if (draft_.now() >= due && !draft_.circumstances().clock_doubted)
       command.failure = "it has not ended within its timeout of " + duration_text(timeout);
   }
+  const bool unstarted = !run.placed && run.attempts == 0 && attempts.empty() &&
+                         command.news.empty() && !run.tasks.empty() &&
+                         draft_.circumstances().version >= kConditionsSince;
+  if (unstarted && command.failure.empty()) {
+    command.failure = why_too_late(record, run);
+    command.missed = !command.failure.empty();
+  }
   for (const auto& [node, copy] : command.failure.empty() ? Attempts() : attempts) {
     if (std::count(ended.begin(), ended.end(), copy) != 0) continue;
     command.news.push_back({node, copy->instance, TaskEnd::Abandoned, command.failure});
@@ -125,7 +185,7 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
                          const Attempts& attempts) {
   const WorkloadSpec& spec = record.spec;
   const std::string which = "run " + std::to_string(run.number);
-  if (std::string why = holds_.why_not_yet(spec); !why.empty())
+  if (std::string why = holds_.why_not_yet(record); !why.empty())
     return draft_.wait(record, std::move(why));
   std::set<NodeName> ending;  // what was replaced, or ran out of time, ends first
   for (const Placement* copy : draft_.copies_of(record).stopping) {
@@ -134,6 +194,17 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
   const std::size_t most =
       std::max(1U, spec.job->parallel.value_or(kParallelUsual)
                        .rounded_down(run.tasks.size() + run.succeeded + run.failed));
+  // What waits for a node holds up no other run.
+  const auto gives_way = [&](const RunTask& task, const std::string& why) {
+    if (draft_.circumstances().version < kConditionsSince || !is_next_run_due(record, run))
+      return false;
+    AdvanceRun command{spec.name, run.number};
+    const std::string until = why + " until the next run was due";
+    command.missed = task.node.empty() && !run.placed && run.attempts == 0;
+    if (command.missed) command.failure = until;
+    if (!command.missed) command.news.push_back({task.node, 0, TaskEnd::Abandoned, until});
+    return draft_.decide(std::move(command));
+  };
   std::size_t running = attempts.size();
   for (auto task = run.tasks.begin(); task != run.tasks.end() && running < most; ++task) {
     if (attempts.contains(task->node)) continue;
@@ -151,11 +222,15 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
     if (task->node.empty()) {
       choice = draft_.occupancy().choose_for(
           spec, {.given_up_on = task->failed_on, .with_grounds = true});
-      if (choice.node.empty() && !placer_.preempt(record)) placer_.find_no_room(record);
+      if (choice.node.empty() && !placer_.preempt(record) &&
+          !gives_way(*task, "no node could take it"))
+        placer_.find_no_room(record);
       if (choice.node.empty()) return;
     } else if (const auto why =
                    draft_.occupancy().why_not(draft_.state().nodes.at(task->node), spec)) {
-      if (!placer_.preempt(record, task->node)) draft_.wait(record, task->node + ": " + *why);
+      if (placer_.preempt(record, task->node)) continue;
+      if (gives_way(*task, task->node + ": " + *why)) return;
+      draft_.wait(record, task->node + ": " + *why);
       continue;
     }
     draft_.decide(PlaceInstance{.workload = spec.name,

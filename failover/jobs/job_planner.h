@@ -23,6 +23,12 @@ class JobPlanner {
                              const Attempts& attempts);
   [[nodiscard]] std::optional<TaskNews> news_of(const WorkloadRecord& record, const RunTask& task,
                                                 const Placement* attempt);
+  // Why the run has waited too long for its first start; empty: it has not.
+  [[nodiscard]] std::string why_too_late(const WorkloadRecord& record, const JobRun& run);
+  [[nodiscard]] bool is_next_run_due(const WorkloadRecord& record, const JobRun& run);
+  [[nodiscard]] bool has_another_node(const WorkloadRecord& record, const RunTask& task,
+                                      const Placement& attempt) const;
+  [[nodiscard]] bool waits_for_node(const WorkloadRecord& record, const Placement& lost);
   void attempt(const WorkloadRecord& record, const JobRun& run, const Attempts& attempts);
 
   PlanDraft& draft_;

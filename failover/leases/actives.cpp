@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/legacy_texts.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/instances.h"
@@ -34,6 +35,11 @@ std::string trouble_of(const ClusterState& state, const Placement& copy) {
   if (node->second.cut_off) return "is on a node that cannot renew a lease";
   if (copy.wanted == Wanted::Stop) return "is ending";
   if (copy.lease == Duration{0} || copy.exclusive) return "is of a revision without standbys";
+  if (!node->second.conditions.empty()) {
+    const WorkloadSpec& spec = spec_of(state.workloads.at(copy.workload), copy.revision);
+    if (const NodeCondition* link = link_trouble(node->second, spec))
+      return "cannot have the floating IP: " + link->text;
+  }
   const InstanceStatus& status = copy.status;
   const std::string why = status.why.empty() ? "" : ": " + status.why;
   if (status.standing == Standing::Unfit) return "could not be made active" + why;
@@ -64,9 +70,10 @@ bool first_starts(const ClusterState& state, const Placement& copy) {
 
 // Why an instance that serves gives way to `next`; empty: it does not.
 std::string why_give_way(const ClusterState& state, const WorkloadRecord& record,
-                         const Placement& active, const Placement& next) {
+                         const Placement& active, const Placement& next, bool flaps) {
   if (vacated(state, next)) return "";
-  if (vacated(state, active)) return active.node + " is being vacated";
+  const bool worth_a_try = next.failed_promotions == 0 || state.nodes.at(active.node).leaves();
+  if (vacated(state, active) && worth_a_try) return active.node + " is being vacated";
   if (next.failed_promotions != 0 || rank_of_revision(record, next) != 0) return "";
   if (active.revision != record.revision) {
     return "it is of revision " + std::to_string(record.revision) + ", and " +
@@ -75,7 +82,8 @@ std::string why_give_way(const ClusterState& state, const WorkloadRecord& record
   if (next.status.files.stale || next.turn != next.status.files.turn) return "";
   if (active.status.files.stale) return instance_text(active) + " is to restart for new files";
   const std::optional<GroupSpec>& group = record.spec.group;
-  const bool back = group && group->failback && group->prefer == next.node;
+  const bool back = group && group->failback && group->prefer == next.node && !flaps &&
+                    !is_sick(state.nodes.at(next.node));
   return back ? next.node + " is preferred, and well again" : "";
 }
 
@@ -95,10 +103,13 @@ const Placement* taken_over_by(const ClusterState& state, const WorkloadRecord& 
 }  // namespace
 
 Succession succession(const ClusterState& state, const WorkloadRecord& record,
-                      const Placements& copies, WallTime at) {
+                      const Placements& copies, WallTime at, const Brakes& brakes) {
+  const WallTime calm_at = flapping_until(record.setbacks, brakes, at);
   const std::string preferred = record.spec.group ? record.spec.group->prefer : "";
   const auto rank = [&](const Placement* copy) {
+    const auto node = state.nodes.find(copy->node);
     return std::tuple(copy->failed_promotions, vacated(state, *copy),
+                      node != state.nodes.end() && is_sick(node->second),
                       rank_of_revision(record, *copy), copy->node != preferred, copy->instance);
   };
   const Placement* active = nullptr;
@@ -137,11 +148,12 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   }
   const std::string reason = active == nullptr  ? "none is active"
                              : !trouble.empty() ? instance_text(*active) + " " + trouble
-                             : best != nullptr  ? why_give_way(state, record, *active, *best)
-                                                : "";
+                             : best != nullptr
+                                 ? why_give_way(state, record, *active, *best, calm_at > at)
+                                 : "";
   if (active != nullptr && reason.empty()) {
     const InstanceStatus& status = active->status;
-    if (status.standing == Standing::Active) return {};
+    if (status.standing == Standing::Active) return {{}, "", calm_at > at ? calm_at : WallTime{}};
     return {{},
             instance_text(*active) + " is being made active" +
                 (status.why.empty() ? "" : ": " + status.why)};

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "base/model/brakes.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 #include "base/model/instance_index.h"
@@ -28,10 +29,13 @@ inline constexpr std::chrono::milliseconds kOthersChangeWithin{500};
 
 // The active one stays while it is ready, and else as long as there is no candidate: a ready
 // standby. It gives way in order (Activate::forced is false) when its node is vacated, when it is
-// of an earlier revision than a candidate, before it restarts for files, and for group.failback.
+// of an earlier revision than a candidate, before it restarts for files, and for group.failback
+// unless the flap budget is spent; but to no standby whose promotion has failed, unless its node
+// leaves.
 // The best candidate has failed the fewest promotions; then is of the wanted revision; is the
 // preferred one; is the oldest. `copies`: all of the workload. Pre: has_active(record.spec).
 [[nodiscard]] Succession succession(const ClusterState& state, const WorkloadRecord& record,
-                                    const Placements& copies, WallTime at);
+                                    const Placements& copies, WallTime at,
+                                    const Brakes& brakes = {});
 
 }  // namespace muster::failover

@@ -30,6 +30,15 @@ struct Toll {
   }
 };
 
+bool has_movable_work(const ClusterState& state, const NodeName& node) {
+  return std::ranges::any_of(placements_on(state, node), [&](const Placement* copy) {
+    const auto record = state.workloads.find(copy->workload);
+    return copy->wanted == Wanted::Run && copy->status.phase != Phase::Done &&
+           record != state.workloads.end() &&
+           (!record->second.spec.on_every_node || has_active(record->second.spec));
+  });
+}
+
 // With an engaged brake: what has failed since counts, however long ago. Without: what has failed
 // lately. Times that a wrong clock has put far ahead are not recent, and release nothing.
 Toll toll_of(const ClusterState& state, const Occupancy& occupancy, WallTime at,
@@ -43,7 +52,8 @@ Toll toll_of(const ClusterState& state, const Occupancy& occupancy, WallTime at,
     const auto found = state.nodes.find(name);
     if (found == state.nodes.end()) continue;
     const NodeRecord& node = found->second;
-    if (node.state == NodeState::Alive && node.maintenance == Maintenance::None && !node.parting) {
+    if (node.state == NodeState::Alive && node.maintenance == Maintenance::None && !node.parting &&
+        has_movable_work(state, name)) {
       ++toll.suspected;
     }
   }
@@ -52,7 +62,7 @@ Toll toll_of(const ClusterState& state, const Occupancy& occupancy, WallTime at,
   for (const NodeRecord* record : closed) {
     const NodeRecord& node = *record;
     const NodeName& name = node.info.name;
-    const bool counts = node.maintenance == Maintenance::None;
+    const bool counts = node.maintenance == Maintenance::None && node.info.takes_workloads;
     if (node.state == NodeState::Alive) {
       if (counts) ++toll.alive;
       continue;
@@ -62,7 +72,7 @@ Toll toll_of(const ClusterState& state, const Occupancy& occupancy, WallTime at,
     const bool braked = brake && ((past && node.since >= brake->since) || first.contains(name));
     if (node.state == NodeState::Left || !(recent || braked)) {
       toll.older.insert(name);
-    } else if (counts) {
+    } else if (counts && has_movable_work(state, name)) {
       toll.failed.push_back(name);
       toll.first = std::min(toll.first, node.since);
     }

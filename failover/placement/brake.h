@@ -1,7 +1,8 @@
 // Have so many nodes failed at once that their work stays where it is?
 //
-// A pure function; the rule is that of base/model/brakes.h. Nodes that left, were dead long before
-// or are in maintenance count on neither side of the share.
+// A pure function; the rule is that of base/model/brakes.h. Nodes that left, were dead long before,
+// take no workloads, are in maintenance, or have failed with nothing that could be moved, count on
+// neither side of the share.
 #pragma once
 
 #include <chrono>

@@ -42,13 +42,27 @@ bool PlacementHolds::is_lease_honoured(const Placement& copy) {
 }
 
 // `copy` has failed, or is lost.
-std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
+std::string PlacementHolds::why_not_given_up(const WorkloadRecord& record, const Placement& copy) {
   if (draft_.nodes().has_lost(copy) && !done(copy) && braking_.holds(copy.node))
     return braking_.why;
   if (is_lease_honoured(copy))
     return instance_text(copy) + " is out of reach, but its lease has not run out";
   if (copy.unconfirmed && !record.spec.job)
     return instance_text(copy) + ": " + kOutcomeLostInRestore;
+  return "";
+}
+
+std::string PlacementHolds::why_no_failover(const WorkloadRecord& record, const Placement& active,
+                                            const NodeName& standby) {
+  const auto within = in_ms(draft_.circumstances().brakes.flaps_within);
+  const bool to_blame = std::ranges::any_of(record.setbacks, [&](const Setback& one) {
+    return draft_.now() < one.at + within && (one.moved_off == standby || one.moved_off.empty());
+  });
+  return to_blame ? why_not_replaced(record, active) : why_not_given_up(record, active);
+}
+
+std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
+  if (std::string why = why_not_given_up(record, copy); !why.empty()) return why;
   const Brakes& brakes = draft_.circumstances().brakes;
   const WallTime until = flapping_until(record.setbacks, brakes, draft_.now());
   if (until <= draft_.now()) return "";
@@ -114,11 +128,22 @@ bool PlacementHolds::serves(const WorkloadRecord& record) const {
   return any;
 }
 
-std::string PlacementHolds::why_not_yet(const WorkloadSpec& spec) {
+std::string PlacementHolds::why_not_yet(const WorkloadRecord& record) {
+  if (record.spec.after.empty()) return "";
+  // An older master has not kept after_met.
+  const auto is_of_it = [&](const Placement* copy) { return copy->revision == record.revision; };
+  const bool has_run =
+      record.after_met ||
+      std::ranges::any_of(draft_.occupancy().copies_of(record.spec.name), is_of_it);
+  return why_not_yet(record.spec, has_run && !record.spec.job);
+}
+
+std::string PlacementHolds::why_not_yet(const WorkloadSpec& spec, bool has_run) {
   for (const std::string& name : spec.after) {
     const auto other = draft_.state().workloads.find(name);
     const bool known = other != draft_.state().workloads.end();
     if (known && serves(other->second)) continue;
+    if (has_run && (!known || other->second.spec.restart.when != RestartWhen::Always)) continue;
     if (!known || draft_.is_unplaceable(name)) draft_.set_stuck();
     const char* how = !known                                                   ? "is not applied"
                       : other->second.spec.restart.when != RestartWhen::Always ? "has not succeeded"

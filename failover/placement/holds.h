@@ -25,13 +25,20 @@ class PlacementHolds {
   };
   [[nodiscard]] Held held_back(const WorkloadRecord& record, const Copies& copies);
   [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record, const Placement& copy);
+  // Likewise for the active instance. A spent flap budget does not keep it from a standby on a node
+  // that has caused none of the failovers.
+  [[nodiscard]] std::string why_no_failover(const WorkloadRecord& record, const Placement& active,
+                                            const NodeName& standby);
   [[nodiscard]] std::string why_no_move(const Placement& replaced);
-  [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec);  // WorkloadSpec::after
+  // WorkloadSpec::after. What has run once does not wait again for a job, or for what was removed.
+  [[nodiscard]] std::string why_not_yet(const WorkloadRecord& record);
+  [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec, bool has_run);
   // `holder` may only be paused, and would be killed for a successor that cannot be told either.
   [[nodiscard]] std::string why_not_succeeded(const Placement& holder, const NodeName& successor);
   void count_move(WallTime at);
 
  private:
+  [[nodiscard]] std::string why_not_given_up(const WorkloadRecord& record, const Placement& copy);
   [[nodiscard]] bool is_lease_honoured(const Placement& copy);
   [[nodiscard]] bool serves(const WorkloadRecord& record) const;
 

@@ -4,13 +4,14 @@
 #include <iterator>
 #include <tuple>
 
+#include "base/model/fitness.h"
 #include "base/model/ladder.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
 
 bool going_nowhere(const Placement& copy) {
-  return copy.status.phase == Phase::Backoff || copy.status.phase == Phase::Refused ||
+  return copy.status.phase == Phase::Backoff || cannot_start(copy.status) ||
          (done(copy) && copy.status.failed);
 }
 
@@ -106,6 +107,25 @@ const Placement* given_up_first(const Placements& among, const std::set<Instance
   };
   return *std::min_element(among.begin(), among.end(),
                            [&](const auto* a, const auto* b) { return rank(a) < rank(b); });
+}
+
+const Placement* first_too_many(const ClusterState& state, const Placements& among,
+                                const std::set<InstanceId>& yielding) {
+  const auto zone_of = [&](const Placement* copy) {
+    const auto node = state.nodes.find(copy->node);
+    return node == state.nodes.end() ? std::string_view() : node->second.info.zone;
+  };
+  std::map<std::string_view, std::size_t> in_zone;
+  std::map<std::string_view, std::size_t> on_node;
+  for (const Placement* copy : among) {
+    ++in_zone[zone_of(copy)];
+    ++on_node[copy->node];
+  }
+  return *std::ranges::min_element(among, {}, [&](const Placement* p) {
+    return std::tuple(p->active, !going_nowhere(*p), !yielding.contains(p->instance),
+                      p->status.phase == Phase::Ready, ~in_zone[zone_of(p)], ~on_node[p->node],
+                      ~p->instance);
+  });
 }
 
 Placements crowded_standbys(const Placements& among) {

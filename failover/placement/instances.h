@@ -18,6 +18,10 @@ namespace muster::failover {
   return done(copy) && !copy.status.failed;
 }
 [[nodiscard]] bool going_nowhere(const Placement& copy);
+// Clients get something from it, as far as the masters know.
+[[nodiscard]] inline bool works(const Placement& copy) {
+  return copy.wanted == Wanted::Run && !copy.lost && copy.status.phase == Phase::Ready;
+}
 
 // The few nodes that are alive and not as usual.
 struct Unusual {
@@ -25,6 +29,7 @@ struct Unusual {
   std::set<NodeName> cut_off;
   // Of the workload in hand: instances that are to leave a node that is not vacated, and why.
   std::map<InstanceId, std::string> ousted;
+  NodeName returns_to;  // likewise: a draining node, where no other can start the instance
   [[nodiscard]] bool moves(const Placement& copy) const {
     return vacated.contains(copy.node) || ousted.contains(copy.instance);
   }
@@ -80,6 +85,9 @@ struct Tally {
 [[nodiscard]] const Placement* given_up_first(const Placements& among,
                                               const std::set<InstanceId>& yielding);
 
+// Likewise to scale down: before the youngest, one of the fullest zone and node.
+[[nodiscard]] const Placement* first_too_many(const ClusterState& state, const Placements& among,
+                                              const std::set<InstanceId>& yielding);
 // Of a workload with an active instance: the standbys that share a node with another instance.
 [[nodiscard]] Placements crowded_standbys(const Placements& among);
 

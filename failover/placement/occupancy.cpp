@@ -114,9 +114,11 @@ void Occupancy::note_rules(const WorkloadRecord& record, bool holds) {
   if (holds) {
     if (record.spec.priority != 0) priorities_.emplace(name, record.spec.priority);
     if (record.unmanaged) unmanaged_.insert(name);
+    if (!record.start_failures.empty()) with_start_failures_.emplace(name, &record);
   } else {
     priorities_.erase(name);
     unmanaged_.erase(name);
+    with_start_failures_.erase(name);
   }
   const auto keep_apart = [&](const std::string& one, const std::string& from) {
     std::multiset<std::string>& others = apart_[one];

@@ -40,12 +40,15 @@ struct PlacementRequest {
   bool with_grounds = false;
   std::uint64_t revision = 0;  // whose instances are spread first; 0: the newest
   bool after_loss = false;     // it replaces one whose node has failed: see distrust_silent()
+  std::vector<NodeName> excluded{};
+  bool forgets_no_failure = false;  // a StartFailure counts however old it is
 };
 
 struct Choice {
   NodeName node;                       // empty: no node can take it
   std::string reason;                  // why this one
   std::vector<std::string> grounds{};  // why not the others: kOthersTold of them, and their number
+  bool last_resort = false;            // it could not be started there, or its interface is down
 };
 inline constexpr std::size_t kOthersTold = 8;
 
@@ -109,6 +112,9 @@ class Occupancy {
   // Why a node of the state cannot take one more instance; nothing: it can. And that of all nodes.
   [[nodiscard]] std::optional<std::string> why_not(const NodeRecord& node,
                                                    const WorkloadSpec& spec) const;
+  [[nodiscard]] bool has_room_on(const NodeName& node, const WorkloadSpec& spec) const {
+    return has_room(loads_.at(node), spec);
+  }
   [[nodiscard]] std::vector<Rejection> rejections(const WorkloadSpec& spec) const;
   // For `port: auto`: one that no instance there has. Each `turn` begins to look at another, so
   // that the port of an instance that has just ended is not given out again at once.
@@ -128,9 +134,11 @@ class Occupancy {
 
   // occupancy_eviction.cpp
   // Where instances of a lower priority can make room: the lowest ones, then the fewest. Nothing:
-  // nowhere. `only`: no other node is looked at; empty: all are.
-  [[nodiscard]] std::optional<Eviction> eviction_for(const WorkloadSpec& spec,
-                                                     std::string_view only = {}) const;
+  // nowhere. `only`: no other node is looked at; empty: all are. Nothing is ended where it is known
+  // that the instance cannot run.
+  [[nodiscard]] std::optional<Eviction> eviction_for(
+      const WorkloadSpec& spec, std::string_view only = {},
+      const std::vector<NodeName>& excluded = {}) const;
 
   // occupancy_balance.cpp
   // Of the fullest node that has one, the move that helps most; nothing: none helps. One does when
@@ -213,6 +221,7 @@ class Occupancy {
   std::map<std::string, std::uint32_t> priorities_;
   std::map<std::string, std::multiset<std::string>> apart_;  // anti-affinity, both ways
   std::set<std::string> unmanaged_;
+  std::map<std::string, const WorkloadRecord*> with_start_failures_;
   std::uint32_t version_ = kStateVersion;
   // The first 64 that a choice has asked for. Nodes that they rule out stay the emptiest, so each
   // choice would read their labels again.

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/occupancy.h"
 
@@ -45,7 +46,9 @@ class Spread {
 
 // What counts before the load, in whose order nodes come. The lower, the better.
 struct Score {
+  bool hopeless = false;  // Choice::last_resort
   bool silent = false;
+  bool sick = false;
   std::ptrdiff_t given_up = 0;
   bool flaps = false;
   std::ptrdiff_t unmet_wishes = 0;
@@ -77,6 +80,9 @@ class Occupancy::Choosing {
         packs_(spec.strategy == Strategy::Binpack),
         shuns_silent_(request.after_loss && !nodes.silent_.empty() && !nodes.heard_zones_.empty()) {
     for (const Constraint& one : spec.constraints) constraints_ |= bit_of(one);
+    if (const auto found = nodes.with_start_failures_.find(spec.name);
+        found != nodes.with_start_failures_.end())
+      has_failed_ = found->second;
     const Placements& copies = nodes.copies_of(spec.name);
     if (copies.empty()) return;
     const auto record = nodes.state_.workloads.find(spec.name);
@@ -108,7 +114,7 @@ class Occupancy::Choosing {
     }
     if (chosen_ == nullptr) return {};
     return {chosen_->node->info.name, reason(),
-            errand_.with_grounds ? grounds() : std::vector<std::string>()};
+            errand_.with_grounds ? grounds() : std::vector<std::string>(), best_.hopeless};
   }
 
   [[nodiscard]] bool is_better(const Load& one, const Load& other) const {
@@ -143,11 +149,26 @@ class Occupancy::Choosing {
     walk(nodes_.open_.begin(), nodes_.open_.end());
   }
 
+  [[nodiscard]] const StartFailure* failure_on(const NodeRecord& node) const {
+    if (has_failed_ == nullptr) return nullptr;
+    const StartFailure* failure = start_failure(
+        *has_failed_, errand_.revision != 0 ? errand_.revision : has_failed_->revision, node);
+    const bool counts =
+        failure != nullptr &&
+        (errand_.forgets_no_failure || nodes_.at_ == WallTime{} || is_recent(*failure, nodes_.at_));
+    return counts ? failure : nullptr;
+  }
+
   [[nodiscard]] Score score_of(const Load& load) const {
     const NodeInfo& node = load.node->info;
-    Score score{shuns_silent_ && load.silent,
-                std::count(errand_.given_up_on.begin(), errand_.given_up_on.end(), node.name),
-                nodes_.flaps(load), unmet_wishes(load, spec_)};
+    const bool well = load.node->conditions.empty();
+    Score score{
+        failure_on(*load.node) != nullptr || (!well && link_trouble(*load.node, spec_) != nullptr),
+        shuns_silent_ && load.silent,
+        !well && is_sick(*load.node),
+        std::count(errand_.given_up_on.begin(), errand_.given_up_on.end(), node.name),
+        nodes_.flaps(load),
+        unmet_wishes(load, spec_)};
     if (packs_) return score;
     score.present = present_.around(node);
     score.all = all_.around(node);
@@ -166,13 +187,15 @@ class Occupancy::Choosing {
   // Of equals the first is the best. Who is ruled out gets no words here.
   void consider(const Load& load) {
     if ((load.unmet & constraints_) != 0) return;
-    if (shuns_silent_ && load.silent && chosen_ != nullptr && !best_.silent) return;
+    if (shuns_silent_ && load.silent && chosen_ != nullptr && !best_.silent && !best_.hopeless)
+      return;
     const NodeInfo& node = load.node->info;
     if (const Constraint* unmet = unmet_constraint(node, spec_)) {
       load.unmet |= bit_of(*unmet);
       return;
     }
     if (node.name == errand_.gone || missing_volume(node, spec_) != nullptr) return;
+    if (std::ranges::count(errand_.excluded, node.name) != 0) return;
     const Score score = score_of(load);
     if (chosen_ != nullptr && best_ <= score) return;
     if (!nodes_.has_room(load, spec_) || why_unsuited(*load.node, spec_)) return;
@@ -189,7 +212,8 @@ class Occupancy::Choosing {
   // A group has a member on the node that it prefers, unless that has let it down.
   bool takes_preferred() {
     if (spec_.group) consider(spec_.group->prefer);
-    preferred_ = chosen_ != nullptr && !best_.silent && best_.given_up == 0 && !best_.flaps;
+    preferred_ = chosen_ != nullptr && !best_.silent && best_.given_up == 0 && !best_.flaps &&
+                 !best_.hopeless && !best_.sick;
     return preferred_;
   }
 
@@ -206,6 +230,8 @@ class Occupancy::Choosing {
     }
     if (preferred_) text += ", preferred by the group";
     if (node.name == errand_.last) text += ", the last copy was there";
+    if (best_.hopeless) text += ", though no node is known to be fit for it";
+    if (best_.sick) text += ", though it is unhealthy";
     if (best_.flaps) text += ", though it fails often";
     if (best_.silent) text += ", though its agent is silent";
     return text;
@@ -215,7 +241,16 @@ class Occupancy::Choosing {
   [[nodiscard]] std::string why_lower(const Load& load) const {
     if (preferred_) return "the group prefers another";
     const Score score = score_of(load);
-    if (score.silent != best_.silent) return "its agent is silent";
+    if (std::ranges::count(errand_.excluded, load.node->info.name) != 0)
+      return "it cannot prepare the start";
+    if (score.hopeless != best_.hopeless) {
+      if (const StartFailure* failure = failure_on(*load.node))
+        return "it could not start it: " + failure->why;
+    } else if (score.silent != best_.silent) {
+      return "its agent is silent";
+    }
+    if (score.hopeless != best_.hopeless || score.sick != best_.sick)
+      return "it is unhealthy: " + conditions_text(load.node->conditions);
     if (score.given_up != best_.given_up) return "the copy was given up there";
     if (score.flaps != best_.flaps) return "it fails often";
     for (const Constraint& wish : spec_.affinity) {
@@ -270,8 +305,9 @@ class Occupancy::Choosing {
   const WorkloadSpec& spec_;
   const PlacementRequest& errand_;
   const bool packs_;
-  const bool shuns_silent_;        // not where all are
-  std::uint64_t constraints_ = 0;  // as in Load::unmet
+  const bool shuns_silent_;                     // not where all are
+  std::uint64_t constraints_ = 0;               // as in Load::unmet
+  const WorkloadRecord* has_failed_ = nullptr;  // its record, if that has start failures
   Spread present_;
   Spread all_;
   const Load* chosen_ = nullptr;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/occupancy.h"
 
@@ -43,15 +44,26 @@ std::optional<Placements> Occupancy::victims_on(const Load& load, const Workload
   return victims;
 }
 
-std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec,
-                                                std::string_view only) const {
-  // The highest priority that ends, counted from 1; how many instances; how many with a lease.
-  using Harm = std::tuple<std::uint64_t, std::size_t, std::size_t, bool>;
+std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec, std::string_view only,
+                                                const std::vector<NodeName>& excluded) const {
+  const auto failed = with_start_failures_.find(spec.name);
+  const auto is_hopeless = [&](const NodeRecord& node) {
+    const StartFailure* failure =
+        failed == with_start_failures_.end()
+            ? nullptr
+            : start_failure(*failed->second, failed->second->revision, node);
+    return failure != nullptr || link_trouble(node, spec) != nullptr ||
+           std::ranges::count(excluded, node.info.name) != 0;
+  };
+  // The node is sick; the highest priority that ends, counted from 1; how many instances; how many
+  // with a lease.
+  using Harm = std::tuple<bool, std::uint64_t, std::size_t, std::size_t, bool>;
   std::optional<Eviction> best;
   Harm least;
   const auto consider = [&](const Load& load) {
     const NodeInfo& node = load.node->info;
-    if (!load.open || unmet_constraint(node, spec) != nullptr || why_unsuited(*load.node, spec))
+    if (!load.open || unmet_constraint(node, spec) != nullptr || why_unsuited(*load.node, spec) ||
+        is_hopeless(*load.node))
       return;
     std::optional<Placements> victims = victims_on(load, spec);
     if (!victims) return;
@@ -61,7 +73,7 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec,
       highest = std::max(highest, std::uint64_t{priority_of(*copy)} + 1);
       leased += copy->leased() ? 1U : 0U;
     }
-    const Harm harm{highest, victims->size(), leased, flaps(load)};
+    const Harm harm{is_sick(*load.node), highest, victims->size(), leased, flaps(load)};
     if (best && least <= harm) return;
     least = harm;
     best = Eviction{node.name, std::move(*victims)};

@@ -4,13 +4,18 @@
 #include <utility>
 #include <variant>
 
+#include "base/model/fitness.h"
 #include "base/model/ladder.h"
+#include "failover/placement/preparation.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {
 
 constexpr std::uint32_t kGroundsSince = 6;  // version whose PlaceInstance has them
+constexpr std::size_t kNodesAskedMax = 8;   // to prepare one start
+// A higher priority waits so long for the replacement of an instance whose room it takes.
+constexpr std::chrono::seconds kEvictionPatience{30};
 
 Placements on_their_way_out(const Copies& copies) {
   Placements both = copies.stopping;
@@ -39,14 +44,15 @@ void Placer::fill(const WorkloadRecord& record) {
     if (rolls && promised != 0) return draft_.placeable(spec.name);
     if (rolls && copies.proven() < there) return draft_.watch(record);
     const Placement* replaces = unreplaced(record, copies);
-    std::string why = holds_.why_not_yet(spec);
+    std::string why = holds_.why_not_yet(record);
     if (why.empty() && replaces != nullptr) why = holds_.why_no_move(*replaces);
     if (!why.empty()) return hold(record, std::move(why));
     const Step step =
         spec.exclusive ? add_exclusive(record, replaces) : add_copy(record, replaces, rolls);
     if (step == Step::Taken) continue;
-    if (step == Step::Waits) return draft_.placeable(spec.name);
+    if (step == Step::Waits) return draft_.is_stuck() ? void() : draft_.placeable(spec.name);
     if (preempt(record)) {
+      if (draft_.is_stuck()) return;
       ++promised;
       continue;
     }
@@ -61,6 +67,8 @@ void Placer::find_no_room(const WorkloadRecord& record) {
   }
   if (record.roll.open() && !record.roll.refused_on.empty())
     reasons.push_back(record.roll.refused_on + ": it has refused a copy of this revision");
+  if (std::string failures = start_failures_text(record, record.revision); !failures.empty())
+    reasons.push_back("it has failed on " + failures);
   draft_.unplaceable(record, std::move(reasons));
 }
 
@@ -99,6 +107,8 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Copies&
   PlacementRequest request;
   request.with_grounds = draft_.circumstances().version >= kGroundsSince;
   request.after_loss = replaces != nullptr && draft_.nodes().has_lost(*replaces);
+  if (replaces != nullptr && draft_.evicted().contains(replaces->instance))
+    request.gone = replaces->node;
   if (record.roll.open()) request.gone = record.roll.refused_on;
   if (replaces != nullptr && replaces->revision == record.revision) {
     request.given_up_on = replaces->given_up_on;
@@ -117,6 +127,8 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Copies&
 // Where somebody has said that the instance is to go, if it can.
 Choice Placer::choose(const WorkloadSpec& spec, const PlacementRequest& request,
                       const Placement* replaces) const {
+  if (const NodeName& former = draft_.nodes().returns_to; !former.empty())
+    return {former, former + " is draining, but no other node can start it"};
   const auto from =
       replaces == nullptr ? draft_.state().nodes.end() : draft_.state().nodes.find(replaces->node);
   if (from != draft_.state().nodes.end()) {
@@ -124,12 +136,16 @@ Choice Placer::choose(const WorkloadSpec& spec, const PlacementRequest& request,
     const auto to =
         draft_.state().nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
     if (to != draft_.state().nodes.end() && to->first != request.gone &&
+        std::ranges::count(request.excluded, to->first) == 0 && !is_sick(to->second) &&
         !draft_.occupancy().why_not(to->second, spec)) {
       return {to->first,
               to->first + (balances ? " is emptier than " : " takes the place of ") + from->first};
     }
   }
-  return draft_.occupancy().choose_for(spec, request);
+  Choice choice = draft_.occupancy().choose_for(spec, request);
+  const bool yields =
+      choice.last_resort && spec.priority != 0 && !starved_for(draft_, spec, choice.node).empty();
+  return yields ? Choice() : choice;
 }
 
 void Placer::place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
@@ -193,20 +209,96 @@ Placer::Step Placer::add_copy(const WorkloadRecord& record, const Placement* rep
   return Step::NoRoom;
 }
 
+const Revision* Placer::former_revision(const WorkloadRecord& record) const {
+  const Revision* stable = stable_of(draft_.state(), record);
+  return stable != nullptr && record.roll.like == 0 && stable->spec.exclusive &&
+                 draft_.circumstances().version >= kConditionsSince
+             ? stable
+             : nullptr;
+}
+
+// The newest revision cannot start. An instance that is lost or has to move does not wait for it.
+void Placer::repair_with_former(const WorkloadRecord& record, const Placements& before,
+                                const Placement* replaces) {
+  const Revision* former = former_revision(record);
+  const bool stays = std::ranges::any_of(before, [&](const Placement* copy) {
+    return copy->wanted == Wanted::Run && !done(*copy) && !draft_.nodes().moves(*copy);
+  });
+  if (former == nullptr || stays) return;
+  Choice choice = draft_.occupancy().without(before, [&] {
+    return choose(former->spec, {.with_grounds = true, .revision = former->number}, replaces);
+  });
+  if (choice.node.empty() || choice.last_resort ||
+      !draft_.occupancy().has_room_on(choice.node, former->spec) ||
+      (replaces != nullptr && !holds_.why_not_succeeded(*replaces, choice.node).empty()))
+    return;
+  choice.reason += "; revision " + std::to_string(record.revision) + " cannot start yet";
+  place(record, std::move(choice), replaces, former->number);
+}
+
+std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
+                                              const Placements& before, const Placement* replaces) {
+  const auto serving = std::ranges::find_if(before, [&](const Placement* copy) {
+    return works(*copy) &&
+           link_trouble(draft_.state().nodes.at(copy->node), record.spec) == nullptr;
+  });
+  PlacementRequest request = request_for(record, draft_.copies_of(record), replaces);
+  // One that has come back to a draining node, and still starts, is not sent away again either.
+  request.forgets_no_failure = std::ranges::any_of(before, [&](const Placement* copy) {
+    return copy->wanted == Wanted::Run && !going_nowhere(*copy) &&
+           draft_.nodes().vacated.contains(copy->node);
+  });
+  std::vector<std::string> refusals;
+  while (refusals.size() < kNodesAskedMax) {
+    Choice choice =
+        draft_.occupancy().without(before, [&] { return choose(record.spec, request, replaces); });
+    if (choice.node.empty() && refusals.empty()) return choice;
+    if (choice.node.empty()) break;
+    Preparation found;
+    if (choice.last_resort && request.forgets_no_failure) {
+      const NodeRecord& node = draft_.state().nodes.at(choice.node);
+      const StartFailure* failure = start_failure(record, record.revision, node);
+      found = {Preparation::State::Refused,
+               choice.node + ": " +
+                   (failure != nullptr ? failure->why : conditions_text(node.conditions))};
+    } else if (serving != before.end() || former_revision(record) != nullptr) {
+      found = prepare(draft_, record, choice.node);
+    }
+    if (found.state == Preparation::State::Ready) return choice;
+    if (found.state != Preparation::State::Refused) {
+      draft_.wait(record, serving == before.end()
+                              ? found.why
+                              : instance_text(**serving) + " keeps running: " + found.why);
+      if (found.state == Preparation::State::Asked)
+        draft_.occupancy().promise(record.spec, choice.node);
+      if (found.state == Preparation::State::Waits) repair_with_former(record, before, replaces);
+      return std::nullopt;
+    }
+    refusals.push_back(std::move(found.why));
+    request.excluded.push_back(std::move(choice.node));
+  }
+  std::string all;
+  for (const std::string& one : refusals) all += (all.empty() ? "" : "; ") + one;
+  draft_.note_refusal({.node = {}, .why = std::move(all)});
+  draft_.unplaceable(record, std::move(refusals));
+  repair_with_former(record, before, replaces);
+  return std::nullopt;
+}
+
 // The lease keeps the successor from running beside an exclusive instance, but not beside one of a
 // revision that had none.
 Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
   const Placements before = on_their_way_out(draft_.copies_of(record));
-  const PlacementRequest request = request_for(record, draft_.copies_of(record), replaces);
-  Choice choice =
-      draft_.occupancy().without(before, [&] { return choose(record.spec, request, replaces); });
+  std::optional<Choice> prepared = choose_prepared(record, before, replaces);
+  if (!prepared) return Step::Waits;
+  Choice choice = std::move(*prepared);
   if (choice.node.empty()) return Step::NoRoom;
   if (std::string why = replaces != nullptr ? holds_.why_not_succeeded(*replaces, choice.node) : "";
       !why.empty()) {
     draft_.wait(record, std::move(why));
     return Step::Waits;
   }
-  const bool room = !draft_.occupancy().why_not(draft_.state().nodes.at(choice.node), record.spec);
+  const bool room = draft_.occupancy().has_room_on(choice.node, record.spec);
   bool waits = false;
   for (const Placement* copy : before) {
     if (done(*copy)) continue;
@@ -224,6 +316,7 @@ Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement
   }
   if (waits) return Step::Waits;
   place(record, std::move(choice), replaces);
+  draft_.return_to({});
   return Step::Taken;
 }
 
@@ -238,6 +331,7 @@ Choice Placer::choose_without(const WorkloadRecord& record, const Placements& co
 const Placement* Placer::on_preferred(const WorkloadRecord& record, const Copies& copies) {
   const std::optional<GroupSpec>& group = record.spec.group;
   if (!group || copies.current.size() + 1 != record.replicas()) return nullptr;
+  if (record.roll.open() && group->prefer == record.roll.refused_on) return nullptr;
   for (const Placement* copy : on_their_way_out(copies)) {
     if (copy->node != group->prefer || done(*copy)) continue;
     if (choose_without(record, {copy}).node == group->prefer) return copy;
@@ -251,21 +345,68 @@ void Placer::make_room(const WorkloadRecord& record, const Placement& copy) {
     const Copies& copies = draft_.copies_of(record);
     const bool alone = copies.current.empty() && copies.old.size() == 1;
     std::string why = alone ? "" : why_spared(record, copies, copy);
+    if (why.empty()) why = why_not_broken(draft_, record, copy);
     if (!why.empty()) return draft_.wait(record, std::move(why));
     draft_.stop(copy, "makes room for revision " + std::to_string(record.revision));
   }
   draft_.wait(record, needs_room_of(copy));
 }
 
+// Whether it goes on until its replacement is ready elsewhere.
+bool Placer::moves_first(const Placement& victim) {
+  const auto found = draft_.state().workloads.find(victim.workload);
+  if (found == draft_.state().workloads.end() || !works(victim)) return false;
+  const WorkloadRecord& record = found->second;
+  if (record.spec.job || record.spec.on_every_node || lease_of(record.spec) != Duration{0} ||
+      record.roll.open())
+    return false;
+  for (const Placement* next : draft_.occupancy().copies_of(victim.workload)) {
+    if (next->replaces != victim.instance || next->wanted == Wanted::Stop) continue;
+    const WallTime until = draft_.since(next->placed_at) + kEvictionPatience;
+    draft_.look_again(until);
+    return draft_.now() < until && !works(*next) && !going_nowhere(*next);
+  }
+  const Choice choice = draft_.occupancy().choose_for(record.spec, {.gone = victim.node});
+  return !choice.node.empty() && !choice.last_resort && holds_.why_no_move(victim).empty() &&
+         record.spec.after.empty();
+}
+
 // The room is promised in every plan until it is free, so that no victim gets a part of it back.
 bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
   const WorkloadSpec& spec = record.spec;
   if (spec.priority == 0) return false;
-  const std::optional<Eviction> eviction = draft_.occupancy().eviction_for(spec, only);
-  if (!eviction) return false;
+  const Copies& copies = draft_.copies_of(record);
+  // What has lost instances of its own cannot wait.
+  const bool patient = std::ranges::all_of(
+      copies.lost, [&](const Placement* copy) { return copies.replaced.contains(copy->instance); });
+  std::optional<Eviction> eviction;
+  Preparation found;
+  std::vector<std::string> refusals;
+  for (std::vector<NodeName> excluded; excluded.size() < kNodesAskedMax;) {
+    eviction = draft_.occupancy().eviction_for(spec, only, excluded);
+    if (!eviction) break;
+    const bool breaks =
+        std::ranges::any_of(eviction->victims, [](const auto* one) { return works(*one); });
+    found = patient && breaks ? prepare(draft_, record, eviction->node) : Preparation();
+    if (found.state != Preparation::State::Refused || !only.empty()) break;
+    refusals.push_back(found.why);
+    excluded.push_back(std::exchange(eviction, std::nullopt)->node);
+  }
+  if (!eviction && refusals.empty()) return false;
+  if (!eviction) {
+    draft_.unplaceable(record, std::move(refusals));
+    return true;
+  }
+  if (found.state != Preparation::State::Ready) {
+    if (found.state == Preparation::State::Asked) draft_.occupancy().promise(spec, eviction->node);
+    draft_.wait(record, "nothing makes room for it yet: " + found.why);
+    return true;
+  }
   for (const Placement* victim : eviction->victims) {
-    draft_.stop(*victim, "makes room for " + spec.name + ", which has the higher priority " +
-                             std::to_string(spec.priority));
+    std::string why = "makes room for " + spec.name + ", which has the higher priority " +
+                      std::to_string(spec.priority);
+    const bool moves = patient && moves_first(*victim);
+    moves ? draft_.evict(*victim, std::move(why)) : draft_.stop(*victim, std::move(why));
   }
   draft_.occupancy().promise(spec, eviction->node);
   draft_.wait(record, "the next copy needs the room of copies that end on " + eviction->node);

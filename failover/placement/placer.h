@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -44,6 +45,15 @@ class Placer {
  private:
   void hold(const WorkloadRecord& record, std::string why);
   [[nodiscard]] Step add_exclusive(const WorkloadRecord& record, const Placement* replaces);
+  // Nothing: the instances `before` keep running, and the workload's wait says why.
+  [[nodiscard]] std::optional<Choice> choose_prepared(const WorkloadRecord& record,
+                                                      const Placements& before,
+                                                      const Placement* replaces);
+  // The last healthy revision of an exclusive workload, if one is being rolled out; else null.
+  [[nodiscard]] const Revision* former_revision(const WorkloadRecord& record) const;
+  void repair_with_former(const WorkloadRecord& record, const Placements& before,
+                          const Placement* replaces);
+  [[nodiscard]] bool moves_first(const Placement& victim);
   [[nodiscard]] const Placement* on_preferred(const WorkloadRecord& record, const Copies& copies);
   [[nodiscard]] std::string why_no_room_yet(const WorkloadRecord& record);
   void make_room(const WorkloadRecord& record, const Placement& copy);

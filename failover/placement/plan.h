@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 #include "base/model/brakes.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
+#include "base/model/rpc.h"
 
 namespace muster::failover {
 
@@ -31,6 +33,7 @@ struct Plan {
   // By workload that is not as wanted when all of these are carried out: what has to happen first,
   // for people.
   std::map<std::string, std::string> waits;
+  std::map<NodeName, std::set<std::string>> start_checks{};  // workloads: rpc::StartChecks
   bool incomplete = false;  // by Circumstances::idle_max: the next plan is due at once
   WallTime again{};         // then time alone changes the plan; 0: never
   void wake_at(WallTime at) {
@@ -52,10 +55,14 @@ struct Circumstances {
   bool clock_set = false;                  // since its election: earlier moments say nothing
   std::set<NodeName> unheard{};            // nodes whose agents are not registered with it
   const ReadingTable* readings = nullptr;  // for gates; null: they pass
-  bool clock_doubted = false;              // others do not confirm it: it ends no run
+  bool clock_doubted = false;              // others do not confirm it: it ends no run and no drain
   std::set<NodeName> silent{};  // whose heartbeats are overdue: the last choice for what was lost
   // Until when a lost instance may still have its lease; none: it has not.
   std::function<WallTime(const Placement&)> lease_ends{};
+  // What a node has answered to Plan::start_checks; nothing: it has not yet. Without the function
+  // every node can start everything.
+  std::function<std::optional<rpc::StartChecked>(const NodeName&, const WorkloadRecord&)>
+      start_check{};
   // How many of the workloads without an instance a plan looks at: Agenda::take().
   std::size_t idle_max = SIZE_MAX;
   // Called with the name of each workload before it is planned, and with none afterwards.

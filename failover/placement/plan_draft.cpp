@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "failover/placement/feasibility.h"
 #include "failover/state/commands.h"
 #include "failover/state/revisions.h"
 
@@ -26,6 +25,9 @@ PlanDraft::PlanDraft(const ClusterState& state, WallTime at, const Circumstances
 
 void PlanDraft::begin_workload(const WorkloadRecord& record) {
   in_hand_ = &record;
+  nodes_.ousted.clear();
+  nodes_.returns_to.clear();
+  refusal_.reset();
   copies_.reset();
   unsettled_ = false;
   only_waits_ = true;
@@ -91,32 +93,14 @@ void PlanDraft::watch(const WorkloadRecord& record) {
   if (!copies.stopping.empty()) wait(record, how_it_is(*copies.stopping.front()));
 }
 
-void PlanDraft::find_ousted(const WorkloadRecord& record) {
-  nodes_.ousted.clear();
-  if (before_.version < kRolloutsSince) return;
-  for (const Placement* copy : occupancy_.copies_of(record.spec.name)) {
-    const auto node = before_.nodes.find(copy->node);
-    if (copy->lost || done(*copy) || node == before_.nodes.end()) continue;
-    if (const auto why = why_ousted(node->second, spec_of(record, copy->revision))) {
-      nodes_.ousted[copy->instance] = "it may not stay there: " + *why;
-    } else if (!copy->moves_to.empty()) {
-      nodes_.ousted[copy->instance] = "a rebalance moves it";
-    }
-  }
-  if (has_active(record.spec) && !record.roll.open()) spread_standbys(record);
+void PlanDraft::oust(const Placement& copy, std::string why) {
+  nodes_.ousted.emplace(copy.instance, std::move(why));
+  copies_.reset();
 }
 
-// A floating IP whose instances are all on one node has no standby when that node fails.
-void PlanDraft::spread_standbys(const WorkloadRecord& record) {
-  const Copies copies = sorted(occupancy_.copies_of(record.spec.name), record, nodes_);
-  const Placements& all = copies.current;
-  if (all.size() < 2 || all.size() != record.replicas() || !copies.old.empty()) return;
-  const NodeName& node = all.front()->node;
-  if (std::ranges::any_of(all, [&](const Placement* one) { return one->node != node; })) return;
-  keep_on_agenda();  // for a node that comes
-  const NodeName other = occupancy_.choose(record.spec).node;
-  if (other.empty() || other == node || beside_.silent.contains(other)) return;
-  nodes_.ousted[given_up_first(all, {})->instance] = "all instances are on " + node;
+void PlanDraft::evict(const Placement& copy, std::string why) {
+  evicted_.emplace(copy.instance, std::move(why));
+  affected_.push_back(copy.workload);
 }
 
 void PlanDraft::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {

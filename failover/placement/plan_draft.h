@@ -41,11 +41,19 @@ class PlanDraft {
   }
   // The workloads, other than the one in hand, of which decisions have changed an instance.
   [[nodiscard]] std::vector<std::string> take_affected() { return std::exchange(affected_, {}); }
+  // It is to move for a workload of a higher priority. Its own workload's turn is still to come.
+  void evict(const Placement& copy, std::string why);
+  [[nodiscard]] const std::map<InstanceId, std::string>& evicted() const { return evicted_; }
   [[nodiscard]] Plan& plan() { return out_; }
 
   // --- the workload in hand ---
   void begin_workload(const WorkloadRecord& record);
-  void find_ousted(const WorkloadRecord& record);
+  // failover/placement/relocation.h finds these, before the workload's first decision.
+  void oust(const Placement& copy, std::string why);
+  void return_to(const NodeName& node) { nodes_.returns_to = node; }
+  // A node cannot prepare the start of the newest revision: for its rollout to judge.
+  void note_refusal(StartFailure refusal) { refusal_ = std::move(refusal); }
+  [[nodiscard]] const std::optional<StartFailure>& refusal() const { return refusal_; }
   const Copies& copies_of(const WorkloadRecord& record);  // valid until the next decision
   // Why it is not as wanted yet: the first reason counts.
   void wait(const WorkloadRecord& record, std::string why);
@@ -60,8 +68,6 @@ class PlanDraft {
   [[nodiscard]] bool is_stuck() const { return stuck_; }
 
  private:
-  void spread_standbys(const WorkloadRecord& record);
-
   const ClusterState& before_;
   // Has placements only while a command is applied, those that it is about: some commands read all.
   ClusterState scratch_;
@@ -71,6 +77,8 @@ class PlanDraft {
   Unusual nodes_;
   Plan out_;
   std::vector<std::string> affected_;
+  std::map<InstanceId, std::string> evicted_;
+  std::optional<StartFailure> refusal_;
   const WorkloadRecord* in_hand_ = nullptr;
   std::optional<Copies> copies_;
   bool unsettled_ = false;  // something was decided, or is waited for

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "failover/placement/holds.h"
 
 namespace muster::failover {
@@ -33,15 +34,43 @@ void Trimmer::vacate(const WorkloadRecord& record) {
     const bool drains = node.maintenance == Maintenance::Draining;
     if (node.leaves() && draft_.is_stuck()) {
       draft_.stop(*copy, copy->node + " is leaving, and no other node can take it");
-    } else if (drains && draft_.now() >= node.drain_by) {
+    } else if (drains && draft_.now() >= node.drain_by && !draft_.circumstances().clock_doubted) {
       draft_.stop(*copy, copy->node + " is draining, and its deadline has come");
     } else if (drains) {
       draft_.look_again(node.drain_by);
       if (!draft_.is_stuck() || !draft_.is_unplaceable(record.spec.name)) continue;
+      if (cannot_start(copy->status) || is_spare_standby(record, *copy)) {
+        draft_.stop(*copy, copy->node + " is draining, and the workload can do without it");
+        continue;
+      }
       draft_.plan().waits[record.spec.name] = "no other node can take " + instance_text(*copy) +
                                               ": it stays until the deadline of the drain";
     }
   }
+}
+
+// The active member is elsewhere. It may need a standby to accept writes.
+bool Trimmer::is_spare_standby(const WorkloadRecord& record, const Placement& copy) {
+  if (!has_active(record.spec) || copy.active) return false;
+  bool served = false;
+  bool backed = !record.spec.group || record.spec.group->promote.empty();
+  for (const Placement* other : draft_.copies_of(record).current) {
+    if (!works(*other) || draft_.nodes().cut_off.contains(other->node)) continue;
+    served = served || (other->active && other->status.standing == Standing::Active);
+    backed = backed || (!other->active && other->status.standing == Standing::Standby);
+  }
+  return served && backed;
+}
+
+// An instance that moves and whose end costs nothing, however the others are: its replacement is
+// ready, or is on its way while it is not ready itself. Null: none.
+const Placement* Trimmer::needless(const Copies& copies) const {
+  for (const Placement* next : copies.current) {
+    const auto old = std::ranges::find(copies.old, next->replaces, &Placement::instance);
+    if (old == copies.old.end() || !draft_.nodes().moves(**old) || (*old)->active) continue;
+    if (works(*next) || (going_nowhere(**old) && !going_nowhere(*next))) return *old;
+  }
+  return nullptr;
 }
 
 // Stops old instances that the wanted number can do without.
@@ -49,12 +78,14 @@ void Trimmer::stop_replaced(const WorkloadRecord& record) {
   for (;;) {
     const Copies& copies = draft_.copies_of(record);
     if (copies.old.empty()) return;
-    const Placement* victim = given_up_first(copies.old, copies.replaced);
+    const Placement* const spare = needless(copies);
+    const Placement* victim =
+        spare != nullptr ? spare : given_up_first(copies.old, copies.replaced);
     const std::uint32_t ready = copies.proven() + Copies::ready(copies.old) -
                                 (victim->status.phase == Phase::Ready ? 1U : 0U);
     const bool enough = ready >= record.replicas();
     const bool useless = (going_nowhere(*victim) || done(*victim)) && !copies.current.empty();
-    if (!enough && !useless) {
+    if (!enough && !useless && spare == nullptr) {
       const std::string whose = !draft_.nodes().moves(*victim) ? " of an earlier revision"
                                 : !draft_.nodes().vacated.contains(victim->node) ? " that must move"
                                 : draft_.state().nodes.at(victim->node).leaves()
@@ -84,7 +115,7 @@ void Trimmer::trim(const WorkloadRecord& record) {
   for (;;) {
     const Copies& copies = draft_.copies_of(record);
     if (copies.current.size() <= wanted) return;
-    const Placement* victim = given_up_first(copies.current, first);
+    const Placement* victim = first_too_many(draft_.state(), copies.current, first);
     if (has_active(record.spec) && !going_nowhere(*victim)) {
       const Placements crowded = crowded_standbys(copies.current);
       if (!crowded.empty()) victim = given_up_first(crowded, first);

@@ -19,6 +19,8 @@ class Trimmer {
   void trim(const WorkloadRecord& record);
 
  private:
+  [[nodiscard]] bool is_spare_standby(const WorkloadRecord& record, const Placement& copy);
+  [[nodiscard]] const Placement* needless(const Copies& copies) const;
   [[nodiscard]] std::set<InstanceId> yielding(const WorkloadRecord& record, const Copies& copies);
   [[nodiscard]] bool keeps_original(const WorkloadSpec& spec, const Placement& original,
                                     const Placement& replacement);

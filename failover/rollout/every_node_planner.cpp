@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "failover/placement/feasibility.h"
+#include "failover/placement/preparation.h"
+#include "failover/state/pins.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
@@ -29,7 +31,7 @@ std::string EveryNodePlanner::why_kept(const WorkloadRecord& record, const Copie
   if (is_maintained(old)) {
     return instance_text(old) + " stays of an earlier revision: that node takes nothing new";
   }
-  if (std::string why = holds_.why_not_yet(record.spec); !why.empty()) return why;
+  if (std::string why = holds_.why_not_yet(record); !why.empty()) return why;
   const bool last = all.current.empty() &&
                     std::all_of(all.old.begin(), all.old.end(), [&](const Placement* other) {
                       return other == &old || is_maintained(*other);
@@ -45,6 +47,7 @@ std::string EveryNodePlanner::change_nodes(const WorkloadRecord& record, const C
     const bool useless = going_nowhere(*old) || done(*old);
     if (!calm && !useless) continue;
     std::string why = useless ? "" : why_kept(record, all, *old);
+    if (why.empty()) why = why_not_broken(draft_, record, *old);
     if (why.empty()) {
       draft_.stop(*old, "spec changed");
       calm = false;
@@ -129,12 +132,17 @@ std::string EveryNodePlanner::roll_nodes(const WorkloadRecord& record, const Cop
         why && !unwanted && !broken
             ? instance_text(*copy) + " goes on, for a new one could not be there: " + *why
         : costs ? why_kept(record, all, *copy)
-                : holds_.why_not_yet(record.spec);
+                : holds_.why_not_yet(record);
     if (!stays.empty()) {
       kept = std::move(stays);
       continue;
     }
-    draft_.stop(*copy, "spec changed");
+    if (std::string unprepared = why ? "" : why_not_broken(draft_, record, *copy);
+        !unprepared.empty()) {
+      kept = std::move(unprepared);  // its turn has come all the same
+    } else {
+      draft_.stop(*copy, "spec changed");
+    }
     down += !why;
     fresh += !why;
   }
@@ -159,8 +167,10 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
   std::string kept = rolls ? roll_nodes(record, all) : change_nodes(record, all);
   std::uint32_t fresh = rolls ? fresh_on_nodes(record, all) : 0;
   const Revision* stable = limits_.fallback();
+  const bool lacks_files =
+      stable != nullptr && !what_is_missing(draft_.state(), record.pins).empty();
   std::vector<std::string> reasons;
-  const std::string awaited = holds_.why_not_yet(record.spec);
+  const std::string awaited = holds_.why_not_yet(record);
   std::map<NodeName, Copies> on;
   for (const auto kind : {&Copies::current, &Copies::old, &Copies::stopping}) {
     for (const Placement* copy : all.*kind) (on[copy->node].*kind).push_back(copy);
@@ -176,8 +186,8 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
       draft_.watch(record);
       continue;
     }
-    const bool back =
-        stable != nullptr && (node == record.roll.refused_on || !limits_.may_add(fresh));
+    const bool back = stable != nullptr &&
+                      (lacks_files || node == record.roll.refused_on || !limits_.may_add(fresh));
     const std::optional<std::string> why =
         draft_.occupancy().why_not(entry, back ? stable->spec : record.spec);
     if (!awaited.empty() && ever_fits(entry, record.spec)) {

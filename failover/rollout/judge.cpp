@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/ladder.h"
 #include "base/quantity.h"
 #include "failover/autoscale/reading_table.h"
@@ -99,24 +100,40 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
                        : ""));
 }
 
+bool RolloutJudge::refuse(const WorkloadRecord& record, const NodeName& node, std::string why) {
+  const NodeName& passed = record.roll.refused_on;
+  const bool another = std::ranges::any_of(draft_.state().nodes, [&](const auto& other) {
+    return other.first != node && !why_closed(other.second) && ever_fits(other.second, record.spec);
+  });
+  if (passed.empty() && !node.empty() && another)
+    return step(record, RollStep::PassOver, std::move(why), node);
+  return step(
+      record, RollStep::Fail,
+      why + (passed.empty() ? "; no other node can take it" : "; it also failed on " + passed));
+}
+
+bool RolloutJudge::judge_refusal(const WorkloadRecord& record) {
+  const std::optional<StartFailure>& refusal = draft_.refusal();
+  if (!refusal || record.roll.pause != Pause::No || draft_.circumstances().version < kRolloutsSince)
+    return false;
+  if (!refusal->node.empty() && refusal->node == record.roll.refused_on) return false;
+  return refuse(record, refusal->node, refusal->why);
+}
+
 bool RolloutJudge::judge_copies(const WorkloadRecord& record, const Placements& fresh) {
   const NodeName& passed = record.roll.refused_on;
-  const auto another_than = [&](const NodeName& name) {
-    return std::any_of(draft_.state().nodes.begin(), draft_.state().nodes.end(),
-                       [&](const auto& node) {
-                         return node.first != name && !why_closed(node.second) &&
-                                ever_fits(node.second, record.spec);
-                       });
-  };
   for (const Placement* copy : fresh) {
     const InstanceStatus& status = copy->status;
-    if (status.phase == Phase::Refused) {
+    if (cannot_start(status)) {
       if (copy->node == passed) continue;
-      if (passed.empty() && another_than(copy->node))
-        return step(record, RollStep::PassOver, how_it_is(*copy), copy->node);
-      return step(record, RollStep::Fail,
-                  how_it_is(*copy) + (passed.empty() ? "; no other node can take it"
-                                                     : "; so was one on " + passed));
+      // That says nothing of the revision.
+      const bool sick = !draft_.state().nodes.at(copy->node).conditions.empty();
+      if (sick && record.spec.on_every_node) continue;
+      const Choice other = sick ? draft_.occupancy().choose(record.spec, {}, copy->node) : Choice();
+      if (other.node.empty() || other.last_resort || other.node == passed)
+        return refuse(record, copy->node, how_it_is(*copy));
+      draft_.stop(*copy, "its node is unhealthy, and cannot start it");
+      return true;
     }
     const std::size_t restarts =
         copy->setbacks() - std::min(copy->setbacks(), copy->restarts_before);

@@ -17,9 +17,13 @@ class RolloutJudge {
   // Before instances are placed or stopped. True: its record has changed, and the rest waits for
   // the next plan.
   [[nodiscard]] bool judge(const WorkloadRecord& record);
+  // After the workload's other decisions: of PlanDraft::refusal(). True: it has decided.
+  [[nodiscard]] bool judge_refusal(const WorkloadRecord& record);
   void conclude(const WorkloadRecord& record);  // after that
 
  private:
+  // `node` cannot start the revision; empty: none can.
+  bool refuse(const WorkloadRecord& record, const NodeName& node, std::string why);
   [[nodiscard]] bool judge_copies(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] bool judge_members(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] bool judge_gates(const WorkloadRecord& record, const Placements& fresh);

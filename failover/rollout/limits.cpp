@@ -1,5 +1,6 @@
 #include "failover/rollout/limits.h"
 
+#include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/plan.h"
 #include "failover/state/pins.h"
@@ -39,11 +40,14 @@ bool RolloutLimits::is_set_aside(const Placement& copy, bool any_good) const {
   const auto node = state_.nodes.find(copy.node);
   if (copy.node == roll.refused_on || node == state_.nodes.end() || why_closed(node->second) ||
       is_only_tainted(node->second, record_.spec) ||
+      (any_good && is_sick(node->second) && copy.proof != Proof::Healthy) ||
       node->second.info.state_version < read_since(record_.spec))
     return true;
-  const bool as_before = is_new(record_, copy)
-                             ? roll.like != 0 && copy.placed_at < record_.applied_at
-                             : copy.revision == roll.stable;
+  const bool as_before =
+      is_new(record_, copy)
+          ? roll.like != 0 && copy.placed_at < record_.applied_at
+          : copy.revision == roll.stable ||
+                (roll.stable == 0 && record_.spec.on_every_node && cannot_start(copy.status));
   return any_good && as_before && copy.status.phase != Phase::Ready;
 }
 

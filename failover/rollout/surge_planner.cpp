@@ -4,7 +4,9 @@
 #include <tuple>
 #include <utility>
 
+#include "failover/placement/preparation.h"
 #include "failover/placement/trimmer.h"
+#include "failover/state/pins.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
@@ -15,27 +17,80 @@ void SurgePlanner::surge(const WorkloadRecord& record) {
   if (!draft_.is_stuck()) draft_.placeable(record.spec.name);
 }
 
+// Only files differ, which running processes take in turn: old instances count as current ones.
+static bool takes_turns(const WorkloadRecord& record, const Revision& stable) {
+  Placement old;
+  old.pins = stable.pins;
+  return runs_the_same(stable.spec, record.spec) &&
+         fit_of(old, record.spec, record.pins) == Fit::InTurn;
+}
+
+// Of several instances that have never served and will not, one gives its room to a repair.
+void SurgePlanner::make_room_for_repair(const WorkloadRecord& record) {
+  const Copies& copies = draft_.copies_of(record);
+  if (!copies.stopping.empty()) return;
+  Placements idle;
+  for (const Placements* some : {&copies.current, &copies.old}) {
+    for (const Placement* copy : *some) {
+      if (copy->revision != record.roll.stable && !works(*copy) && !copy->active && !done(*copy))
+        idle.push_back(copy);
+    }
+  }
+  if (idle.size() < 2) return;
+  if (record.roll.pause == Pause::No)
+    std::erase_if(idle, [&](const Placement* copy) { return copy->revision == record.revision; });
+  const Revision& stable = *limits_.fallback();
+  std::erase_if(idle, [&](const Placement* copy) {
+    const Choice choice = draft_.occupancy().without({copy}, [&] {
+      return draft_.occupancy().choose_for(stable.spec, {.revision = stable.number});
+    });
+    return choice.node.empty() || choice.last_resort;
+  });
+  if (!idle.empty()) draft_.stop(*given_up_first(idle, {}), "makes room for a repair");
+}
+
 bool SurgePlanner::surge_once(const WorkloadRecord& record) {
   const Budget most = limits_.budget();
   const Copies& copies = draft_.copies_of(record);
   const Tally tally = tally_of(record, copies, draft_.nodes());
   const Roll& roll = record.roll;
-  // After promotion only the node that was passed over gets the stable revision back.
-  const Revision* stable = roll.free() && roll.refused_on.empty() ? nullptr : limits_.fallback();
+  // After promotion only the node that was passed over gets the stable revision back, and what is
+  // lost before any new instance has proven itself.
+  const bool repairs =
+      roll.free() && tally.healthy == 0 && tally.unproven != 0 &&
+      std::ranges::any_of(copies.lost, [&](const Placement* copy) {
+        return copy->revision == roll.stable && !copies.replaced.contains(copy->instance);
+      });
+  const Revision* stable =
+      roll.free() && roll.refused_on.empty() && !repairs ? nullptr : limits_.fallback();
   // An instance that has shown nothing yet stands for none that is lost.
   const bool missing = tally.staying - (stable != nullptr ? tally.unproven : 0) < most.wanted;
-  const bool anew = limits_.may_add(tally.fresh) || (missing && stable == nullptr);
-  if (copies.current.size() >= most.wanted || !(anew || missing)) return false;
+  const bool full = copies.current.size() >= most.wanted;
+  const bool anew = !full && (limits_.may_add(tally.fresh) || (missing && stable == nullptr));
+  const auto is_left_over = [&](const Placement* copy) {
+    return copy->revision != roll.stable && !works(*copy);
+  };
+  if (!missing && stable != nullptr && roll.pause != Pause::No && tally.available < most.wanted &&
+      std::ranges::any_of(copies.old, is_left_over)) {
+    make_room_for_repair(record);
+    return false;
+  }
+  if (!anew && !(missing && stable != nullptr)) return false;
+  if (full && takes_turns(record, *stable)) return false;
   PlacementHolds::Held held = holds_.held_back(record, copies);
   if (tally.all + held.copies >= most.wanted + most.surge ||
-      copies.current.size() + held.copies >= most.wanted ||
+      (anew && copies.current.size() + held.copies >= most.wanted) ||
       (!anew && tally.staying - tally.unproven + held.copies >= most.wanted)) {
     crowded_ = anew && held.copies == 0;
     if (held.copies != 0) draft_.wait(record, std::move(held.why));
+    if (held.copies == 0 && !anew) make_room_for_repair(record);
     return false;
   }
   const Placement* replaces = placer_.unreplaced(record, copies);
-  std::string why = holds_.why_not_yet(record.spec);
+  const bool awaits = anew && !holds_.why_not_yet(record).empty();
+  const bool falls_back = stable != nullptr && missing && (!anew || awaits || repairs);
+  std::string why =
+      falls_back ? holds_.why_not_yet(stable->spec, true) : holds_.why_not_yet(record);
   if (why.empty() && replaces != nullptr) why = holds_.why_no_move(*replaces);
   if (!why.empty()) {
     draft_.wait(record, std::move(why));
@@ -43,20 +98,22 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
   }
   const PlacementRequest request = placer_.request_for(record, copies, replaces);
   if (stable != nullptr && missing &&
-      (!anew || draft_.occupancy().choose_for(record.spec, request).node.empty())) {
+      (falls_back || draft_.occupancy().choose_for(record.spec, request).node.empty())) {
     if (replaces != nullptr && done(*replaces)) replaces = nullptr;  // a new one that was given up
     Choice choice =
         placer_.choose(stable->spec, {.with_grounds = true, .revision = stable->number}, replaces);
     // The room that an old instance is leaving, or has just left, is for the new one.
-    if (!choice.node.empty() && (!anew || copies.stopping.empty()) &&
-        (!roll.free() || choice.node == roll.refused_on)) {
+    if (!choice.node.empty() && !choice.last_resort && (!anew || copies.stopping.empty()) &&
+        (!roll.free() || repairs || choice.node == roll.refused_on)) {
       choice.reason +=
           "; revision " + std::to_string(record.revision) + " may have no more copies yet";
       placer_.place(record, std::move(choice), replaces, stable->number);
       return true;
     }
   }
-  if (!anew) return false;
+  if (awaits) draft_.wait(record, holds_.why_not_yet(record));
+  if (!anew && !roll.free()) make_room_for_repair(record);
+  if (!anew || awaits) return false;
   const Placer::Step step = placer_.add_copy(record, replaces, true);
   if (step != Placer::Step::NoRoom) return step == Placer::Step::Taken;
   crowded_ = true;
@@ -77,6 +134,11 @@ void SurgePlanner::retire(const WorkloadRecord& record) {
     if (std::string why = why_spared(record, draft_.copies_of(record), *victim); !why.empty()) {
       return draft_.wait(record, std::move(why));
     }
+    const Tally tally = tally_of(record, draft_.copies_of(record), draft_.nodes());
+    const bool on_trust = tally.healthy == 0 && tally.available <= limits_.budget().wanted &&
+                          !draft_.nodes().moves(*victim) && victim->revision == record.roll.stable;
+    if (std::string why = on_trust ? why_not_broken(draft_, record, *victim) : ""; !why.empty())
+      return draft_.wait(record, std::move(why));
     const bool replaced = record.roll.free() || draft_.nodes().moves(*victim);
     draft_.stop(*victim, replaced ? why_it_goes(draft_, record, *victim)
                                   : "the roll-out of revision " + std::to_string(record.revision) +
@@ -118,8 +180,17 @@ const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
     if (!for_room && !surplus && !dropped && !draft_.nodes().moves(*copy)) continue;
     const bool frees = for_room && copy->node != roll.refused_on;
     const std::uint32_t least = most.wanted - (frees ? most.unavailable : 0);
-    const bool useless = (going_nowhere(*copy) || done(*copy)) &&
-                         (dropped || (roll.free() && !copies.current.empty()));
+    // One that this rollout has placed as a stand-in would be placed again at once.
+    const bool own =
+        copy->revision == roll.stable && copy->placed_at >= record.applied_at && !done(*copy);
+    const bool needed = copy->node == roll.refused_on
+                            ? tally.staying - tally.unproven <= most.wanted
+                            : tally.healthy == 0 && tally.unproven != 0;
+    if (own && needed && roll.free() && !draft_.nodes().moves(*copy)) continue;
+    const bool useless =
+        (going_nowhere(*copy) || done(*copy)) &&
+        (dropped || (roll.free() && !copies.current.empty() && !own) ||
+         (draft_.nodes().moves(*copy) && copies.replaced.contains(copy->instance)));
     // One that is not ready may yet be, should the new revision be worse.
     const bool spare = tally.available + (is_available(record, *copy) ? 0 : unready) > least;
     if ((useless || spare) && (victim == nullptr || rank(copy) < rank(victim))) victim = copy;

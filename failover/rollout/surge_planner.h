@@ -18,6 +18,7 @@ class SurgePlanner {
 
  private:
   [[nodiscard]] bool surge_once(const WorkloadRecord& record);  // false: nothing more now
+  void make_room_for_repair(const WorkloadRecord& record);      // Pre: there is a fallback()
   [[nodiscard]] bool would_free_room(const WorkloadRecord& record, const Placement& old);
   [[nodiscard]] const Placement* next_to_retire(const WorkloadRecord& record);
 

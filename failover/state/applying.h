@@ -41,6 +41,7 @@ class Applying {
   Said operator()(const NodeLeft& c);
   Said operator()(const ForgetNode& c);
   Said operator()(const NodeCutOff& c);
+  Said operator()(const SetConditions& c);
   Said operator()(const NodeParting& c);
   Said operator()(const ClusterFormed& c);
   Said operator()(const SetMaster& c);
@@ -145,6 +146,12 @@ class Applying {
   Said down(const NodeName& name, NodeState to, const char* kind, const std::string& reason);
   // Not by the command's version: a master that is new to the record lowers that for a moment.
   [[nodiscard]] bool keeps_revisions() const { return state_.version >= kRolloutsSince; }
+  [[nodiscard]] bool keeps_conditions() const { return state_.version >= kConditionsSince; }
+  // As runs_the_same(), but an older master restarts instances for a label.
+  [[nodiscard]] bool runs_alike(const WorkloadSpec& one, const WorkloadSpec& other) const {
+    return runs_the_same(one, other) && (keeps_conditions() || one.labels == other.labels);
+  }
+  void note_start(const Placement& copy);
   [[nodiscard]] bool enforces_limits() const { return state_.version >= kLimitsSince; }
   // revising.cpp
   enum class Cause { Applied, Retried, Files, Restart, Revert };

@@ -71,7 +71,8 @@ void Applying::count_move(const Placement& placement) {
   std::vector<Setback>& setbacks = state_.workloads[placement.workload].setbacks;
   const bool counted =
       failed && std::any_of(setbacks.begin(), setbacks.end(), [&](const auto& one) {
-        const bool same = one.moved_off == node->first || is_legacy_move_off(one.what, node->first);
+        const bool same = (!one.failover && one.moved_off == node->first) ||
+                          is_legacy_move_off(one.what, node->first);
         return same && one.at >= node->second.since;
       });
   if (!counted)
@@ -123,8 +124,11 @@ Applying::Said Applying::operator()(const Activate& c) {
     return fail(Code::Conflict, about(copy) + " cannot be made active");
   }
   if (c.forced) {
-    add_setback(state_.workloads[copy.workload].setbacks,
-                {.what = "failed over to " + copy.node + ": " + c.reason, .failover = true});
+    Setback setback{.what = "failed over to " + copy.node + ": " + c.reason, .failover = true};
+    for (const Placement* other : placements_of(state, copy.workload)) {
+      if (other->active) setback.moved_off = other->node;
+    }
+    add_setback(state_.workloads[copy.workload].setbacks, std::move(setback));
   }
   return activate(c.instance, c.reason, c.grounds);
 }
@@ -175,6 +179,15 @@ Applying::Said Applying::operator()(const MaintainNode& c) {
                      : c.mode == Maintenance::Cordoned ? "node-cordoned"
                                                        : "node-uncordoned";
   if (record.maintenance == c.mode && !drains) return EventWriter::answer(kind, {"node", c.node});
+  if (drains && keeps_conditions()) {  // the operator asks anew: every standby gets another try
+    for (const Placement* copy : placements_on(state_, c.node)) {
+      if (!copy->active) continue;
+      edit_placements(
+          state_, placements_of(state_, copy->workload),
+          [](const Placement& one) { return !one.active && one.failed_promotions != 0; },
+          [](Placement& one) { one.failed_promotions = 0; });
+    }
+  }
   record.maintenance = c.mode;
   if (!drains) {
     record.marks.successor.clear();

@@ -62,7 +62,7 @@ void Applying::retime(const WorkloadSpec& before, const WorkloadRecord& record, 
     job.last = std::max(job.last, at_);
     job.next = {};
   }
-  const bool changed = timed_anew || (cause != Cause::Files && !runs_the_same(before, spec));
+  const bool changed = timed_anew || (cause != Cause::Files && !runs_alike(before, spec));
   if (changed) hurry(state_.jobs[spec.name], at_);
   if (spec.job->schedule.empty() && changed) begin_run(spec, at_, true);
 }
@@ -155,6 +155,8 @@ void Applying::end_task(const WorkloadSpec& spec, JobRun& run, const TaskNews& n
     run.why += (run.why.empty() ? "" : "; ") + news.why.substr(0, kToldBytesMax);
     if (run.why.size() >= kToldBytesMax) run.why += "; perhaps more";
   }
+  if (news.end == TaskEnd::Moved) return;
+  if (news.end == TaskEnd::Lost && keeps_conditions()) ++task->losses;
   if (news.end == TaskEnd::Lost)
     return add_setback(state_.workloads[spec.name].setbacks, {.what = "repeated: " + news.why});
   if (news.end == TaskEnd::Failed && !last) {
@@ -184,8 +186,12 @@ Applying::Said Applying::operator()(const AdvanceRun& c) {
   } else if (run->failed == 0 && !well) {
     run->why = "no node can take it" + (run->why.empty() ? "" : "; " + run->why);
   }
+  if (c.missed) run->missed = 1;
   if (well) job->last_success = at_;
-  end_run(c.workload, *run, well ? RunState::Succeeded : RunState::Failed);
+  end_run(c.workload, *run,
+          well       ? RunState::Succeeded
+          : c.missed ? RunState::Missed
+                     : RunState::Failed);
   prune_runs(*job);
   return "the run is over";
 }

@@ -1,3 +1,4 @@
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/problem.h"
 #include "base/quantity.h"
@@ -35,6 +36,7 @@ Applying::Said Applying::operator()(const NodeUp& c) {
   record.cut_off = false;
   record.parting.reset();
   if (known && !back) return "node " + c.info.name + " registered again";
+  if (back && keeps_conditions()) record.recovered_at = at_;
   record.state = NodeState::Alive;
   record.since = at_;
   return events_.announce(back ? "node-up.returned" : "node-up", {"node", c.info.name},
@@ -61,6 +63,18 @@ Applying::Said Applying::operator()(const NodeCutOff& c) {
   if (found->second.cut_off == c.cut_off) return "this was said of " + c.node + " already";
   state_.nodes[c.node].cut_off = c.cut_off;
   return events_.announce(c.cut_off ? "node-cut-off" : "node-reachable", {"node", c.node});
+}
+
+Applying::Said Applying::operator()(const SetConditions& c) {
+  NodeRecord* record = state_.nodes.edit(c.node);
+  if (record == nullptr) return no_node(c.node);
+  if (record->state != NodeState::Alive) return fail(Code::Conflict, c.node + " is gone");
+  if (record->conditions == c.conditions) return "this was said of " + c.node + " already";
+  if (record->conditions.empty()) record->unhealthy_since = at_;
+  if (c.conditions.size() < record->conditions.size()) record->recovered_at = at_;
+  record->conditions = c.conditions;
+  return events_.announce(c.conditions.empty() ? "node-healthy" : "node-unhealthy",
+                          {"node", c.node}, {{"reason", conditions_text(c.conditions)}});
 }
 
 Applying::Said Applying::operator()(const NodeParting& c) {
@@ -104,6 +118,7 @@ Applying::Said Applying::down(const NodeName& name, NodeState to, const char* ki
   if (found->second.state == to) return name + " was " + std::string(to_text(to)) + " already";
   NodeRecord& record = state_.nodes[name];
   record.state = to;
+  record.conditions.clear();
   record.cut_off = false;
   record.parting.reset();
   record.since = at_;

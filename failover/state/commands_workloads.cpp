@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/ladder.h"
+#include "base/problem.h"
 #include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
 #include "failover/state/limits.h"
@@ -61,7 +63,7 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
   WorkloadRecord& record = state_.workloads[c.spec.name];
   const bool fresh = record.spec.name.empty();
   // Files that it was reverted from do not come back with another number of copies.
-  const bool keeps = !fresh && !c.retry && runs_the_same(record.spec, c.spec);
+  const bool keeps = !fresh && !c.retry && runs_alike(record.spec, c.spec);
   Change change{Cause::Applied, c.spec, keeps ? record.pins : pins_of(state_, c.spec), c.comment};
   const std::string failure = fresh ? "" : failure_of(record, c.spec, change.pins);
   if (!failure.empty() && !c.retry) {
@@ -158,7 +160,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
     placement.spec_bytes = static_cast<std::uint32_t>(encoded_size(spec).frame_bytes());
   if (run != nullptr) placement.scheduled = run->scheduled;
   // Its process can stay when its turn for the new files comes.
-  if (stable != nullptr && runs_the_same(spec, record.spec) &&
+  if (stable != nullptr && runs_alike(spec, record.spec) &&
       fit_of(placement, record.spec, record.pins) == Fit::InTurn) {
     placement.revision = record.revision;
   }
@@ -172,8 +174,42 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   if (placement.exclusive) stop_others(placement);
   if (version_ >= kFailoverSince) count_move(placement);
   const InstanceId instance = placement.instance;
+  const bool meets_after = stable == nullptr && !spec.after.empty() && !record.after_met;
   state_.placements.put(instance, std::move(placement));
+  if (meets_after && keeps_conditions()) state_.workloads[c.workload].after_met = true;
+  if (run != nullptr && !run->placed && keeps_conditions())
+    std::ranges::find(state_.jobs[c.workload].runs, c.run, &JobRun::number)->placed = true;
   return text;
+}
+
+// Keeps WorkloadRecord::start_failures. A new revision that may have preempted others has also
+// failed to start when it has crashed three times without ever being healthy.
+void Applying::note_start(const Placement& copy) {
+  constexpr std::size_t kWhyBytesMax = 300;
+  constexpr std::chrono::minutes kNewFor{15};
+  const ClusterState& state = state_;
+  const auto record = state.workloads.find(copy.workload);
+  const auto node = state.nodes.find(copy.node);
+  if (record == state.workloads.end() || node == state.nodes.end()) return;
+  const bool crashes = copy.status.phase == Phase::Backoff && copy.status.restarts >= 3 &&
+                       record->second.spec.priority != 0 &&
+                       at_ < record->second.applied_at + kNewFor &&
+                       copy.revision == record->second.revision && copy.proof == Proof::None;
+  const bool failed = crashes || cannot_start(copy.status);
+  if (!failed && (copy.status.pid == 0 || copy.wanted == Wanted::Stop)) return;
+  const auto is_here = [&](const StartFailure& one) {
+    return one.node == copy.node && one.revision == copy.revision;
+  };
+  const StartFailure* known = start_failure(record->second, copy.revision, node->second);
+  if (failed ? known != nullptr && is_recent(*known, at_)
+             : std::ranges::none_of(record->second.start_failures, is_here))
+    return;
+  std::vector<StartFailure>& failures = state_.workloads[copy.workload].start_failures;
+  std::erase_if(failures, is_here);
+  if (!failed) return;
+  const std::string_view why = std::string_view(copy.status.why).substr(0, kWhyBytesMax);
+  failures.push_back({copy.node, copy.revision, at_, std::string(why.substr(0, utf8_length(why)))});
+  if (failures.size() > kStartFailuresMax) failures.erase(failures.begin());
 }
 
 // Where the copy before was given up, the new one knows, too. One that was given up is moved by
@@ -230,6 +266,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
         version_ >= kProbesSince && !status.probe.empty() && placement.status.probe != status.probe;
     if (keeps_revisions()) time_readiness(placement, status, at_);
     const InstanceStatus before = std::exchange(placement.status, status);
+    if (keeps_conditions()) note_start(placement);
     const bool turned = before.standing != status.standing;
     // An agent that has just started knows less than the one before it.
     if (status.newest_peer != 0)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/ladder.h"
 #include "failover/state/applying.h"
@@ -20,6 +21,8 @@ bool seem_well(const ClusterState& state, const WorkloadRecord& record) {
     if (copy->lost || copy->wanted == Wanted::Stop) continue;
     const Phase phase = copy->status.phase;
     if (copy->revision != record.revision || copy->status.failed) return false;
+    if (cannot_start(copy->status) && state.version >= kConditionsSince)
+      continue;  // its node's fault
     if (phase == Phase::Backoff || phase == Phase::Refused) return false;
     any = any || phase == Phase::Ready;
   }
@@ -49,14 +52,15 @@ const Revision* last_healthy(const ClusterState& state, const WorkloadRecord& re
   const std::vector<Revision>& past = kept->second.past;
   const auto found = std::find_if(past.rbegin(), past.rend(), [&](const Revision& one) {
     return one.fate == Fate::Done &&
-           !(other && runs_the_same(one.spec, record.spec) && same_contents(one.pins, record.pins));
+           !(other && runs_the_same(one.spec, record.spec) &&
+             one.spec.labels == record.spec.labels && same_contents(one.pins, record.pins));
   });
   return found == past.rend() ? nullptr : &*found;
 }
 
 std::string Applying::failure_of(const WorkloadRecord& record, const WorkloadSpec& spec,
                                  const Pins& pins) const {
-  if (runs_the_same(record.spec, spec) && same_contents(record.pins, pins)) {
+  if (runs_alike(record.spec, spec) && same_contents(record.pins, pins)) {
     const bool again = record.roll.pause == Pause::Failed && record.spec == spec;
     return again ? "revision " + std::to_string(record.revision) + ": " + record.roll.why : "";
   }
@@ -106,7 +110,7 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   const bool fresh = record.spec.name.empty();
   const Cause cause = change.cause;
   const WorkloadSpec before = record.spec;
-  const bool alike = !fresh && runs_the_same(before, change.spec);
+  const bool alike = !fresh && runs_alike(before, change.spec);
   const bool goes_on = alike && same_contents(record.pins, change.pins) &&
                        (cause == Cause::Applied || cause == Cause::Files);
   std::set<InstanceId> failed = given_up_everywhere(record);
@@ -125,7 +129,7 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   for (FormerSpec& former : record.former) {
     former.restarted = former.restarted || cause == Cause::Restart;
     const bool stays = !former.restarted || cause == Cause::Revert;
-    if (stays && runs_the_same(former.spec, change.spec)) same.insert(former.revision);
+    if (stays && runs_alike(former.spec, change.spec)) same.insert(former.revision);
   }
   if (cause == Cause::Retried && record.roll.pause == Pause::Failed) {
     for (const Placement* copy : placements_of(state_, before.name)) {
@@ -135,13 +139,20 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   if (record.replicas() == 0 && record.roll.open()) record.roll.progress_at = at_;
   recount(record, change);
   record.revision = fresh ? 1 : record.revision + 1;
+  record.after_met = record.after_met && alike && before.after == change.spec.after;
+  std::erase_if(record.start_failures, [&](const StartFailure& one) {
+    return !goes_on && one.revision + 1 == record.revision && one.revision != stable;
+  });
+  for (StartFailure& one : record.start_failures) {
+    if (goes_on && one.revision + 1 == record.revision) one.revision = record.revision;
+  }
   record.spec = change.spec;
   record.pins = change.pins;
   record.applied_at = at_;
   if (cause != Cause::Files) record.may_have_run = false;
   const Revision* back = stable == 0 ? nullptr : state_.revisions.at(before.name).find(stable);
   const bool returns = back != nullptr && cause != Cause::Restart && !goes_on &&
-                       runs_the_same(back->spec, record.spec) &&
+                       runs_alike(back->spec, record.spec) &&
                        same_contents(back->pins, record.pins);
   adopt(record, same, failed, returns);
   if (keeps_revisions()) {

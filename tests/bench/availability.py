@@ -234,6 +234,18 @@ def ends(bed, trial, _share, in_order):
     return services
 
 
+def sick(bed, trial, share):
+    """The exclusive instance's node dies. The emptier of the other two workers has had a full disk for up to 10 s."""
+    holder = bed.holder("exclusive")
+    load = [one["node"] for name in WORKLOADS.values() for one in bed.cluster.instances(name)]
+    node = min((name for name in WORKERS if name != holder), key=load.count)
+    with bed.full_disk(node):
+        harness.pause(10 * share * (trial % 2))
+        services = ends(bed, 0, share, in_order=False)
+    bed.cluster.wait_for(lambda: not bed.cluster.node_records()[node]["conditions"], f"{node} to be healthy", 90)
+    return services
+
+
 def measure(name, fault, aims, figures, trials, say, most=None, **bed_options):
     trials = min(trials, most or trials)
     with Bed(**bed_options) as bed:
@@ -279,4 +291,5 @@ MODES = dict(itertools.chain(
      row("cut-off", cut_off, {**UNHARMED, "down": 5}),
      row("limits", limits, {**UNHARMED, "down": 0}, peers=False, own_disks=()),
      row("shutdown", functools.partial(ends, in_order=True), {"failovers": 1, "down beyond hooks": 1}),
-     row("death", functools.partial(ends, in_order=False), {"failovers": 1})]))
+     row("death", functools.partial(ends, in_order=False), {"failovers": 1}),
+     row("sick", sick, {"failovers": 1, "down": 3}, peers=False, own_disks=(*MASTERS, *WORKERS))]))

@@ -141,6 +141,17 @@ class Bed(contextlib.ExitStack):
             self.disks[name] = place
         return self.disks[name]
 
+    @contextlib.contextmanager
+    def full_disk(self, name):
+        filler = self.disk(name) / "filler"
+        subprocess.run(["fallocate", "-l", "4G", filler], check=False, capture_output=True)  # takes what there is
+        if shutil.disk_usage(filler).free:
+            raise harness.Failure(f"the disk of {name} is not full")
+        try:
+            yield
+        finally:
+            filler.unlink()
+
     def remove_disks(self):
         for place in self.disks.values():
             subprocess.run(["fsfreeze", "-u", place], check=False, capture_output=True)

@@ -416,12 +416,16 @@ class SecuredApi(Described, SecuredCase):
             return next((one["state"] for one in nodes if one["name"] == "n4"), None)
         self.wait(lambda: self.registered("n1"), "n1 to know who leads now")
         self.check("DELETE", "/v1/nodes/{name}", status=409, name="n4")
+        # Only a node with work counts for the brake.
+        self.check("POST", "/v1/workloads", "{name: held, command: [/no/such/program], constraints: [node == n4]}")
+        self.wait(lambda: self.body("GET", "/v1/workloads/{name}", name="held")["instances"], "an instance on n4")
         agent = self.agents.pop("n4")
         agent.kill()
         agent.wait()
         self.wait(lambda: state() == "failed", "n4 to be given up")
         self.wait(lambda: self.body("GET", "/v1/brake")["engaged"], "the brake")
         self.check("POST", "/v1/brake/release", {"comment": "it is dead"})
+        self.check("DELETE", "/v1/workloads/{name}", name="held")
         self.check("DELETE", "/v1/nodes/{name}", name="n4")
         self.assertIsNone(state())
 

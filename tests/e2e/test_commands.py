@@ -221,7 +221,7 @@ class Commands(ClusterCase):
         other = self.cluster.spec(replicas=2, env={"MODE": "b"})
         self.assertEqual(self.apply(other, "--dry-run"),
                          'workload web would change\n  - env.MODE: "a"\n  + env.MODE: "b"\n'
-                         "  - replicas: 1\n  + replicas: 2\n")
+                         "  - replicas: 1\n  + replicas: 2\n  its instances would be restarted\n")
         self.assertEqual(self.cluster.workload("web")["revision"], 1)
         shown = json.loads(self.apply(other, "--dry-run", "-o", "json"))["workloads"][0]
         self.assertIn({"path": "replicas", "before": 1, "after": 2}, shown["differences"])

@@ -184,6 +184,9 @@ class Jobs(Working, ClassCase):
         self.addCleanup(self.cluster.start)
         self.cluster.kill_node(first[0])
         self.let_end("lost")
+        self.wait(lambda: "awaited" in (self.cluster.workload("lost")["waiting"] or ""), "the run to wait for its node")
+        self.assertEqual(self.attempts("lost"), [first])
+        self.cluster.muster("node", "forget", first[0], check=True)
         self.reach("lost", "succeeded")
         self.assertEqual(self.attempts("lost"), [first, ["n2" if first[0] == "n3" else "n3", *first[1:]]])
 

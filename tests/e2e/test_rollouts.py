@@ -146,7 +146,7 @@ class Rollouts(Rolling, ClassCase):
 
     def test_a_change_that_two_nodes_refuse_is_reverted_at_once(self):
         self.place(self.spec(1))
-        self.assertIn("so was one on", self.apply(self.spec(2, command=["/no/such/program"]), "--wait", status=1))
+        self.assertIn("it also failed on", self.apply(self.spec(2, command=["/no/such/program"]), "--wait", status=1))
         self.assertEqual(self.versions(), [1] * 3)
 
     def test_at_its_deadline_it_pauses_with_an_alert_if_it_says_so(self):

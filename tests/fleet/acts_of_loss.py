@@ -55,6 +55,23 @@ def power_cut(week: Week) -> str:
     return lose_worker(week, True, "power cut")
 
 
+def sick_node(week: Week) -> str:
+    """The emptiest worker has a full disk. Another one dies before anybody knows that, or after it has been told."""
+    sick, since = week.draw_worker(), time.time()
+    heal(week, lose(week, [sick]))
+    week.mend()
+    week.settle()
+    victim = week.draw([node for node in week.hosts_of() if node is not sick])
+    sick.fill_disk()
+    if week.random.random() < 0.5:
+        week.await_alerts("NodeUnhealthy", [sick], since)
+    loss = lose(week, [victim])
+    if plain := [at - loss.began for name, at in heal(week, loss).items() if name not in LEASED]:
+        week.figures.add("power cut beside a sick node -> ready elsewhere", "s", max(plain), max=3)
+    week.await_alerts("NodeUnhealthy", [sick], since)
+    return f"{victim} dies, {sick} is sick"
+
+
 def mortal_coordinator(week: Week) -> Node:
     estate = week.estate
     if estate.leader.veteran:

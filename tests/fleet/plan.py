@@ -15,7 +15,7 @@ ACTS: dict[str, Callable[[Week], str]] = {act.__name__.replace("_", "-"): act fo
     care.disk_full, care.clock_off, care.rotate_authority, care.rotate_gossip_key, care.revoke_token,
     care.wrong_configuration, care.workers_back, loss.kill, loss.power_cut, loss.coordinator_lost, loss.agent_killed,
     loss.partition, loss.zone_cut_off, loss.zone_lost, loss.many_lost, loss.brake, loss.receiver_down,
-    loss.master_replaced, loss.masters_stall)}
+    loss.master_replaced, loss.masters_stall, loss.sick_node)}
 OPENING = ("upgrade", "blackout")  # they end every agent, so they come once
 OFTEN = ("kill", "kill", "power-cut", "deploy")  # in each round besides
 

@@ -91,7 +91,13 @@ CommandBody RandomCommands::join_node() {
 CommandBody RandomCommands::lose_node() {
   switch (below(8)) {
     case 0: return NodeLeft{node()};
-    case 1: return NodeCutOff{node(), rng_.chance(60)};
+    case 1:
+      if (rng_.chance(50)) return NodeCutOff{node(), rng_.chance(60)};
+      return SetConditions{
+          node(), rng_.chance(40)
+                      ? NodeConditions()
+                      : NodeConditions{{static_cast<ConditionKind>(rng_.below(std::uint64_t{4})),
+                                        "sick", "eth0"}}};
     case 2: return NodeParting{node(), {rng_.chance(50) ? 0U : 5000U}};
     default: return NodeFailed{node(), "silent"};
   }

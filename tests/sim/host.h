@@ -43,6 +43,7 @@ struct Process {
   bool was_pausable = false;    // by the last word of its agent to the second fencer
   bool stored_active = true;    // the agent that has adopted it knew that its promotion was over
   Instant guarded_at = kNever;  // when its agent last said that it may be active
+  bool never_ready = false;
   bool killed = false;
   bool judged = false;  // its end, by the EndChecker
 };
@@ -109,6 +110,8 @@ struct Host {
   InstanceDisk instances;
   DiskQuality disk;
   bool disk_full = false;
+  bool exhausted = false;
+  bool link_up = true;
 
   std::map<InstanceId, std::map<std::string, std::string>> files;  // in its memory
   std::map<InstanceId, std::uint64_t> files_seen;                  // likewise

@@ -40,6 +40,7 @@ struct Arguments {
   bool until_violation = false;
   bool without_margin = false;
   bool thaws_unconfirmed = false;
+  std::size_t tail = 0;
 };
 
 class Stopwatch {
@@ -198,9 +199,12 @@ int run(const Arguments& arguments) {
   if (arguments.mode == "services") options.mode = Mode::Services;
   if (arguments.mode == "config") options.mode = Mode::Config;
   if (arguments.mode == "rollouts") options.mode = Mode::Rollouts;
+  if (arguments.mode == "everything") options.mode = Mode::Everything;
   if (arguments.mode == "leases") options.mode = Mode::Leases;
   options.without_margin = arguments.without_margin;
   options.thaws_unconfirmed = arguments.thaws_unconfirmed;
+  options.tail_of_all = arguments.tail != 0;
+  if (options.tail_of_all) options.tail = arguments.tail;
   options.nodes = arguments.nodes;
   options.masters = arguments.masters;
   options.time = std::chrono::duration_cast<Duration>(
@@ -253,10 +257,11 @@ int main(int argc, char** argv) {
                  "services: with lists of services, and copies that drain;\n"
                  "config: with versions that go out in steps, and copies with files;\n"
                  "rollouts: with revisions, good and bad, and a job;\n"
+                 "everything: all features and commands at once, with sick nodes;\n"
                  "week: what an operator's week costs so many whole agents;\n"
                  "consensus: of masters nothing but that, and much more of it")
-      ->check(CLI::IsMember(
-          {"agents", "leases", "alerts", "services", "config", "rollouts", "week", "consensus"}))
+      ->check(CLI::IsMember({"agents", "leases", "alerts", "services", "config", "rollouts",
+                             "everything", "week", "consensus"}))
       ->capture_default_str();
   app.add_option("--copies", arguments.copies, "of a week's workloads, for each node")
       ->check(CLI::Range(1, 100))
@@ -280,6 +285,7 @@ int main(int argc, char** argv) {
   app.add_flag("--until-violation", arguments.until_violation, "end after the first one");
   app.add_flag("--without-margin", arguments.without_margin,
                "fencers act only when a lease is over, which must be noticed");
+  app.add_option("--tail", arguments.tail, "show so many lines of all nodes before a violation");
   app.add_flag("--thaw-unconfirmed", arguments.thaws_unconfirmed,
                "agents thaw without a confirmation, which must be noticed");
   app.add_flag("--json", arguments.json, "one line of JSON a seed");

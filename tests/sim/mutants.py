@@ -34,10 +34,26 @@ ROLLOUTS = (
     ("reverts of reverts", "failover/state/commands_revisions.cpp", "if (roll.like != 0)", "if (false)"),
     ("runs without their time", "failover/state/commands_jobs.cpp", "job.last = c.until;", ""),
     ("no deadline", "failover/rollout/judge.cpp", "if (draft_.now() < due) return false;", "return false;"),
-    ("every clock is believed", "agent/core/coordinator/coordinator.cpp",
-     "2 * masters > state.masters.size()", "true"),
+    ("every clock is believed", "agent/core/coordinator/cluster_clock.cpp", "is_own = is_shared(own);",
+     "is_own = true;"),
 )
-MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120"), "rollouts": (ROLLOUTS, "120")}
+EVERYTHING = (
+    ("an instance stays on a node that cannot start it", "failover/placement/relocation.cpp",
+     "      move_unstartable(*copy);", ""),
+    ("a removed job holds a repair back", "failover/placement/holds.cpp", "if (has_run && (!known",
+     "if (false && (!known"),
+    ("a canary stands for a lost instance", "failover/rollout/surge_planner.cpp",
+     "if (!anew && !(missing && stable != nullptr))", "if (full || (!anew && !(missing && stable != nullptr)))"),
+)
+MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120"), "rollouts": (ROLLOUTS, "120"),
+         "everything": (EVERYTHING, "120")}
+
+
+def with_its_batch(build, file, text):
+    """The other sources of its batch may have inlined its functions, so they are compiled again too."""
+    line = f'#include "{ROOT / file}"'
+    batches = (batch.read_text() for batch in build.glob("CMakeFiles/*.dir/Unity/*.cxx"))
+    return next((batch.replace(line, text) for batch in batches if line in batch), text)
 
 
 def main():
@@ -53,9 +69,9 @@ def main():
             text = (ROOT / file).read_text()
             if text.count(old) != 1:
                 sys.exit(f"{file} no longer has {old!r} once")
-            source.write_text(text.replace(old, new))
-            subprocess.run([compiler, "-std=c++20", f"-I{ROOT}", source, "-Wl,--allow-multiple-definition", *words],
-                           cwd=build, check=True)
+            source.write_text(with_its_batch(build, file, text.replace(old, new)))
+            subprocess.run([compiler, "-std=c++20", "-w", f"-I{ROOT}", source, "-Wl,--allow-multiple-definition",
+                            *words], cwd=build, check=True)
             said = subprocess.run([program, "--mode", mode, "--seconds", seconds, "--seeds", f"1..{seeds}",
                                    "--until-violation"], capture_output=True, text=True, check=False).stdout
             found = [line for line in said.splitlines() if line.startswith("VIOLATION")]

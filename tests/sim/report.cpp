@@ -36,6 +36,7 @@ std::string command_of(const SeedOptions& options) {
   if (options.mode == Mode::Services) command += " --mode services";
   if (options.mode == Mode::Config) command += " --mode config";
   if (options.mode == Mode::Rollouts) command += " --mode rollouts";
+  if (options.mode == Mode::Everything) command += " --mode everything";
   if (options.without_margin) command += " --without-margin";
   if (options.thaws_unconfirmed) command += " --thaw-unconfirmed";
   command += " --seed " + std::to_string(options.seed);

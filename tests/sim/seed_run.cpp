@@ -5,6 +5,7 @@
 
 #include "alarms.h"
 #include "configurer.h"
+#include "everything.h"
 #include "releaser.h"
 
 namespace muster::sim {
@@ -14,7 +15,6 @@ constexpr Duration kSlice = std::chrono::milliseconds(100);
 // After the members the masters agree, and what died waits for its back-off before it runs again.
 constexpr Duration kRestarts = std::chrono::seconds(27);
 constexpr Duration kSteps = std::chrono::seconds(100);  // of a version that nobody promotes
-constexpr std::size_t kTail = 60;
 
 // Somebody applies and stops workloads, through any agent that runs.
 class Client {
@@ -110,7 +110,7 @@ class SeedRun {
     WorldOptions world;
     world.nodes = options_.nodes != 0 ? options_.nodes : 5 + rng_.below(3);
     world.masters = options_.masters != 0 ? options_.masters : (rng_.chance(75) ? 3 : 5);
-    if (options_.mode == Mode::Rollouts) {
+    if (options_.mode == Mode::Rollouts || options_.mode == Mode::Everything) {
       world.masters = 3;
       world.nodes = std::max<std::size_t>(world.nodes, 6);
     }
@@ -141,6 +141,7 @@ class SeedRun {
     if (options_.mode == Mode::Alerts) alarms.emplace(*world_, rng_.next());
     std::optional<Releaser> releaser;
     if (options_.mode == Mode::Rollouts) releaser.emplace(*world_, rng_.next());
+    if (options_.mode == Mode::Everything) return run_everything(faults);
     start_agents();
     std::optional<Configurer> configurer;
     if (options_.mode == Mode::Config) configurer.emplace(*world_, rng_.next());
@@ -163,10 +164,40 @@ class SeedRun {
   }
 
  private:
+  // It ends when the two rules of AvailabilityChecker have had nothing to wait for for a while.
+  SeedReport run_everything(Faults& faults) {
+    const Instant begun = world_->now();
+    Everything everything(*world_, rng_.next());
+    start_agents();
+    bool well = go_on(begun + std::chrono::seconds(6));
+    faults.begin();
+    well = well && go_on(begun + options_.time / 4);
+    faults.end();
+    everything.calm();
+    const Instant calm = world_->now();
+    well = well && go_on(calm + Everything::kLastFaultWithin);
+    for (Instant content_since = world_->now();
+         well && world_->now() - content_since < std::chrono::seconds(4);) {
+      well = go_on(world_->now() + kSlice);
+      if (!everything.is_content()) content_since = world_->now();
+      if (world_->now() - calm < 5 * AvailabilityChecker::kToldWithin) continue;
+      missed("what runs comes to rest", "it has not");
+      well = false;
+    }
+    report_.converged_after = seconds(world_->now() - calm);
+    if (well) world_->check_acknowledged();
+    finish(begun);
+    return std::move(report_);
+  }
+
   std::set<Fault> draw() {
     std::set<Fault> drawn = draw_faults(all_faults(), rng_);
     // Silences and what was posted end by the wall clock: an hour later, after a jump.
     if (options_.mode == Mode::Alerts) drawn.erase(Fault::ClockJump);
+    if (options_.mode == Mode::Everything) {  // it has its own of the first; the rest is rarer
+      drawn.erase(Fault::ClockJump);
+      std::erase_if(drawn, [&](Fault /*kind*/) { return rng_.chance(60); });
+    }
     if (options_.mode == Mode::Rollouts) drawn.clear();  // it has its own
     return options_.faults ? *options_.faults : drawn;
   }
@@ -267,7 +298,9 @@ class SeedRun {
     report_.reigns = world_->consensus().reigns();
     report_.acknowledged = world_->consensus().acknowledged();
     if (!report_.violations.empty()) {
-      report_.tail = world_->trace().tail(report_.violations.front().about, kTail);
+      report_.tail = world_->trace().tail(
+          options_.tail_of_all ? std::vector<NodeName>() : report_.violations.front().about,
+          options_.tail);
     }
   }
 

@@ -22,7 +22,8 @@ enum class Mode {
   Services,  // the same as Agents with workloads that have ports, share services and drain
   Config,    // whole agents with versions that go out in steps, and copies with files: configurer.h
   Rollouts,  // whole agents with revisions, good and bad, and a job: releaser.h
-  Consensus,  // masters, of which nothing runs but their consensus: quorum_run.h
+  Everything,  // whole agents with all features, commands and sick nodes at once: everything.h
+  Consensus,   // masters, of which nothing runs but their consensus: quorum_run.h
 };
 
 struct SeedOptions {
@@ -33,6 +34,8 @@ struct SeedOptions {
   Duration time = std::chrono::seconds(120);
   std::optional<std::set<Fault>> faults;  // nothing: the seed draws
   bool without_margin = false;            // WorldOptions
+  std::size_t tail = 60;                  // lines of the trace before a violation
+  bool tail_of_all = false;               // nodes, not only of those that it is about
   bool thaws_unconfirmed = false;         // likewise
 };
 

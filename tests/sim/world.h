@@ -100,6 +100,12 @@ class World {
   void set_disk(const NodeName& name, const DiskQuality& quality);
   void fill_disk(const NodeName& name, bool full);
 
+  // --- sick nodes: world_sickness.cpp ---
+  void set_link(const NodeName& name, bool up);  // of the interface of floating IPs alone
+  void exhaust(const NodeName& name) { host(name).exhausted = true; }  // it cannot fork
+  void check_state_directory(const NodeName& name);                    // as its agent does at times
+  [[nodiscard]] bool has_link(const NodeName& name) const { return host(name).link_up; }
+
   // --- time ---
   // Runs `what` at that moment, unless the world ends before.
   void at(Instant when, std::function<void()> what) { time_.at(when, std::move(what)); }
@@ -125,6 +131,7 @@ class World {
   std::function<bool(const NodeName&, const WorkloadSpec&)> refuses;
   // How long one runs, and whether it then fails.
   std::function<std::optional<std::pair<Duration, bool>>(const WorkloadSpec&)> lasts;
+  std::function<bool(const WorkloadSpec&)> is_never_ready;
   void report(Violation violation) { violations_.add(std::move(violation)); }
 
   // For measuring: is given each event of an agent to handle, and calls that. May be left out.
@@ -276,6 +283,8 @@ class World {
   void act(HostId id, Host& host, agent::RunRules& effect);
   void act(HostId id, Host& host, agent::TakeSamples& effect);
   void act(HostId id, Host& host, agent::BeginLeaving& effect);
+  void act(HostId id, Host& host, agent::WatchLinks& effect);
+  void act(HostId id, Host& host, agent::CheckStart& effect);
   void act(HostId id, Host& host, agent::WriteFiles& effect);
   void act(HostId id, Host& host, agent::NudgeProcess& effect);
   void act(HostId id, Host& host, agent::KeepSupplies& effect);

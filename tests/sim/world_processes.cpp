@@ -35,6 +35,11 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std:
              id, life, wait,
              agent::ProcessNotStarted{order.instance, order.attempt, {Code::Timeout, "too late"}});
        }
+       if (host.exhausted) {
+         return post(id, life, wait,
+                     agent::ProcessNotStarted{
+                         order.instance, order.attempt, {Code::Exhausted, "cannot fork"}});
+       }
        if (refuses && refuses(names_[id], order.spec)) {
          return post(id, life, wait,
                      agent::ProcessNotStarted{
@@ -45,6 +50,7 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std:
        const std::uint64_t token = std::stoull(order.env.at("MUSTER_TOKEN"));
        Process process{pid, order.instance, token, order.spec.name, now(), order.spec.exclusive};
        process.leased = lease_of(order.spec) != Duration{0};
+       process.never_ready = is_never_ready && is_never_ready(order.spec);
        process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
        if (process.exclusive) check_only(id, process, token);
        if (is_configured(order.spec)) {
@@ -124,7 +130,8 @@ void World::act(HostId id, Host& host, agent::WatchProcess& effect) {
 void World::act(HostId id, Host& host, agent::RunCheck& effect) {
   const bool runs =
       std::any_of(host.processes.begin(), host.processes.end(), [&](const auto& entry) {
-        return entry.second.instance == effect.instance && entry.second.paused_since == kNever;
+        return entry.second.instance == effect.instance && entry.second.paused_since == kNever &&
+               !entry.second.never_ready;
       });
   const auto result = runs ? health::CheckResult::Passed : health::CheckResult::Failed;
   post(id, host.life, kCheck,

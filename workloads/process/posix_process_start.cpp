@@ -131,22 +131,6 @@ std::vector<std::string> make_environment(const ProcessStart& start, const User&
   return environment;
 }
 
-// As execvp(3) would look, but in the workload's own PATH, and before the fork.
-std::vector<std::string> find_candidates(const ProcessStart& start) {
-  const std::string& name = start.command[0];
-  if (name.find('/') != std::string::npos) return {name};
-  const auto own = start.env.find("PATH");
-  std::string_view path = own != start.env.end() ? std::string_view(own->second) : kDefaultPath;
-  std::vector<std::string> candidates;
-  while (!path.empty()) {
-    const auto colon = std::min(path.find(':'), path.size());
-    const std::string directory(path.substr(0, colon));
-    candidates.push_back((directory.empty() ? "." : directory) + "/" + name);
-    path.remove_prefix(std::min(colon + 1, path.size()));
-  }
-  return candidates;
-}
-
 std::vector<const char*> pointers(const std::vector<std::string>& strings) {
   std::vector<const char*> result;
   for (const std::string& text : strings) result.push_back(text.c_str());
@@ -416,6 +400,22 @@ std::optional<Failure> await_exec(int report) {
 }
 
 }  // namespace
+
+// As execvp(3) would look, but in the workload's own PATH, and before the fork.
+std::vector<std::string> find_candidates(const ProcessStart& start) {
+  const std::string& name = start.command[0];
+  if (name.find('/') != std::string::npos) return {name};
+  const auto own = start.env.find("PATH");
+  std::string_view path = own != start.env.end() ? std::string_view(own->second) : kDefaultPath;
+  std::vector<std::string> candidates;
+  while (!path.empty()) {
+    const auto colon = std::min(path.find(':'), path.size());
+    const std::string directory(path.substr(0, colon));
+    candidates.push_back((directory.empty() ? "." : directory) + "/" + name);
+    path.remove_prefix(std::min(colon + 1, path.size()));
+  }
+  return candidates;
+}
 
 Result<Process> start_process(const ProcessStart& start) {
   if (Status valid = check(start); !valid) return tl::unexpected(valid.error());

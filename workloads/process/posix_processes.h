@@ -67,6 +67,9 @@ struct Exit {
 // (not_after).
 [[nodiscard]] Result<Process> start_process(const ProcessStart& start);
 
+// The paths at which its program is looked for, in order. Pre: the command is not empty.
+[[nodiscard]] std::vector<std::string> find_candidates(const ProcessStart& start);
+
 // Signals the whole group that `pid` leads. When the leader is gone, the rest of its group (same
 // session, not older than the leader) is signalled; so do not call it again once group_is_empty().
 // NotFound: nothing of it runs. Conflict: the id now belongs to another process; nothing was sent.

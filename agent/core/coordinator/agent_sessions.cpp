@@ -194,6 +194,7 @@ void AgentSessions::take(StreamId stream, AgentSession& agent, const rpc::Regist
   masters_.erase(stream);
   if (agent.info.master) masters_.insert(stream);
   agent.said.clear();
+  agent.beat.health.checked.clear();
   agent.parting.reset();
   reports_.erase(agent.node);  // what an older stream said is older than this
   agent.installed.reset();
@@ -424,6 +425,16 @@ std::vector<ClockReading> AgentSessions::clocks(const WallAnchor& wall) const {
         {agent.node, agent.info.master, agent.beat.clock, wall.wall_at(agent.last_heard)});
   }
   return out;
+}
+
+std::vector<WallTime> AgentSessions::master_clocks(const ClusterState& state, Instant now) const {
+  std::vector<WallTime> clocks;
+  for (const StreamId stream : masters_) {
+    const AgentSession& agent = agents_.at(stream);
+    if (agent.node != self_ && agent.beat.clock != WallTime{} && state.masters.contains(agent.node))
+      clocks.push_back(WallAnchor{agent.beat_at, agent.beat.clock}.wall_at(now));
+  }
+  return clocks;
 }
 
 std::map<NodeName, std::optional<rpc::FactsInstalled>> AgentSessions::installed() const {

@@ -106,6 +106,8 @@ class AgentSessions {
   [[nodiscard]] std::map<NodeName, Candidate> candidates(std::uint32_t state_version) const;
   [[nodiscard]] std::map<NodeName, std::pair<Instant, rpc::Heartbeat>> vitals() const;
   [[nodiscard]] std::vector<ClockReading> clocks(const WallAnchor& wall) const;
+  // What the clocks of the other masters say now, by their last heartbeats.
+  [[nodiscard]] std::vector<WallTime> master_clocks(const ClusterState& state, Instant now) const;
   [[nodiscard]] std::map<NodeName, std::optional<rpc::FactsInstalled>> installed() const;
 
  private:

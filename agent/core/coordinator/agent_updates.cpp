@@ -1,7 +1,5 @@
 #include "agent/core/coordinator/agent_updates.h"
 
-#include <algorithm>
-
 #include "configuration/layers.h"
 #include "configuration/steps.h"
 #include "failover/placement/assignment_list.h"
@@ -58,7 +56,7 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
   const std::vector<std::string> images = images_for(agent.node);
   if (sent.assignments == items && sent.images == images) return;
   sessions_.prune_reports(stream, state);
-  configuration::Supplier::Parcel parcel = supplier_.assign(stream, items, state);
+  configuration::Supplier::Parcel parcel = parcel_for(stream, items, state);
   supply(stream, std::move(parcel.before));
   effects_.emplace_back(SendFrame{
       stream,
@@ -82,6 +80,24 @@ void AgentUpdates::push_config(const ClusterState& state, StreamId stream,
                            configuration::agents_files(state, wanted.second), rollout.step_at}});
 }
 
+configuration::Supplier::Parcel AgentUpdates::parcel_for(StreamId stream,
+                                                         const std::vector<rpc::Assignment>& items,
+                                                         const ClusterState& state) {
+  const auto asked = start_checks_.find(stream);
+  if (asked == start_checks_.end()) return supplier_.assign(stream, items, state);
+  std::vector<rpc::Assignment> all = items;
+  for (const rpc::StartCheck& check : asked->second.items) all.emplace_back().pins = check.pins;
+  return supplier_.assign(stream, all, state);
+}
+
+void AgentUpdates::supply_again(StreamId stream, const ClusterState& state) {
+  const auto sent = sent_.find(stream);
+  if (sent == sent_.end() || !sent->second.assignments) return;
+  configuration::Supplier::Parcel parcel = parcel_for(stream, *sent->second.assignments, state);
+  supply(stream, std::move(parcel.before));
+  supply(stream, std::move(parcel.after));
+}
+
 void AgentUpdates::supply(StreamId stream, ConfigUpdate news) {
   if (news.changed.empty() && news.gone.empty()) return;
   effects_.emplace_back(SendFrame{stream, std::move(news)});
@@ -90,14 +106,7 @@ void AgentUpdates::supply(StreamId stream, ConfigUpdate news) {
 void AgentUpdates::push_supplies(const ClusterState& state, WallTime wall, Instant now) {
   for (auto& [stream, news] : supplier_.take_keys(state, wall, now))
     supply(stream, std::move(news));
-  for (const StreamId stream : std::exchange(owed_, {})) {
-    const auto sent = sent_.find(stream);
-    if (sent == sent_.end() || !sent->second.assignments) continue;
-    configuration::Supplier::Parcel parcel =
-        supplier_.assign(stream, *sent->second.assignments, state);
-    supply(stream, std::move(parcel.before));
-    supply(stream, std::move(parcel.after));
-  }
+  for (const StreamId stream : std::exchange(owed_, {})) supply_again(stream, state);
 }
 
 void AgentUpdates::push_services(const ClusterState& state, Instant now) {
@@ -116,6 +125,30 @@ void AgentUpdates::push_services(const ClusterState& state, Instant now) {
 
 void AgentUpdates::push_samples_wanted() {
   for (const auto& [stream, agent] : sessions_.all()) ask_samples(stream, agent);
+}
+
+void AgentUpdates::push_start_checks(const ClusterState& state,
+                                     const std::map<NodeName, std::set<std::string>>& wanted) {
+  auto before = std::exchange(start_checks_, {});
+  for (const auto& [node, workloads] : wanted) {
+    const AgentSession* agent = sessions_.of_node(node);
+    if (agent == nullptr || agent->info.state_version < kConditionsSince) continue;
+    const StreamId stream = sessions_.stream_of(node);
+    rpc::StartChecks& asked = start_checks_[stream];
+    for (const std::string& name : workloads) {
+      const WorkloadRecord& record = state.workloads.at(name);
+      asked.items.push_back({record.revision, record.spec, record.pins});
+      if (asked.items.size() == rpc::kStartChecksMax) break;
+    }
+    if (const auto sent = before.extract(stream); sent && sent.mapped() == asked) continue;
+    supply_again(stream, state);
+    effects_.emplace_back(SendFrame{stream, asked});
+  }
+  for (const auto& [stream, asked] : before) {
+    if (sessions_.registered(stream) == nullptr) continue;
+    effects_.emplace_back(SendFrame{stream, rpc::StartChecks{}});
+    supply_again(stream, state);
+  }
 }
 
 void AgentUpdates::ask_samples(StreamId stream, const AgentSession& agent, bool anyway) {

@@ -40,6 +40,9 @@ class AgentUpdates {
   void push_services(const ClusterState& state, Instant now);
   void push_supplies(const ClusterState& state, WallTime wall, Instant now);
   void push_samples_wanted();
+  // `wanted`: as failover::Plan::start_checks.
+  void push_start_checks(const ClusterState& state,
+                         const std::map<NodeName, std::set<std::string>>& wanted);
   [[nodiscard]] Instant deadline() const;
 
  private:
@@ -57,7 +60,11 @@ class AgentUpdates {
   void push_config(const ClusterState& state, StreamId stream, const AgentSession& agent,
                    Sent& sent);
   void ask_samples(StreamId stream, const AgentSession& agent, bool anyway = false);
+  // For these assignments, and for the starts that the agent is asked to prepare.
+  [[nodiscard]] configuration::Supplier::Parcel parcel_for(
+      StreamId stream, const std::vector<rpc::Assignment>& items, const ClusterState& state);
   void supply(StreamId stream, ConfigUpdate news);
+  void supply_again(StreamId stream, const ClusterState& state);
 
   AgentSessions& sessions_;
   const failover::Sampling& sampling_;
@@ -65,6 +72,7 @@ class AgentUpdates {
   std::map<StreamId, Sent> sent_;
   failover::Assigning assigning_;                       // of the state that agents were last sent
   std::map<NodeName, std::vector<std::string>> ahead_;  // images that nodes are to pull ahead
+  std::map<StreamId, rpc::StartChecks> start_checks_;   // as sent
   configuration::Supplier supplier_;
   std::set<StreamId> owed_;                      // supplies, and heard since they got some
   std::optional<discovery::Herald> herald_;      // from the first push_services()

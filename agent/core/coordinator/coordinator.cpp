@@ -18,6 +18,7 @@ constexpr std::size_t kNodesPerPause = 50;
 // A plan looks at so many workloads that have no instance, and pauses a millisecond for so many.
 constexpr std::size_t kIdleWorkloadsMax = 500;
 constexpr std::size_t kIdleWorkloadsPerPause = 25;
+constexpr Duration kClocksHeardWithin = std::chrono::seconds(2);  // of the other masters
 constexpr std::chrono::seconds kClockSetMin{2};  // less is what time services do, or a busy machine
 
 }  // namespace
@@ -51,6 +52,10 @@ void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Inst
   if (!agent.registered && !agent.contends) return;
   std::uint32_t lease_ms = 0;
   if (agent.registered) {
+    const ClusterClock& clock = term_->clock;
+    dirty_ = term_->fitness.on_heartbeat(
+                 agent, beat, clock.is_confirmed() ? std::optional(clock.at(now)) : std::nullopt) ||
+             dirty_;
     dirty_ = sessions_.on_heartbeat(stream, beat, now) || dirty_;
     term_->updates.on_heartbeat(stream);
     lease_ms = static_cast<std::uint32_t>(
@@ -102,7 +107,7 @@ bool Coordinator::on_facts_installed(StreamId stream, const rpc::FactsInstalled&
 // --- the role ---
 
 void Coordinator::begin(std::uint64_t term, const std::string& why, Instant now, bool handed_over) {
-  term_.emplace(options_, sessions_, effects_);
+  term_.emplace(options_, sessions_, sightings_, effects_, now);
   term_->announcement = CoordinatorElected{self_, term, why, handed_over};
   dirty_ = true;
   not_before_ = now;
@@ -178,6 +183,7 @@ void Coordinator::on_batch_done(std::uint64_t batch) {
     if (done.first_event != 0) term_->commit = NoteCommit{done.first_event};
     return;
   }
+  term_->fitness.on_batch_failed();
   notes_.insert(notes_.begin(), done.notes.begin(), done.notes.end());
   not_before_ = done.at + options_.retry;
   dirty_ = true;
@@ -199,6 +205,15 @@ void Coordinator::grant_leases(const ClusterState& state, Instant now) {
     verdicts_.on_lease_lapsed(node, now);
     dirty_ = true;
   }
+}
+
+WallTime Coordinator::time(const ClusterState& state, WallTime own, Instant now) {
+  if (!term_) return own;
+  const bool was_confirmed = term_->clock.is_confirmed();
+  const WallTime time =
+      term_->clock.follow(own, sessions_.master_clocks(state, now), state.masters.size(), now);
+  dirty_ = dirty_ || term_->clock.is_confirmed() != was_confirmed;
+  return time;
 }
 
 void Coordinator::heed_clock(WallTime wall, Instant now) {
@@ -245,8 +260,11 @@ failover::Plan Coordinator::timed_plan(const ClusterState& state, WallTime wall,
 }
 
 void Coordinator::add_plan(CommandBatch& batch, Instant now) {
-  const bool doubted =
-      !batch.scratch().jobs.empty() && !is_clock_believed(batch.scratch(), batch.at(), now);
+  const Instant heard_by = term_->began + kClocksHeardWithin;
+  const bool unheard = now < heard_by && batch.scratch().masters.size() > 1;
+  const bool doubted = !term_->clock.is_confirmed() &&
+                       (unheard || (!batch.scratch().jobs.empty() &&
+                                    !is_clock_believed(batch.scratch(), batch.at(), now)));
   failover::Plan timed = timed_plan(batch.scratch(), batch.at(), doubted);
   batch.add_all(std::move(timed.commands));
   const auto lease_ends = [&](const Placement& copy) {
@@ -264,6 +282,10 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
                                        .clock_doubted = doubted,
                                        .silent = verdicts_.silent(now),
                                        .lease_ends = lease_ends,
+                                       .start_check =
+                                           [&](const NodeName& node, const WorkloadRecord& record) {
+                                             return term_->fitness.start_check(node, record);
+                                           },
                                        .idle_max = kIdleWorkloadsMax,
                                        .on_workload = options_.abort_recorder.set_workload};
   failover::Plan plan = term_->planner.plan(batch.scratch(), batch.at(), beside);
@@ -279,7 +301,8 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
   }
   waits_ = std::make_shared<const Waits>(std::move(waits));
   dirty_ = dirty_ || plan.incomplete;
-  plan_check_ = batch.again();
+  term_->updates.push_start_checks(batch.scratch(), plan.start_checks);
+  plan_check_ = std::min(batch.again(), doubted && unheard ? heard_by : kNever);
   if (plan.again <= batch.at()) return;
   // The wall clock may be set meanwhile.
   const auto wait = std::min<WallTime::duration>(plan.again - batch.at(), std::chrono::minutes(1));
@@ -296,10 +319,12 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
   not_before_ = now + std::chrono::milliseconds(state.nodes.size() / kNodesPerPause);
   for (const StreamId stream : sessions_.add_registrations(batch, last_batch_)) {
     term_->updates.on_admitting(stream);
+    term_->fitness.on_admitting(sessions_.registered_on(stream));
     not_before_ = std::max(not_before_, now + options_.pause);
   }
   sessions_.add_partings(batch);
   batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
+  if (written_for_ >= kConditionsSince) batch.add_all(term_->fitness.take_changes(batch.scratch()));
   sessions_.add_reports(batch);
   batch.add_all(notes_);
   if (planner_suspended_) return batch.take();

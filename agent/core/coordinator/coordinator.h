@@ -17,8 +17,10 @@
 #include "agent/api/view.h"
 #include "agent/core/coordinator/agent_sessions.h"
 #include "agent/core/coordinator/agent_updates.h"
+#include "agent/core/coordinator/cluster_clock.h"
 #include "agent/core/coordinator/coordinator_options.h"
 #include "agent/core/coordinator/failure_verdicts.h"
+#include "agent/core/coordinator/node_fitness.h"
 #include "base/pacer.h"
 #include "failover/autoscale/sampling.h"
 #include "failover/jobs/cron_scheduler.h"
@@ -91,6 +93,10 @@ class Coordinator {
   // Some command of it was not taken. on_batch_done() still follows; what the batch was to say is
   // then said again after a while.
   void on_batch_failed(std::uint64_t batch);
+  // For all that it decides or stamps: `own` unless it coordinates, and most masters disagree.
+  [[nodiscard]] WallTime time(const ClusterState& state, WallTime own, Instant now);
+  [[nodiscard]] NodeFitness* fitness() { return term_ ? &term_->fitness : nullptr; }
+  [[nodiscard]] const NodeFitness* fitness() const { return term_ ? &term_->fitness : nullptr; }
   // Proposes what is due. Pre: `state` is the applied state.
   void step(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -120,11 +126,15 @@ class Coordinator {
   };
   // What it has only while it is the coordinator.
   struct Term {
-    Term(const CoordinatorOptions& options, AgentSessions& sessions, CoordinatorEffects& effects)
-        : updates(options, sessions, sampling, effects) {}
+    Term(const CoordinatorOptions& options, AgentSessions& sessions, const Sightings& sightings,
+         CoordinatorEffects& effects, Instant now)
+        : updates(options, sessions, sampling, effects), fitness(sessions, sightings), began(now) {}
     failover::Planner planner;
     failover::Sampling sampling;
     AgentUpdates updates;
+    NodeFitness fitness;
+    ClusterClock clock;
+    Instant began;
     std::optional<failover::LeaseGrantor> granting;  // from the first step(), and the next two
     std::optional<failover::CronScheduler> timetable;
     WallAnchor steady;  // since then its clock has not been set

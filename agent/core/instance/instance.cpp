@@ -101,6 +101,9 @@ std::map<std::string, std::string> Instance::environment() const {
 
 void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
   stage_ = std::move(stage);
+  status_.was_ready = is_up() && phase == Phase::Running && progress_ == Progress::Up &&
+                      (status_.was_ready || status_.phase == Phase::Ready);
+  status_.cannot_start = false;
   status_.phase = phase;
   note_listed(now);
   status_.why = why.empty() && phase == Phase::Ready ? remark_ : std::move(why);
@@ -112,6 +115,11 @@ void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
   probes_.on_phase(status_, is_up());
   if (over()) save_retry_at_ = kNever;  // nothing is left to be found again
   context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
+void Instance::blame_node() {
+  if (over() || std::exchange(status_.cannot_start, true)) return;
+  context_.effects.emplace_back(StatusChanged{status_, spec().name, true});
 }
 
 void Instance::save() {
@@ -142,7 +150,8 @@ void Instance::on(const InstanceSaved& event, Instant now) {
   if (!event.saved) {
     save_retry_at_ = now + kSaveRetry;
     if (first == nullptr) return;
-    return enter(Saving{false}, Phase::Backoff, "not started: " + event.saved.error().text, now);
+    enter(Saving{false}, Phase::Backoff, "not started: " + event.saved.error().text, now);
+    return blame_node();
   }
   if (first != nullptr) launch(now);
 }
@@ -170,6 +179,7 @@ void Instance::on(const ProcessStarted& event, Instant now) {
   if (event.attempt != attempt_ || launching == nullptr) return;
   const bool unwanted = launching->unwanted;
   stage_ = Up{};
+  failed_starts_ = 0;
   status_.pid = event.pid;
   start_time_ = event.start_time;
   started_at_ = now;
@@ -246,7 +256,9 @@ void Instance::on(const ProcessNotStarted& event, Instant now) {
   if (code == Code::Timeout && spec().exclusive) return launch(now);  // StartProcess::not_after
   if (code == Code::Exhausted || code == Code::Internal) {
     // The machine could not do it now; the workload may be in order.
-    return go_on(policy_.on_not_started(now), "not started: " + text, now);
+    go_on(policy_.on_not_started(now), "not started: " + text, now);
+    if (++failed_starts_ > 1) blame_node();
+    return;
   }
   // Nobody but an operator can fix this, but what is missing may be mounted or installed later.
   ++status_.restarts;

@@ -121,6 +121,7 @@ class Instance {
   void launch(Instant now);
   void signal(Signal signal);
   void enter(Stage stage, Phase phase, std::string why, Instant now);
+  void blame_node();  // InstanceStatus::cannot_start, until the next phase
   void ended(bool failed, const std::string& how, Instant now);
   void go_on(const workloads::AfterExit& next, const std::string& why, Instant now);
   void give_up(const std::string& why, Instant now);
@@ -184,7 +185,8 @@ class Instance {
   std::string remark_;                // on one that is up
   Instant started_at_{};
   Instant save_retry_at_ = kNever;
-  int saves_ = 0;  // that are not answered
+  int failed_starts_ = 0;  // in a row, for a fault of the machine
+  int saves_ = 0;          // that are not answered
   InstanceProbes probes_{context_, assignment_};
   InstanceHooks hooks_{context_, assignment_};
   bool post_start_due_ = false;         // of its present process, and it has not ended well yet

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kTellFirst = std::chrono::seconds(1);  // a start of less than that is no news
 constexpr Duration kTellGapMax = std::chrono::seconds(64);
+constexpr Duration kBlindAfter = std::chrono::minutes(1);
 
 // With all its checks.
 Duration longest_start(const ProbeSpec& startup) {
@@ -99,8 +100,15 @@ bool InstanceProbes::on(const CheckEnded& event, bool late, Instant now) {
     check->result = result;
   }
   if (result != CheckResult::NotMade) {
+    check->unmade_since = kNever;
+    check->blind.clear();
     check->answered = check->asked_at;
     check->probed = {now - check->asked_at, result == CheckResult::Failed, event.certificate_ends};
+  }
+  if (result == CheckResult::NotMade && !late) {
+    check->unmade_since = std::min(check->unmade_since, now);
+    if (now - check->unmade_since >= kBlindAfter && check->blind.empty())
+      check->blind = std::string(to_text(event.role)) + " probe: " + event.text;
   }
   context_.effects.emplace_back(
       ProbeCounted{assignment_.spec.name, event.role, result, now - check->asked_at});
@@ -145,7 +153,15 @@ std::string InstanceProbes::unasked() const {
   return "";
 }
 
+std::string InstanceProbes::blind() const {
+  for (const std::optional<Check>* one : {&startup_, &liveness_, &readiness_}) {
+    if (*one && !(*one)->blind.empty()) return (*one)->blind;
+  }
+  return "";
+}
+
 void InstanceProbes::on_phase(InstanceStatus& status, bool up) {
+  status.blind = blind();
   status.probe = unready(status.phase, up);
   unasked_.clear();
   tell_at_ = kNever;
@@ -154,10 +170,12 @@ void InstanceProbes::on_phase(InstanceStatus& status, bool up) {
 bool InstanceProbes::update(InstanceStatus& status, bool up, Instant now) {
   const std::string dark = unasked();
   tell_at_ = kNever;
-  if (unready(status.phase, up) == status.probe && dark == unasked_) return false;
+  const bool sight_changed = status.blind != blind();
+  status.blind = blind();
+  if (unready(status.phase, up) == status.probe && dark == unasked_) return sight_changed;
   if (now < tell_not_before_) {
     tell_at_ = tell_not_before_;
-    return false;
+    return sight_changed;
   }
   tell_gap_ = std::min(2 * tell_gap_, kTellGapMax);
   tell_not_before_ = now + tell_gap_;

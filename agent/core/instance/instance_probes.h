@@ -68,6 +68,8 @@ class InstanceProbes {
     health::CheckResult result = health::CheckResult::Passed;  // the last one
     std::string_view excuse{};       // why its failure does not count; empty: it does
     std::optional<Probed> probed{};  // by the last one that was made
+    Instant unmade_since = kNever;   // no check could be made
+    std::string blind{};             // why, once that has lasted for a minute
   };
 
   [[nodiscard]] std::optional<Check>& check_of(health::ProbeRole role);
@@ -76,6 +78,7 @@ class InstanceProbes {
   [[nodiscard]] std::string unready(Phase phase, bool up) const;  // what keeps it from being ready
   // Why nobody knows whether it is alive, or why its failures do not count.
   [[nodiscard]] std::string unasked() const;
+  [[nodiscard]] std::string blind() const;  // InstanceStatus::blind
 
   InstanceContext& context_;
   const rpc::Assignment& assignment_;

@@ -147,6 +147,9 @@ void Instance::on(const FilesWritten& event, Instant now) {
   if (!files_ || over()) return;
   files_->on(event, runs(), now);
   if (std::holds_alternative<Awaiting>(stage_)) launch(now);
+  const Status& whole = event.written.whole;
+  if (std::holds_alternative<Awaiting>(stage_) && !whole && whole.error().code == Code::Internal)
+    blame_node();
 }
 
 bool Instance::begin_with_files(Instant now) {

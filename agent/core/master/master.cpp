@@ -176,7 +176,7 @@ void Master::on(const LogHealth& event, Instant now) {
 }
 
 void Master::on(const DeliveryEnded& event, Instant now) {
-  alerts_.on_delivery(event, wall_.wall_at(now), now);
+  alerts_.on_delivery(event, cluster_time(now), now);
   settle(now);
 }
 
@@ -261,6 +261,7 @@ MasterView Master::view() const {
   view.servers = servers_view();
   view.agents = coordinator_.sessions().all().size();
   view.waits = coordinator_.waits();
+  if (const NodeFitness* fitness = coordinator_.fitness()) view.unreachable = fitness->lasting();
   view.scalings = coordinator_.scalings();
   view.brakes = coordinator_.brakes();
   view.rotations = rotation_.views();

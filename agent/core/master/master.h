@@ -204,6 +204,9 @@ class Master {
   void yield_lead(Instant now);
   void watch_workers(Instant now);
 
+  [[nodiscard]] WallTime cluster_time(Instant now) {
+    return coordinator_.time(state(), wall_.wall_at(now), now);
+  }
   void hint(const NodeName& node, Instant now);
   void watch_disk(Instant now);
   void watch_leader(Instant now);

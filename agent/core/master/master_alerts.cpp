@@ -8,7 +8,7 @@ namespace muster::agent {
 
 namespace {
 
-constexpr std::size_t kAlertsPerPause = 10;  // of a millisecond
+constexpr std::size_t kAlertsPerPause = 20;  // of a millisecond
 constexpr Duration kEvaluateEvery = std::chrono::seconds(1);
 
 alerting::DeliveryOptions alerting_of(const MasterOptions& options) {
@@ -75,9 +75,6 @@ void MasterAlerts::on_settings(const alerting::DeliveryOptions& configured,
 void MasterAlerts::evaluate_own(std::optional<WallTime> quorum_lost_since,
                                 const ClusterState& state, WallTime wall, Instant now) {
   next_evaluation_ = now + kEvaluateEvery;
-  not_before_ =
-      now + std::chrono::milliseconds(
-                std::min(state.unplaceable.size(), alerting::kAlertsOfRuleMax) / kAlertsPerPause);
   std::optional<alerting::Alert> lost;
   if (quorum_lost_since)
     lost = alerting::quorum_lost(options_.rules.cluster, self_, *quorum_lost_since);
@@ -106,10 +103,13 @@ void MasterAlerts::begin(raft::Term term, const ClusterState& state, std::uint32
 }
 
 void MasterAlerts::evaluate_cluster(const ClusterState& state, const Brakes& brakes,
-                                    const AbortHistory* aborts, WallTime wall) {
+                                    const alerting::Surroundings& around,
+                                    const AbortHistory* aborts, WallTime wall, Instant now) {
   alerting::RuleOptions rules = options_.rules;
   rules.brakes = brakes;
   std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);
+  role_->availability.evaluate(state, wall, rules.cluster, around, alerts);
+  not_before_ = now + std::chrono::milliseconds(alerts.size() / kAlertsPerPause);
   if (aborts != nullptr) {
     alerts.push_back(alerting::planner_suspended(rules.cluster, aborts->workload,
                                                  suspension_text(self_, *aborts), role_->since));

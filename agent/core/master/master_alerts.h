@@ -13,6 +13,7 @@
 
 #include "agent/core/events.h"
 #include "agent/core/master/master_options.h"
+#include "alerting/availability_rules.h"
 #include "alerting/dispatcher.h"
 #include "alerting/lone_alert.h"
 #include "alerting/rules.h"
@@ -48,8 +49,9 @@ class MasterAlerts {
              Instant now);
   void end() { role_.reset(); }
   // `aborts`: why the planner is suspended; null: it is not. Pre: begin().
-  void evaluate_cluster(const ClusterState& state, const Brakes& brakes, const AbortHistory* aborts,
-                        WallTime wall);
+  void evaluate_cluster(const ClusterState& state, const Brakes& brakes,
+                        const alerting::Surroundings& around, const AbortHistory* aborts,
+                        WallTime wall, Instant now);
   void on_node_alerts(const NodeName& node, const rpc::NodeAlerts& alerts);
   void on_own_rules_evaluated();
 
@@ -76,6 +78,7 @@ class MasterAlerts {
     std::optional<bool> written{};    // all of those that are done
     std::optional<bool> confirmed{};  // the answer to its question
     alerting::Notables notables{};
+    alerting::AvailabilityRules availability{};
   };
 
   const MasterOptions& options_;

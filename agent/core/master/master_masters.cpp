@@ -4,6 +4,7 @@
 
 #include "agent/core/facts.h"
 #include "agent/core/master/master.h"
+#include "base/model/fitness.h"
 
 namespace muster::agent {
 namespace {
@@ -170,7 +171,8 @@ MasterId Master::successor(Instant now, bool in_turn) const {
   if (!coordinating_) return 0;
   const ClusterState& state = replica_.state();
   MasterId best = 0;
-  std::pair<bool, raft::Index> furthest{false, 0};  // with the keys of secrets, then by its log
+  // With the keys of secrets, with a link for the coordinator's floating IP, then by its log.
+  std::tuple<bool, bool, raft::Index> furthest{false, false, 0};
   std::vector<ServerView> servers = servers_view();
   if (in_turn) {  // of equals the last one is taken
     std::ranges::sort(servers, std::greater(), [&](const ServerView& one) {
@@ -184,8 +186,9 @@ MasterId Master::successor(Instant now, bool in_turn) const {
         server.last_contact != kNever && now - server.last_contact < options_.raft.election_timeout;
     const bool stays =
         node->second.state == NodeState::Alive && !node->second.vacates() && !node->second.parting;
-    const std::pair rank(configuration::lack_of(state, node->second.info.secret_keys).empty(),
-                         in_turn ? 0 : server.match);
+    const std::tuple rank(configuration::lack_of(state, node->second.info.secret_keys).empty(),
+                          link_trouble(node->second, options_.own_interface) == nullptr,
+                          in_turn ? 0 : server.match);
     if (!heard || !stays || server.disk_failing || rank < furthest) continue;
     best = electorate_.id_of(server.name);
     furthest = rank;
@@ -213,17 +216,25 @@ void Master::yield_lead(Instant now) {
   // An agent before this one may have been leaving.
   if (own == state.nodes.end() || own->second.info.boot != self_.boot) return;
   const bool vacates = own->second.vacates();
-  const MasterId next = vacates || !upkeep_.lacks_keys().empty() ? successor(now) : 0;
+  const NodeCondition* link = link_trouble(own->second, options_.own_interface);
+  const std::string why = vacates                         ? "is being vacated"
+                          : !upkeep_.lacks_keys().empty() ? upkeep_.lacks_keys()
+                          : link != nullptr
+                              ? "cannot have the coordinator's floating IP: " + link->text
+                              : "";
+  const MasterId next = why.empty() ? 0 : successor(now);
   if (next == 0) return;
   const NodeName name = electorate_.name_of(next);
   const NodeRecord& other = state.nodes.at(name);
   // It would hand back at once; a node that leaves is gone by then.
   if (!own->second.leaves() && !configuration::lack_of(state, other.info.secret_keys).empty())
     return;
+  if (!vacates && upkeep_.lacks_keys().empty() &&
+      link_trouble(other, options_.own_interface) != nullptr)
+    return;
   if (!engine_->transfer(next, now)) return;
   coordinating_->yield_not_before = now + kYieldEvery;
-  emit(Notice{Level::Info, "handing leadership over to " + name + ": this node " +
-                               (vacates ? "is being vacated" : upkeep_.lacks_keys())});
+  emit(Notice{Level::Info, "handing leadership over to " + name + ": this node " + why});
 }
 
 }  // namespace muster::agent

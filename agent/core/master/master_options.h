@@ -44,6 +44,7 @@ struct MasterOptions {
   std::optional<Leaderless> leaderless{};
   Duration lease_min{};  // membership needs as long to notice a death: shorter leases are refused
   std::optional<IpAddress> own_address{};  // that the coordinator has: no workload gets it
+  std::string own_interface{};             // of that
   AbortHistory aborts{};
 };
 

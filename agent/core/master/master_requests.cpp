@@ -49,7 +49,7 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   const CommandPreparation preparation(
       {options_, state(), electorate_, *alerts_.in_force().document,
        lacks.empty() ? "" : "coordinator " + self_.name + " " + lacks});
-  if (Status ok = preparation.prepare(command, common, wall_.wall_at(now)); !ok)
+  if (Status ok = preparation.prepare(command, common, cluster_time(now)); !ok)
     return finish(origin, tl::unexpected(ok.error()));
   Result<Proposal> proposal = proposals_.make(origin, command);
   if (!proposal) return finish(origin, tl::unexpected(proposal.error()));

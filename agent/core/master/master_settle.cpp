@@ -50,7 +50,7 @@ void Master::settle(Instant now) {
     proposed = step_alerts(now);
     submit_own_commands(now);
     coordinator_.write_for(common_version(state(), electorate_.masters()).version);
-    coordinator_.step(state(), wall_.wall_at(now), now);
+    coordinator_.step(state(), cluster_time(now), now);
   } while (drain_coordinator(now) || drain_engine(now) || replica_.is_changed() || proposed);
   drain_links(now);
 }
@@ -77,14 +77,23 @@ void Master::follow_alerting() {
 void Master::evaluate_alerts(Instant now) {
   voters_.look_again();
   rotation_.look_again();
-  const WallTime wall = wall_.wall_at(now);
+  const WallTime wall = cluster_time(now);
   alerts_.evaluate_own(
       leader_.is_quorum_lost() ? std::optional(leader_.leaderless_since()) : std::nullopt, state(),
       wall, now);
   if (!coordinating_) return;
   rotation_.watch_clocks(now);
   yield_lead(now);
-  alerts_.evaluate_cluster(state(), coordinator_.brakes(), breaker_.suspension(), wall);
+  NodeFitness& fitness = *coordinator_.fitness();
+  for (Notice& notice : fitness.look_for_blocked(state(), wall, now)) emit(std::move(notice));
+  alerting::Surroundings around{.waits = coordinator_.waits().get(),
+                                .unreachable = &fitness.unreachable(),
+                                .own_interface = options_.own_interface};
+  for (const ServerView& server : servers_view()) {
+    if (server.voter) around.voters.push_back(server.name);
+  }
+  alerts_.evaluate_cluster(state(), coordinator_.brakes(), around, breaker_.suspension(), wall,
+                           now);
 }
 
 // A master that is new to the record counts as an old one for a moment. But none that is too old
@@ -94,7 +103,7 @@ std::uint32_t Master::alerts_version() const {
 }
 
 bool Master::step_alerts(Instant now) {
-  const WallTime wall = wall_.wall_at(now);
+  const WallTime wall = cluster_time(now);
   alerts_.deliver_own(wall, now);
   if (!coordinating_) return false;
   // One that no quorum answers may have a successor, which has sent the resolved notification

@@ -69,6 +69,8 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
     own_lease = std::max(own_lease, options_.master.lease_min);
     if (options_.coordinator_address) {
       own_address_.emplace(0, own_lease);
+      options_.master.own_interface = options_.coordinator_address->interface;
+      conditions_.watch_always(options_.master.own_interface, own_lease);
       const auto prefix = parse_prefix(options_.coordinator_address->ip);
       if (prefix) options_.master.own_address = prefix->ip;
     }
@@ -82,6 +84,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
   session_.on_masters(masters_);
   swim_.belong_to(gossip::cluster_number(cluster_id()), now);
   supervisor_.begin({std::move(recovered.supplies), directory_.list()}, options_.naming, now);
+  conditions_.follow(supervisor_.instances(), now);
   join_masters(now);
   settle(now);
 }
@@ -138,6 +141,7 @@ void Node::on(const InstanceSaved& event, Instant now) {
     std::string text = copy_text(about) + " cannot be saved, nothing new is started: ";
     emit(Notice{Level::Error, text + event.saved.error().text, std::move(about)});
   }
+  conditions_.on(event, now);
   supervisor_.on(event, now);
 }
 
@@ -237,7 +241,8 @@ Instant Node::deadline() const {
       std::min({next, renewing_.deadline(), take_again_, directory_.deadline(), trial_.deadline()});
   if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
-  next = std::min({next, questions_.deadline(), hand_overs_.deadline()});
+  next = std::min({next, questions_.deadline(), hand_overs_.deadline(), conditions_.deadline(),
+                   start_checks_.deadline()});
   if (going_) next = std::min({next, going_->by, going_->alone_by, going_->lead_by});
   if (own_address_) next = std::min(next, own_address_->deadline());
   if (!strangers_.empty()) next = std::min(next, strangers_.begin()->first);
@@ -274,6 +279,8 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->registered = session_.registered();
   view->refusal = session_.refusal();
   view->state_failing = supervisor_.unsaved();
+  view->conditions = session_.health().conditions;
+  view->blocked = blocked_.text();
   view->coordinator = session_.coordinator();
   view->now = wall_.wall_at(now);
   if (const auto& clocks = session_.clocks()) view->clock_offset = clocks->there - clocks->here;

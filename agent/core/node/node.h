@@ -22,9 +22,12 @@
 #include "agent/core/hand_overs.h"
 #include "agent/core/instance/supervisor.h"
 #include "agent/core/master/master.h"
+#include "agent/core/node/blocked_ports.h"
 #include "agent/core/node/own_alerts.h"
+#include "agent/core/node/own_conditions.h"
 #include "agent/core/node/questions.h"
 #include "agent/core/node/session.h"
+#include "agent/core/node/start_checks.h"
 #include "agent/core/node/trust.h"
 #include "agent/core/renewing.h"
 #include "agent/core/streams.h"
@@ -146,8 +149,6 @@ class Node {
   void on(const LogHealth& event, Instant now) { on_master(event, now); }
   void on(const SnapshotEncoded& event, Instant now) { on_master(event, now); }
   void on(const DeliveryEnded& event, Instant now) { on_master(event, now); }
-  void on(const ProcessStarted& event, Instant now) { supervisor_.on(event, now); }
-  void on(const ProcessNotStarted& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessChanged& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessExited& event, Instant now) { supervisor_.on(event, now); }
   void on(const CheckEnded& event, Instant now) { supervisor_.on(event, now); }
@@ -181,6 +182,14 @@ class Node {
   void heed_refusal(const std::string& refused, Instant now);
   void take_again(Instant now);
   void watch_clock();
+
+  // node_health.cpp
+  void on(const ProcessStarted& event, Instant now);
+  void on(const ProcessNotStarted& event, Instant now);
+  void on(const StateDirectoryChecked& event, Instant /*now*/) { conditions_.on(event); }
+  void on(const LinkChanged& event, Instant now) { conditions_.on(event, now); }
+  void on(const StartCheckEnded& event, Instant now) { start_checks_.on_ended(event.result, now); }
+  void report_health(Instant now);
 
   // node_services.cpp
   void on(const MastersAnnounced& event, Instant now);
@@ -241,6 +250,9 @@ class Node {
   Instant take_again_ = kNever;
   bool clock_off_ = false;  // the coordinator's and this one differ, and that was said
   Supervisor supervisor_;
+  OwnConditions conditions_;
+  StartChecks start_checks_;
+  BlockedPorts blocked_;
   discovery::Directory directory_;
   configuration::Trial trial_;
   Instant last_heard_{};  // of any other member, by gossip

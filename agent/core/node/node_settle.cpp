@@ -31,6 +31,7 @@ void Node::settle(Instant now) {
     send_register();   // it has a log now, or another one
   }
   send_reports();
+  report_health(now);
   const bool clock_was_off = clock_off_;
   watch_clock();
   if (clock_was_off && !clock_off_) {  // what was refused for it is asked for again
@@ -142,6 +143,8 @@ bool Node::drain_session(Instant now) {
                                  "registered with coordinator " + up.coordinator,
                                  {.node = up.coordinator}});
                      supervisor_.on_registering(now);
+                     conditions_.on_registered(now);
+                     start_checks_.on_asked({}, now);
                      drain_supervisor(now);
                      reports_.clear();  // the registration says everything
                      send_register();

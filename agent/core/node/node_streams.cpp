@@ -292,6 +292,9 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     const Result<rpc::Assignments> unpacked = failover::unpack_assignments(*assignments);
     if (!unpacked) emit(Notice{Level::Error, "assignments are ignored: " + unpacked.error().text});
     if (unpacked && !leaving_) supervisor_.on_assignments(*unpacked, now);
+    conditions_.follow(supervisor_.instances(), now);
+  } else if (const auto* checks = std::get_if<rpc::StartChecks>(&frame)) {
+    start_checks_.on_asked(*checks, now);
   } else if (const auto* parting = std::get_if<Parting>(&frame)) {
     on_parting_known(*parting, now);
   } else if (const auto* facts = std::get_if<rpc::Facts>(&frame)) {

@@ -63,6 +63,7 @@ void Session::drop(const std::string& why, Instant retry_at) {
 
 // The next one is asked at once.
 void Session::give_up(const std::string& why, Instant now) {
+  note_unreached(why, now);
   effects_.emplace_back(CloseStream{stream_, why});
   drop(why, now);
   connect_next(now);
@@ -119,6 +120,7 @@ void Session::list_masters() {
 
 void Session::on_reached(StreamId stream, Instant now) {
   if (!owns(stream) || state_ != State::Connecting) return;
+  unreached_.erase(peer_);
   state_ = State::Shaking;
   deadline_ = now + reply_timeout_;
 }
@@ -126,13 +128,21 @@ void Session::on_reached(StreamId stream, Instant now) {
 void Session::on_opened(StreamId stream, Instant now) {
   if (!owns(stream) || (state_ != State::Connecting && state_ != State::Shaking)) return;
   state_ = State::Asking;
+  unreached_.erase(peer_);
   deadline_ = now + reply_timeout_;
   named_cluster_ = !hello_.cluster_id.empty();
   effects_.emplace_back(SendFrame{stream_, hello_});
 }
 
+void Session::note_unreached(const std::string& why, Instant now) {
+  const std::optional<Address> address = address_of(peer_);
+  if (state_ == State::Connecting && address)
+    unreached_.try_emplace(peer_, Unreached{*address, why, now});
+}
+
 void Session::on_closed(StreamId stream, const std::string& why, Instant now) {
   if (!owns(stream)) return;
+  note_unreached(why, now);
   if (state_ != State::Waiting) avoid_coordinator(now);
   const bool was_good = state_ == State::Registered || state_ == State::Waiting;
   if (was_good) retry_ = options_.retry_initial;
@@ -190,6 +200,7 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
     if (state_ == State::Registered) return;
     state_ = State::Registered;
     trials_.clear();
+    unreached_.clear();
     coordinator_ = peer_;
     refusal_.clear();
     retry_ = options_.retry_initial;
@@ -296,6 +307,7 @@ void Session::tick(Instant now) {
 void Session::beat(Instant now) {
   rpc::Heartbeat beat{++sequence_, now.time_since_epoch().count(), applied_, disk_failing_,
                       wall_.wall_at(now)};
+  beat.health = health_;
   Duration interval = options_.heartbeat_interval;
   for (const auto& [instance, lease] : wanted_) {
     beat.leases.push_back(
@@ -311,6 +323,12 @@ void Session::want(const WantLease& lease, Instant now) {
   const bool news = lease.wanted ? wanted_.insert_or_assign(lease.instance, lease).second
                                  : wanted_.erase(lease.instance) != 0;
   if (news) beat_now(now);
+}
+
+void Session::set_health(rpc::NodeHealth health, Instant now) {
+  if (health == health_) return;
+  health_ = std::move(health);
+  beat_now(now);
 }
 
 void Session::beat_now(Instant now) {

@@ -97,6 +97,8 @@ class Session {
     applied_ = applied;
     disk_failing_ = disk_failing;
   }
+  void set_health(rpc::NodeHealth health, Instant now);  // a change is said at once
+  [[nodiscard]] const rpc::NodeHealth& health() const { return health_; }
   // From now on heartbeats say what this clock says.
   void set_wall(const WallAnchor& wall) { wall_ = wall; }
   // From now on Hellos say this.
@@ -130,6 +132,13 @@ class Session {
     WallTime here{};
   };
   [[nodiscard]] const std::optional<Clocks>& clocks() const { return clocks_; }
+  struct Unreached {
+    Address address;
+    std::string why;
+    Instant since{};
+  };
+  // The masters to which no connection could be made since this agent was last registered.
+  [[nodiscard]] const std::map<NodeName, Unreached>& unreached() const { return unreached_; }
 
  private:
   enum class State { Idle, Connecting, Shaking, Asking, Waiting, Registered };
@@ -140,6 +149,7 @@ class Session {
   void give_up(const std::string& why, Instant now);
   void avoid_coordinator(Instant now);
   void beat(Instant now);
+  void note_unreached(const std::string& why, Instant now);
   void on_reply(const rpc::HelloReply& reply, Instant now);
   // `foreign`: whoever says it belongs to another cluster.
   void on_refusal(const std::string& why, bool foreign, Instant now);
@@ -182,6 +192,8 @@ class Session {
   std::uint64_t sequence_ = 0;
   std::uint64_t applied_ = 0;
   bool disk_failing_ = false;
+  rpc::NodeHealth health_;
+  std::map<NodeName, Unreached> unreached_;
   WallAnchor wall_;
   std::optional<Clocks> clocks_;
   failover::LeaseHolder lease_;

@@ -30,6 +30,7 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, H
       containers_(io, around, processes_, happened_),
       fencers_(io, around, happened_),
       addresses_(io, happened_),
+      fitness_(io, containers_.images(), around.data_dir, happened_),
       container_hooks_(containers_.podman(), kHooksMax),
       volumes_(around.volumes),
       podman_(around.podman) {

@@ -18,6 +18,7 @@
 #include "agent/runtime/workloads/asio_container_commands.h"
 #include "agent/runtime/workloads/asio_containers.h"
 #include "agent/runtime/workloads/asio_fencers.h"
+#include "agent/runtime/workloads/asio_fitness.h"
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/asio_units.h"
 #include "agent/runtime/workloads/instance_driver.h"
@@ -42,6 +43,8 @@ class AsioWorkloads {
   void act(Guard& effect) { fencers_.guard(effect); }
   void act(Unguard& effect) { fencers_.unguard(effect); }
   void act(HoldAddress& effect) { addresses_.hold(effect); }
+  void act(WatchLinks& effect) { fitness_.watch(effect); }
+  void act(CheckStart& effect) { fitness_.check(effect); }
   void act(DropAddress& effect) { addresses_.drop(effect); }
 
   // From now on processes are marked as this cluster's.
@@ -76,6 +79,7 @@ class AsioWorkloads {
   AsioContainers containers_;
   AsioFencers fencers_;
   AsioAddresses addresses_;
+  AsioFitness fitness_;
   AsioContainerCommands container_probes_{containers_.podman()};
   AsioContainerCommands container_hooks_;  // apart, as those of processes
   const std::map<std::string, std::string> volumes_;

@@ -44,6 +44,7 @@ class Examples {
     for (CommandBody& body : job_examples(16, at_)) add(std::move(body), {}, ann_, 0, 10);
     for (CommandBody& body : limit_examples()) add(std::move(body), {}, ann_, 0, 11);
     pauses();
+    conditions();
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -293,6 +294,16 @@ class Examples {
     spec.max_pause = {};
     spec.never_pauses = true;
     add(PutWorkload{spec}, {}, ann_, 0, kPausesSince);  // its second address is taken
+  }
+
+  void conditions() {
+    NodeInfo node;
+    node.name = "n20";
+    node.rpc = {"10.0.0.20", 7947};
+    add(NodeUp{node}, {}, {}, 0, kConditionsSince);
+    add(SetConditions{"n20", {{ConditionKind::Interface, "the link of eth1 is down", "eth1"}}}, {},
+        {}, 0, kConditionsSince);
+    add(SetConditions{"n20", {}}, {}, {}, 0, kConditionsSince);
   }
 
   static constexpr std::uint64_t kRenewedAt = 1174;

@@ -118,6 +118,9 @@ TEST_F(JobTest, RetriesWaitAndALostNodeUsesNoneUp) {
   begin();
   fails(node_of(1));
   finish();
+  after(59s);
+  EXPECT_EQ(state.next_instance, 2U) << "its node is awaited";
+  after(1s);
   ends(2, false, kUnwatched);
   const NodeName first = node_of(3);
   ends(3, true);
@@ -129,14 +132,14 @@ TEST_F(JobTest, RetriesWaitAndALostNodeUsesNoneUp) {
   EXPECT_EQ(runs(), "failed@0 ");
 }
 
-TEST_F(JobTest, EndsThatNobodySeesAreNotRepeatedForEverAndARetryCanBeHurried) {
-  backup.job = JobSpec{.retries = 1};
+TEST_F(JobTest, ARunFailsAfterThreeEndsThatNobodySeesAndARetryCanBeHurried) {
+  backup.job = JobSpec{.retries = 5};
   begin();
-  for (const InstanceId id : {1U, 2U, 3U}) ends(id, false, kUnwatched);
+  ends(1, true);
   EXPECT_EQ(copies("backup"), Ids{});
   now(SteerJob{"backup"});
   finish();
-  ends(4, false, kUnwatched);
+  for (const InstanceId id : {2U, 3U, 4U}) ends(id, false, kUnwatched);
   EXPECT_EQ(runs(), "failed@0 ");
 }
 

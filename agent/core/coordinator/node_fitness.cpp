@@ -1,0 +1,129 @@
+#include "agent/core/coordinator/node_fitness.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/model/fitness.h"
+#include "base/quantity.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr std::chrono::seconds kClockWrong{60};  // and right again at half of that
+constexpr Duration kLookEvery = std::chrono::seconds(1);
+constexpr Duration kHeardWithin = std::chrono::seconds(2);
+
+bool is_clock(const NodeCondition& one) { return one.kind == ConditionKind::Clock; }
+
+}  // namespace
+
+bool NodeFitness::on_heartbeat(const AgentSession& agent, const rpc::Heartbeat& beat,
+                               std::optional<WallTime> time) {
+  bool news =
+      agent.beat_at == Instant::min() || beat.health.conditions != agent.beat.health.conditions;
+  if (time && beat.clock != WallTime{}) {
+    const auto [entry, first] = wrong_clocks_.try_emplace(agent.node);
+    std::string& text = entry->second;
+    const auto off = std::chrono::round<std::chrono::seconds>(beat.clock - *time);
+    const bool wrong = std::chrono::abs(off) > (text.empty() ? kClockWrong : kClockWrong / 2);
+    if (wrong == text.empty()) {
+      news = true;
+      text = !wrong ? ""
+                    : "its clock was found to be " +
+                          duration_text(std::min<std::chrono::seconds>(std::chrono::abs(off),
+                                                                       std::chrono::years(100))) +
+                          (off.count() > 0 ? " ahead of" : " behind") + " that of the masters";
+    }
+    news = news || first;
+  }
+  if (news) changed_.insert(agent.node);
+  return news || beat.health.checked != agent.beat.health.checked;
+}
+
+void NodeFitness::on_batch_failed() {
+  for (const auto& [stream, agent] : sessions_.all()) changed_.insert(agent.node);
+}
+
+std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state) {
+  std::vector<CommandBody> changes;
+  for (const NodeName& name : std::exchange(changed_, {})) {
+    const AgentSession* agent = sessions_.of_node(name);
+    const auto node = state.nodes.find(name);
+    if (agent == nullptr || agent->beat_at == Instant::min() || node == state.nodes.end()) continue;
+    const NodeConditions& known = node->second.conditions;
+    NodeConditions conditions = agent->beat.health.conditions;
+    std::erase_if(conditions, is_clock);
+    conditions.resize(std::min(conditions.size(), kConditionsMax - 1));
+    const auto judged = wrong_clocks_.find(name);
+    const auto before = std::ranges::find_if(known, is_clock);
+    const bool wrong =
+        judged != wrong_clocks_.end() ? !judged->second.empty() : before != known.end();
+    if (wrong)
+      conditions.push_back(
+          before != known.end() ? *before : NodeCondition{ConditionKind::Clock, judged->second});
+    if (conditions != known) changes.emplace_back(SetConditions{name, std::move(conditions)});
+  }
+  return changes;
+}
+
+std::optional<rpc::StartChecked> NodeFitness::start_check(const NodeName& node,
+                                                          const WorkloadRecord& record) const {
+  const AgentSession* agent = sessions_.of_node(node);
+  if (agent == nullptr) return std::nullopt;
+  if (agent->info.state_version < kConditionsSince)
+    return rpc::StartChecked();  // it cannot be asked
+  for (const rpc::StartChecked& one : agent->beat.health.checked) {
+    if (one.workload == record.spec.name && one.revision == record.revision) return one;
+  }
+  return std::nullopt;
+}
+
+UnreachableNodes NodeFitness::find_blocked(const ClusterState& state, Instant now) const {
+  UnreachableNodes found;
+  for (const auto& [name, seen] : sightings_) {
+    if (seen.state != gossip::MemberState::Alive || sessions_.stream_of(name) != 0) continue;
+    const auto node = state.nodes.find(name);
+    if (node != state.nodes.end() && node->second.parting) continue;
+    const auto own = state.masters.find(state.coordinator);
+    found[name].why = "it answers gossip, but its agent has not registered at " +
+                      (own == state.masters.end() ? "the coordinator" : own->second.rpc.text()) +
+                      " (TCP)";
+  }
+  for (const auto& [stream, agent] : sessions_.all()) {
+    if (!agent.registered || now - agent.last_heard > kHeardWithin) continue;
+    if (seen_alive(sightings_, agent.node) == nullptr && agent.node != state.coordinator) {
+      found[agent.node].why = "its agent is registered, but its gossip port " +
+                              agent.info.gossip.text() + " (UDP and TCP) does not answer";
+    } else if (!agent.beat.health.blocked.empty()) {
+      found[agent.node].why = agent.beat.health.blocked;
+    }
+  }
+  return found;
+}
+
+std::map<NodeName, std::string> NodeFitness::lasting() const {
+  std::map<NodeName, std::string> nodes;
+  for (const NodeName& name : told_) nodes.emplace(name, unreachable_.at(name).why);
+  return nodes;
+}
+
+std::vector<Notice> NodeFitness::look_for_blocked(const ClusterState& state, WallTime time,
+                                                  Instant now) {
+  if (now < next_look_) return {};
+  next_look_ = now + kLookEvery;
+  const UnreachableNodes before = std::exchange(unreachable_, find_blocked(state, now));
+  std::erase_if(told_, [&](const NodeName& name) { return !unreachable_.contains(name); });
+  std::vector<Notice> notices;
+  for (auto& [name, one] : unreachable_) {
+    const auto known = before.find(name);
+    one.since = known == before.end() ? time : std::min(time, known->second.since);
+    if (time - one.since >= kUnreachableFor && told_.insert(name).second) {
+      notices.push_back({Level::Warning,
+                         "node " + name + " is unreachable: " + one.why + "; check the firewall",
+                         {.node = name}});
+    }
+  }
+  return notices;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,41 @@
+// The part of Node that tells the coordinator how fit this node is.
+#include <utility>
+
+#include "agent/core/node/node.h"
+#include "base/model/fitness.h"
+
+namespace muster::agent {
+
+void Node::on(const ProcessStarted& event, Instant now) {
+  conditions_.on_started();
+  supervisor_.on(event, now);
+}
+
+void Node::on(const ProcessNotStarted& event, Instant now) {
+  const auto found = supervisor_.instances().find(event.instance);
+  if (found != supervisor_.instances().end())
+    conditions_.on_not_started(found->second.spec().name, event.error, now);
+  supervisor_.on(event, now);
+}
+
+void Node::report_health(Instant now) {
+  conditions_.tick(now);
+  if (std::optional<WatchLinks> watch = conditions_.take_watch()) emit(std::move(*watch));
+  for (CheckStart& check : start_checks_.take_due(supervisor_.stock(), options_.info, now))
+    emit(std::move(check));
+  if (blocked_.look(session_, swim_, now)) {
+    emit(blocked_.text().empty()
+             ? Notice{Level::Info, "this agent reaches the others again"}
+             : Notice{Level::Warning, blocked_.text() + "; check the firewall"});
+  }
+  rpc::NodeHealth health{conditions_.current(), start_checks_.results(), blocked_.text()};
+  if (health.conditions != session_.health().conditions) {
+    emit(health.conditions.empty()
+             ? Notice{Level::Info, "this node is healthy again"}
+             : Notice{Level::Warning,
+                      "this node is unhealthy: " + conditions_text(health.conditions)});
+  }
+  session_.set_health(std::move(health), now);
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,63 @@
+#include "agent/core/node/start_checks.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/problem.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kCheckAgain = std::chrono::seconds(5);
+constexpr Duration kSuppliesAwaited = std::chrono::milliseconds(100);
+constexpr std::size_t kFailureBytesMax = 500;
+
+}  // namespace
+
+void StartChecks::on_asked(const rpc::StartChecks& asked, Instant now) {
+  std::map<std::string, Check> before = std::exchange(checks_, {});
+  for (const rpc::StartCheck& one : asked.items) {
+    const auto known = before.find(one.spec.name);
+    const bool same = known != before.end() && known->second.asked == one;
+    checks_.emplace(one.spec.name, same ? known->second : Check{one, now});
+  }
+}
+
+void StartChecks::on_ended(const rpc::StartChecked& result, Instant now) {
+  const auto found = checks_.find(result.workload);
+  if (found == checks_.end() || found->second.asked.revision != result.revision) return;
+  const std::string_view failure = std::string_view(result.failure).substr(0, kFailureBytesMax);
+  found->second.result.emplace(result).failure = failure.substr(0, utf8_length(failure));
+  found->second.due = failure.empty() ? kNever : now + kCheckAgain;
+}
+
+std::vector<CheckStart> StartChecks::take_due(const configuration::Stock& stock,
+                                              const NodeInfo& node, Instant now) {
+  std::vector<CheckStart> due;
+  for (auto& [workload, check] : checks_) {
+    if (now < check.due) continue;
+    const Pins& pins = check.asked.pins;
+    const bool supplied = std::ranges::all_of(pins, [&](const Pin& pin) {
+      return configuration::supply_of(stock, pins, pin.source, pin.name) != nullptr;
+    });
+    check.due = supplied ? kNever : now + kSuppliesAwaited;
+    if (supplied) due.push_back({check.asked, stock, configuration::node_names(node)});
+  }
+  return due;
+}
+
+Instant StartChecks::deadline() const {
+  Instant next = kNever;
+  for (const auto& [workload, check] : checks_) next = std::min(next, check.due);
+  return next;
+}
+
+std::vector<rpc::StartChecked> StartChecks::results() const {
+  std::vector<rpc::StartChecked> all;
+  for (const auto& [workload, check] : checks_) {
+    if (check.result) all.push_back(*check.result);
+  }
+  return all;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,115 @@
+#include "agent/runtime/workloads/asio_fitness.h"
+
+#include <utility>
+
+#include <asio/post.hpp>
+
+#include "configuration/mustache_render.h"
+#include "workloads/addresses/posix_addresses.h"
+#include "workloads/process/posix_start_check.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr std::chrono::milliseconds kLinksEvery{250};
+
+// Nothing: it cannot be told now.
+std::optional<LinkChanged::State> state_of_link(const std::string& name) {
+  const Result<workloads::Interface> found = workloads::find_interface(name);
+  if (found) return found->up ? LinkChanged::State::Up : LinkChanged::State::Down;
+  if (found.error().code == Code::NotFound) return LinkChanged::State::Missing;
+  return std::nullopt;
+}
+
+Status render_files(const CheckStart& order) {
+  for (const configuration::Composed& file :
+       configuration::compose(order.check.spec.files, order.check.pins, order.stock, order.node,
+                              configuration::render_template)) {
+    if (!file.bytes)
+      return fail(file.bytes.error().code, file.name + ": " + file.bytes.error().text);
+  }
+  return {};
+}
+
+}  // namespace
+
+AsioFitness::AsioFitness(asio::io_context& io, AsioImages& images, std::string data_dir,
+                         Happened happened)
+    : io_(io), images_(images), data_dir_(std::move(data_dir)), happened_(std::move(happened)) {}
+
+AsioFitness::~AsioFitness() {
+  for (std::optional<asio::thread_pool>* thread : {&checks_thread_, &links_thread_}) {
+    if (!*thread) continue;
+    (*thread)->stop();
+    (*thread)->join();
+  }
+}
+
+void AsioFitness::watch(const WatchLinks& order) {
+  if (!links_thread_) links_timer_.emplace(links_thread_.emplace(1));
+  asio::post(*links_thread_, [this, order] {
+    const auto before = std::exchange(links_, {});
+    for (const std::string& name : order.interfaces)
+      links_[name] = before.contains(name) ? before.at(name) : LinkChanged::State::Up;
+    look_at_links();
+  });
+}
+
+void AsioFitness::look_at_links() {
+  for (auto& [name, known] : links_) {
+    const LinkChanged::State state = state_of_link(name).value_or(known);
+    if (std::exchange(known, state) != state)
+      asio::post(io_, [this, event = LinkChanged{name, state}] { happened_(event); });
+  }
+  if (links_.empty() || !links_timer_) return;
+  links_timer_->expires_after(kLinksEvery);
+  links_timer_->async_wait([this](const asio::error_code& cancelled) {
+    if (!cancelled) look_at_links();
+  });
+}
+
+std::string AsioFitness::why_not(const WorkloadSpec& spec) const {
+  if (std::string trouble = workloads::directory_trouble(data_dir_, false); !trouble.empty())
+    return trouble;
+  for (const FloatingAddress& address : floating_addresses(spec)) {
+    const auto state = state_of_link(address.interface);
+    if (state == LinkChanged::State::Missing) return "it has no interface " + address.interface;
+    if (state == LinkChanged::State::Down) return "the link of " + address.interface + " is down";
+  }
+  // systemd has its own PATH, and may make the user.
+  const bool is_process = spec.driver == "process";
+  if (spec.driver == "podman" || spec.command.empty() ||
+      (!is_process && !spec.command.front().starts_with('/')))
+    return "";
+  workloads::ProcessStart start;
+  start.command = spec.command;
+  start.env = spec.env;
+  start.user = is_process ? spec.user : "";
+  start.working_dir = is_process ? spec.working_dir : "";
+  const Status possible = workloads::check_start(start);
+  return possible ? "" : possible.error().text;
+}
+
+void AsioFitness::check(const CheckStart& order) {
+  if (!checks_thread_) checks_thread_.emplace(1);
+  asio::post(*checks_thread_, [this, order] {
+    const WorkloadSpec& spec = order.check.spec;
+    rpc::StartChecked result{spec.name, order.check.revision, why_not(spec)};
+    if (const Status made = result.failure.empty() ? render_files(order) : Status(); !made) {
+      result.failure = made.error().text;
+      result.waits = made.error().code == Code::Unavailable;
+    }
+    if (!result.failure.empty() || spec.driver != "podman") return answer(std::move(result));
+    asio::post(io_, [this, result, image = spec.image] {
+      images_.need(image, [this, result](const Status& got) {
+        answer({result.workload, result.revision, got ? "" : got.error().text});
+      });
+    });
+  });
+}
+
+void AsioFitness::answer(rpc::StartChecked result) {
+  asio::post(io_, [this, event = StartCheckEnded{std::move(result)}] { happened_(event); });
+}
+
+}  // namespace muster::agent

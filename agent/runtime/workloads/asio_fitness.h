@@ -1,0 +1,45 @@
+// Looks at what workloads need of this node: links, programs, files and images.
+//
+// A driver (asio). Called on the control thread, on which answers come too. What may block is done
+// on threads of its own, which it begins when they are first needed.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+#include <asio/thread_pool.hpp>
+
+#include "agent/core/effects.h"
+#include "agent/core/events.h"
+#include "agent/runtime/workloads/asio_images.h"
+
+namespace muster::agent {
+
+class AsioFitness {
+ public:
+  // Pre: `io` and `images` outlive this object.
+  AsioFitness(asio::io_context& io, AsioImages& images, std::string data_dir, Happened happened);
+  ~AsioFitness();
+
+  void watch(const WatchLinks& order);
+  void check(const CheckStart& order);
+
+ private:
+  void look_at_links();  // on links_thread_, which has links_timer_ and links_
+  [[nodiscard]] std::string why_not(const WorkloadSpec& spec) const;  // on checks_thread_
+  void answer(rpc::StartChecked result);                              // on any thread
+
+  asio::io_context& io_;
+  AsioImages& images_;
+  const std::string data_dir_;
+  Happened happened_;
+  std::optional<asio::thread_pool> checks_thread_;
+  std::optional<asio::thread_pool> links_thread_;
+  std::optional<asio::steady_timer> links_timer_;
+  std::map<std::string, LinkChanged::State> links_;
+};
+
+}  // namespace muster::agent

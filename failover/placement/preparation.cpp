@@ -1,0 +1,54 @@
+#include "failover/placement/preparation.h"
+
+#include <algorithm>
+
+#include "failover/placement/feasibility.h"
+#include "failover/state/pins.h"
+
+namespace muster::failover {
+
+Preparation prepare(PlanDraft& draft, const WorkloadRecord& record, const NodeName& node) {
+  using State = Preparation::State;
+  if (const std::string missing = what_is_missing(draft.state(), record.pins); !missing.empty())
+    return {State::Waits, "there is no " + missing};
+  const auto& start_check = draft.circumstances().start_check;
+  if (!start_check) return {};
+  const std::optional<rpc::StartChecked> answer = start_check(node, record);
+  draft.plan().start_checks[node].insert(record.spec.name);
+  if (!answer) return {State::Asked, node + " prepares the start"};
+  if (answer->failure.empty()) return {};
+  return {answer->waits ? State::Waits : State::Refused,
+          node + " cannot start it: " + answer->failure};
+}
+
+std::string why_not_broken(PlanDraft& draft, const WorkloadRecord& record, const Placement& old) {
+  const auto node = draft.state().nodes.find(old.node);
+  const bool starts =
+      old.revision == record.roll.stable && !going_nowhere(old) && !done(old) && !old.lost;
+  if (!(works(old) || starts) || node == draft.state().nodes.end() ||
+      !ever_fits(node->second, record.spec))
+    return "";
+  Preparation found = prepare(draft, record, old.node);
+  if (found.state == Preparation::State::Ready) return "";
+  if (found.state == Preparation::State::Refused)
+    draft.note_refusal({.node = old.node, .why = found.why});
+  return instance_text(old) + " keeps running: " + found.why;
+}
+
+std::string starved_for(const PlanDraft& draft, const WorkloadSpec& spec, const NodeName& node) {
+  constexpr std::size_t kLookedAtMax = 1000;
+  const ClusterState& state = draft.state();
+  std::size_t count = 0;
+  for (const auto& [name, reasons] : state.unplaceable) {
+    if (++count > kLookedAtMax) break;
+    const auto other = state.workloads.find(name);
+    if (other == state.workloads.end() || other->second.spec.priority >= spec.priority) continue;
+    const auto serves = [](const Placement* copy) { return works(*copy); };
+    if (std::ranges::none_of(draft.occupancy().copies_of(name), serves) &&
+        !draft.occupancy().why_not(state.nodes.at(node), other->second.spec))
+      return name;
+  }
+  return "";
+}
+
+}  // namespace muster::failover

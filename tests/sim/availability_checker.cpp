@@ -1,0 +1,138 @@
+#include "availability_checker.h"
+
+#include <algorithm>
+
+#include "base/model/instance_index.h"
+#include "failover/placement/feasibility.h"
+#include "failover/placement/instances.h"
+#include "failover/state/revisions.h"
+
+namespace muster::sim {
+namespace {
+
+constexpr InstanceId kInstancesMax = 400;  // several times what an operator causes in a run
+
+bool fires(const ClusterState& state, std::string_view label, std::string_view value) {
+  return std::ranges::any_of(state.alerts, [&](const auto& one) {
+    return !one.second.over && text_in(one.second.labels, label) == value;
+  });
+}
+
+// What its instances can be started as; null: nothing that works.
+const WorkloadSpec* working_spec(const ClusterState& state, const WorkloadRecord& record) {
+  const Revision* stable = failover::stable_of(state, record);
+  const bool paused = record.roll.pause != Pause::No;
+  // An exclusive workload has one revision at a time: a paused rollout keeps the new one.
+  if (stable != nullptr && stable->spec.command.front() == kGood &&
+      !(record.spec.exclusive && paused))
+    return &stable->spec;
+  return record.spec.command.front() == kGood ? &record.spec : nullptr;
+}
+
+}  // namespace
+
+std::size_t AvailabilityChecker::serving(const WorkloadRecord& record) const {
+  const WorkloadSpec& spec = record.spec;
+  const std::vector<NodeName> holders =
+      spec.floating_address ? world_.holders_of(spec.floating_address->ip) : world_.names();
+  std::size_t count = 0;
+  for (const NodeName& node : holders) {
+    if (spec.floating_address && !world_.has_link(node)) continue;
+    for (const auto& [pid, process] : world_.processes_on(node)) {
+      count += process.workload == spec.name && process.paused_since == kNever &&
+               !process.never_ready && (!spec.group || process.promoted);
+    }
+  }
+  return count;
+}
+
+std::size_t AvailabilityChecker::owed(const ClusterState& state,
+                                      const WorkloadRecord& record) const {
+  const WorkloadSpec* spec = working_spec(state, record);
+  if (spec == nullptr || (!spec->after.empty() && !have_run_.contains(spec->command))) return 0;
+  const auto nodes =
+      static_cast<std::size_t>(std::ranges::count_if(state.nodes, [&](const auto& one) {
+        return !sick_.contains(one.first) && one.second.maintenance == Maintenance::None &&
+               !failover::why_unsuited(one.second, *spec) && one.second.info.takes_workloads;
+      }));
+  const bool one_per_node = spec->port != 0 || spec->on_every_node || spec->group;
+  std::size_t wanted = spec->on_every_node ? nodes : record.replicas();
+  wanted = one_per_node ? std::min(wanted, nodes) : nodes == 0 ? 0 : wanted;
+  // A rollout that has no room beside the old instances takes that of one.
+  if (one_per_node && record.roll.open() && wanted != 0) --wanted;
+  return spec->floating_address ? std::min<std::size_t>(wanted, 1) : wanted;
+}
+
+bool AvailabilityChecker::is_held_and_told(const ClusterState& state,
+                                           const WorkloadRecord& record) const {
+  if (state.brake) return fires(state, "alertname", "BrakeEngaged");
+  const bool flaps = record.setbacks.size() >= Brakes().flaps;
+  // Only an operator can say that a member in failsafe mode is gone with all that it knows.
+  const Placements copies = placements_of(state, record.spec.name);
+  const bool may_be_active = std::ranges::any_of(copies, [&](const Placement* holder) {
+    return holder->status.newest_peer != 0 &&
+           std::ranges::all_of(copies, [&](const Placement* one) {
+             return one->lost || one->instance > holder->status.newest_peer;
+           });
+  });
+  return (flaps || may_be_active) && fires(state, "workload", record.spec.name);
+}
+
+void AvailabilityChecker::complain(const char* rule, const ClusterState& state,
+                                   const WorkloadRecord& record, const std::string& what) {
+  const std::string& name = record.spec.name;
+  std::string text = name + " " + what + "; revision " + std::to_string(record.revision) + " (" +
+                     record.spec.command.front() + ") is " +
+                     std::string(to_text(state_of(record.roll)));
+  const auto waits = world_.view(world_.coordinator())->master->waits;
+  if (waits && waits->contains(name)) text += "; " + waits->at(name);
+  for (const Placement* copy : placements_of(state, name)) {
+    text += "; " + failover::how_it_is(*copy) + " (revision " + std::to_string(copy->revision) +
+            (copy->lost ? ", lost" : "") + (copy->active ? ", active)" : ")");
+  }
+  for (const auto& [node, entry] : state.nodes) {
+    if (sick_.contains(node)) text += "; " + node + " is sick";
+    if (entry.maintenance != Maintenance::None)
+      text += "; " + node + " is " + std::string(to_text(entry.maintenance));
+  }
+  world_.report({world_.now(), rule, std::move(text), {world_.coordinator()}});
+}
+
+void AvailabilityChecker::look(bool calm) {
+  content_ = false;
+  const NodeName leader = world_.coordinator();
+  if (leader.empty()) return;
+  const ClusterState& state = world_.node(leader).master()->state();
+  const Instant now = world_.now();
+  content_ = calm;
+  if (state.next_instance > kInstancesMax) {
+    world_.report({now,
+                   "no instance is replaced for ever",
+                   "there were " + std::to_string(state.next_instance),
+                   {leader}});
+  }
+  for (const auto& [name, record] : state.workloads) {
+    for (const Placement* copy : placements_of(state, name)) {
+      if (copy->status.phase == Phase::Ready)
+        have_run_.insert(failover::spec_of(record, copy->revision).command);
+    }
+    if (!calm || record.spec.job || record.unmanaged) continue;
+    Watched& watched = watched_[name];
+    const std::size_t there = serving(record);
+    const std::size_t least = owed(state, record);
+    const bool is_short = there < least && !is_held_and_told(state, record);
+    const bool wanted = record.spec.on_every_node ? least != 0 : record.replicas() != 0;
+    const bool silent = there == 0 && wanted && !fires(state, "workload", name);
+    watched.short_since = is_short ? std::min(watched.short_since, now) : kNever;
+    watched.down_since = there == 0 && wanted ? std::min(watched.down_since, now) : kNever;
+    if (is_short && now - watched.short_since > kReadyWithin) {
+      complain("what a healthy node can run is ready in time", state, record,
+               "has " + std::to_string(there) + " of " + std::to_string(least) + " instances");
+    }
+    if (silent && now - watched.down_since > kToldWithin)
+      complain("what is down has an alert", state, record, "is down");
+    content_ = content_ && !is_short && !silent;
+  }
+}
+
+}  // namespace muster::sim

@@ -1,0 +1,44 @@
+// Nodes of the world that are alive and cannot do all their work.
+#include "world.h"
+
+namespace muster::sim {
+namespace {
+
+constexpr const char* kInterface = "eth0";  // of all floating IPs
+constexpr Duration kLinkNoticed = std::chrono::milliseconds(250);
+
+agent::LinkChanged link_event(const Host& host) {
+  using State = agent::LinkChanged::State;
+  return {kInterface, host.link_up ? State::Up : State::Down};
+}
+
+}  // namespace
+
+void World::set_link(const NodeName& name, bool up) {
+  trace_.add(now(), name, up ? "** link up" : "** link down");
+  Host& one = host(name);
+  one.link_up = up;
+  post(id_of(name), one.life, kLinkNoticed, link_event(one));
+}
+
+void World::check_state_directory(const NodeName& name) {
+  happen(name, agent::StateDirectoryChecked{host(name).disk_full ? "its disk is full" : ""});
+}
+
+void World::act(HostId id, Host& host, agent::WatchLinks& effect) {
+  if (!effect.interfaces.empty() && !host.link_up)
+    post(id, host.life, options_.exec, link_event(host));
+}
+
+// Whether it could fork, no check tells.
+void World::act(HostId id, Host& host, agent::CheckStart& effect) {
+  const WorkloadSpec& spec = effect.check.spec;
+  const char* failure = host.disk_full                           ? "its disk is full"
+                        : spec.floating_address && !host.link_up ? "its link is down"
+                        : refuses && refuses(names_[id], spec)   ? "no such file"
+                                                                 : "";
+  post(id, host.life, options_.exec,
+       agent::StartCheckEnded{{spec.name, effect.check.revision, failure}});
+}
+
+}  // namespace muster::sim

@@ -1,0 +1,71 @@
+#include "workloads/process/posix_start_check.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "workloads/process/posix_user.h"
+
+namespace muster::workloads {
+namespace {
+
+// Less than both is nearly full.
+constexpr std::uint64_t kFreeBytesMin = std::uint64_t{64} << 20;
+constexpr std::uint64_t kFreePercentMin = 2;
+constexpr std::uint64_t kFreeInodesMin = 32;
+
+enum class Found { Missing, NotExecutable, Perhaps };
+
+Found look_at(const std::string& path) {
+  struct stat found {};
+  if (::stat(path.c_str(), &found) != 0)
+    return errno == ENOENT || errno == ENOTDIR ? Found::Missing : Found::Perhaps;
+  return (found.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) == 0 ? Found::NotExecutable
+                                                              : Found::Perhaps;
+}
+
+bool is_among_files(const std::string& path) { return path.find("$(") != std::string::npos; }
+
+}  // namespace
+
+Status check_start(const ProcessStart& start) {
+  if (const auto user = find_user(start.user); !user && user.error().code == Code::NotFound)
+    return tl::unexpected(user.error());
+  const std::string& directory = start.working_dir;
+  if (is_among_files(directory)) return {};
+  if (!directory.empty() && look_at(directory) == Found::Missing)
+    return fail(Code::NotFound, "there is no working directory " + directory);
+  const std::string& name = start.command.front();
+  Found best = Found::Missing;
+  for (const std::string& candidate : find_candidates(start)) {
+    if (is_among_files(candidate)) return {};
+    best = std::max(best,
+                    look_at(candidate.starts_with('/') ? candidate : directory + "/" + candidate));
+  }
+  if (best == Found::Missing) return fail(Code::NotFound, "there is no command " + name);
+  if (best == Found::NotExecutable)
+    return fail(Code::PermissionDenied, name + " is not executable");
+  return {};
+}
+
+std::string directory_trouble(const std::string& directory, bool was_full) {
+  const std::string its = "its state directory " + directory;
+  struct statvfs found {};
+  if (::access(directory.c_str(), W_OK) != 0 || ::statvfs(directory.c_str(), &found) != 0)
+    return its + " cannot be written: " + std::generic_category().message(errno);
+  const bool root = ::geteuid() == 0;
+  const std::uint64_t margin = was_full ? 2 : 1;
+  const std::uint64_t free = std::uint64_t{root ? found.f_bfree : found.f_bavail} * found.f_frsize;
+  const std::uint64_t size = std::uint64_t{found.f_blocks} * found.f_frsize;
+  if (free < margin * std::min(kFreeBytesMin, size / 100 * kFreePercentMin))
+    return its + " is full, or nearly";
+  if (found.f_files != 0 && (root ? found.f_ffree : found.f_favail) < margin * kFreeInodesMin)
+    return its + " has no free inodes, or nearly";
+  return "";
+}
+
+}  // namespace muster::workloads

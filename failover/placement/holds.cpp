@@ -74,8 +74,8 @@ std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const
 }
 
 std::string PlacementHolds::why_not_succeeded(const Placement& holder, const NodeName& successor) {
-  const bool cut_off = !holder.lost && draft_.nodes().has_lost(holder);
-  if (!cut_off || !draft_.circumstances().silent.contains(successor)) return "";
+  if (!draft_.nodes().has_lost(holder) || !draft_.circumstances().silent.contains(successor))
+    return "";
   draft_.look_again(draft_.now() + kLookForHeartbeats);
   return instance_text(holder) + " is out of reach, and so is " + successor;
 }

@@ -1,6 +1,7 @@
 // The part of Occupancy that finds the instance whose move evens the nodes out.
 #include <algorithm>
 
+#include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/occupancy.h"
 
@@ -94,6 +95,9 @@ class Occupancy::Balancing {
       if (there.zone != here.zone && workload.in_zone[there.zone] >= workload.in_zone[here.zone])
         continue;
       if (nodes_.flaps(load) || !nodes_.has_room(load, spec) || why_unsuited(*load.node, spec))
+        continue;
+      if (is_sick(*load.node) ||
+          start_failure(nodes_.state_.workloads.at(spec.name), copy.revision, *load.node) != nullptr)
         continue;
       if (unmet_wishes(load, spec) <= unmet_wishes(full, spec)) return &load;
     }

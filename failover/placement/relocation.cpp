@@ -5,6 +5,7 @@
 #include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/preparation.h"
+#include "failover/rollout/limits.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
@@ -110,9 +111,15 @@ NodeName Relocation::draining_node() const {
 }
 
 void Relocation::move_unstartable(const Placement& copy) {
-  // RolloutJudge's. While that pauses, only an exclusive workload has no other revision to go on.
-  const bool judged = record_.roll.pause == Pause::No || !record_.spec.exclusive;
+  // RolloutJudge's, unless the rollout is paused and has no other revision to go on with.
+  const bool judged = record_.roll.pause == Pause::No ||
+                      RolloutLimits(draft_.state(), record_).fallback() != nullptr;
   if (record_.roll.open() && is_new(record_, copy) && judged) return;
+  const bool superseded = record_.roll.stable != 0 && copy.revision != record_.roll.stable &&
+                          copy.revision != record_.revision;
+  if (superseded && record_.roll.open() && record_.roll.pause == Pause::No &&
+      !record_.spec.exclusive)
+    return;  // the rollout stops it first, and places its own instance
   const auto moved = draft_.state().placements.find(copy.replaces);
   if (moved != draft_.state().placements.end() && !moved->second.moves_to.empty()) return;
   if (!is_replaced(copy) && (has_tried_enough(copy.revision) || !has_better_node(copy))) {

@@ -8,6 +8,12 @@
 
 namespace muster::failover {
 
+static bool may_fail_to_start(const NodeRecord& node) {
+  return std::ranges::any_of(node.conditions, [](const NodeCondition& one) {
+    return one.kind == ConditionKind::StateDirectory || one.kind == ConditionKind::Starts;
+  });
+}
+
 bool is_only_tainted(const NodeRecord& node, const WorkloadSpec& spec) {
   if (node.marks.taints.empty() || ever_fits(node, spec) || why_ousted(node, spec)) return false;
   WorkloadSpec tolerant = spec;
@@ -40,7 +46,8 @@ bool RolloutLimits::is_set_aside(const Placement& copy, bool any_good) const {
   const auto node = state_.nodes.find(copy.node);
   if (copy.node == roll.refused_on || node == state_.nodes.end() || why_closed(node->second) ||
       is_only_tainted(node->second, record_.spec) ||
-      (any_good && is_sick(node->second) && copy.proof != Proof::Healthy) ||
+      (any_good && may_fail_to_start(node->second) &&
+       (!is_new(record_, copy) || copy.proof != Proof::Healthy)) ||
       node->second.info.state_version < read_since(record_.spec))
     return true;
   const bool as_before =

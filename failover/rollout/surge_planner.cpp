@@ -54,13 +54,14 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
   const Copies& copies = draft_.copies_of(record);
   const Tally tally = tally_of(record, copies, draft_.nodes());
   const Roll& roll = record.roll;
-  // After promotion only the node that was passed over gets the stable revision back, and what is
-  // lost before any new instance has proven itself.
-  const bool repairs =
-      roll.free() && tally.healthy == 0 && tally.unproven != 0 &&
-      std::ranges::any_of(copies.lost, [&](const Placement* copy) {
-        return copy->revision == roll.stable && !copies.replaced.contains(copy->instance);
-      });
+  // After promotion only the node that was passed over gets the stable revision back. But until a
+  // new instance has proven itself, the new revision gets no more than the rollout's budget.
+  const auto is_unrepaired = [&](const Placement* copy) {
+    return copy->revision == roll.stable && !copies.replaced.contains(copy->instance);
+  };
+  const bool repairs = roll.free() && tally.healthy == 0 && tally.unproven != 0 &&
+                       (tally.unproven >= most.surge + most.unavailable ||
+                        std::ranges::any_of(copies.lost, is_unrepaired));
   const Revision* stable =
       roll.free() && roll.refused_on.empty() && !repairs ? nullptr : limits_.fallback();
   // An instance that has shown nothing yet stands for none that is lost.

@@ -299,8 +299,7 @@ TEST_F(Availability, TheLeadGoesOnToTheOnlyMasterThatReachesTheWorkers) {
       }
     }
     world->run_for(10s);
-    EXPECT_TRUE(is_served_for(12s));
-    EXPECT_EQ(world->violation(), "");
+    expect_unharmed(10s);
   }
 }
 

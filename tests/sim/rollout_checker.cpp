@@ -202,8 +202,10 @@ void RolloutChecker::check_runs(const ClusterState& state, const NodeName& coord
              "run " + std::to_string(run.number) + " is for " + utc_text(run.scheduled) + ", not " +
                  utc_text(accounted_));
     }
-    if (coordinator == wrong_clock_ && world_.now() - clocks_set_at_ > kClocksReadWithin)
-      broken("a coordinator whose clock is off begins none", coordinator);
+    const NodeName& other = world_.names().back();  // a worker: its clock is the common one
+    if (coordinator == wrong_clock_ && world_.now() - clocks_set_at_ > kClocksReadWithin &&
+        std::chrono::abs(run.began - world_.wall_of(other)) > 2s)
+      broken("a coordinator whose clock is off goes by that of the others", coordinator);
   }
   if (job.running() > 1) broken("runs do not overlap", "two are running");
 }

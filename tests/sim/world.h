@@ -87,6 +87,7 @@ class World {
   // --- clocks ---
   void set_clock_rate(const NodeName& name, int ppm);  // Pre: its agent does not run
   void jump_wall_clock(const NodeName& name, std::chrono::milliseconds by);
+  [[nodiscard]] WallTime wall_of(const NodeName& name) { return wall(host(name)); }
 
   // --- network: counted cuts, of datagrams and streams ---
   void cut(const NodeName& from, const NodeName& to);

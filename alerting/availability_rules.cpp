@@ -15,6 +15,7 @@ constexpr std::chrono::seconds kUnhealthyFor{10};
 constexpr std::chrono::minutes kMasterMissingFor{1};
 constexpr std::chrono::hours kRevertedFor{1};
 constexpr std::size_t kReasonsMax = 5;
+constexpr std::size_t kSweptAtOnce = 10'000;  // workloads; some 20 ms
 
 // The last change that may have begun the outage: a new coordinator has seen none of them.
 WallTime last_change(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
@@ -265,32 +266,49 @@ void AvailabilityRules::Evaluation::reverted(std::set<std::string>& workloads) {
 }
 
 void AvailabilityRules::follow_workload(const ClusterState& state, const std::string& name,
-                                        WallTime now) {
+                                        WallTime now, bool unseen) {
   const auto found = state.workloads.find(name);
-  if (found == state.workloads.end() || !is_wanted(state, found->second))
-    return void(outages_.erase(name));
+  reverted_.erase(name);
+  if (found == state.workloads.end()) return void(outages_.erase(name));
+  const WorkloadRecord& record = found->second;
+  if (record.roll.like != 0 && !record.roll.why.empty()) reverted_.insert(name);
+  if (!is_wanted(state, record)) return void(outages_.erase(name));
   const auto known = outages_.find(name);
-  if (!is_served(state, found->second)) {
+  if (!is_served(state, record)) {
     if (known != outages_.end()) return void(known->second.served_since = {});
-    outages_[name].since = followed_ ? now : last_change(state, found->second, now);
+    outages_[name].since = unseen ? last_change(state, record, now) : now;
   } else if (known != outages_.end() && known->second.served_since == WallTime{}) {
     known->second.served_since = now;
   }
 }
 
+// What the last coordinator has found goes on without a break.
+void AvailabilityRules::resume_firing(const ClusterState& state, WallTime now) {
+  for (const auto& [id, record] : state.alerts) {
+    if (record.over || record.source != AlertSource::Cluster) continue;
+    const std::string name(text_in(record.labels, "workload"));
+    follow_workload(state, name, now, true);
+    const auto outage = outages_.find(name);
+    if (outage != outages_.end() && text_in(record.labels, "alertname") == "WorkloadDown")
+      outage->second.fires = true;
+  }
+}
+
+void AvailabilityRules::sweep(const ClusterState& state, WallTime now) {
+  if (!unswept_) return;
+  auto next = state.workloads.lower_bound(*unswept_);
+  for (std::size_t count = 0; next != state.workloads.end() && count < kSweptAtOnce; ++count)
+    follow_workload(state, (next++)->first, now, true);
+  unswept_ = next == state.workloads.end() ? std::nullopt : std::optional(next->first);
+}
+
 void AvailabilityRules::follow(const ClusterState& state, WallTime now) {
   std::vector<std::string_view> touched;
-  state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
-    const std::string& name = (is != nullptr ? is : was)->first;
-    touched.push_back(name);
-    reverted_.erase(name);
-    if (is != nullptr && is->second.roll.like != 0 && !is->second.roll.why.empty())
-      reverted_.insert(name);
-  });
-  const std::size_t of_workloads = touched.size();
   const auto touch = [&](std::string_view name) {
-    if (followed_ && (touched.size() == of_workloads || touched.back() != name))
-      touched.push_back(name);
+    if (followed_ && (touched.empty() || touched.back() != name)) touched.push_back(name);
+  };
+  const auto touch_key = [&](const auto* was, const auto* is) {
+    touch((is != nullptr ? is : was)->first);
   };
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     const Placement& copy = (is != nullptr ? is : was)->second;
@@ -298,27 +316,21 @@ void AvailabilityRules::follow(const ClusterState& state, WallTime now) {
     blind_.erase(copy.instance);
     if (is != nullptr && !copy.lost && !copy.status.blind.empty()) blind_.insert(copy.instance);
   });
-  state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
-    for (const Placement* copy : placements_on(state, (is != nullptr ? is : was)->first))
-      touch(copy->workload);
-  });
-  state.unplaceable.changes_since(state_.unplaceable, [&](const auto* was, const auto* is) {
-    touch((is != nullptr ? is : was)->first);
-  });
-  for (const std::string_view name : touched) follow_workload(state, std::string(name), now);
+  if (followed_) {
+    state.workloads.changes_since(state_.workloads, touch_key);
+    state.unplaceable.changes_since(state_.unplaceable, touch_key);
+    state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
+      for (const Placement* copy : placements_on(state, (is != nullptr ? is : was)->first))
+        touch(copy->workload);
+    });
+  }
+  for (const std::string_view name : touched) follow_workload(state, std::string(name), now, false);
   state_.workloads = state.workloads;
   state_.placements = state.placements;
   state_.nodes = state.nodes;
   state_.unplaceable = state.unplaceable;
-  if (std::exchange(followed_, true)) return;
-  // What the last coordinator has found goes on without a break.
-  for (const auto& [id, record] : state.alerts) {
-    if (record.over || record.source != AlertSource::Cluster ||
-        text_in(record.labels, "alertname") != "WorkloadDown")
-      continue;
-    const auto outage = outages_.find(std::string(text_in(record.labels, "workload")));
-    if (outage != outages_.end()) outage->second.fires = true;
-  }
+  if (!std::exchange(followed_, true)) resume_firing(state, now);
+  sweep(state, now);
 }
 
 void AvailabilityRules::evaluate(const ClusterState& state, WallTime now,

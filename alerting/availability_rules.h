@@ -6,6 +6,7 @@
 
 #include <array>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -55,10 +56,16 @@ class AvailabilityRules {
     std::string why{};
   };
   void follow(const ClusterState& state, WallTime now);
-  void follow_workload(const ClusterState& state, const std::string& name, WallTime now);
+  void resume_firing(const ClusterState& state, WallTime now);
+  void sweep(const ClusterState& state, WallTime now);
+  // `unseen`: an outage may have begun before this coordinator.
+  void follow_workload(const ClusterState& state, const std::string& name, WallTime now,
+                       bool unseen);
 
   ClusterState state_;  // its nodes, workloads and placements, as they were
   bool followed_ = false;
+  // Workloads from this name on have not been read yet; nothing: all have.
+  std::optional<std::string> unswept_ = "";
   std::map<std::string, Outage> outages_;
   std::set<std::string> reverted_;
   std::set<InstanceId> blind_;

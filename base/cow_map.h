@@ -12,7 +12,6 @@
 #include <functional>
 #include <iterator>
 #include <memory>
-#include <span>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -173,18 +172,27 @@ class CowMap {
   [[nodiscard]] bool shares_all_with(const CowMap& other) const { return root_ == other.root_; }
 
   // Calls visit(was, is) in the order of the keys, with the entries that are not the very same in
-  // `before` and here; null: it has none. They may be equal. Leaves that both share cost one
-  // comparison each.
+  // `before` and here; null: it has none. They may be equal. A subtree that both share costs one
+  // comparison.
   template <class Visit>
   void changes_since(const CowMap& before, const Visit& visit) const {
     if (root_ == before.root_) return;
-    Leaves old(before);
-    Leaves now(*this);
-    while (old.entry() != nullptr || now.entry() != nullptr) {
-      if (old.skip_shared(now)) continue;
+    Cursor old(before);
+    Cursor now(*this);
+    while (old.item() != nullptr || now.item() != nullptr) {
+      if (old.item() == now.item()) {
+        old.step();
+        now.step();
+        continue;
+      }
+      if (const std::size_t height = std::max(old.height(), now.height()); height != 0) {
+        if (old.height() == height) old.descend();
+        if (now.height() == height) now.descend();
+        continue;
+      }
       const value_type* was = old.entry();
       const value_type* is = now.entry();
-      if (was != is && was != nullptr && is != nullptr) {
+      if (was != nullptr && is != nullptr) {
         const bool tie = old.head() == now.head();
         if (tie ? was->first < is->first : old.head() < now.head()) {
           is = nullptr;
@@ -194,14 +202,17 @@ class CowMap {
       }
       if (was != nullptr) old.step();
       if (is != nullptr) now.step();
-      if (was != is) visit(was, is);
+      visit(was, is);
     }
   }
 
   bool operator==(const CowMap& other) const {
     if (size_ != other.size_) return false;
-    const auto same = [](const value_type& a, const value_type& b) { return &a == &b || a == b; };
-    return root_ == other.root_ || std::equal(begin(), end(), other.begin(), same);
+    bool same = true;
+    changes_since(other, [&](const value_type* was, const value_type* is) {
+      same = same && was != nullptr && is != nullptr && *was == *is;
+    });
+    return same;
   }
 
  private:
@@ -254,52 +265,41 @@ class CowMap {
     Low low;
   };
 
-  // Goes through the entries of a map leaf by leaf.
-  class Leaves {
+  // Goes through a map in the order of its keys. It stands at an entry or at a whole subtree.
+  class Cursor {
    public:
-    explicit Leaves(const CowMap& map) {
-      if (map.root_) list(*map.root_, height_of(*map.root_));
+    explicit Cursor(const CowMap& map) {
+      if (!map.root_) return;
+      for (const Node* node = map.root_.get(); !node->leaf(); node = node->children.front().get())
+        ++levels_;
+      path_.reserve(levels_);
+      path_.push_back({map.root_.get(), 0});
     }
-    [[nodiscard]] const value_type* entry() const {  // null: the end
-      return leaf_ == all_.size() ? nullptr : all_[leaf_]->entries[at_].get();
+    [[nodiscard]] std::size_t height() const {  // 0: an entry, or the end
+      return path_.empty() ? 0 : levels_ - path_.size();
     }
-    [[nodiscard]] std::uint64_t head() const { return all_[leaf_]->entries[at_].head; }
-    void step(std::size_t entries = 1) {  // Pre: its leaf has so many left
-      at_ += entries;
-      if (at_ < all_[leaf_]->entries.size()) return;
-      at_ = 0;
-      ++leaf_;
+    [[nodiscard]] const void* item() const {  // null: the end
+      if (height() == 0) return entry();
+      return path_.back().node->children[path_.back().at].get();
     }
-    // True: both stood at the same leaves or entries, and are behind some of them now.
-    bool skip_shared(Leaves& other) {
-      const std::size_t first = leaf_;
-      const auto both = [&] { return leaf_ < all_.size() && other.leaf_ < other.all_.size(); };
-      while (at_ == 0 && other.at_ == 0 && both() && all_[leaf_] == other.all_[other.leaf_]) {
-        ++leaf_;
-        ++other.leaf_;
-      }
-      if (!both()) return leaf_ != first;
-      const auto own = std::span(all_[leaf_]->entries).subspan(at_);
-      const auto theirs = std::span(other.all_[other.leaf_]->entries).subspan(other.at_);
-      const auto same = static_cast<std::size_t>(
-          std::mismatch(own.begin(), own.end(), theirs.begin(), theirs.end()).first - own.begin());
-      if (same == 0) return leaf_ != first;
-      step(same);
-      other.step(same);
-      return true;
+    [[nodiscard]] const value_type* entry() const {  // Pre: height() == 0
+      return path_.empty() ? nullptr : path_.back().node->entries[path_.back().at].get();
+    }
+    [[nodiscard]] std::uint64_t head() const {
+      return path_.back().node->entries[path_.back().at].head;
+    }
+    void descend() { path_.push_back({path_.back().node->children[path_.back().at].get(), 0}); }
+    void step() {
+      while (!path_.empty() && ++path_.back().at == path_.back().node->count()) path_.pop_back();
     }
 
    private:
-    static std::size_t height_of(const Node& node) {
-      return node.leaf() ? 0 : 1 + height_of(*node.children.front());
-    }
-    void list(const Node& node, std::size_t height) {  // by height, so that no leaf is read
-      if (height == 0) return all_.push_back(&node);
-      for (const Child& child : node.children) list(*child, height - 1);
-    }
-    std::vector<const Node*> all_;
-    std::size_t leaf_ = 0;
-    std::size_t at_ = 0;
+    struct Position {
+      const Node* node;
+      std::size_t at;
+    };
+    std::vector<Position> path_;  // from the root
+    std::size_t levels_ = 1;
   };
 
   // The node or entry, for this map to change. Taking a share of it first is what makes the count

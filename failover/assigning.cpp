@@ -38,6 +38,8 @@ std::set<NodeName> Assigning::follow(const ClusterState& state) {
     nodes.insert(name);
     for (const Placement* copy : placements_on(state, name)) concerns(*copy);
   });
+  // Without earlier instances all that there are have been counted above.
+  if (state_.placements.empty()) state_.workloads = state.workloads;
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     workloads.insert((is != nullptr ? is : was)->first);
   });

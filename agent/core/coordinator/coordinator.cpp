@@ -338,6 +338,8 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   if (!term_) return;
   Term& term = *term_;
   sessions_.tick(now);
+  // The first plan reads every workload, so with many it gets a turn of its own.
+  if (!term.granting && state.workloads.size() > kLargeState) pacer_.on_work(now, options_.pause);
   grant_leases(state, now);
   term.updates.push_services(state, now);
   term.updates.push_supplies(state, wall, now);

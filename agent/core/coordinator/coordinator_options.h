@@ -18,6 +18,10 @@
 
 namespace muster::agent {
 
+// With more workloads or alerts, a new coordinator spreads its first work over several turns. In one
+// turn it would outlast the election timeout, and so would each successor.
+inline constexpr std::size_t kLargeState = 5'000;
+
 struct CoordinatorOptions {
   // A node on record that nobody has seen since the coordinator took over has failed after this.
   Duration unseen_max = std::chrono::seconds(10);

@@ -100,11 +100,14 @@ void MasterAlerts::begin(raft::Term term, const ClusterState& state, std::uint32
   role_.emplace(
       Role{std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, wall, now),
            term, version, wall});
+  if (state.workloads.size() + state.alerts.size() > kLargeState)
+    role_->evaluates_from = now + kEvaluateEvery;
 }
 
 void MasterAlerts::evaluate_cluster(const ClusterState& state, const Brakes& brakes,
                                     const alerting::Surroundings& around,
                                     const AbortHistory* aborts, WallTime wall, Instant now) {
+  if (now < role_->evaluates_from) return;
   alerting::RuleOptions rules = options_.rules;
   rules.brakes = brakes;
   std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);

@@ -74,6 +74,7 @@ class MasterAlerts {
     raft::Term term = 0;
     std::uint32_t version = 0;  // in which alerts are recorded; it never falls
     WallTime since{};
+    Instant evaluates_from{};
     std::size_t open = 0;             // of its commands that are proposed
     std::optional<bool> written{};    // all of those that are done
     std::optional<bool> confirmed{};  // the answer to its question

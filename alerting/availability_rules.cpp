@@ -248,7 +248,7 @@ void AvailabilityRules::Evaluation::blind(const std::set<InstanceId>& instances)
     add(labels_of("ProbeBlind", "warning", "workload", copy->workload), now_,
         "a probe of " + copy->workload + " cannot be run",
         "instance " + std::to_string(copy->instance) + " on " + copy->node + ", " +
-            copy->status.blind + "; nobody knows whether it is healthy");
+            copy->status.blind + "; its health is unknown");
   }
 }
 

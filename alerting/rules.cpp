@@ -120,7 +120,7 @@ void Evaluation::brake_engaged() {
       std::to_string(failed.size()) + " of " + std::to_string(state_.nodes.size()) +
           " nodes failed at once: their work is not moved",
       "failed: " + joined(failed) +
-          "; the fault may be in the network, and their copies may still run; if the nodes are "
+          "; the fault may be in the network, and their instances may still run; if the nodes are "
           "dead, `muster brake release` has their work moved");
 }
 
@@ -128,7 +128,8 @@ void Evaluation::configuration_reverted() {
   const Rollout& rollout = state_.rollout;
   if (rollout.stage != Stage::Reverted) return;
   add("ConfigurationReverted", "warning", rollout.step_at,
-      "version " + std::to_string(rollout.version) + " of the agents' configuration was taken back",
+      "version " + std::to_string(rollout.version) +
+          " of the agents' configuration was rolled back",
       rollout.why + "; this ends with the next `muster config put agents` or `revert agents`");
 }
 
@@ -212,7 +213,7 @@ void Evaluation::no_active_copy() {
     if (since == WallTime{} && turn != turns.end()) since = turn->second;
     since = after(std::max(since, state_.workloads.at(name).applied_at), options_.inactive_for);
     if (now_ < since) continue;
-    Alert& alert = add("NoActiveCopy", "critical", since, "no copy of " + name + " is active",
+    Alert& alert = add("NoActiveCopy", "critical", since, "no instance of " + name + " is active",
                        "none has been for " + duration_text(options_.inactive_for) +
                            " or more; `muster workloads " + name + "` says what each waits for");
     alert.labels.set("workload", name);
@@ -239,7 +240,7 @@ void Evaluation::jobs() {
   }
   add_each("JobFailed", "warning", failed, ", a job, has failed",
            "; this ends with a run that succeeds");
-  add_each("JobLate", "warning", late, ", a job, is late", "; `muster job runs` tells more");
+  add_each("JobLate", "warning", late, ", a job, is late", "; `muster job runs` shows details");
 }
 
 void Evaluation::rollout_failed() {
@@ -250,7 +251,7 @@ void Evaluation::rollout_failed() {
       paused[name].push_back(
           {roll.progress_at, "revision " + std::to_string(record.revision) + ": " + roll.why});
   }
-  add_each("RolloutFailed", "critical", paused, ": its roll-out cannot go on",
+  add_each("RolloutFailed", "critical", paused, ": its rollout cannot continue",
            "; `muster rollout resume` or `revert`, or apply another spec");
 }
 
@@ -264,7 +265,7 @@ void Evaluation::node_flapping() {
     if (!flaps(node.setbacks)) continue;
     Alert& alert =
         add("NodeFlapping", "warning", node.setbacks.back().at, "node " + name + " flaps",
-            "it has failed " + budget_text() + ": it is the last choice for copies until " +
+            "it has failed " + budget_text() + ": it is the last choice for instances until " +
                 "that is past, or `muster acknowledge node " + name + "`");
     alert.labels.set("node", name);
     if (!node.info.zone.empty()) alert.labels.set("zone", node.info.zone);
@@ -385,8 +386,7 @@ void Evaluation::workload_given_up() {
     if (!copy.given_up_on.empty()) text += ", and before that on " + joined(copy.given_up_on);
     over[copy.workload].push_back({since_of(copy), std::move(text)});
   }
-  add_each("WorkloadGivenUp", "critical", over, " is given up",
-           "; nobody tries it again until it is applied anew or restarted");
+  add_each("WorkloadGivenUp", "critical", over, " is given up", "; apply or restart it to retry");
 }
 
 void Evaluation::workload_unplaceable() {

@@ -54,6 +54,14 @@ Result<Address> parse_address(std::string_view text) {
   return Address{plain_host(text.substr(0, colon)), static_cast<std::uint16_t>(port)};
 }
 
+Result<Address> parse_address(std::string_view text, std::uint16_t default_port) {
+  const bool is_number = text.find_first_not_of("0123456789") == text.npos;  // meant as a port
+  const bool lacks_port = text.find(':') == text.npos || text.ends_with(']');
+  if (is_number || !lacks_port) return parse_address(text);
+  auto address = parse_address(std::string(text) + ":" + std::to_string(default_port));
+  return address ? address : parse_address(text);  // the error quotes what was written
+}
+
 bool is_loopback(std::string_view host) {
   const std::string plain = plain_host(host);
   return plain == "localhost" || plain == "::1" || (plain.starts_with("127.") && parse_ip(plain));

@@ -46,6 +46,8 @@ struct Address {
 };
 // Fails with InvalidArgument unless `text` is host:port with a port in 1..65535.
 [[nodiscard]] Result<Address> parse_address(std::string_view text);
+// The same, but a host without a port gets `default_port`.
+[[nodiscard]] Result<Address> parse_address(std::string_view text, std::uint16_t default_port);
 
 // True for 127.0.0.0/8, ::1 and localhost: where an agent without identity may listen.
 [[nodiscard]] bool is_loopback(std::string_view host);

@@ -167,10 +167,9 @@ Result<std::uint32_t> parse_cpu(std::string_view text) {
     const double rounded = std::round(millis);
     if (std::abs(millis - rounded) < 1e-4) return static_cast<std::uint32_t>(rounded);
   }
-  return fail(Code::InvalidArgument,
-              in_quotes(text) +
-                  " is not a share of processors: write thousandths of a core such as "
-                  "500m, or cores with up to three decimals such as 1.5");
+  return fail(Code::InvalidArgument, in_quotes(text) +
+                                         " is not a CPU amount: write thousandths of a core such "
+                                         "as 500m, or cores with up to three decimals such as 1.5");
 }
 
 std::string duration_text(Duration duration) {

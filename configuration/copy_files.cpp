@@ -21,7 +21,8 @@ Result<Blob> rendered(const Supply& text, const Sources& sources, const Render& 
   spent += made ? made->size() : made.error().code == Code::Exhausted ? kRenderedBytesMax : 0;
   if (!made) return tl::unexpected(made.error());
   if (spent <= kTemplatesBytesMax) return std::make_shared<const std::string>(std::move(*made));
-  return fail(Code::Exhausted, "the templates of a copy, and what they make, have 16 MiB at most");
+  return fail(Code::Exhausted,
+              "the templates of an instance, and what they make, have 16 MiB at most");
 }
 
 void expand(std::string& text, const std::string& directory) {

@@ -89,7 +89,8 @@ class Names : public library::basic_context<std::string> {
   const data* service(const std::string& name) const {
     const Listed& listed = services_.at(name);
     if (listed.copies.empty() && !sources_.allow_empty) {
-      error = {Code::Unavailable, "service " + name + " has no copy that is ready (allowEmpty)"};
+      error = {Code::Unavailable,
+               "service " + name + " has no instance that is ready (allowEmpty)"};
     }
     if (within_ == nullptr) asked_ = &listed;
     return &listed.list;

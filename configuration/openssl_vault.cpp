@@ -29,7 +29,7 @@ Vault make_vault(const std::vector<VaultKey>& keys) {
     std::copy_n(bytes.begin(), head, nonce.begin());
     std::string clear;
     if (!gcm_open(by_id.at(sealed.key).data(), nonce, of, bytes.substr(head), clear)) {
-      return fail(Code::DataLoss, of + " does not open with key " + sealed.key + ": put it anew");
+      return fail(Code::DataLoss, of + " does not open with key " + sealed.key + ": put it again");
     }
     return std::make_shared<const std::string>(std::move(clear));
   };

@@ -76,7 +76,7 @@ class Rehearsal {
       if (copies > kSupposedCopiesMax) {
         return fail(Code::InvalidArgument, "a plan takes workloads of " +
                                                std::to_string(kSupposedCopiesMax) +
-                                               " copies at most: ask for a part of them");
+                                               " instances at most: ask for a part of them");
       }
       const auto before = state().workloads.find(spec.name);
       const bool same_start = before != state().workloads.end() &&
@@ -205,7 +205,7 @@ class Rehearsal {
       if (copy.status.phase == Phase::Done || !state().workloads.contains(copy.workload)) continue;
       const WorkloadSpec& spec = spec_of(state().workloads.at(copy.workload), copy.revision);
       if (spec.without_quorum == WithoutQuorum::Takeover || stays_in_failsafe(copy)) continue;
-      std::string why = "nobody renews its lease";
+      std::string why = "its lease is not renewed";
       if (max_pause_of(spec) != Duration{0})
         why += ": it is paused for " + duration_text(max_pause_of(spec)) + " first";
       note(copy.exclusive ? Action::Stop : Action::Demote, copy, std::move(why)).at =

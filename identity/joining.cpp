@@ -97,7 +97,7 @@ Result<AuthorityRecord> signing(const ClusterState& state) {
     if (authority.active) return authority;
   }
   return fail(Code::Unavailable,
-              "this cluster has no authority that signs: `muster init` makes a secured cluster");
+              "this cluster has no CA that signs: `muster init` makes a secured cluster");
 }
 
 Status check_node_name(const NodeName& name) {
@@ -164,7 +164,7 @@ Result<Issue> admit_renewal(const ClusterState& state, const PeerIdentity& peer,
                    [&](const FormerCertificate& one) { return one.serial == peer.serial; }));
   if (!on_record) {
     return fail(Code::PermissionDenied, "the certificate of node " + peer.name +
-                                            " is not on record, or was revoked: join it anew");
+                                            " is not on record, or was revoked: join it again");
   }
   if (asked.clock != WallTime{}) {
     // What one of the two cannot use yet would only take the place of what both can.

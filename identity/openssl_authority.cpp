@@ -139,7 +139,7 @@ Result<Key> key_of_request(std::string_view pem) {
   if (X509_REQ_verify(request.get(), key.get()) != 1) {
     ERR_clear_error();
     return fail(Code::InvalidArgument,
-                "the certificate request is not signed with its own key: make it anew");
+                "the certificate request is not signed with its own key: make it again");
   }
   return key;
 }
@@ -179,7 +179,7 @@ Result<SigningAuthority> make_authority(const std::string& cluster, WallTime now
   const Key key = new_key();
   const Certificate made(X509_new());
   X509* const to = made.get();
-  if (!key || to == nullptr) return broken("cannot make the authority's key");
+  if (!key || to == nullptr) return broken("cannot make the CA's key");
   const WallTime ends = now + std::chrono::duration_cast<std::chrono::milliseconds>(life);
   const std::string name = name_of_authority(cluster, now);
   if (X509_set_version(to, X509_VERSION_3) != 1 || !set_serial(to) ||
@@ -190,7 +190,7 @@ Result<SigningAuthority> make_authority(const std::string& cluster, WallTime now
       !add_extension(to, to, NID_key_usage, "critical,keyCertSign,cRLSign") ||
       !add_extension(to, to, NID_subject_key_identifier, "hash") ||
       X509_sign(to, key.get(), EVP_sha256()) == 0) {
-    return broken("cannot make the authority's certificate");
+    return broken("cannot make the CA's certificate");
   }
   auto pem = key_pem(key.get());
   if (!pem) return tl::unexpected<Error>(pem.error());
@@ -228,15 +228,14 @@ Result<SignedCertificate> sign(const SignOrder& order) {
   const Key signer = key_in(order.authority.key);
   if (!issuer || !signer || X509_check_private_key(issuer.get(), signer.get()) != 1) {
     ERR_clear_error();
-    return fail(Code::Unavailable,
-                "the authority's certificate and key cannot be used: rotate the authority");
+    return fail(Code::Unavailable, "the CA's certificate and key cannot be used: rotate the CA");
   }
   const CertificateFacts authority = facts_of(issuer.get());
   if (order.now >= authority.ends || order.now < authority.begins) {
     return fail(Code::Unavailable,
-                "the authority's certificate is valid from " + utc_text(authority.begins) + " to " +
+                "the CA's certificate is valid from " + utc_text(authority.begins) + " to " +
                     utc_text(authority.ends) + ", and this master's clock says " +
-                    utc_text(order.now) + ": set the clock, or rotate the authority");
+                    utc_text(order.now) + ": set the clock, or rotate the CA");
   }
   const WallTime ends =
       std::min(order.now + std::chrono::duration_cast<std::chrono::milliseconds>(order.life),

@@ -96,13 +96,13 @@ Result<std::vector<CertificateFacts>> read_bundle(std::string_view pem) {
     bundle.push_back(facts_of(certificate.get()));
     if (!bundle.back().authority) {
       return fail(Code::InvalidArgument, "the certificate with serial " + bundle.back().serial +
-                                             " is not an authority's: take it out of the bundle");
+                                             " is not a CA's: take it out of the bundle");
     }
   }
   if (bundle.empty()) return fail(Code::InvalidArgument, "there is no certificate in PEM");
   if (bundle.size() > kBundleMax) {
-    return fail(Code::InvalidArgument, "a bundle holds at most " + std::to_string(kBundleMax) +
-                                           " authorities: take out old ones");
+    return fail(Code::InvalidArgument,
+                "a bundle holds at most " + std::to_string(kBundleMax) + " CAs: take out old ones");
   }
   return bundle;
 }

@@ -43,10 +43,10 @@ int verify(X509_STORE_CTX* shown, void* argument) {
     if (facts.authority && facts.pin == expected.pin) authority = sk_X509_value(chain, i);
   }
   if (authority == nullptr) {
-    return refuse(expected,
-                  "the other side is not of the cluster that the token is for, or its authority "
-                  "was changed since the token was made: check the address, or make another "
-                  "token; it was not sent");
+    return refuse(
+        expected,
+        "the other side is not of the cluster that the token is for, or its CA was changed since "
+        "the token was made: check the address, or make another token; it was not sent");
   }
   const Store store(X509_STORE_new());
   const std::unique_ptr<X509_STORE_CTX, Freed<X509_STORE_CTX_free>> context(X509_STORE_CTX_new());

@@ -55,15 +55,15 @@ Result<CertificateFacts> check_credentials(const Credentials& from, const std::s
                  ": set `cluster`, or `identity.dir` to that of this cluster");
   }
   const auto bundle = read_bundle(from.bundle);
-  if (!bundle) return wrong("the authorities' bundle: " + bundle.error().text);
+  if (!bundle) return wrong("the CAs' bundle: " + bundle.error().text);
   if (!key_in(from.key)) return wrong("the node's key: there is no private key in PEM");
   const Certificate certificate = certificate_in(from.certificate);
   if (!belongs(from.certificate, from.key)) {
-    return wrong("the node's key is not that of its certificate: restore both, or join anew");
+    return wrong("the node's key is not that of its certificate: restore both, or join again");
   }
   if (signed_by_one_of(from.bundle, certificate.get()) != nullptr) return facts;
   return wrong("the node's certificate is signed by " + facts->issuer +
-               ", which is not in its bundle of authorities: restore both, or join anew");
+               ", which is not in its bundle of CAs: restore both, or join again");
 }
 
 // For browsers and tokens that know only the pin: the authority goes with the certificate.

@@ -33,9 +33,9 @@ int failure_index() {
 }
 
 std::string holder_text(const CertificateFacts& facts) {
-  std::string text = facts.authority ? "the authority's certificate"
-                                     : "the certificate of " +
-                                           (facts.name ? facts.name->text() : "nobody we know");
+  std::string text =
+      facts.authority ? "the CA's certificate"
+                      : "the certificate of " + (facts.name ? facts.name->text() : "an unknown CA");
   return text + " (serial " + facts.serial + ")";
 }
 
@@ -46,21 +46,21 @@ HandshakeFailure out_of_time(const CertificateFacts& facts, WallTime now) {
                 ", and this node's clock says " + utc_text(now) +
                 ": one of the two clocks is wrong, set it (`timedatectl` shows it)"};
   }
-  return {TlsRefusal::Expired, holder_text(facts) + " expired at " + utc_text(facts.ends) +
-                                   ", and this node's clock says " + utc_text(now) +
-                                   ": if that clock is right, join that node anew; if not, set it"};
+  return {TlsRefusal::Expired,
+          holder_text(facts) + " expired at " + utc_text(facts.ends) +
+              ", and this node's clock says " + utc_text(now) +
+              ": if that clock is right, join that node again; if not, set it"};
 }
 
 HandshakeFailure unknown_signer(const CertificateFacts& facts, const Judge& judge) {
   if (facts.name && facts.name->cluster != judge.cluster) {
     return {TlsRefusal::OtherCluster, holder_text(facts) + " is of another cluster, this node of " +
-                                          judge.cluster +
-                                          ": one of them is told the wrong address"};
+                                          judge.cluster + ": one of them has the wrong address"};
   }
   return {TlsRefusal::WrongAuthority,
           holder_text(facts) + " is signed by " + in_quotes(facts.issuer) +
-              ", whom this node does not trust: one of the two belongs to another cluster of this "
-              "name, or missed a change of the authority (`muster join` it anew)"};
+              ", which this node does not trust: one of the two belongs to another cluster of this "
+              "name, or missed a change of the CA (`muster join` it again)"};
 }
 
 // What X509_verify_cert() was not content with.
@@ -105,7 +105,7 @@ std::optional<std::pair<HandshakeFailure, int>> object_to(const CertificateFacts
     return std::pair(
         HandshakeFailure{TlsRefusal::Revoked,
                          holder_text(facts) + " was revoked: " +
-                             (facts.name->is_node() ? "join that node anew if it is wanted back"
+                             (facts.name->is_node() ? "join that node again if it is wanted back"
                                                     : "an admin can have another one made")},
         X509_V_ERR_CERT_REVOKED);
   }
@@ -149,12 +149,12 @@ HandshakeFailure told_by_peer(int alert) {
   };
   switch (alert) {
     case SSL_AD_CERTIFICATE_EXPIRED:
-      return refused("it expired, by the peer's clock; check both clocks, or join anew");
-    case SSL_AD_CERTIFICATE_REVOKED: return refused("it was revoked; join anew");
+      return refused("it expired, by the peer's clock; check both clocks, or join again");
+    case SSL_AD_CERTIFICATE_REVOKED: return refused("it was revoked; join again");
     case SSL_AD_UNKNOWN_CA:
       return refused(
-          "it does not trust the authority that signed it; join anew, if the address "
-          "is one of this cluster");
+          "it does not trust the CA that signed it; join again, if the address is one of this "
+          "cluster");
     case SSL_AD_CERTIFICATE_REQUIRED: return refused("it wants one and got none");
     case SSL_AD_BAD_CERTIFICATE:
       return refused("it is not valid yet, by the peer's clock, or broken; check both clocks");

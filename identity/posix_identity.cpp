@@ -61,9 +61,9 @@ enum class Secrecy { Public, Brought, Secret };
 Status check_secrecy(const struct stat& state, const std::string& path, Secrecy secrecy) {
   const bool own = secrecy == Secrecy::Secret;
   if ((state.st_mode & 077) != 0) {
-    return fail(Code::PermissionDenied, path + " is open to others than its owner: chmod 600 " +
-                                            path + ", and " + (own ? "join anew" : "make another") +
-                                            " if somebody may have read it");
+    return fail(Code::PermissionDenied,
+                path + " is open to others than its owner: chmod 600 " + path + ", and " +
+                    (own ? "join again" : "make another") + " if an outsider may have read it");
   }
   if (!own) return {};
   if (state.st_uid != 0 && state.st_uid != ::geteuid()) {
@@ -234,7 +234,7 @@ Result<Credentials> load_credentials(const std::string& directory) {
     key = read_file(directory + "/node.key.next", Secrecy::Secret);
     if (!key || !belongs(*certificate, *key)) {
       return fail(Code::DataLoss, directory + "/node.key is not the key of node.pem beside it: " +
-                                      "restore both, or remove the directory and join anew");
+                                      "restore both, or remove the directory and join again");
     }
   }
   return Credentials{std::move(*certificate), std::move(*key), std::move(*bundle)};

@@ -98,14 +98,12 @@ Result<CommandBody> begin_authority_rotation(const ClusterState& state, Authorit
                                              WallTime now) {
   const AuthorityRecord* const active = active_of(state);
   if (active == nullptr) {
-    return fail(Code::Unavailable,
-                "this cluster has no authority: `muster init` makes a secured cluster");
+    return fail(Code::Unavailable, "this cluster has no CA: `muster init` makes a secured cluster");
   }
   if (state.authorities.size() > 1) {
-    return fail(
-        Code::Conflict,
-        "a change of the authority is under way, and only one is at a time: `muster ca status` "
-        "says who is waited for; a node that is down holds it up until `muster revoke`");
+    return fail(Code::Conflict,
+                "a change of the CA is under way, and only one is at a time: `muster ca status` "
+                "says who is waited for; a node that is down holds it up until `muster revoke`");
   }
   for (const auto& [node, certificate] : state.certificates) {
     const auto valid = std::count_if(certificate.former.begin(), certificate.former.end(),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Which file includes what its room or its name does not allow? (docs/ARCHITECTURE.md)
+"""Which file includes what its room or its name does not allow? (docs/dev/architecture.md)
 
 check_layers.py [ROOT]    one line a breach, exit status 1 when there is any
 check_layers.py --selftest  proves on made-up trees that every rule fires, and only then

@@ -87,11 +87,10 @@ Result<std::vector<StoredInstance>> SqliteInstances::load() {
       const std::string why = !sound        ? "it does not match its checksum"
                               : !assignment ? assignment.error().text
                                             : "it names another instance";
-      return fail(Code::DataLoss,
-                  "instance " + std::to_string(id) + " in " + database_.path() +
-                      " is damaged: " + why +
-                      "; nothing was changed: move the file away and restart, the cluster "
-                      "then tells this agent again what to run");
+      return fail(Code::DataLoss, "instance " + std::to_string(id) + " in " + database_.path() +
+                                      " is damaged: " + why +
+                                      "; nothing was changed: move the file away and restart, the "
+                                      "cluster then sends this agent its assignments again");
     }
     instance.assignment = std::move(*assignment);
     if (boot != kernel_boot_) {

@@ -112,7 +112,7 @@ ApiResponse one_lease(const ViewRead& read) {
   const std::string& name = read.name;
   const auto lease = state.leases.find(name);
   if (lease == state.leases.end()) {
-    return indexed(problem(Error{Code::NotFound, "nobody holds the lease " + in_quotes(name)}),
+    return indexed(problem(Error{Code::NotFound, "no holder has the lease " + in_quotes(name)}),
                    state);
   }
   json body = lease_json(name, lease->second);

@@ -203,7 +203,7 @@ ApiResponse make_token(Request& request) {
   auto token = parse_token_request(request.body, request.now);
   if (!token) return problem(token.error());
   if (!request.agent.new_secret) {
-    return problem(409, "conflict", "this cluster has no identity: whoever reaches it is an admin",
+    return problem(409, "conflict", "this cluster has no identity: every client is an admin",
                    "make a secured cluster with \"muster init\"");
   }
   auto made = request.agent.new_secret(*token);

@@ -186,7 +186,7 @@ ApiResponse consul_answer(const ConsulRead& read, const View& view) {
     return consul_refusal(500, "No path to datacenter: this one is " + view.cluster);
   }
   if (read.of >= Of::Services && !view.services.known()) {
-    return consul_refusal(503, "no coordinator has told this agent of services so far");
+    return consul_refusal(503, "this agent has not received a service list yet");
   }
   const WallTime contact = std::min(view.now, view.services_stale_since.value_or(view.now));
   return ok_json(body_json(read, view))

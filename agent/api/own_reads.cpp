@@ -67,7 +67,7 @@ ApiResponse api_description(Request& request) { return embedded_file(request.pat
 
 ApiResponse page_file(Request& request) {
   if (request.agent.page.mode != "off") return embedded_file(request.path());
-  return problem(404, "not found", "the page is switched off on this agent",
+  return problem(404, "not found", "the web UI is switched off on this agent",
                  "set page.mode to read or full in its configuration, and restart it");
 }
 

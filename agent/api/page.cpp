@@ -25,12 +25,12 @@ const Embedded* embedded_at(std::string_view path) {
 ApiResponse embedded_file(std::string_view path) {
   const Embedded* file = embedded_at(path);
   if (file == nullptr && embedded_at("/") == nullptr) {
-    return problem(404, "not found", "this muster was built without its page (MUSTER_PAGE=OFF)",
+    return problem(404, "not found", "this muster was built without the web UI (MUSTER_PAGE=OFF)",
                    "use the command line, or a build that has it");
   }
   if (file == nullptr) {
-    return problem(404, "not found", "the page has no file " + in_quotes(path),
-                   "load the page anew: this agent may be of another version now");
+    return problem(404, "not found", "the web UI has no file " + in_quotes(path),
+                   "reload the page: this agent may be of another version now");
   }
   ApiResponse response{200, std::string(file->type), std::string(file->gzip)};
   response.with("Content-Encoding", "gzip");

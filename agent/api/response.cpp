@@ -31,7 +31,7 @@ std::string_view title_of(Code code) {
 
 std::string_view usual_next(int status) {
   switch (status) {
-    case 400: return "mend the request: GET /v1/openapi.yaml describes every one";
+    case 400: return "fix the request: GET /v1/openapi.yaml describes every one";
     case 401: return "send a valid token as \"Authorization: Bearer TOKEN\", or a certificate";
     case 403: return "use a token of a role that may do this: an admin can make one";
     case 404: return "check the name: the listing above it has all there are";

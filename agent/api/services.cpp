@@ -28,11 +28,11 @@ std::string why_listed(const View& view, const ServiceTerms& terms, const Endpoi
   const auto ip = parse_ip(endpoint.address.host);
   if (const auto address = discovery::virtual_address(terms, view.naming);
       ip && address && ip->six != address->six) {
-    return "the virtual address does not lead to it: only one of the two is of IPv6";
+    return "the service IP does not lead to it: only one of the two is of IPv6";
   }
-  if (endpoint.node.empty()) return "it is external: nobody probes it";
+  if (endpoint.node.empty()) return "it is external: it is not probed";
   if (!ip) {
-    return "it is ready; DNS, routers and virtual addresses need a numeric node.address there";
+    return "it is ready; DNS, load balancers and service IPs need a numeric node.address there";
   }
   const auto member = view.members->find(endpoint.node);
   if (member == view.members->end() || member->second.state != gossip::MemberState::Failed) {
@@ -89,7 +89,7 @@ ApiResponse of_list(json body, const View& view) {
 }  // namespace
 
 ApiResponse no_service_list() {
-  return problem(503, "no list of services yet", "no coordinator has told this agent one so far",
+  return problem(503, "no list of services yet", "this agent has not received a service list yet",
                  "try again in a second; `muster status` says whether it is registered");
 }
 

@@ -22,13 +22,14 @@ ApiResponse no_name(const char* of, const std::string& name) {
 
 // Where it would not be heeded.
 ApiResponse no_condition() {
-  return problem(Error{Code::InvalidArgument, "only a new version of a set takes If-Match"});
+  return problem(Error{Code::InvalidArgument, "only a new version of a config set takes If-Match"});
 }
 
 ApiResponse change_set(Request& request, Result<CommandBody> command) {
   if (!valid_name(request.name)) return no_name("set", request.name);
   if (is_own_set(request.name) && request.caller.role != Role::Admin) {
-    return problem(Error{Code::PermissionDenied, "admins alone change the set " + request.name});
+    return problem(
+        Error{Code::PermissionDenied, "only admins can change the config set " + request.name});
   }
   if (!command) return problem(command.error());
   request.subject = "set " + request.name;

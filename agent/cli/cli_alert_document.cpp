@@ -55,7 +55,7 @@ Exit show_difference(const Target& target, const json& there, const alerting::Do
                          : "would change";
   if (target.json())
     return say_json(write_json({{"result", what}, {"differences", differences_json(all)}}) + "\n");
-  std::printf("the document for alerts %s\n", what);
+  std::printf("the alerting configuration %s\n", what);
   print_differences(all);
   return Exit::Done;
 }
@@ -64,10 +64,10 @@ Exit apply(const Target& target, const DocumentArguments& from) {
   auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
   if (file->document->receivers.empty() && file->document->alertmanagers.empty()) {
-    complain(
-        {Code::Conflict,
-         "warning: it has no receiver, and those of muster.yaml count no more: nobody is told"},
-        Exit::Done);
+    complain({Code::Conflict,
+              "warning: it has no receiver, and those of muster.yaml count no more: no "
+              "notification is sent"},
+             Exit::Done);
   }
   const auto answer = AgentClient(target).get(kDocumentPath);
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
@@ -108,7 +108,7 @@ Exit withdraw(const Target& target, const DocumentArguments& /*from*/) {
 
 std::string routes_text(const json& body) {
   const auto routes = objects(body, "routes");
-  if (routes.empty()) return "nobody: there is no receiver\n";
+  if (routes.empty()) return "none: there is no receiver\n";
   TextTable table({"RECEIVER", "ROUTE", "NOW", "THEN"});
   for (const json& route : routes) {
     std::string then;
@@ -148,23 +148,26 @@ Result<AlertFile> read_alert_file(const std::string& path) {
 
 void add_alert_document(CLI::App& alerts, Chosen& chosen) {
   const auto from = std::make_shared<DocumentArguments>();
-  CLI::App* made = add_word(alerts, chosen, "apply",
-                            "give the cluster its routes, receivers and rules", from, apply);
+  CLI::App* made =
+      add_word(alerts, chosen, "apply",
+               "Apply an alerting configuration: routes, receivers and rules", from, apply);
   made->add_option("-f,--file", from->file, "YAML; - is standard input")
       ->type_name("FILE")
       ->required();
-  made->add_flag("--dry-run", from->dry, "only say what would change");
-  add_word_alone(alerts, chosen, "check", "say what is wrong with such a file; asks no agent",
+  made->add_flag("--dry-run", from->dry, "only show what would change");
+  add_word_alone(alerts, chosen, "check", "Check an alerting configuration file, without an agent",
                  [from](const Target& /*target*/) { return check(*from); })
       ->add_option("file,-f", from->file, "- is standard input")
       ->type_name("FILE")
       ->required();
-  add_word(alerts, chosen, "document", "the one in force, without its secrets", from, document);
-  add_word(alerts, chosen, "withdraw", "take it away: muster.yaml counts again", from, withdraw);
-  made = add_word(alerts, chosen, "routes", "who would be told of an alert, and by which route",
-                  from, routes);
+  add_word(alerts, chosen, "document", "Print the current alerting configuration, without secrets",
+           from, document);
+  add_word(alerts, chosen, "withdraw",
+           "Remove the alerting configuration; muster.yaml applies again", from, withdraw);
+  made = add_word(alerts, chosen, "routes",
+                  "Show the routes and receivers that an alert would reach", from, routes);
   made->add_option("label", from->labels, "such as severity=critical");
-  made->add_option("-f,--file", from->file, "by this document, not the one in force")
+  made->add_option("-f,--file", from->file, "use this file instead of the current configuration")
       ->type_name("FILE");
 }
 

@@ -145,8 +145,9 @@ std::string alert_text(const json& alert) {
 
 void add_alerts(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<AlertArguments>();
-  CLI::App* alerts = add_word(app, chosen, "alerts",
-                              "what is wrong with the cluster now, and who is told", from, list);
+  CLI::App* alerts =
+      add_word(app, chosen, "alerts", "List firing alerts, and manage the alerting configuration",
+               from, list);
   add_watch(*alerts, chosen);
   alerts
       ->add_option("--filter", from->filters,
@@ -156,16 +157,16 @@ void add_alerts(CLI::App& app, Chosen& chosen) {
   alerts
       ->add_option("--state", from->state, "only active, acknowledged, inhibited or silenced ones")
       ->type_name("STATE");
-  add_word(*alerts, chosen, "show", "one alert, and who has been told of it", from, show_one)
-      ->add_option("id", from->id, "or how it begins")
+  add_word(*alerts, chosen, "show", "Show one alert and its notifications", from, show_one)
+      ->add_option("id", from->id, "the alert's ID, or a prefix of it")
       ->required();
   CLI::App* ack =
-      add_word(*alerts, chosen, "ack",
-               "no reminders and no escalation until it ends, or the time does", from, acknowledge);
-  ack->add_option("id", from->id, "or how it begins")->required();
+      add_word(*alerts, chosen, "ack", "Acknowledge an alert: stop reminders and escalation", from,
+               acknowledge);
+  ack->add_option("id", from->id, "the alert's ID, or a prefix of it")->required();
   add_for_and_why(*ack, from->duration, from->comment);
-  add_word(*alerts, chosen, "test", "have the coordinator send a made-up alert", from, test)
-      ->add_option("receiver", from->receiver, "its name")
+  add_word(*alerts, chosen, "test", "Send a test alert to a receiver", from, test)
+      ->add_option("receiver", from->receiver, "name of the receiver")
       ->required();
   add_alert_document(*alerts, chosen);
   add_preview(*alerts, chosen);

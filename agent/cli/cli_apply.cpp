@@ -161,6 +161,7 @@ Exit apply(const Target& target, const ApplyArguments& from) {
   if (!text) return complain(text.error(), Exit::BadConfiguration);
   const auto specs = workloads::parse_workloads(*text, input_name(from.file));
   if (!specs) return complain(specs.error(), Exit::BadConfiguration);
+  warn_of_shell_syntax(*specs);
   const AgentClient client(target);
   // Only the masters know whose a route is. Whom they do not tell, sees the differences alone.
   const auto serves = [](const WorkloadSpec& spec) { return spec.service.has_value(); };
@@ -194,18 +195,18 @@ Exit apply(const Target& target, const ApplyArguments& from) {
 
 void add_apply(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<ApplyArguments>();
-  CLI::App* made = add_word(app, chosen, "apply", "start or change workloads",
+  CLI::App* made = add_word(app, chosen, "apply", "Create or update workloads from a file",
                             [from](const Target& target) { return apply(target, *from); });
   made->add_option("-f,--file", from->file, "YAML or JSON; - is standard input")
       ->type_name("FILE")
       ->required();
-  CLI::Option* dry = made->add_flag("--dry-run", from->dry, "only say what would change");
+  CLI::Option* dry = made->add_flag("--dry-run", from->dry, "only show what would change");
   made->add_flag("--wait", from->wait,
-                 "until every copy is ready; it fails when the change is reverted")
+                 "wait until all instances are ready; fail if the change is rolled back")
       ->excludes(dry);
-  made->add_option("--comment", from->comment, "why, for its history")->type_name("TEXT");
-  made->add_flag("--retry", from->retry, "also what has failed before");
-  made->add_option("--timeout", from->timeout, "how long to wait at most")
+  made->add_option("--comment", from->comment, "reason, kept in the history")->type_name("TEXT");
+  made->add_flag("--retry", from->retry, "apply a spec even if it has failed before");
+  made->add_option("--timeout", from->timeout, "maximum time to wait")
       ->type_name("DURATION")
       ->capture_default_str();
 }

@@ -34,18 +34,18 @@ Error no_agent(const Target& target, const Asked& asked, const HttpOutcome& outc
   const std::string& why = outcome.error;
   if (asked.tls && asked.ca_file.empty() && why.find("certificate") != std::string::npos) {
     return {Code::PermissionDenied,
-            "who answers at " + target.address +
-                " cannot be told without the cluster's authorities: give --ca FILE (" + why + ")"};
+            "the server at " + target.address +
+                " cannot be verified without the cluster's CAs: give --ca FILE (" + why + ")"};
   }
   if (outcome.unproved) {
     return {Code::PermissionDenied,
-            "who answers at " + target.address + " is not known to the authorities in " +
-                asked.ca_file + ", or not under this address: copy ca.pem from a node anew if " +
+            "the server at " + target.address + " is not signed by a CA in " + asked.ca_file +
+                ", or not under this address: copy ca.pem from a node again if " +
                 "`muster ca rotate` changed it (" + why + ")"};
   }
   // OpenSSL's words for an answer that is no record of TLS.
   if (asked.tls && why.find("wrong version number") != std::string::npos) {
-    return {Code::Unavailable, "who answers at " + target.address +
+    return {Code::Unavailable, "the server at " + target.address +
                                    " does not speak TLS: an insecure agent is asked without --ca, "
                                    "MUSTER_CA or https:// (" +
                                    why + ")"};
@@ -82,10 +82,10 @@ Error refusal(const Target& target, const Asked& asked, const HttpOutcome& outco
                                                 std::to_string(outcome.status) + ": is it muster?"};
   }
   if (outcome.status == 401 && !asked.proved) {
-    return {Code::PermissionDenied,
-            "the agent at " + target.address +
-                " asks who you are: show a token with --token-file FILE or MUSTER_TOKEN_FILE, or a "
-                "certificate with --certificate FILE"};
+    return {Code::PermissionDenied, "the agent at " + target.address +
+                                        " requires authentication: give a token with --token-file "
+                                        "FILE or MUSTER_TOKEN_FILE, or a "
+                                        "certificate with --certificate FILE"};
   }
   const std::string instead = remedy(target, asked, outcome);
   return {code_of_status(outcome.status), detail + (instead.empty() ? "" : ": " + instead)};

@@ -9,43 +9,33 @@
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_completion.h"
 #include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_help.h"
 #include "agent/cli/cli_words.h"
 #include "base/version.h"
 
 namespace muster::agent {
 namespace {
 
-constexpr const char* kFooter =
-    "Exit status:\n"
-    "  0   done\n"
-    "  1   the request failed or was refused\n"
-    "  2   the command line is wrong\n"
-    "  3   there is no such workload, instance, node or key\n"
-    "  4   nobody can answer now: no agent at the address, no quorum, no answer in time\n"
-    "  78  a file is wrong or cannot be read, or the agent cannot start as it is configured\n"
-    "\n"
-    "First try: `muster agent --dev` in one terminal, `muster status` in another.";
-
 void add_globals(CLI::App& app, Target& to) {
   app.add_option("--address", to.address,
-                 "HTTP address of the agent to ask; else that of /etc/muster/muster.yaml")
+                 "HTTP address of the agent; default: from /etc/muster/muster.yaml")
       ->envname("MUSTER_HTTP_ADDRESS")
       ->type_name("HOST:PORT")
       ->capture_default_str();
-  app.add_option("--ca", to.ca, "PEM file of the cluster's authorities, for https")
+  app.add_option("--ca", to.ca, "the cluster's CA certificate (ca.pem), for HTTPS")
       ->envname("MUSTER_CA")
       ->type_name("FILE");
   app.add_option("--token-file", to.token_file,
-                 "file with the token to show; else MUSTER_TOKEN_FILE or MUSTER_TOKEN")
+                 "file with an API token; default: MUSTER_TOKEN_FILE or MUSTER_TOKEN")
       ->type_name("FILE");
   app.add_option("--certificate", to.certificate,
-                 "your certificate, to show it instead of a token (`muster user certificate`)")
+                 "client certificate to use instead of a token (`muster user certificate`)")
       ->envname("MUSTER_CERTIFICATE")
       ->type_name("FILE");
-  app.add_option("--key", to.key, "its key; else it is in the certificate's file")
+  app.add_option("--key", to.key, "key of the client certificate; default: in the certificate file")
       ->envname("MUSTER_KEY")
       ->type_name("FILE");
-  app.add_option("-o,--output", to.output, "how to show what is read")
+  app.add_option("-o,--output", to.output, "output format")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
 }
@@ -87,7 +77,7 @@ void add_commands(CLI::App& app, Chosen& chosen) {
   add_recover(app, chosen);
   add_completion(app, chosen);
   // Done before the line is parsed: it is about words, and does not follow them.
-  app.add_subcommand("help", "of a word, as `muster help kv put`");
+  app.add_subcommand("help", "Show the help of a command, such as `muster help kv put`");
 }
 
 int refuse(const std::string& why) {
@@ -120,24 +110,25 @@ CLI::App* add_word_alone(CLI::App& to, Chosen& chosen, const char* name, const c
 }
 
 void add_for_and_why(CLI::App& word, std::string& duration, std::string& comment) {
-  word.add_option("--for", duration, "how long")->type_name("DURATION")->capture_default_str();
-  word.add_option("--comment", comment, "why, for others")->type_name("TEXT");
+  word.add_option("--for", duration, "duration")->type_name("DURATION")->capture_default_str();
+  word.add_option("--comment", comment, "reason, shown to other users")->type_name("TEXT");
 }
 
 void add_watch(CLI::App& listing, Chosen& chosen) {
-  listing.add_flag("-w,--watch", chosen.watch, "go on, and print what changes");
+  listing.add_flag("-w,--watch", chosen.watch, "keep running and print changes");
 }
 
 int run_cli(int argc, char** argv) {
   Target target;
   Chosen chosen;
-  CLI::App app("muster keeps workloads running on many machines", "muster");
+  CLI::App app("muster keeps workloads running on a cluster of Linux machines", "muster");
   app.set_version_flag("--version", "muster " MUSTER_VERSION);
   app.require_subcommand(1);
-  app.footer(kFooter);
   add_globals(app, target);
   add_commands(app, chosen);
-  const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  complete_help(app);
+  const std::vector<std::string> words =
+      without_alias(app, {argv + std::min(argc, 1), argv + argc});
   if (!words.empty() && words[0] == "help") {
     return static_cast<int>(help(app, {words.begin() + 1, words.end()}));
   }
@@ -151,11 +142,11 @@ int run_cli(int argc, char** argv) {
     return static_cast<int>(complete(app, target, {words.begin() + 2, words.end()}));
   }
   try {
-    app.parse(argc, argv);
+    app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
     hide_tokens(argc, argv);
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
-    return refuse(complaint(app, error, argc, argv));
+    return refuse(complaint(app, error, words));
   }
   target.address_given = app["--address"]->count() > 0;
   target.watch = chosen.watch;

@@ -189,13 +189,12 @@ Exit complete(const CLI::App& app, Target target, const std::vector<std::string>
 
 void add_completion(CLI::App& app, Chosen& chosen) {
   const auto shell = std::make_shared<std::string>();
-  add_word_alone(app, chosen, "completion",
-                 "a script with which the shell completes muster's words and names",
+  add_word_alone(app, chosen, "completion", "Print a shell completion script",
                  [shell](const Target&) {
                    std::fputs(*shell == "bash" ? kBash : *shell == "zsh" ? kZsh : kFish, stdout);
                    return Exit::Done;
                  })
-      ->add_option("shell", *shell, "whose")
+      ->add_option("shell", *shell, "the shell")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));
 }

@@ -136,7 +136,7 @@ std::string rollout_text(const json& rollout) {
   const std::string out = "agents: version " + digits(rollout, "version");
   if (stage == "done" || stage.empty()) return "";
   if (stage == "reverted")
-    return out + " was taken back, all use " + good + ": " + text(rollout, "why") + "\n";
+    return out + " was rolled back, all use " + good + ": " + text(rollout, "why") + "\n";
   const std::string nodes = words_in(rollout, "nodes");
   const std::string where = stage == "all"  ? "all nodes"
                             : nodes.empty() ? "no node yet"
@@ -242,7 +242,8 @@ Result<std::vector<PutFile>> read_paths(const std::vector<std::string>& paths) {
     }
   }
   if (named.size() > kFilesMax)
-    return fail(Code::InvalidArgument, "a set has at most " + std::to_string(kFilesMax) + " files");
+    return fail(Code::InvalidArgument,
+                "a config set has at most " + std::to_string(kFilesMax) + " files");
   std::vector<PutFile> files;
   for (const auto& [name, path] : named) {
     Result<std::string> bytes = read_bytes(path);
@@ -262,52 +263,54 @@ std::map<std::string, std::string> contents_in(const json& object) {
 
 void add_config(CLI::App& app, Chosen& chosen) {
   CLI::App& config =
-      *add_group(app, "config", "sets of files in versions, for workloads and agents");
+      *add_group(app, "config", "Manage config sets: versioned files for workloads and agents");
   const auto from = std::make_shared<SetArguments>();
   const auto of_set = [&](const char* name, const char* what,
                           Exit (*run)(const Target&, const SetArguments&)) {
     CLI::App* made = add_word(config, chosen, name, what, from, run);
-    made->add_option("name", from->name, "the set")->type_name("SET")->required();
+    made->add_option("name", from->name, "the config set")->type_name("SET")->required();
     return made;
   };
   const auto with_remarks = [&](CLI::App* made) {
-    made->add_option("--comment", from->comment, "why, for its history")->type_name("TEXT");
-    made->add_option("--canary", from->canary, "of the set agents: who gets it first")
+    made->add_option("--comment", from->comment, "reason, kept in the history")->type_name("TEXT");
+    made->add_option("--canary", from->canary,
+                     "for the set agents: the node that gets the version first")
         ->type_name(kNodeName);
     return made;
   };
-  CLI::App* made =
-      with_remarks(of_set("put", "make a new version: these files are the whole set", put_files));
+  CLI::App* made = with_remarks(
+      of_set("put", "Store these files as the new version of a config set", put_files));
   made->add_option("path", from->paths, "a file, a directory, or NAME=FILE")
       ->type_name("FILE")
       ->required();
   made->add_option("--if-version", from->expected,
-                   "only while this is the newest; 0: there is none")
+                   "only if this is the current version; 0: only if the set is new")
       ->type_name("N");
-  made = of_set("get", "print its files, or one of them", get_files);
-  made->add_option("file", from->file, "its name in the set");
-  made->add_option("--at", from->version, "of this version, not the newest")->type_name("VERSION");
-  add_watch(
-      *add_word(config, chosen, "list", "the sets, and how far that of agents is", from, list_sets),
-      chosen);
-  add_watch(*of_set("history", "the versions that are kept", list_versions), chosen);
-  made = of_set("diff", "what differs between two versions", compare_versions);
-  made->add_option("from", from->version, "else the one before the newest")->type_name("VERSION");
-  made->add_option("to", from->other, "else the newest")->type_name("VERSION");
-  with_remarks(of_set("revert", "make a new version that is as an earlier one", revert_files))
-      ->add_option("version", from->version, "else the one before the newest")
+  made = of_set("get", "Print the files of a config set, or one file", get_files);
+  made->add_option("file", from->file, "the file's name in the config set");
+  made->add_option("--at", from->version, "read this version instead of the newest")
       ->type_name("VERSION");
-  of_set("delete", "take a set away that nobody uses", delete_files);
+  add_watch(*add_word(config, chosen, "list",
+                      "List config sets, and the rollout state of the set agents", from, list_sets),
+            chosen);
+  add_watch(*of_set("history", "List the kept versions", list_versions), chosen);
+  made = of_set("diff", "Compare two versions", compare_versions);
+  made->add_option("from", from->version, "default: the previous version")->type_name("VERSION");
+  made->add_option("to", from->other, "default: the newest version")->type_name("VERSION");
+  with_remarks(of_set("revert", "Roll back: store an earlier version as the newest", revert_files))
+      ->add_option("version", from->version, "default: the previous version")
+      ->type_name("VERSION");
+  of_set("delete", "Delete an unused config set", delete_files);
   add_render(config, chosen);
-  add_word(config, chosen, "agent", "the settings of a node, and where each comes from", from,
+  add_word(config, chosen, "agent", "Show a node's settings and the source of each", from,
            show_settings)
       ->add_option("node", from->name, "")
       ->type_name(kNodeName)
       ->required();
   for (const auto& [name, what] :
-       {std::pair("pause", "let a version of agents take no further step"),
-        std::pair("resume", "let it go on"),
-        std::pair("promote", "let it take its next step now")}) {
+       {std::pair("pause", "Pause the rollout of the set agents"),
+        std::pair("resume", "Resume the rollout of the set agents"),
+        std::pair("promote", "Advance the rollout of the set agents to its next step")}) {
     add_word(config, chosen, name, what,
              [path = std::string("/v1/config/agents/") + name](const Target& target) {
                return say_field(target, AgentClient(target).post(path, ""), "result");

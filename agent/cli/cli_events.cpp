@@ -158,14 +158,14 @@ Exit show_events(const Target& target, const EventArguments& from) {
 
 void add_events(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<EventArguments>();
-  CLI::App* events = add_word(app, chosen, "events", "what has happened",
+  CLI::App* events = add_word(app, chosen, "events", "List recent cluster events",
                               [from](const Target& target) { return show_events(target, *from); });
-  events->add_option("name", from->name, "only of this workload, node or instance")
+  events->add_option("name", from->name, "show only the events of this workload, node or instance")
       ->type_name(kWorkloadName);
-  events->add_flag("-f,--follow", from->follow, "go on until interrupted");
+  events->add_flag("-f,--follow", from->follow, "keep printing new events until interrupted");
   events
       ->add_option("--since", from->since,
-                   "only those after this sequence number, or as young as 5m")
+                   "only events after this sequence number, or newer than a duration such as 5m")
       ->type_name("SEQ|DURATION");
 }
 

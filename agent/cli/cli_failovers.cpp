@@ -80,16 +80,17 @@ void add_failovers(CLI::App& app, Chosen& chosen) {
     unsigned limit = 50;
   };
   const auto typed = std::make_shared<Typed>();
-  CLI::App* word =
-      add_word(app, chosen, "failovers", "nodes that failed, and how long each step took",
-               [typed](const Target& target) {
-                 const std::string path = "/v1/failovers?limit=" + std::to_string(typed->limit);
-                 if (typed->node.empty()) return show(target, path, failovers_table);
-                 return show(target, path + "&node=" + percent_encoded(typed->node),
-                             failovers_with_evidence);
-               });
-  word->add_option("node", typed->node, "only its own, with the evidence")->type_name(kNodeName);
-  word->add_option("--limit", typed->limit, "the newest so many")
+  CLI::App* word = add_word(
+      app, chosen, "failovers", "List node failures with the duration of each failover step",
+      [typed](const Target& target) {
+        const std::string path = "/v1/failovers?limit=" + std::to_string(typed->limit);
+        if (typed->node.empty()) return show(target, path, failovers_table);
+        return show(target, path + "&node=" + percent_encoded(typed->node),
+                    failovers_with_evidence);
+      });
+  word->add_option("node", typed->node, "show only this node's failures, with the evidence")
+      ->type_name(kNodeName);
+  word->add_option("--limit", typed->limit, "number of failures to show")
       ->check(CLI::Range(1U, 1000U))
       ->capture_default_str();
   add_watch(*word, chosen);

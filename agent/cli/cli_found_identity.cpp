@@ -68,8 +68,7 @@ Result<FoundIdentity> make(const Config& config, ClusterState& state) {
       std::find_if(before.authorities.begin(), before.authorities.end(),
                    [](const auto& one) { return one.second.active && !one.second.key.empty(); });
   if (authority == before.authorities.end()) {
-    return fail(Code::DataLoss,
-                "no authority in the cluster's state can sign: nothing was changed");
+    return fail(Code::DataLoss, "no CA in the cluster's state can sign: nothing was changed");
   }
   const Result<Blob> key = open_vault(config).and_then(
       [&](const configuration::Vault& vault) { return vault.key_of(authority->second); });
@@ -100,7 +99,7 @@ Result<FoundIdentity> make(const Config& config, ClusterState& state) {
 // Why the others would not take this for the certificate of a master; empty: they do.
 std::string objection(const Config& config, const ClusterState& state,
                       const identity::CertificateFacts& own, const std::string& authority) {
-  if (authority.empty()) return "is signed by no authority of this cluster's state";
+  if (authority.empty()) return "is signed by no CA of this cluster's state";
   if (!own.name || own.name->name != config.node.name || own.name->cluster != config.cluster) {
     return "is not of node " + config.node.name + " of cluster " + config.cluster;
   }
@@ -167,11 +166,11 @@ Status keep(const Config& config, const FoundIdentity& made) {
   if (made.files.empty()) return {};
   const std::string& directory = config.identity.dir;
   if (Status done = identity::create_identity(directory, made.files); !done) {
-    return fail(done.error().code, done.error().text + "; mend that, move " + config.data_dir +
+    return fail(done.error().code, done.error().text + "; fix that, move " + config.data_dir +
                                        "/consensus.db* away, and run this again");
   }
   std::printf(
-      "%s: a new identity of %s, signed by the authority in the state (keep it secret)\n"
+      "%s: a new identity of %s, signed by the CA in the state (keep it secret)\n"
       "%s/admin.token: a new admin's token, in mode 600; API tokens of before are good too\n",
       directory.c_str(), config.node.name.c_str(), directory.c_str());
   return {};

@@ -101,22 +101,21 @@ Exit show(const Target& target, const HistoryArguments& from) {
 void add_history(CLI::App& app, Chosen& chosen) {
   const auto arguments = std::make_shared<HistoryArguments>();
   CLI::App* history =
-      add_word(app, chosen, "history", "what a node measured of itself lately", arguments, show);
+      add_word(app, chosen, "history", "Plot the recent metrics of a node", arguments, show);
   const CLI::Validator is_duration(
       [](const std::string& text) {
         const auto duration = parse_duration(text);
         return duration ? std::string() : duration.error().text;
       },
       "");
-  history->add_option("node", arguments->node, "whose agent is asked")
-      ->type_name(kNodeName)
-      ->required();
-  history->add_option("metric", arguments->metric, "such as cpu_busy; left out: which there are");
-  history->add_option("--since", arguments->since, "from so long ago until now")
+  history->add_option("node", arguments->node, "the node")->type_name(kNodeName)->required();
+  history->add_option("metric", arguments->metric,
+                      "such as cpu_busy; without it, the metrics are listed");
+  history->add_option("--since", arguments->since, "time range, ending now")
       ->type_name("DURATION")
       ->check(is_duration)
       ->capture_default_str();
-  history->add_option("--step", arguments->step, "the time that a value stands for")
+  history->add_option("--step", arguments->step, "time between two values")
       ->type_name("DURATION")
       ->check(is_duration);
 }

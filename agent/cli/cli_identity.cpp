@@ -53,7 +53,7 @@ std::optional<std::string> rotations_text(const std::string& text) {
       if (!node.is_string()) continue;
       waits_for += (waits_for.empty() ? "" : ", ") + shown(node.get<std::string>());
     }
-    out += "a new " + word(one, "what") + ": " +
+    out += "a new " + (word(one, "what") == "authority" ? "CA" : word(one, "what")) + ": " +
            (word(one, "phase") == "spread" ? "made known to all" : "in use, the old one goes") +
            (waits_for.empty() ? "" : "; waits for " + waits_for) + "\n";
     if (word(one, "what") == "authority" && !waits_for.empty()) {
@@ -89,25 +89,27 @@ std::string token_body(const TokenArguments& from) {
 }
 
 void add_tokens(CLI::App& app, Chosen& chosen) {
-  CLI::App* token = add_group(app, "token", "who may join, and who may use the API");
+  CLI::App* token = add_group(app, "token", "Manage join tokens and API tokens");
   const auto from = std::make_shared<TokenArguments>();
   CLI::App* create = add_word(
-      *token, chosen, "create", "make one; it is shown once", [from](const Target& target) {
+      *token, chosen, "create", "Create a token; it is shown once", [from](const Target& target) {
         return say_field(target, AgentClient(target).post("/v1/tokens", token_body(*from)),
                          "token");
       });
-  create->add_option("--role", from->role, "what it is for: a node joins as master or agent")
+  create
+      ->add_option("--role", from->role,
+                   "master or agent for a join token; the others for an API token")
       ->required()
       ->check(CLI::IsMember({"master", "agent", "admin", "operator", "viewer"}));
-  create->add_option("--ttl", from->ttl, "how long it is good, as 30m or 24h");
+  create->add_option("--ttl", from->ttl, "validity, such as 30m or 24h");
   create->add_option("--uses", from->uses, "how many nodes may join with it");
-  create->add_option("--description", from->description, "for people");
-  add_watch(*add_word(*token, chosen, "list", "which there are; never their secrets",
+  create->add_option("--description", from->description, "free text, shown in the list");
+  add_watch(*add_word(*token, chosen, "list", "List tokens, without their secrets",
                       [](const Target& target) {
                         return print_answer(target, "/v1/tokens", tokens_text);
                       }),
             chosen);
-  add_word(*token, chosen, "revoke", "make one worthless",
+  add_word(*token, chosen, "revoke", "Revoke a token",
            [from](const Target& target) {
              return say_field(target,
                               AgentClient(target).remove("/v1/tokens/" + percent_encoded(from->id)),
@@ -140,30 +142,35 @@ CLI::Option* add_advertise(CLI::App& to, std::string& address) {
 
 void add_init(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<InitArguments>();
-  CLI::App* init = add_word(app, chosen, "init", "make a secured cluster, with this first master",
-                            [from](const Target&) { return run_init(*from); });
-  init->add_option("--name", from->name, "of this node")->required();
-  init->add_option("--cluster", from->cluster, "its name")->capture_default_str();
+  CLI::App* init =
+      add_word(app, chosen, "init", "Create a secured cluster with this node as its first master",
+               [from](const Target&) { return run_init(*from); });
+  init->add_option("--name", from->name, "name of this node")->required();
+  init->add_option("--cluster", from->cluster, "name of the cluster")->capture_default_str();
   add_advertise(*init, from->advertise)->required();
-  init->add_option("--data-dir", from->data_dir, "absolute")->capture_default_str();
-  init->add_option("-c,--config", from->config, "the file to write")->capture_default_str();
+  init->add_option("--data-dir", from->data_dir, "data directory, an absolute path")
+      ->capture_default_str();
+  init->add_option("-c,--config", from->config, "the configuration file to write")
+      ->capture_default_str();
 }
 
 void add_join(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<JoinArguments>();
-  CLI::App* join = add_word(app, chosen, "join", "make this machine a node of a secured cluster",
+  CLI::App* join = add_word(app, chosen, "join", "Add this machine to a secured cluster",
                             [from](const Target&) { return run_join(*from); });
-  CLI::Option* token = join->add_option("--token", from->token,
-                                        "what `muster token create` showed; - is standard input");
-  join->add_option("--join-token-file", from->token_file, "a file with it, mode 600")
+  CLI::Option* token = join->add_option(
+      "--token", from->token, "join token from `muster token create`; - is standard input");
+  join->add_option("--join-token-file", from->token_file, "file with the join token, mode 600")
       ->excludes(token);
   join->add_option("master", from->address,
-                   "HOST:PORT of a master, its HTTP port; else found by mDNS");
-  join->add_option("--name", from->name, "of this node; else the host's");
+                   "HOST[:PORT] of a master's HTTP API; default: found by mDNS");
+  join->add_option("--name", from->name, "name of this node; default: the host name");
   add_advertise(*join, from->advertise)
-      ->description("address to listen on and be reached at; else the one towards the master");
-  join->add_option("--data-dir", from->data_dir, "absolute")->capture_default_str();
-  join->add_option("-c,--config", from->config, "the file to write")->capture_default_str();
+      ->description("address to listen on; default: the one that leads to the master");
+  join->add_option("--data-dir", from->data_dir, "data directory, an absolute path")
+      ->capture_default_str();
+  join->add_option("-c,--config", from->config, "the configuration file to write")
+      ->capture_default_str();
 }
 
 struct RevokeArguments {
@@ -182,7 +189,7 @@ Exit revoke(const Target& target, const RevokeArguments& from) {
   if (done == Exit::Done && from.user.empty() && !target.json()) {
     std::printf(
         "Next: muster ca rotate-gossip-key, since it has the keys with which gossip is "
-        "sealed\n");
+        "encrypted\n");
   }
   return done;
 }
@@ -190,11 +197,11 @@ Exit revoke(const Target& target, const RevokeArguments& from) {
 void add_revoke(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<RevokeArguments>();
   CLI::App* made = add_word(app, chosen, "revoke",
-                            "let a node in no more, or a user; effective at once", from, revoke);
-  CLI::Option_group* whom = made->add_option_group("whom");
+                            "Revoke the certificates of a node or user immediately", from, revoke);
+  CLI::Option_group* whom = made->add_option_group("target");
   whom->add_option("name", from->node, "the node");
   whom->add_option("--user", from->user, "all certificates of this user")->type_name("NAME");
-  whom->add_option("--serial", from->serial, "one, as `muster user list` shows it")
+  whom->add_option("--serial", from->serial, "one certificate, as `muster user list` shows it")
       ->type_name("SERIAL");
   whom->require_option(1);
 }
@@ -206,15 +213,15 @@ void add_identity(CLI::App& app, Chosen& chosen) {
   add_join(app, chosen);
   add_tokens(app, chosen);
   add_revoke(app, chosen);
-  CLI::App* ca = add_group(app, "ca", "the authorities that sign certificates");
+  CLI::App* ca = add_group(app, "ca", "Rotate the cluster's CA and gossip key");
   const auto rotate = [&](const char* verb, const char* what, const char* path) {
     add_word(*ca, chosen, verb, what, [path](const Target& target) {
       return say_field(target, AgentClient(target).post(path, ""), "result");
     });
   };
-  rotate("rotate", "replace the authority, node by node, without a pause", "/v1/ca/rotate");
-  rotate("rotate-gossip-key", "replace the key of gossip likewise", "/v1/keyring/rotate");
-  add_watch(*add_word(*ca, chosen, "status", "which change is under way, and who is waited for",
+  rotate("rotate", "Replace the CA node by node, without downtime", "/v1/ca/rotate");
+  rotate("rotate-gossip-key", "Replace the gossip key, without downtime", "/v1/keyring/rotate");
+  add_watch(*add_word(*ca, chosen, "status", "Show the progress of a rotation",
                       [](const Target& target) {
                         return print_answer(target, "/v1/rotations", rotations_text);
                       }),

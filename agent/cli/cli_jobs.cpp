@@ -146,7 +146,7 @@ Exit run_once(const Target& target, const JobArguments& from) {
 }  // namespace
 
 void add_jobs(CLI::App& app, Chosen& chosen) {
-  CLI::App* group = add_group(app, "job", "workloads that run once, or by a schedule");
+  CLI::App* group = add_group(app, "job", "Manage one-off and scheduled jobs");
   const auto typed = std::make_shared<JobArguments>();
   const auto named = [&](CLI::App* word) {
     word->add_option("name", typed->name, "the job")->type_name(kWorkloadName)->required();
@@ -157,22 +157,24 @@ void add_jobs(CLI::App& app, Chosen& chosen) {
       return say_results(target, AgentClient(target).post(typed->path() + "/" + verb, ""));
     }));
   };
-  add_watch(*add_word(*group, chosen, "list", "when each runs next, and how it went last",
+  add_watch(*add_word(*group, chosen, "list", "List jobs with their next run and last result",
                       [](const Target& target) { return show(target, "/v1/jobs", jobs_text); }),
             chosen);
   add_watch(*named(add_word(
-                *group, chosen, "runs", "its last runs",
+                *group, chosen, "runs", "List the recent runs of a job",
                 [typed](const Target& target) { return show(target, typed->path(), runs_text); })),
             chosen);
-  order("start", "begin a run now");
-  order("suspend", "begin no scheduled runs");
-  order("resume", "keep its schedule again; the latest missed run is made up");
+  order("start", "Start a run now");
+  order("suspend", "Suspend the schedule of a job");
+  order("resume", "Resume the schedule, and run the latest missed run");
   CLI::App* run =
-      add_word(app, chosen, "run", "run a command once, on some node or on all", typed, run_once);
+      add_word(app, chosen, "run", "Run a command once, on one node or on all", typed, run_once);
   run->add_option("--on", typed->on, "\"every node\"")->type_name("WHERE");
-  run->add_option("--user", typed->user, "as whom; else as the agent")->type_name("USER");
-  run->add_option("--timeout", typed->timeout, "then it is ended")->type_name("DURATION");
-  run->add_flag("--wait", typed->wait, "until it has ended; then print its output, and forget it");
+  run->add_option("--user", typed->user, "user to run as; default: the agent's user")
+      ->type_name("USER");
+  run->add_option("--timeout", typed->timeout, "stop the command after this time")
+      ->type_name("DURATION");
+  run->add_flag("--wait", typed->wait, "wait for the command, print its output and delete the job");
   run->add_option("command", typed->command, "after --: the program and its arguments")
       ->type_name("COMMAND")
       ->required();

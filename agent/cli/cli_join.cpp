@@ -29,7 +29,7 @@ Result<Address> master_address(std::string_view text) {
   constexpr std::string_view kScheme = "https://";
   if (text.starts_with(kScheme)) text.remove_prefix(kScheme.size());
   if (text.ends_with('/')) text.remove_suffix(1);
-  return parse_address(text);
+  return parse_address(text, ListenConfig().http_port);
 }
 
 Result<std::string> token_text(const JoinArguments& from) {
@@ -43,7 +43,7 @@ Status check_answer(const identity::JoinAnswer& answer, const identity::JoinToke
   const auto bundle = identity::read_bundle(answer.bundle);
   if (!bundle) return tl::unexpected<Error>(bundle.error());
   if (bundle->front().pin != token.pin) {
-    return fail(Code::PermissionDenied, "the master's authorities are not those of the token");
+    return fail(Code::PermissionDenied, "the master's CAs are not those of the token");
   }
   const auto tls =
       identity::OpensslTls::make({answer.certificate, key, answer.bundle}, {answer.cluster, {}});
@@ -56,7 +56,7 @@ Status check_answer(const identity::JoinAnswer& answer, const identity::JoinToke
 // The key of a run whose answer was lost, or a new one that the next run finds.
 Result<identity::KeyAndRequest> request_of(const std::string& directory, const NodeName& name,
                                            const identity::JoinToken& token) {
-  const std::string purpose = name + " with authority " + token.pin + "\n";
+  const std::string purpose = name + " with CA " + token.pin + "\n";
   auto draft = identity::load_draft(directory);
   if (!draft) return tl::unexpected<Error>(draft.error());
   if (*draft && (*draft)->purpose == purpose) {
@@ -122,7 +122,7 @@ Result<std::string> address_towards(const Address& master) {
 Result<std::string> ask_in_turn(const std::vector<Address>& masters, JoinArguments& from,
                                 const identity::JoinToken& token, const std::string& request) {
   std::signal(SIGPIPE, SIG_IGN);  // who hangs up must not keep the next from being asked
-  Result<std::string> last = fail(Code::Unavailable, "nobody was asked");
+  Result<std::string> last = fail(Code::Unavailable, "no master was asked");
   bool heard_one = false;
   for (const Address& master : masters) {
     bool proved = false;

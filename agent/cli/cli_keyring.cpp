@@ -90,7 +90,7 @@ Status list(const std::string& path, bool as_json) {
   auto keys = nlohmann::json::array();
   for (const RingKey& key : ring->keys()) {
     const bool seals = keys.empty();
-    table.add({key_id_text(key_id(key)), seals ? "seals and opens" : "opens"});
+    table.add({key_id_text(key_id(key)), seals ? "encrypts and decrypts" : "opens"});
     keys.push_back({{"id", key_id_text(key_id(key))}, {"seals", seals}});
   }
   const std::string json = write_ascii_json(nlohmann::json{{"keyring", path}, {"keys", keys}}, 2);
@@ -103,7 +103,7 @@ Status add(const std::string& path, bool from_stdin) {
   if (!key) return tl::unexpected<Error>(key.error());
   const std::string id = key_id_text(key_id(*key));
   Status done = health::change_keyring(path, [&](KeyringFile& ring) { return ring.add(*key); });
-  if (done) say("key " + id + " added to " + path + ", it opens and does not seal yet");
+  if (done) say("key " + id + " added to " + path + ", it decrypts but does not encrypt yet");
   return done;
 }
 
@@ -127,7 +127,7 @@ Status use(const std::string& path, const std::string& id) {
     ring.use(*at);
     return {};
   });
-  if (done) say("key " + id + " of " + path + " seals");
+  if (done) say("key " + id + " of " + path + " encrypts");
   return done;
 }
 
@@ -163,8 +163,7 @@ Exit change(const std::string& path, const std::function<Status(const std::strin
 }  // namespace
 
 void add_keyring(CLI::App& app, Chosen& chosen) {
-  CLI::App* keyring =
-      add_group(app, "keyring", "the keys that gossip, or secrets, are sealed under");
+  CLI::App* keyring = add_group(app, "keyring", "Manage the keys that encrypt gossip or secrets");
   const auto from = std::make_shared<KeyringArguments>();
   const auto verb = [&](const char* name, const char* what,
                         std::function<Exit(const Target&, const std::string&)> run) {
@@ -174,11 +173,10 @@ void add_keyring(CLI::App& app, Chosen& chosen) {
           const auto path = keyring_path(*from);
           return path ? run(target, *path) : complain(path.error(), Exit::BadConfiguration);
         });
-    CLI::Option* file = made->add_option("-f,--file", from->file, "the keyring")->type_name("FILE");
-    made->add_option(
-            "-c,--config", from->config,
-            "the configuration whose gossip.keyring is meant, /etc/muster/muster.yaml if neither "
-            "is given")
+    CLI::Option* file =
+        made->add_option("-f,--file", from->file, "the keyring file")->type_name("FILE");
+    made->add_option("-c,--config", from->config,
+                     "use gossip.keyring of this configuration; default: /etc/muster/muster.yaml")
         ->type_name("FILE")
         ->excludes(file);
     return made;
@@ -192,19 +190,19 @@ void add_keyring(CLI::App& app, Chosen& chosen) {
         ->add_option("key", from->id, "as `muster keyring list` shows it")
         ->required();
   };
-  verb("generate", "make a keyring with one new key",
+  verb("generate", "Create a keyring with one new key",
        [](const Target&, const std::string& path) { return make(path); });
-  verb("list", "which keys there are; never the keys themselves",
+  verb("list", "List the key IDs; never prints a key",
        [](const Target& target, const std::string& path) {
          return change(path, [&](const std::string& ring) { return list(ring, target.json()); });
        });
-  verb("add", "add a new key, which opens but does not seal yet",
+  verb("add", "Add a key that decrypts but does not encrypt yet",
        [from](const Target&, const std::string& path) {
          return change(path, [&](const std::string& ring) { return add(ring, from->from_stdin); });
        })
-      ->add_flag("--stdin", from->from_stdin, "take the key, in base64, from standard input");
-  verb_on_key("use", "seal under this key from now on", use);
-  verb_on_key("remove", "forget a key that does not seal", remove);
+      ->add_flag("--stdin", from->from_stdin, "read the key, in base64, from standard input");
+  verb_on_key("use", "Encrypt with this key from now on", use);
+  verb_on_key("remove", "Remove a key that is not used for encryption", remove);
 }
 
 }  // namespace muster::agent

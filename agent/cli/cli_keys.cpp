@@ -151,7 +151,7 @@ Exit list(const Target& target, const KeyArguments& from) {
 }  // namespace
 
 void add_keys(CLI::App& app, Chosen& chosen) {
-  CLI::App* kv = add_group(app, "kv", "keys and values that the masters keep");
+  CLI::App* kv = add_group(app, "kv", "Read and write the key-value store");
   const auto arguments = std::make_shared<KeyArguments>();
   const auto key = [&](CLI::App* to) {
     to->add_option("key", arguments->key, "")->type_name(kKeyName)->required();
@@ -162,29 +162,30 @@ void add_keys(CLI::App& app, Chosen& chosen) {
                      "only while the key's modified index is this one")
         ->type_name("N");
   };
-  key(add_word(*kv, chosen, "get", "print a value, its bytes as they are", arguments, get));
+  key(add_word(*kv, chosen, "get", "Print a value unchanged", arguments, get));
   CLI::App* write =
-      add_word(*kv, chosen, "put", "write a value of at most 512 KiB", arguments, put);
+      add_word(*kv, chosen, "put", "Write a value of at most 512 KiB", arguments, put);
   key(write);
   CLI::Option* value = write->add_option("value", arguments->value, "the value");
-  write->add_option("-f,--file", arguments->file, "take it from here; - is standard input")
+  write
+      ->add_option("-f,--file", arguments->file,
+                   "read the value from this file; - is standard input")
       ->type_name("FILE")
       ->excludes(value);
   write->add_flag("--if-absent", arguments->absent, "only if there is no such key")
       ->excludes(index(write));
-  CLI::App* erase = add_word(*kv, chosen, "delete", "delete a key", arguments, remove);
+  CLI::App* erase = add_word(*kv, chosen, "delete", "Delete a key", arguments, remove);
   key(erase);
-  erase->add_flag("--prefix", arguments->below, "every key that begins with it")
+  erase->add_flag("--prefix", arguments->below, "delete every key with this prefix")
       ->excludes(index(erase));
-  CLI::App* listing = add_word(*kv, chosen, "list", "list keys in their order", arguments, list);
-  listing->add_option("prefix", arguments->key, "only those that begin with it")
-      ->type_name(kKeyName);
+  CLI::App* listing = add_word(*kv, chosen, "list", "List keys in sorted order", arguments, list);
+  listing->add_option("prefix", arguments->key, "only keys with this prefix")->type_name(kKeyName);
   add_watch(*listing, chosen);
   CLI::App* follow = add_word(*kv, chosen, "watch",
-                              "print changes as they happen, until interrupted", arguments, watch);
-  follow->add_option("prefix", arguments->key, "only those of keys that begin with it")
-      ->type_name(kKeyName);
-  follow->add_option("--index", arguments->index, "those after this index first")->type_name("N");
+                              "Print changes as they happen, until interrupted", arguments, watch);
+  follow->add_option("prefix", arguments->key, "only keys with this prefix")->type_name(kKeyName);
+  follow->add_option("--index", arguments->index, "first print the changes after this index")
+      ->type_name("N");
 }
 
 }  // namespace muster::agent

@@ -64,25 +64,29 @@ Exit release(const Target& target, const LeaseArguments& from) {
 }  // namespace
 
 void add_leases(CLI::App& app, Chosen& chosen) {
-  CLI::App* lease = add_group(app, "lease", "names that one holder has at a time");
+  CLI::App* lease = add_group(app, "lease", "Manage distributed locks");
   const auto arguments = std::make_shared<LeaseArguments>();
   const auto who = [&](CLI::App* to) {
     to->add_option("name", arguments->name, "the lease")->required();
-    to->add_option("--holder", arguments->holder, "who holds it")->required()->type_name("NAME");
+    to->add_option("--holder", arguments->holder, "name of the holder")
+        ->required()
+        ->type_name("NAME");
     return to;
   };
   const auto token = [&](CLI::App* to) {
-    to->add_option("--token", arguments->token, "that it was granted with")
+    to->add_option("--token", arguments->token, "the lease's fencing token")
         ->required()
         ->type_name("N");
   };
-  add_watch(*add_word(*lease, chosen, "list", "who holds what", arguments, list), chosen);
-  who(add_word(*lease, chosen, "take", "take a lease; prints its fencing token", arguments, take))
-      ->add_option("--ttl", arguments->ttl, "it ends after so long without a renewal")
+  add_watch(*add_word(*lease, chosen, "list", "List leases and their holders", arguments, list),
+            chosen);
+  who(add_word(*lease, chosen, "take", "Acquire a lease and print its fencing token", arguments,
+               take))
+      ->add_option("--ttl", arguments->ttl, "the lease expires after this time without a renewal")
       ->type_name("DURATION")
       ->capture_default_str();
-  token(who(add_word(*lease, chosen, "renew", "hold it for another time", arguments, renew)));
-  token(who(add_word(*lease, chosen, "release", "give it back", arguments, release)));
+  token(who(add_word(*lease, chosen, "renew", "Renew a lease for another TTL", arguments, renew)));
+  token(who(add_word(*lease, chosen, "release", "Release a lease", arguments, release)));
 }
 
 }  // namespace muster::agent

@@ -399,7 +399,7 @@ Exit show_logs(const Target& target, const LogArguments& from) {
   });
   if (copies.empty() && known && !from.follow) {
     return complain(
-        {Code::NotFound, "no copy of " + from.what +
+        {Code::NotFound, "no instance of " + from.what +
                              " runs, and none left any output: see \"muster workloads " +
                              from.what + "\""},
         Exit::NotFound);
@@ -428,21 +428,20 @@ Exit print_output_of(const Target& target, const std::string& workload) {
 
 void add_logs(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<LogArguments>();
-  CLI::App* logs = add_word(app, chosen, "logs", "what a workload's copies have printed",
+  CLI::App* logs = add_word(app, chosen, "logs", "Print the output of a workload's instances",
                             [from](const Target& target) { return show_logs(target, *from); });
   logs->add_option("workload-or-instance", from->what, "a workload or an instance")
       ->type_name(kWorkloadName)
       ->required();
   logs->add_flag("-f,--follow", from->follow,
-                 "go on with what they print, and with copies that replace them");
-  logs->add_option("-n,--lines,--tail", from->lines,
-                   "so many of the last lines of each copy; all: as many as are kept")
+                 "keep printing new output, also of replacement instances");
+  logs->add_option("-n,--lines,--tail", from->lines, "number of lines per instance, or all")
       ->check(CLI::Range(kAllLines, static_cast<std::int64_t>(kLogLinesMax)))
       ->transform([](const std::string& given) {
         return given == "all" ? std::to_string(kAllLines) : given;
       })
       ->default_str(std::to_string(kLinesUsual));
-  logs->add_option("--since", from->since, "only what was printed in this time, such as 5m")
+  logs->add_option("--since", from->since, "only output newer than this, such as 5m")
       ->type_name("DURATION");
 }
 

@@ -61,14 +61,14 @@ std::string brake_text(const json& body) {
 
 void add_brake(CLI::App& app, Chosen& chosen, const std::shared_ptr<OrderArguments>& typed) {
   CLI::App* brake =
-      add_word(app, chosen, "brake", "whether so many nodes have failed that nothing is moved",
+      add_word(app, chosen, "brake", "Show or release the mass-failure brake",
                [](const Target& target) { return show(target, "/v1/brake", brake_text); });
-  add_word(*brake, chosen, "release", "have the work of the failed nodes moved",
+  add_word(*brake, chosen, "release", "Release the brake and move the work of the failed nodes",
            [typed](const Target& target) {
              const std::string body = write_json(json{{"comment", typed->comment}});
              return say_results(target, AgentClient(target).post("/v1/brake/release", body));
            })
-      ->add_option("--comment", typed->comment, "why, for the events")
+      ->add_option("--comment", typed->comment, "reason, kept in the event")
       ->type_name("TEXT");
 }
 
@@ -86,22 +86,25 @@ void add_maintenance(CLI::App& app, Chosen& chosen) {
         ->type_name(what == "node" ? kNodeName : kWorkloadName)
         ->required();
   };
-  on_one(app, "unmanage", "leave a workload's copies alone: neither probed, restarted nor moved",
-         "workload", "unmanage");
-  on_one(app, "manage", "look after a workload again", "workload", "manage");
+  on_one(app, "unmanage", "Stop probing, restarting and moving a workload's instances", "workload",
+         "unmanage");
+  on_one(app, "manage", "Resume probing, restarting and moving a workload's instances", "workload",
+         "manage");
   add_brake(app, chosen, typed);
-  CLI::App* acknowledge =
-      add_group(app, "acknowledge", "forget failures: their alerts end, the flap budget is whole");
-  on_one(*acknowledge, "workload", "its failovers", "workload", "acknowledge");
-  on_one(*acknowledge, "node", "its failures", "node", "acknowledge");
-  CLI::App* group = add_group(app, "group", "workloads of which one copy is the active one");
-  CLI::App* over = add_word(*group, chosen, "switch", "make the standby on a node the active one",
+  CLI::App* acknowledge = add_group(
+      app, "acknowledge", "Clear recorded failures: resolve their alerts, reset the flap budget");
+  on_one(*acknowledge, "workload", "Clear the failovers of a workload", "workload", "acknowledge");
+  on_one(*acknowledge, "node", "Clear the failures of a node", "node", "acknowledge");
+  CLI::App* group = add_group(app, "group", "Manage workloads with an active member and standbys");
+  CLI::App* over = add_word(*group, chosen, "switch", "Switch over to the standby on a node",
                             [typed](const Target& target) {
                               return give_order(target, "workload", typed->name, "switch",
                                                 write_json(json{{"node", typed->node}}));
                             });
   over->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
-  over->add_option("node", typed->node, "where the standby is")->type_name(kNodeName)->required();
+  over->add_option("node", typed->node, "the node of the standby")
+      ->type_name(kNodeName)
+      ->required();
 }
 
 }  // namespace muster::agent

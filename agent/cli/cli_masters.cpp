@@ -114,8 +114,7 @@ Exit list(const Target& target) {
 }  // namespace
 
 void add_masters(CLI::App& app, Chosen& chosen) {
-  CLI::App* masters =
-      add_word(app, chosen, "masters", "who keeps the cluster's state, and how each is", list);
+  CLI::App* masters = add_word(app, chosen, "masters", "List, add and remove masters", list);
   masters->require_subcommand(0, 1);
   const auto name = std::make_shared<std::string>();
   add_watch(*masters, chosen);
@@ -132,30 +131,30 @@ void add_masters(CLI::App& app, Chosen& chosen) {
   const auto body = [](const std::string& node) {
     return node.empty() ? std::string() : write_json(json{{"name", node}});
   };
-  verb("add", "make a node that is set up for it a master", true,
+  verb("add", "Make a node with role: master a voting master", true,
        [body](const AgentClient& client, const std::string& node) {
          return client.post("/v1/masters", body(node));
        });
-  verb("remove", "take a master away; it goes on as an agent", true,
+  verb("remove", "Remove a master; the node continues as an agent", true,
        [](const AgentClient& client, const std::string& node) {
          return client.remove("/v1/masters/" + percent_encoded(node));
        });
   const auto kept = std::make_shared<std::pair<std::uint32_t, std::string>>(0, "10m");
   CLI::App* keep = add_word(
-      *masters, chosen, "keep", "have one that has failed replaced by a spare",
+      *masters, chosen, "keep", "Replace failed masters with spares automatically",
       [kept](const Target& target) {
         return say_results(target,
                            AgentClient(target).post(
                                "/v1/masters/keep",
                                write_json(json{{"count", kept->first}, {"after", kept->second}})));
       });
-  keep->add_option("count", kept->first, "3 or 5; 0: every node with role: master is one")
+  keep->add_option("count", kept->first, "3 or 5; with 0, every node with role: master votes")
       ->type_name("COUNT")
       ->required();
-  keep->add_option("--after", kept->second, "when it has failed for so long")
+  keep->add_option("--after", kept->second, "replace a master that has been down for this time")
       ->type_name("DURATION")
       ->capture_default_str();
-  verb("transfer", "hand the lead to another master", false,
+  verb("transfer", "Make another master the coordinator", false,
        [body](const AgentClient& client, const std::string& node) {
          return client.post("/v1/masters/transfer", body(node));
        });

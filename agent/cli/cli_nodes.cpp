@@ -99,16 +99,18 @@ Exit rebalance_nodes(const Target& target, const NodeArguments& typed) {
 
 void add_rebalance(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<NodeArguments>();
-  CLI::App* word = add_word(app, chosen, "rebalance", "move copies to emptier nodes, one at a time",
-                            typed, rebalance_nodes);
-  CLI::Option* dry = word->add_flag("--dry-run", typed->dry, "only say which copies would move");
+  CLI::App* word =
+      add_word(app, chosen, "rebalance", "Move instances to emptier nodes, one at a time", typed,
+               rebalance_nodes);
+  CLI::Option* dry =
+      word->add_flag("--dry-run", typed->dry, "only show which instances would move");
   CLI::Option* stop =
-      word->add_flag("--stop", typed->stop, "end the one that is under way")->excludes(dry);
-  word->add_flag("--wait", typed->wait, "until no move would help")->excludes(dry, stop);
+      word->add_flag("--stop", typed->stop, "stop the running rebalance")->excludes(dry);
+  word->add_flag("--wait", typed->wait, "wait until the rebalance ends")->excludes(dry, stop);
 }
 
 void add_nodes(CLI::App& app, Chosen& chosen) {
-  CLI::App* node = add_group(app, "node", "what the masters know of a node, and its maintenance");
+  CLI::App* node = add_group(app, "node", "Label, drain, replace and remove nodes");
   const auto typed = std::make_shared<NodeArguments>();
   const auto named = [&](CLI::App* word) {
     word->add_option("name", typed->name, "the node")->type_name(kNodeName)->required();
@@ -118,7 +120,7 @@ void add_nodes(CLI::App& app, Chosen& chosen) {
     CLI::App* word = named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
       return vacate(target, *typed, verb);
     }));
-    word->add_option("--deadline", typed->deadline, "what is still there by then is stopped")
+    word->add_option("--deadline", typed->deadline, "stop instances that remain after this time")
         ->type_name("DURATION")
         ->capture_default_str();
     word->add_flag("--wait", typed->wait, until);
@@ -129,27 +131,28 @@ void add_nodes(CLI::App& app, Chosen& chosen) {
       return mark_node(target, *typed, verb);
     }));
     word->add_option("changes", typed->changes, how)->type_name("CHANGE")->required();
-    word->add_flag("--dry-run", typed->dry, "only say which copies would move");
+    word->add_flag("--dry-run", typed->dry, "only show which instances would move");
   };
-  marking("label", "set labels, which win over its file", "KEY=VALUE, or KEY- to take one away");
-  marking("taint", "keep workloads off it that do not tolerate this",
-          "KEY[=VALUE]:NoSchedule or :NoExecute, or KEY- to take one away");
-  vacating("drain", "move its work elsewhere, and place nothing new there",
-           "until its work is ready elsewhere");
-  vacating("replace", "hand its labels, taints and copies over to another",
-           "until its work is ready elsewhere")
-      ->add_option("new", typed->successor, "the other")
+  marking("label", "Set or remove labels; they override those in the node's file",
+          "KEY=VALUE, or KEY- to remove a label");
+  marking("taint", "Keep workloads off a node unless they tolerate the taint",
+          "KEY[=VALUE]:NoSchedule or :NoExecute, or KEY- to remove a taint");
+  vacating("drain", "Move all instances off a node, and place no new ones there",
+           "wait until its instances are ready on other nodes");
+  vacating("replace", "Move a node's labels, taints and instances to another node",
+           "wait until its instances are ready on other nodes")
+      ->add_option("new", typed->successor, "the node that takes its place")
       ->type_name(kNodeName)
       ->required();
-  vacating("remove", "drain it, have its agent leave, revoke and forget it",
-           "until it is forgotten");
+  vacating("remove", "Drain a node, stop its agent, revoke it and forget it",
+           "wait until the node is removed");
   named(
-      add_word(*node, chosen, "cordon", "place nothing new there; what runs there stays",
+      add_word(*node, chosen, "cordon", "Place no new instances on a node; running ones stay",
                [typed](const Target& target) { return maintain(target, typed->name, "cordon"); }));
-  named(add_word(
-      *node, chosen, "uncordon", "end a drain or a cordon: it takes workloads again",
-      [typed](const Target& target) { return maintain(target, typed->name, "uncordon"); }));
-  named(add_word(*node, chosen, "forget", "take a machine that is gone for good off the record",
+  named(add_word(*node, chosen, "uncordon", "End a drain or cordon", [typed](const Target& target) {
+    return maintain(target, typed->name, "uncordon");
+  }));
+  named(add_word(*node, chosen, "forget", "Delete the record of a node that is gone for good",
                  [typed](const Target& target) {
                    return say_field(
                        target,

@@ -18,7 +18,7 @@ namespace {
 
 Exit serve_page(const Target& target, std::uint16_t port) {
   if (page_digest().empty()) {
-    return complain({Code::NotFound, "this muster was built without its page (MUSTER_PAGE=OFF)"},
+    return complain({Code::NotFound, "this muster was built without the web UI (MUSTER_PAGE=OFF)"},
                     Exit::Failed);
   }
   // What a browser would be refused is said here: who may not read, an agent without a page.
@@ -35,7 +35,7 @@ Exit serve_page(const Target& target, std::uint16_t port) {
   };
   ports.invite = [first = true](const std::string& address) mutable {
     std::fputs(std::exchange(first, false)
-                   ? "Open this address; it is good once. Ctrl-C ends the page.\n"
+                   ? "Open this address; it works once. Ctrl-C closes the web UI.\n"
                    : "That one has been used. For another tab:\n",
                stderr);
     std::puts(address.c_str());
@@ -50,7 +50,7 @@ Exit serve_page(const Target& target, std::uint16_t port) {
 
 void add_page(CLI::App& app, Chosen& chosen) {
   const auto port = std::make_shared<std::uint16_t>(0);
-  add_word(app, chosen, "page", "an address at which a browser on this machine sees the cluster",
+  add_word(app, chosen, "page", "Open the web UI through a local address",
            [port](const Target& target) { return serve_page(target, *port); })
       ->add_option("--port", *port, "on 127.0.0.1; default: any that is free")
       ->type_name("PORT");

@@ -43,7 +43,7 @@ std::string foreseen_time(const json& object, const char* key) {
 
 std::string foreseen_steps(const json& body) {
   const std::vector<json> steps = objects(body, "steps");
-  if (steps.empty()) return "no copy would be placed or stopped\n";
+  if (steps.empty()) return "no instance would be placed or stopped\n";
   TextTable table({"AT", "STEP", "WORKLOAD", "INSTANCE", "NODE", "READY", "WHY"});
   bool guessed = false;
   for (const json& step : steps) {
@@ -54,7 +54,8 @@ std::string foreseen_steps(const json& body) {
                foreseen_time(step, "ready_seconds") + (by_probes ? "*" : ""),
                text(step, "reason")});
   }
-  return table.text() + (guessed ? "* by its probes: no copy of it tells how long it takes\n" : "");
+  return table.text() +
+         (guessed ? "* by its probes: no instance of it tells how long it takes\n" : "");
 }
 
 std::string forecast_text(const json& body) {
@@ -129,21 +130,23 @@ Exit show_forecast(const Target& target, const std::string& query) {
 void add_plan(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<WhatIfArguments>();
   CLI::App* plan =
-      add_word(app, chosen, "plan", "what would happen if; it changes nothing", typed, ask_what_if);
-  CLI::Option* nodes =
-      plan->add_option("--node-fails", typed->nodes, "this node dies; again for more at once")
-          ->type_name(kNodeName)
-          ->allow_extra_args(false);
-  CLI::Option* zone = plan->add_option("--zone-fails", typed->zone, "all nodes of this zone die")
+      add_word(app, chosen, "plan", "Simulate a failure, drain or change without applying it",
+               typed, ask_what_if);
+  CLI::Option* nodes = plan->add_option("--node-fails", typed->nodes,
+                                        "simulate the failure of this node; can be repeated")
+                           ->type_name(kNodeName)
+                           ->allow_extra_args(false);
+  CLI::Option* zone = plan->add_option("--zone-fails", typed->zone,
+                                       "simulate the failure of all nodes in this zone")
                           ->type_name("ZONE")
                           ->excludes(nodes);
-  CLI::Option* drained = plan->add_option("--drain", typed->drain, "this node is drained")
+  CLI::Option* drained = plan->add_option("--drain", typed->drain, "simulate a drain of this node")
                              ->type_name(kNodeName)
                              ->excludes(nodes, zone);
-  plan->add_option("--deadline", typed->deadline, "of that drain; else 1h")
+  plan->add_option("--deadline", typed->deadline, "deadline of that drain; default: 1h")
       ->type_name("DURATION")
       ->needs(drained);
-  plan->add_option("--apply", typed->file, "these workloads are applied; - is standard input")
+  plan->add_option("--apply", typed->file, "simulate applying this file; - is standard input")
       ->type_name("FILE")
       ->excludes(nodes, zone, drained);
 }

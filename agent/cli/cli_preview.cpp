@@ -188,11 +188,13 @@ Exit preview(const Target& target, const PreviewArguments& from) {
 
 void add_preview(CLI::App& alerts, Chosen& chosen) {
   const auto from = std::make_shared<PreviewArguments>();
-  CLI::App* made = add_word(alerts, chosen, "preview", "when the rules of a file would have fired",
-                            from, preview);
+  CLI::App* made = add_word(alerts, chosen, "preview",
+                            "Show when the rules of a file would have fired", from, preview);
   made->add_option("file,-f", from->file, "- is standard input")->type_name("FILE")->required();
-  made->add_option("--node", from->node, "whose history")->type_name(kNodeName)->required();
-  made->add_option("--since", from->since, "from so long ago until now")
+  made->add_option("--node", from->node, "the node whose history is used")
+      ->type_name(kNodeName)
+      ->required();
+  made->add_option("--since", from->since, "time range, ending now")
       ->type_name("DURATION")
       ->capture_default_str();
 }

@@ -28,11 +28,12 @@ std::string sealing_text(const json& secrets) {
   const std::string keys = words_in(secrets, "keys");
   if (const std::string problem = text(secrets, "problem"); !problem.empty())
     return "THIS MASTER " + problem;
-  if (keys.empty()) return "not sealed on the masters' disks: set secrets.keyring";
+  if (keys.empty()) return "not encrypted on the masters' disks: set secrets.keyring";
   const std::string first = keys.substr(0, keys.find(','));
   const std::string used = words_in(secrets, "keys_in_use");
   const bool all = !yes(secrets, "clear_text") && (used.empty() || used == first);
-  return "sealed with key " + first + (all ? "" : ", but not all yet: each master needs it first");
+  return "encrypted with key " + first +
+         (all ? "" : ", but not all yet: each master needs it first");
 }
 
 std::string or_dash(const std::string& value) { return value.empty() ? "-" : value; }
@@ -79,7 +80,7 @@ std::string status_text(const Target& target, const json& body) {
   }
   if (const std::string nodes = words_in(body, "unfenced_nodes"); !nodes.empty()) {
     line("NO FENCER",
-         "on " + nodes + ": exclusive copies there outlive an agent that hangs or dies");
+         "on " + nodes + ": exclusive instances there outlive an agent that hangs or dies");
   }
   if (const json& secrets = field(body, "secrets"); secrets.is_object())
     line("secrets", sealing_text(secrets));
@@ -99,7 +100,7 @@ std::string status_text(const Target& target, const json& body) {
                               " talks to this one and belongs to another cluster that is named the "
                               "same");
   }
-  if (yes(body, "insecure")) line("INSECURE", "nobody who reaches it has to prove who they are");
+  if (yes(body, "insecure")) line("INSECURE", "this agent does not authenticate its clients");
   return out;
 }
 
@@ -209,14 +210,16 @@ std::string nodes_text(const json& body) {
 }  // namespace
 
 void add_reads(CLI::App& app, Chosen& chosen) {
-  add_word(app, chosen, "status", "how this agent and its cluster are", [](const Target& target) {
-    return show(target, "/v1/status", [&](const json& body) { return status_text(target, body); });
-  });
+  add_word(app, chosen, "status", "Show the state of this agent and its cluster",
+           [](const Target& target) {
+             return show(target, "/v1/status",
+                         [&](const json& body) { return status_text(target, body); });
+           });
   add_watch(
-      *add_word(app, chosen, "members", "who takes part, as this agent sees it",
+      *add_word(app, chosen, "members", "List the cluster members as this agent sees them",
                 [](const Target& target) { return show(target, "/v1/members", members_text); }),
       chosen);
-  add_watch(*add_word(app, chosen, "nodes", "where workloads can run, as the masters see it",
+  add_watch(*add_word(app, chosen, "nodes", "List the nodes with their capacity and conditions",
                       [](const Target& target) { return show(target, "/v1/nodes", nodes_text); }),
             chosen);
 }

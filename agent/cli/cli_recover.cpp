@@ -221,15 +221,15 @@ void add_recover(CLI::App& app, Chosen& chosen) {
   const auto given = std::make_shared<RecoverArguments>();
   CLI::App* recover =
       add_word(app, chosen, "recover",
-               "go on with this master alone when most are gone for good; its agent does not run",
+               "Recover from this master alone after losing the majority; stop its agent first",
                [given](const Target&) { return run_recover(*given); });
   recover->add_flag("--from-surviving-master", given->from_surviving_master,
-                    "from what this master has on its disk");
-  recover->add_flag("--yes", given->yes, "do it, and not only say what would be done");
+                    "use the state on this master's disk");
+  recover->add_flag("--yes", given->yes, "recover; without this, only show what would be done");
   add_configuration(*recover, given->config, given->data_dir);
   recover->footer(
       "On a secured cluster: the master keeps its identity, and tokens to use the API stay good.\n"
-      "Where identity.dir is missing it is made anew, with an admin's token, as by\n"
+      "Where identity.dir is missing it is made again, with an admin's token, as by\n"
       "`muster snapshot restore`. A machine that is gone is replaced with `muster revoke` and "
       "`muster join`.");
 }

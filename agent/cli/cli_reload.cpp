@@ -38,10 +38,9 @@ Exit reload(const std::string& file) {
 
 void add_reload(CLI::App& app, Chosen& chosen) {
   const auto file = std::make_shared<std::string>(Target{}.config);
-  add_word_alone(app, chosen, "reload",
-                 "have the agent of this machine take what has changed in its configuration",
+  add_word_alone(app, chosen, "reload", "Reload the configuration of the agent on this machine",
                  [file](const Target&) { return reload(*file); })
-      ->add_option("-c,--config", *file, "with which the agent was started")
+      ->add_option("-c,--config", *file, "the file that the agent was started with")
       ->type_name("FILE")
       ->capture_default_str();
 }

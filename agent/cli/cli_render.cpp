@@ -182,13 +182,15 @@ Exit render_files(const Target& target, const RenderArguments& from) {
 
 void add_render(CLI::App& config, Chosen& chosen) {
   const auto from = std::make_shared<RenderArguments>();
-  CLI::App* made = add_word(config, chosen, "render",
-                            "what the files of a workload would be on a node; writes nothing", from,
-                            render_files);
+  CLI::App* made =
+      add_word(config, chosen, "render", "Print a workload's files as a node would render them",
+               from, render_files);
   made->add_option("workload", from->workload, "")->type_name(kWorkloadName)->required();
-  made->add_option("--node", from->node, "for this one")->type_name(kNodeName)->required();
+  made->add_option("--node", from->node, "the node to render for")
+      ->type_name(kNodeName)
+      ->required();
   made->add_option("--with", from->paths,
-                   "in place of the file of this name in its set; or NAME=FILE")
+                   "use this file instead of the stored one with that name; or NAME=FILE")
       ->type_name("FILE");
 }
 

@@ -101,7 +101,7 @@ std::string rollout_text(const json& workload) {
   const json& rollout = field(workload, "rollout");
   std::string out = stale_line(workload) + text(workload, "name") + ", revision " +
                     digits(workload, "revision") + ": ";
-  if (rollout.is_null()) return out + "there were no copies to replace\n" + reasons_of(workload);
+  if (rollout.is_null()) return out + "there were no instances to replace\n" + reasons_of(workload);
   out += text(rollout, "state") + (yes(rollout, "canary") ? ", canaries only" : "") + "; " +
          digits(rollout, "new") + " new of " + digits(workload, "wanted") + ", " +
          digits(rollout, "healthy") + " healthy, " + digits(rollout, "old") + " old\n";
@@ -131,8 +131,7 @@ Exit rollout_status(const Target& target, const RolloutArguments& typed) {
 }  // namespace
 
 void add_rollouts(CLI::App& app, Chosen& chosen) {
-  CLI::App* group =
-      add_group(app, "rollout", "a workload's revisions, and how the newest goes out");
+  CLI::App* group = add_group(app, "rollout", "Manage the rollout and rollback of a workload");
   const auto typed = std::make_shared<RolloutArguments>();
   const auto named = [&](CLI::App* word) {
     word->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
@@ -147,31 +146,31 @@ void add_rollouts(CLI::App& app, Chosen& chosen) {
     }));
   };
   const auto commented = [&](CLI::App* word) {
-    word->add_option("--comment", typed->comment, "why, for others")->type_name("TEXT");
+    word->add_option("--comment", typed->comment, "reason, shown to other users")
+        ->type_name("TEXT");
     return word;
   };
-  CLI::App* status =
-      named(add_word(*group, chosen, "status", "how far it has come", typed, rollout_status));
+  CLI::App* status = named(add_word(*group, chosen, "status", "Show the progress of the rollout",
+                                    typed, rollout_status));
   CLI::Option* waits =
-      status->add_flag("--wait", typed->wait, "until it is over; it fails when the roll-out does");
-  status->add_option("--timeout", typed->timeout, "how long to wait at most")
+      status->add_flag("--wait", typed->wait, "wait until the rollout ends; fail if it fails");
+  status->add_option("--timeout", typed->timeout, "maximum time to wait")
       ->type_name("DURATION")
       ->capture_default_str()
       ->needs(waits);
-  named(add_word(*group, chosen, "history", "its last revisions, and how each has ended",
+  named(add_word(*group, chosen, "history", "List the kept revisions and their results",
                  [typed](const Target& target) {
                    return show(target, typed->path() + "/revisions", revisions_text);
                  }));
-  named(
-      add_word(*group, chosen, "diff", "what differs between two revisions", typed, diff_revisions))
-      ->add_option("revisions", typed->revisions, "from, to; else the last two")
+  named(add_word(*group, chosen, "diff", "Compare two revisions", typed, diff_revisions))
+      ->add_option("revisions", typed->revisions, "the revisions to compare; default: the last two")
       ->type_name("REVISION")
       ->expected(0, 2);
-  commented(order("pause", "exchange no more copies, and let no deadline run"));
-  order("resume", "go on, also after a failure");
-  order("promote", "go on from the canaries to all");
-  commented(order("revert", "go back, without a canary"))
-      ->add_option("revision", typed->revision, "else the last that was healthy as a whole")
+  commented(order("pause", "Pause the rollout and its deadline"));
+  order("resume", "Resume a paused or failed rollout");
+  order("promote", "Promote the canaries and update all instances");
+  commented(order("revert", "Roll back to an earlier revision, without a canary"))
+      ->add_option("revision", typed->revision, "default: the last revision that was fully healthy")
       ->type_name("REVISION")
       ->check(CLI::PositiveNumber);
 }

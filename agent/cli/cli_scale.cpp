@@ -47,7 +47,7 @@ Exit scale_or_show(const Target& target, const ScaleArguments& typed) {
   if (typed.count.empty()) return show(target, path, scale_text);
   const json copies = typed.count == "auto" ? json("auto") : read_json(typed.count);
   if (typed.count != "auto" && !copies.is_number_unsigned())
-    return complain({Code::InvalidArgument, "the count is a number of copies, or auto"},
+    return complain({Code::InvalidArgument, "the count is a number of instances, or auto"},
                     Exit::Usage);
   return say_results(target, AgentClient(target).post(path, write_json(json{{"copies", copies}})));
 }
@@ -57,10 +57,10 @@ Exit scale_or_show(const Target& target, const ScaleArguments& typed) {
 void add_scale(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<ScaleArguments>();
   CLI::App* word =
-      add_word(app, chosen, "scale", "set how many copies a workload has, or see why so many",
+      add_word(app, chosen, "scale", "Set the number of instances, or explain the current number",
                typed, scale_or_show);
   word->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
-  word->add_option("count", typed->count, "a number; auto gives it back to its autoscaler")
+  word->add_option("count", typed->count, "a number, or auto to resume autoscaling")
       ->type_name("COUNT");
 }
 

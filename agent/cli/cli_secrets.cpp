@@ -54,7 +54,7 @@ Exit show_versions(const Target& target, const std::string& path, const char* li
 }  // namespace
 
 void add_secrets(CLI::App& app, Chosen& chosen) {
-  CLI::App& secret = *add_group(app, "secret", "values for workloads that nobody can read back");
+  CLI::App& secret = *add_group(app, "secret", "Manage secrets, which only workloads can read");
   const auto from = std::make_shared<SecretArguments>();
   const auto named = [&](const char* name, const char* what,
                          Exit (*run)(const Target&, const SecretArguments&)) {
@@ -62,20 +62,20 @@ void add_secrets(CLI::App& app, Chosen& chosen) {
     made->add_option("name", from->name, "the secret")->type_name("SECRET")->required();
     return made;
   };
-  named("put", "make a new version of what standard input has", put_value)
-      ->add_option("-f,--file", from->file, "take it from here")
+  named("put", "Store a new version from standard input or a file", put_value)
+      ->add_option("-f,--file", from->file, "read the value from this file")
       ->type_name("FILE");
-  add_watch(*add_word(secret, chosen, "list", "those there are, and who uses each",
+  add_watch(*add_word(secret, chosen, "list", "List secrets and the workloads that use them",
                       [](const Target& target) {
                         return show_versions(target, "/v1/secrets", "secrets");
                       }),
             chosen);
-  add_watch(*named("history", "the versions that are kept",
+  add_watch(*named("history", "List the kept versions",
                    [](const Target& target, const SecretArguments& typed) {
                      return show_versions(target, secret_path(typed), "versions");
                    }),
             chosen);
-  named("delete", "take one away that nobody uses",
+  named("delete", "Delete an unused secret",
         [](const Target& target, const SecretArguments& typed) {
           return say_field(target, AgentClient(target).remove(secret_path(typed)), "result");
         });

@@ -46,7 +46,7 @@ std::string services_text(const json& body, const std::vector<json>& services) {
                number(one, "port") == 0 ? "auto" : digits(one, "port"),
                place_text(one, "address_port"), text(one, "balance"), routes_text(one)});
     const std::string why = text(one, "why_no_address");
-    if (!why.empty()) remarks += text(one, "name") + " has no virtual address: " + why + "\n";
+    if (!why.empty()) remarks += text(one, "name") + " has no service IP: " + why + "\n";
   }
   table.drop_unused({"ADDRESS", "ROUTES"});
   const char* stale =
@@ -88,7 +88,7 @@ std::string why_service_text(const Target& target, const json& body) {
         out += "     " + said + "\n";
     }
   }
-  return field(body, "endpoints").empty() ? out + "it has no copy: see \"muster workloads\"\n"
+  return field(body, "endpoints").empty() ? out + "it has no instance: see \"muster workloads\"\n"
                                           : out;
 }
 
@@ -139,17 +139,18 @@ Exit discover(const Target& target) {
 
 void add_services(CLI::App& app, Chosen& chosen) {
   const auto name = std::make_shared<std::string>();
-  CLI::App* services =
-      add_word(app, chosen, "services", "what clients can reach, and where it is ready",
-               [name](const Target& target) {
-                 if (!name->empty()) return show_service(target, *name, service_text);
-                 return show(target, "/v1/services", [](const json& body) {
-                   return services_text(body, objects(body, "services"));
-                 });
-               });
+  CLI::App* services = add_word(app, chosen, "services", "List services and their ready endpoints",
+                                [name](const Target& target) {
+                                  if (!name->empty())
+                                    return show_service(target, *name, service_text);
+                                  return show(target, "/v1/services", [](const json& body) {
+                                    return services_text(body, objects(body, "services"));
+                                  });
+                                });
   services->add_option("name", *name, "one service, with its endpoints")->type_name("SERVICE");
   add_watch(*services, chosen);
-  add_word(*app.get_subcommand("why"), chosen, "service", "each copy of a service, in or out",
+  add_word(*app.get_subcommand("why"), chosen, "service",
+           "Explain why each instance is in or out of a service",
            [name](const Target& target) {
              return show_service(target, *name,
                                  [&](const json& body) { return why_service_text(target, body); });
@@ -157,13 +158,13 @@ void add_services(CLI::App& app, Chosen& chosen) {
       ->add_option("name", *name, "the service")
       ->type_name("SERVICE")
       ->required();
-  add_word(*add_group(app, "dns", "the names of services and nodes"), chosen, "forward",
-           "print what a resolver needs to ask this agent for them",
+  add_word(*add_group(app, "dns", "Connect a DNS resolver to muster"), chosen, "forward",
+           "Print a resolver configuration that forwards to this agent",
            [name](const Target& target) { return print_forwarding(target, *name); })
-      ->add_option("resolver", *name, "which one")
+      ->add_option("resolver", *name, "the resolver to configure")
       ->required()
       ->check(CLI::IsMember({"unbound", "dnsmasq", "bind"}));
-  add_word_alone(app, chosen, "discover", "list the masters that announce themselves on this link",
+  add_word_alone(app, chosen, "discover", "List the masters that announce themselves by mDNS",
                  discover);
 }
 

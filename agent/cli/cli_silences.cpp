@@ -134,18 +134,18 @@ Exit end(const Target& target, const SilenceArguments& from) {
 }  // namespace
 
 void add_silences(CLI::App& app, Chosen& chosen) {
-  CLI::App* silence = add_group(app, "silence", "alerts that nobody wants to hear of");
+  CLI::App* silence = add_group(app, "silence", "Mute the notifications of matching alerts");
   const auto arguments = std::make_shared<SilenceArguments>();
-  add_watch(*add_word(*silence, chosen, "list", "which there are", arguments, list), chosen);
+  add_watch(*add_word(*silence, chosen, "list", "List silences", arguments, list), chosen);
   CLI::App* made =
-      add_word(*silence, chosen, "add", "silence alerts that all matchers match; prints the id",
+      add_word(*silence, chosen, "add", "Silence the alerts that match all matchers; print the ID",
                arguments, add);
   made->add_option("matcher", arguments->matchers,
                    "such as NodeFailed, node=w17, 'workload=~\"web-.*\"' or 'node~w*'")
       ->required();
   made->footer(alerts_there_are());
   add_for_and_why(*made, arguments->duration, arguments->comment);
-  add_word(*silence, chosen, "end", "end a silence", arguments, end)
+  add_word(*silence, chosen, "end", "End a silence", arguments, end)
       ->add_option("id", arguments->id, "")
       ->required();
 }

@@ -112,11 +112,10 @@ Status save(const Target& target, const SnapshotArguments& arguments) {
   if (Status written = failover::write_private_file(arguments.file, *bytes); !written) {
     return written;
   }
-  std::printf(
-      "%s: cluster %s at index %llu, %zu bytes%s\n", arguments.file.c_str(),
-      snapshot->info.cluster.c_str(), static_cast<unsigned long long>(snapshot->info.index),
-      bytes->size(),
-      sealed ? ", encrypted" : "; it holds the cluster's keys: keep it where nobody else reads it");
+  std::printf("%s: cluster %s at index %llu, %zu bytes%s\n", arguments.file.c_str(),
+              snapshot->info.cluster.c_str(), static_cast<unsigned long long>(snapshot->info.index),
+              bytes->size(),
+              sealed ? ", encrypted" : "; it holds the cluster's keys: keep it private");
   return {};
 }
 
@@ -165,9 +164,14 @@ Status inspect(const Target& target, const SnapshotArguments& arguments) {
     masters += (masters.empty() ? "" : ", ") + name + " (" + address + ")";
   }
   std::printf(
-      "cluster     %s (id %s)\nindex       %llu\nterm        %llu\ntaken       %s by %s\n"
-      "masters     %s\nencrypted   %s\nstate       format %llu, %llu bytes, whole\n"
-      "in it       %zu nodes, %zu workloads, %zu placed copies, %zu keys\n",
+      "cluster     %s (id %s)\n"
+      "index       %llu\n"
+      "term        %llu\n"
+      "taken       %s by %s\n"
+      "masters     %s\n"
+      "encrypted   %s\n"
+      "state       format %llu, %llu bytes, whole\n"
+      "in it       %zu nodes, %zu workloads, %zu placed instances, %zu keys\n",
       info.cluster.c_str(), info.cluster_id.empty() ? "none" : info.cluster_id.c_str(),
       static_cast<unsigned long long>(info.index), static_cast<unsigned long long>(info.term),
       time_text(info.taken_at).c_str(), info.taken_by.c_str(), masters.c_str(),
@@ -241,10 +245,11 @@ Exit exit_of_file(Code code) {
 }  // namespace
 
 void add_configuration(CLI::App& to, std::string& config, std::string& data_dir) {
-  to.add_option("-c,--config", config, "configuration of this node")
+  to.add_option("-c,--config", config, "the agent's configuration file")
       ->type_name("FILE")
       ->capture_default_str();
-  to.add_option("--data-dir", data_dir, "instead of the configuration's")->type_name("DIR");
+  to.add_option("--data-dir", data_dir, "data directory; default: from the configuration")
+      ->type_name("DIR");
 }
 
 Result<Config> config_of(const std::string& path, const std::string& data_dir) {
@@ -305,31 +310,29 @@ Exit restore_snapshot(const SnapshotArguments& given) {
 }
 
 void add_snapshot(CLI::App& app, Chosen& chosen) {
-  CLI::App* snapshot = add_group(app, "snapshot", "keep the cluster's state in a file");
+  CLI::App* snapshot = add_group(app, "snapshot", "Back up and restore the cluster state");
   const auto given = std::make_shared<SnapshotArguments>();
   const auto verb = [&](const char* name, const char* what,
                         Exit (*run)(const Target&, const SnapshotArguments&)) {
     CLI::App* made = add_word(*snapshot, chosen, name, what, given, run);
     made->add_option("file", given->file, "the snapshot")->required();
     made->add_option("--passphrase-file", given->passphrase_file,
-                     "its first line encrypts and decrypts it")
+                     "file whose first line is the passphrase")
         ->type_name("FILE");
     return made;
   };
-  verb("save", "take one of the running cluster",
+  verb("save", "Save a snapshot of the running cluster",
        [](const Target& target, const SnapshotArguments& from) {
          const Status done = save(target, from);
          return done ? Exit::Done : complain(done.error(), exit_of(done.error().code));
        });
-  verb("inspect", "whether it is whole, and what is in it",
+  verb("inspect", "Verify a snapshot and summarize its content",
        [](const Target& target, const SnapshotArguments& from) {
          const Status done = inspect(target, from);
          return done ? Exit::Done : complain(done.error(), exit_of_file(done.error().code));
        });
   CLI::App* restoring =
-      verb("restore",
-           "begin the cluster again from it, with this node as its only master; its "
-           "agent does not run",
+      verb("restore", "Restore a snapshot with this node as the only master; stop its agent first",
            [](const Target&, const SnapshotArguments& from) { return restore_snapshot(from); });
   add_configuration(*restoring, given->config, given->data_dir);
   restoring->footer(kOfSecured);

@@ -11,6 +11,7 @@
 
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_workloads.h"
 #include "agent/config/yaml_api.h"
 #include "agent/config/yaml_config.h"
 #include "agent/config/yaml_web_config.h"
@@ -189,8 +190,9 @@ Exit validate_file(const std::string& path) {
   if (*kind == FileKind::Workloads) {
     const auto specs = workloads::parse_workloads(*text, name);
     if (!specs) return complain(specs.error(), Exit::BadConfiguration);
-    std::printf("%s: %zu workload%s, nothing wrong\n", name.c_str(), specs->size(),
-                specs->size() == 1 ? "" : "s");
+    const bool warned = warn_of_shell_syntax(*specs);
+    std::printf("%s: %zu workload%s, %s\n", name.c_str(), specs->size(),
+                specs->size() == 1 ? "" : "s", warned ? "valid, with warnings" : "nothing wrong");
     return Exit::Done;
   }
   const auto config = parse_config(*text, name);
@@ -212,15 +214,16 @@ Exit validate_file(const std::string& path) {
 }
 
 void add_agent_options(CLI::App& agent, AgentArguments& to) {
-  agent.add_option("-c,--config", to.config, "configuration of this node")->type_name("FILE");
-  agent.add_flag("--dev", to.dev, "a cluster of one node, with throw-away data");
-  agent.add_flag("--insecure", to.insecure, "allow addresses that others can reach");
+  agent.add_option("-c,--config", to.config, "the agent's configuration file")->type_name("FILE");
+  agent.add_flag("--dev", to.dev, "run a single-node cluster with temporary data");
+  agent.add_flag("--insecure", to.insecure,
+                 "allow listening beyond loopback without authentication");
   const auto root = [&](const char* name, std::string& value, const char* what) {
     agent.add_option(name, value, what)->type_name("DIR")->group("Metrics");
   };
   root("--path.procfs", to.procfs, "read this instead of /proc");
   root("--path.sysfs", to.sysfs, "read this instead of /sys");
-  root("--path.rootfs", to.rootfs, "the machine's file systems are mounted below this");
+  root("--path.rootfs", to.rootfs, "directory under which the host's file systems are mounted");
   const char* group = "With --dev";
   agent.add_option("--data-dir", to.data_dir, "keep the data here")->type_name("DIR")->group(group);
   agent.add_option("--address", to.address, "listen here instead of 127.0.0.1")
@@ -242,20 +245,19 @@ void add_agent_options(CLI::App& agent, AgentArguments& to) {
 void add_agent(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<AgentArguments>();
   add_agent_options(
-      *add_word_alone(app, chosen, "agent", "run an agent in the foreground",
+      *add_word_alone(app, chosen, "agent", "Run the agent in the foreground",
                       [from](const Target&) { return static_cast<Exit>(run_configured(*from)); }),
       *from);
 }
 
 void add_validate(CLI::App& app, Chosen& chosen) {
   const auto file = std::make_shared<std::string>();
-  add_word_alone(app, chosen, "validate",
-                 "find what is wrong in a configuration or a file of workloads",
+  add_word_alone(app, chosen, "validate", "Check a workload file or an agent configuration file",
                  [file](const Target&) { return validate_file(*file); })
       ->add_option("-f,--file", *file, "YAML or JSON; - is standard input")
       ->type_name("FILE")
       ->required();
-  add_word_alone(app, chosen, "version", "say which version this is", [](const Target&) {
+  add_word_alone(app, chosen, "version", "Print the version", [](const Target&) {
     std::puts("muster " MUSTER_VERSION);
     return Exit::Done;
   });

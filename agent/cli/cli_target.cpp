@@ -122,9 +122,9 @@ Status resolve(Target& target) {
   if (target.plain) address.erase(0, 7);
   if (target.https) address.erase(0, 8);
   if (address.ends_with('/')) address.pop_back();
-  const auto parsed = parse_address(address);
+  const auto parsed = parse_address(address, ListenConfig().http_port);
   if (!parsed) return fail(Code::InvalidArgument, "--address: " + parsed.error().text);
-  if (address.starts_with('[')) address = parsed->text();
+  address = parsed->text();
   look_into_config(target);
   return {};
 }

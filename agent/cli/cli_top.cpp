@@ -204,9 +204,9 @@ Exit top(const Target& target, bool one_frame) {
 
 void add_top(CLI::App& app, Chosen& chosen) {
   const auto one_frame = std::make_shared<bool>(false);
-  add_word(app, chosen, "top", "how this node and the others are doing, again and again",
+  add_word(app, chosen, "top", "Show the load of all nodes, updated live",
            [one_frame](const Target& target) { return top(target, *one_frame); })
-      ->add_flag("--once", *one_frame, "one frame, as plain text");
+      ->add_flag("--once", *one_frame, "print one screen as plain text");
 }
 
 }  // namespace muster::agent

@@ -86,23 +86,24 @@ Status certify(const Target& target, const UserArguments& from) {
 }  // namespace
 
 void add_users(CLI::App& app, Chosen& chosen) {
-  CLI::App* user = add_group(app, "user", "certificates of people and programs for the API");
+  CLI::App* user = add_group(app, "user", "Manage client certificates for the API");
   const auto from = std::make_shared<UserArguments>();
   CLI::App* made =
-      add_word(*user, chosen, "certificate", "make a key here and have it certified",
+      add_word(*user, chosen, "certificate", "Create a key here and have the cluster sign it",
                [from](const Target& target) {
                  const Status done = certify(target, *from);
                  return done ? Exit::Done : complain(done.error(), exit_of(done.error().code));
                });
-  made->add_option("name", from->name, "of the person or the program")->required();
-  made->add_option("--role", from->role, "what it may do")
+  made->add_option("name", from->name, "name of the person or program")->required();
+  made->add_option("--role", from->role, "the role of the certificate")
       ->required()
       ->check(CLI::IsMember({"admin", "operator", "viewer"}));
-  made->add_option("--out", from->out, "writes FILE.pem and FILE.key; never over what is there")
+  made->add_option("--out", from->out,
+                   "write FILE.pem and FILE.key; existing files are not overwritten")
       ->type_name("FILE")
       ->required();
-  made->add_option("--ttl", from->ttl, "how long it is good, as 24h; else 720h, at most 8760h");
-  add_watch(*add_word(*user, chosen, "list", "which certificates are good now",
+  made->add_option("--ttl", from->ttl, "validity, such as 24h; default 720h, at most 8760h");
+  add_watch(*add_word(*user, chosen, "list", "List the valid client certificates",
                       [](const Target& target) {
                         return print_answer(target, "/v1/users/certificates", certificates_text);
                       }),

@@ -97,11 +97,11 @@ std::optional<Status> outcome_of(const AgentClient& client, const json& workload
   const json& rollout = field(workload, "rollout");
   const std::string why = text(rollout, "why").empty() ? "" : ": " + text(rollout, "why");
   if (yes(rollout, "needs_operator"))
-    return fail(Code::Conflict, "the roll-out of " + name + " is paused" + why);
+    return fail(Code::Conflict, "the rollout of " + name + " is paused" + why);
   if (yes(rollout, "under_way")) return std::nullopt;
   if (text(rollout, "state") == "reverted" && !was_over)
     return fail(Code::Conflict,
-                name + " was reverted to revision " + digits(rollout, "like") + why);
+                name + " was rolled back to revision " + digits(rollout, "like") + why);
   if (const std::string failure = failure_of(workload); !failure.empty())
     return fail(Code::Conflict, failure);
   if (is_out_but_for_some(workload)) {
@@ -227,7 +227,7 @@ void warn_of_enabled_units(const Target& target, const std::vector<std::string>&
       complain(
           {Code::Timeout, "should the unit of " + *name + " be enabled, it starts at boot on " +
                               "every node: \"muster workloads " + *name +
-                              "\" says so once its copies are ready"},
+                              "\" says so once its instances are ready"},
           Exit::Done);
     }
     ++name;

@@ -120,19 +120,19 @@ Exit why_workload(const Target& target, const std::string& name) {
 }  // namespace
 
 void add_why(CLI::App& app, Chosen& chosen) {
-  CLI::App* why = add_group(app, "why", "what happened, and on which evidence");
+  CLI::App* why = add_group(app, "why", "Explain what happened, with the evidence");
   const auto name = std::make_shared<std::string>();
-  add_word(*why, chosen, "node", "to a node, as this agent saw it",
+  add_word(*why, chosen, "node", "Explain a node's state changes as this agent saw them",
            [name](const Target& target) { return why_node(target, *name); })
       ->add_option("name", *name, "the node")
       ->type_name(kNodeName)
       ->required();
-  add_word(*why, chosen, "workload", "to a workload and its copies, step by step",
+  add_word(*why, chosen, "workload", "Explain the decisions about a workload, step by step",
            [name](const Target& target) { return why_workload(target, *name); })
       ->add_option("name", *name, "the workload")
       ->type_name(kWorkloadName)
       ->required();
-  add_word(*why, chosen, "alert", "to an alert, or before each one of a name",
+  add_word(*why, chosen, "alert", "Explain what led to an alert",
            [name](const Target& target) {
              return show(target, "/v1/why/alert/" + percent_encoded(*name), why_alert_text);
            })
@@ -140,7 +140,7 @@ void add_why(CLI::App& app, Chosen& chosen) {
       ->type_name("ALERT")
       ->required();
   const auto instance = std::make_shared<std::uint64_t>();
-  add_word(*why, chosen, "instance", "to one copy",
+  add_word(*why, chosen, "instance", "Explain the history of one instance",
            [instance](const Target& target) {
              return show(target, "/v1/why/instance/" + std::to_string(*instance),
                          why_workload_text);

@@ -66,9 +66,9 @@ std::string unknown_option(const CLI::App& word, const std::string& typed) {
 std::string unknown_word(const CLI::App& word, const std::string& typed) {
   const std::vector<std::string> known = words_of(word);
   if (spelled(word) == "muster secret put")  // and it is not said again
-    return "a value is no word of the command line: give it on standard input, or with --file";
+    return "a secret is not accepted as an argument: give it on standard input, or with --file";
   if (known.empty() || !word.get_subcommands().empty()) {
-    return in_quotes(typed) + " is one word too many: " + needed(word);
+    return in_quotes(typed) + " is one argument too many: " + needed(word);
   }
   const std::string meant = nearest(typed, known);
   const std::string none = spelled(word) + " has no " + in_quotes(typed);
@@ -116,12 +116,12 @@ std::vector<const CLI::Option*> options_in(const CLI::App& word) {
   return options;
 }
 
-std::string complaint(const CLI::App& app, const CLI::ParseError& error, int argc, char** argv) {
+std::string complaint(const CLI::App& app, const CLI::ParseError& error,
+                      const std::vector<std::string>& arguments) {
   const CLI::App& word = reached(app);
   // CLI11 tells of what is missing before it tells of the word that it did not know.
   const std::vector<std::string> unknown = app.remaining(true);
-  for (int i = 1; i < argc; ++i) {
-    const std::string typed = argv[i];
+  for (const std::string& typed : arguments) {
     if (std::find(unknown.begin(), unknown.end(), typed) == unknown.end()) continue;
     return typed.starts_with("-") ? unknown_option(word, typed) : unknown_word(word, typed);
   }
@@ -129,7 +129,7 @@ std::string complaint(const CLI::App& app, const CLI::ParseError& error, int arg
   const std::string line = said.substr(0, said.find('\n'));
   if (error.get_name() != "RequiredError") return line;
   if (word.get_require_subcommand_min() > 0) {
-    return spelled(word) + " needs one more word: " + listed(words_of(word));
+    return spelled(word) + " needs a subcommand: " + listed(words_of(word));
   }
   return line + ": " + needed(word);
 }

@@ -26,8 +26,8 @@ namespace muster::agent {
 [[nodiscard]] std::vector<const CLI::Option*> options_in(const CLI::App& word);
 
 // Why this command line cannot be done, in one line that says what to write instead.
-[[nodiscard]] std::string complaint(const CLI::App& app, const CLI::ParseError& error, int argc,
-                                    char** argv);
+[[nodiscard]] std::string complaint(const CLI::App& app, const CLI::ParseError& error,
+                                    const std::vector<std::string>& arguments);
 
 // `muster help WORD...`: prints the help of this word.
 Exit help(const CLI::App& app, const std::vector<std::string>& words);

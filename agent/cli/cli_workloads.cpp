@@ -1,6 +1,7 @@
 // muster workloads: what runs where.
 #include "agent/cli/cli_workloads.h"
 
+#include <cstdio>
 #include <memory>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "agent/cli/text_table.h"
 #include "base/ids.h"
 #include "base/problem.h"
+#include "workloads/spec/command_warnings.h"
 
 namespace muster::agent {
 namespace {
@@ -201,12 +203,24 @@ std::string standing_of(const json& workload) {
          rollout_remark(workload);
 }
 
+bool warn_of_shell_syntax(const std::vector<WorkloadSpec>& specs) {
+  bool any = false;
+  for (const WorkloadSpec& spec : specs) {
+    for (const std::string& warning : workloads::command_warnings(spec)) {
+      std::fprintf(stderr, "muster: warning: %s\n", warning.c_str());
+      any = true;
+    }
+  }
+  return any;
+}
+
 void add_workloads(CLI::App& app, Chosen& chosen) {
   const auto name = std::make_shared<std::string>();
   CLI::App* workloads =
-      add_word(app, chosen, "workloads", "what runs where",
+      add_word(app, chosen, "workloads", "List workloads, or the instances of one",
                [name](const Target& target) { return show_workloads(target, *name); });
-  workloads->add_option("name", *name, "only this one, with its copies")->type_name(kWorkloadName);
+  workloads->add_option("name", *name, "show only this workload, with its instances")
+      ->type_name(kWorkloadName);
   add_watch(*workloads, chosen);
 }
 

@@ -5,8 +5,11 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <nlohmann/json_fwd.hpp>
+
+#include "base/model/workload.h"
 
 namespace muster::agent {
 
@@ -25,5 +28,8 @@ namespace muster::agent {
 [[nodiscard]] std::string standing_of(const nlohmann::json& workload);
 // A line for each reason why a copy finds no node.
 [[nodiscard]] std::string reasons_of(const nlohmann::json& workload);
+
+// Prints workloads::command_warnings() on stderr. True: there were some.
+bool warn_of_shell_syntax(const std::vector<WorkloadSpec>& specs);
 
 }  // namespace muster::agent

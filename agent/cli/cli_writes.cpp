@@ -33,9 +33,10 @@ void add_writes(CLI::App& app, Chosen& chosen) {
         ->required();
   };
   on_workload(
-      "stop", "stop a workload and forget it",
+      "stop", "Stop a workload and delete it",
       [](const AgentClient& client, const std::string& path) { return client.remove(path); });
-  on_workload("restart", "start its copies anew, one after the other; a job that ended runs again",
+  on_workload("restart",
+              "Restart a workload's instances one at a time, or run a finished job again",
               [](const AgentClient& client, const std::string& path) {
                 return client.post(path + "/restart", "");
               });

@@ -146,8 +146,8 @@ class Check {
            identity::kNodeLifeMax);
     if (config_.secured() && config_.insecure) {
       add("insecure",
-          "contradicts identity.dir: one says that nobody proves anything, the other "
-          "that everybody does; remove one of them");
+          "contradicts identity.dir: one turns authentication off, the other turns it on; remove "
+          "one of them");
     }
     if (!config_.role.empty() && config_.role != "master" && config_.role != "agent") {
       add("role", in_quotes(config_.role) + " is neither master nor agent");
@@ -170,9 +170,8 @@ class Check {
     if (numeric("metrics.listen", at.host, "0.0.0.0 or [::]") && config_.door_must_prove() &&
         config_.metrics.web_config.empty()) {
       add("metrics.listen", at.host +
-                                " can be reached from outside and nobody has to prove who they "
-                                "are: write a metrics.web_config with basic_auth_users, or listen "
-                                "on 127.0.0.1");
+                                " can be reached from outside and has no authentication: write a "
+                                "metrics.web_config with basic_auth_users, or listen on 127.0.0.1");
     }
     const ListenConfig& own = config_.listen;
     const bool same_host = covers(at.host, own.address) || covers(own.address, at.host);
@@ -208,8 +207,8 @@ class Check {
     if (listens && !on_loopback(listen.address) && !config_.insecure && !config_.secured()) {
       add("listen.address",
           listen.address +
-              " can be reached from outside and nobody has to prove who they are: make a secured "
-              "cluster (`muster init`, `muster join`: identity.dir), listen on 127.0.0.1, or pass "
+              " can be reached from outside and has no authentication: make a secured cluster "
+              "(`muster init`, `muster join`: identity.dir), listen on 127.0.0.1, or pass "
               "--insecure (insecure: true) on a network that you trust");
     }
     if (listens) advertised();

@@ -53,7 +53,7 @@ struct MasterConfig {
   bool operator==(const MasterConfig&) const = default;
 };
 
-// Failure detection: docs/MEMBERSHIP.md. A profile fits a kind of network
+// Failure detection: docs/dev/membership.md. A profile fits a kind of network
 // (health/membership/swim_profile.h); what the file says besides overrides it value by value. With
 // n members a silent one is declared failed after about one probe_interval + suspicion_mult x
 // max(1, log10 n) x probe_interval.

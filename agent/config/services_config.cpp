@@ -103,7 +103,7 @@ std::vector<Problem> services_problems(const Config& config) {
   if (services.range) check_range(*services.range, out);
   check_router(services.router, out);
   if (services.consul.port != 0 && !is_loopback(services.consul.host)) {
-    out.push_back({"consul.listen", "nobody proves who they are there: write 127.0.0.1:8500"});
+    out.push_back({"consul.listen", "this API has no authentication: write 127.0.0.1:8500"});
   }
   return out;
 }

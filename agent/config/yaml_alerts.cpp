@@ -55,7 +55,8 @@ class Reader {
       named_intervals(item);
     }
     const YamlNode top = root.key("route");
-    if (!out_.receivers.empty()) top.require("it says who is told: write route: {receiver: NAME}");
+    if (!out_.receivers.empty())
+      top.require("it names the receivers: write route: {receiver: NAME}");
     if (top.present()) route(top, out_.route, true);
     for (const YamlNode& item : root.key("inhibit_rules").items(kItemsMax, "a list of rules")) {
       out_.inhibit_rules.push_back({matchers(item, "source_"), matchers(item, "target_"),
@@ -109,7 +110,7 @@ class Reader {
     for (const YamlNode& item : from.items(kEscalationsMax, "a list of {after, receiver}")) {
       alerting::Escalation& step = out.emplace_back();
       item.key("after").require("write how long the route's own receiver has, such as 15m");
-      item.key("receiver").require("write who is told then");
+      item.key("receiver").require("write the receiver to escalate to");
       read_between(item.key("after"), step.after, 1s, 24h * 30);
       step.receiver = receiver(item.key("receiver")).value_or(0);
     }
@@ -241,7 +242,7 @@ Result<std::shared_ptr<const Document>> read_alert_document(std::string_view tex
                                                             const alerting::Reading& reading) {
   // What nodes get is written with more quotes and blanks than it may have come with.
   if (text.size() > kAlertDocumentBytesMax && !reading.stored) {
-    return fail(Code::InvalidArgument, reading.file + ": a document for alerts has at most " +
+    return fail(Code::InvalidArgument, reading.file + ": an alerting configuration has at most " +
                                            std::to_string(kAlertDocumentBytesMax) + " bytes");
   }
   auto file = YamlFile::parse(text, reading.file);

@@ -50,7 +50,8 @@ void read_listen(const YamlNode& from, ListenConfig& out) {
   from.key("http_port").read_number(out.http_port, kPortMin, kPortMax);
 }
 
-void read_masters(const YamlNode& from, std::vector<MasterConfig>& out) {
+void read_masters(const YamlNode& from, const ListenConfig& listen,
+                  std::vector<MasterConfig>& out) {
   for (const YamlNode& item : from.items(kListMax, "a list of {name, rpc, gossip}")) {
     MasterConfig& master = out.emplace_back();
     const YamlNode name = item.key("name");
@@ -58,8 +59,8 @@ void read_masters(const YamlNode& from, std::vector<MasterConfig>& out) {
     name.require("write the master's node name");
     rpc.require("write host:port");
     read_name(name, master.name);
-    rpc.read_address(master.rpc);
-    item.key("gossip").read_address(master.gossip);
+    rpc.read_address(master.rpc, listen.rpc_port);
+    item.key("gossip").read_address(master.gossip, listen.gossip_port);
   }
 }
 
@@ -129,7 +130,7 @@ std::optional<IpPrefix> read_network(const YamlNode& from) {
 
 void read_services(const YamlNode& root, ServicesConfig& out) {
   const YamlNode dns = root.key("dns");
-  dns.key("listen").read_address(out.dns.listen);
+  dns.key("listen").read_address(out.dns.listen, 8600);
   read_name(dns.key("domain"), out.dns.domain);
   if (out.dns.domain.ends_with('.')) out.dns.domain.pop_back();
   dns.key("ttl").read_duration(out.dns.ttl);
@@ -137,20 +138,20 @@ void read_services(const YamlNode& root, ServicesConfig& out) {
   root.key("discovery").key("mdns").read(out.mdns);
   out.range = read_network(root.key("services").key("range"));
   const YamlNode router = root.key("router");
-  router.key("http").read_address(out.router.http);
-  router.key("https").read_address(out.router.https);
-  router.key("metrics").read_address(out.router.metrics);
+  router.key("http").read_address(out.router.http, 80);
+  router.key("https").read_address(out.router.https, 443);
+  router.key("metrics").read_address(out.router.metrics, 8405);
   router.key("certificates").read(out.router.certificates);
   for (const YamlNode& item : router.key("trusted").items(kTrustedMax, "a list of networks")) {
     if (const auto network = read_network(item)) out.router.trusted.push_back(*network);
   }
   router.key("connect_timeout").read_duration(out.router.connect_timeout);
   router.key("linger").read_duration(out.router.linger);
-  root.key("consul").key("listen").read_address(out.consul);
+  root.key("consul").key("listen").read_address(out.consul, 8500);
 }
 
 void read_metrics(const YamlNode& from, MetricsConfig& out) {
-  from.key("listen").read_address(out.listen);
+  from.key("listen").read_address(out.listen, 9100);
   from.key("web_config").read(out.web_config);
   from.key("procfs").read(out.procfs);
   from.key("sysfs").read(out.sysfs);
@@ -167,10 +168,10 @@ Config read_config(const YamlNode& root, const ConfigContext& context) {
   root.key("run_dir").read(config.run_dir);
   read_listen(root.key("listen"), config.listen);
   for (const YamlNode& item : root.key("join").items(kJoinMax, "a list of host:port")) {
-    item.read_address(config.join.emplace_back());
+    item.read_address(config.join.emplace_back(), config.listen.gossip_port);
   }
   root.key("role").read(config.role);
-  read_masters(root.key("masters"), config.masters);
+  read_masters(root.key("masters"), config.listen, config.masters);
   const YamlNode identity = root.key("identity");
   identity.key("dir").read(config.identity.dir);
   identity.key("certificate_life").read_duration(config.identity.certificate_life);

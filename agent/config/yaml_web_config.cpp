@@ -76,7 +76,7 @@ class Reader {
     read_users(root.key("basic_auth_users"), config);
     if (yaml->problem_count() == 0 && must_prove_ && !config.proves()) {
       root.wrong(
-          "asks nobody for anything, but metrics.listen can be reached from outside: set "
+          "requires no authentication, but metrics.listen can be reached from outside: set "
           "basic_auth_users, or tls_server_config.client_auth_type: RequireAndVerifyClientCert");
     }
     const auto errors = yaml->finish();

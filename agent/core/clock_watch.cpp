@@ -35,8 +35,8 @@ Notice wrong_here(const std::vector<const ClockReading*>& differ) {
                      ", and most masters differ from it, as " + one.node + ", whose clock says " +
                      utc_text(one.there);
   text +=
-      ": set it (`timedatectl` shows it); until then nobody joins, no certificate is renewed "
-      "and the authority is not changed; `muster masters transfer` lets another master lead";
+      ": set it (`timedatectl` shows it); until then no node can join, no certificate is renewed "
+      "and the CA is not changed; `muster masters transfer` lets another master lead";
   return {Level::Error, std::move(text)};
 }
 

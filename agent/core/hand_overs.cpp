@@ -42,8 +42,8 @@ std::vector<Effect> HandOvers::tick(Instant now) {
     if (now < one->second.give_up_at) continue;
     out.push_back(WriteDone{
         one->second.request,
-        fail(Code::Unknown, one->second.from + " was asked to hand over, and nobody is known "
-                                               "yet who leads now: `muster masters` tells")});
+        fail(Code::Unknown, one->second.from + " was asked to hand over, and the new leader is not "
+                                               "known yet: see `muster masters`")});
     asked_.erase(one);
   }
   return out;

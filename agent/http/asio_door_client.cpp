@@ -114,9 +114,10 @@ void DoorClient::judged(AsioBasicAuth::Verdict verdict, Duration wait) {
     response = problem(503, "busy", "too many passwords wait to be checked", "try again")
                    .with("Retry-After", seconds_text(wait));
   } else if (verdict == Verdict::MustWait) {
-    response = problem(429, "too many failures", "too many requests from here proved nobody",
-                       "come again later, or ask from another address")
-                   .with("Retry-After", seconds_text(wait));
+    response =
+        problem(429, "too many failures", "too many requests from here failed authentication",
+                "come again later, or ask from another address")
+            .with("Retry-After", seconds_text(wait));
   } else {
     response = problem(401, "not authenticated",
                        verdict == Verdict::Wrong ? "no such user, or another password"

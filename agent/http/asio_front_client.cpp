@@ -230,7 +230,7 @@ bool FrontClient::take_answer() {
   while (!in_body_) {
     const ParsedHead head = parse_answer_head(answer_, head_only_);
     if (!head) {
-      refuse(502, "the HTTP server behind the front: " + head.error().why);
+      refuse(502, "the HTTP server behind the TLS proxy: " + head.error().why);
       return false;
     }
     if (!*head) return true;
@@ -280,9 +280,9 @@ void FrontClient::answer_ended() {
     return flush();
   }
   if (in_body_) return end();  // cut short: so is what the client gets
-  refuse(
-      502,
-      "the HTTP server behind the front closed the connection: it may or may not have been done");
+  refuse(502,
+         "the HTTP server behind the TLS proxy closed the connection: it may or may not have been "
+         "done");
 }
 
 void FrontClient::give_back() {

@@ -168,7 +168,7 @@ std::optional<ApiResponse> Handlers::admit(Exchange& exchange, AuditTrail& trail
   }
   if (!route.path.starts_with("/v1/tokens/") && identity::parse_token(match.name)) {
     return problem(400, "wrong request", "there is a token where a name belongs",
-                   "whoever read it on its way may use it: delete it, and make another");
+                   "it may have been intercepted: delete it, and make another");
   }
   request.emplace(*this, exchange, route);
   request->name = std::move(match.name);

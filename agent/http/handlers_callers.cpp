@@ -29,7 +29,7 @@ bool numeric(std::string_view host) {
 
 ApiResponse too_many(Duration wait) {
   const auto whole = std::chrono::ceil<std::chrono::seconds>(wait).count();
-  return problem(429, "too many failures", "too many requests from here proved nobody",
+  return problem(429, "too many failures", "too many requests from here failed authentication",
                  "show a valid token or certificate, which is taken at once; without one come "
                  "again later")
       .with("Retry-After", std::to_string(whole));

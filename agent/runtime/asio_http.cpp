@@ -44,7 +44,7 @@ Result<NewSecret> new_secret(const ClusterState& state, const TokenRecord& token
         identity::join_token(token.node_role, certificate->pin, random);
     return NewSecret{made.id, identity::text_of(made), identity::sha256(made.secret)};
   }
-  return fail(Code::Unavailable, "no authority is known here yet: ask a master");
+  return fail(Code::Unavailable, "no CA is known here yet: ask a master");
 }
 
 // It goes through a week of decisions, and waits for nothing.
@@ -166,7 +166,7 @@ Result<Caller> AsioHttp::authenticate(const Credentials& shown) {
   if (state->index == 0) {
     const std::string blocked = behind_.views.read()->blocked;
     return fail(Code::Unavailable,
-                "who may ask is not known yet: this agent has just started and has heard no "
+                "tokens cannot be checked yet: this agent has just started and has heard no "
                 "coordinator since; nothing was checked" +
                     (blocked.empty() ? "" : "; it " + blocked));
   }
@@ -381,8 +381,8 @@ Status AsioHttp::open_server() {
   if (!opened) return tl::unexpected<Error>(opened.error());
   front_ = std::move(*opened);
   if (front.also && front_->also() == Address{}) {
-    say(Level::Warning, "commands on this node have to be told --address " + listen.text() + ": " +
-                            front_->why_not_also());
+    say(Level::Warning,
+        "commands on this node need --address " + listen.text() + ": " + front_->why_not_also());
   }
   return {};
 }

@@ -28,7 +28,7 @@ alerting::Notification made_up(const View& view, const std::string& receiver) {
        {"node", view.self.name},
        {"severity", "info"}},
       {{"summary", "a test of receiver " + receiver},
-       {"description", "Somebody ran `muster alerts test`: nothing is wrong."}},
+       {"description", "This is a test from `muster alerts test`: nothing is wrong."}},
       notification.at};
   notification.group_labels = {{"alertname", "TestAlert"}};
   notification.group_key = alerting::group_key(notification.group_labels);
@@ -79,8 +79,8 @@ void AsioNotifications::test(const View& view, const std::string& receiver,
     return done(problem(Error{Code::NotFound, "no receiver is called " + in_quotes(receiver)}));
   const std::size_t ways = found->integrations.size();
   if (ways == 0)
-    return done(
-        problem(Error{Code::Conflict, "receiver " + receiver + " has no way to tell anybody"}));
+    return done(problem(
+        Error{Code::Conflict, "receiver " + receiver + " has no integration to send with"}));
   const auto outcomes = std::make_shared<TestOutcomes>();
   for (const alerting::Integration& one : found->integrations) {
     const auto to = std::make_shared<alerting::Integration>(one);

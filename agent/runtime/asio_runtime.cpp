@@ -339,11 +339,10 @@ int start_and_run(const Config& own, ConfigSource source) {
     return exit_code(opened.error());
   }
   if (*sealer != nullptr) {
-    say(Level::Info, "gossip is sealed: " + sealer_text(config, **sealer));
+    say(Level::Info, "gossip is encrypted: " + sealer_text(config, **sealer));
   }
   if (config.insecure) {
-    say(Level::Warning,
-        "INSECURE: nobody who reaches " + config.listen.address + " has to prove who they are");
+    say(Level::Warning, "INSECURE: no client of " + config.listen.address + " is authenticated");
   }
   return runtime.run();
 }

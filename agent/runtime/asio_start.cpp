@@ -164,7 +164,7 @@ Status await_one(const std::string& key, const std::string& ip) {
   say(Level::Warning, waits);
   tell_systemd("STATUS=" + waits + "\n" + more_time(kAddressPatience + kStartPatience));
   if (await_address(ip, kAddressPatience)) return {};
-  if (held_end() != 0) return fail(Code::Unavailable, missing + ": told to end before it came");
+  if (held_end() != 0) return fail(Code::Unavailable, missing + ": asked to stop before it came");
   return fail(Code::Unavailable,
               missing + ", after 90 seconds: set " + key + ", or look at the network");
 }
@@ -370,9 +370,9 @@ std::string sealer_text(const Config& config, const health::OpensslSealer& seale
   const auto ids = sealer.key_ids();
   const std::size_t others = ids.size() - 1;
   std::string text = "keyring " + config.gossip.keyring + ", key ";
-  text += health::key_id_text(ids.front()) + " seals";
+  text += health::key_id_text(ids.front()) + " encrypts";
   if (others > 0)
-    text += ", " + std::to_string(others) + (others == 1 ? " more opens" : " more open");
+    text += ", " + std::to_string(others) + (others == 1 ? " more decrypts" : " more decrypt");
   return text;
 }
 

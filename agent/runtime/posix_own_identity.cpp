@@ -142,7 +142,7 @@ Result<std::string> OwnIdentity::install_authorities(const std::string& bundle, 
     });
     if (known) continue;
     const Status valid = identity::check_valid(
-        "the new authority of this cluster (serial " + one.serial + ")", one.begins, one.ends, now);
+        "the new CA of this cluster (serial " + one.serial + ")", one.begins, one.ends, now);
     if (!valid) return valid.error().text;
   }
   identity::Credentials next = credentials_;

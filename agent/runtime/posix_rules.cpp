@@ -63,7 +63,7 @@ void PosixRules::load() {
     return;
   }
   auto file = alerting::read_rules_file(text);
-  if (!file) return say(Level::Warning, path_ + ": " + file.error().text + "; rules begin anew");
+  if (!file) return say(Level::Warning, path_ + ": " + file.error().text + "; rules begin again");
   evaluator_.emplace(options_, std::move(file->remembered));
   if (!take(file->rules)) evaluator_.reset();
 }
@@ -160,7 +160,7 @@ void PosixRules::save(bool now) {
   const int reason = errno;
   if (std::exchange(unsaved_, !saved) || saved) return;
   say(Level::Warning, "cannot write " + path_ + ": " + std::generic_category().message(reason) +
-                          "; rules run on, and begin anew after a restart");
+                          "; rules run on, and begin again after a restart");
 }
 
 }  // namespace muster::agent

@@ -19,7 +19,7 @@ namespace muster::agent {
 namespace {
 
 constexpr auto kNatLookEvery = std::chrono::seconds(1);
-constexpr const char* kEndingFlows = "ending connections to virtual addresses";
+constexpr const char* kEndingFlows = "ending connections to service IPs";
 
 // Each is there for as long as what it is named for may be.
 std::string router_directory(const Config& config) { return config.data_dir + "/router"; }

@@ -49,7 +49,7 @@ void add_load(Rules& rules) {
   add(rules, "NodeCPUHighUsage", "info", 15min,
       {exceeds(series("cpu_busy", Take::Mean, 5min), series("cpu_steal", Take::Mean, 5min), 0.9)},
       {"ratio", "{{node}} has used {{value}} of its CPUs for 15 minutes",
-       "Nothing is wrong yet; latencies of what runs there suffer first."});
+       "High CPU usage is not a fault, but it can increase the latency of workloads."});
   add(rules, "NodeSystemSaturation", "warning", 15min,
       {above(metric("node_load1"), 2,
              where(metric("node_cpu_seconds_total", Take::Count), "mode", "idle"))},
@@ -57,27 +57,27 @@ void add_load(Rules& rules) {
        "Tasks wait for a CPU, or hang in the kernel (state D), for example on a disk or on NFS."});
   add(rules, "NodeMemoryHighUtilization", "warning", 15min, {above(series("memory_used"), 0.9)},
       {"ratio", "{{node}} has used {{value}} of its memory for 15 minutes",
-       "When nothing is available any more, the kernel kills."});
+       "When memory runs out, the kernel's OOM killer terminates processes."});
   add(rules, "NodeMemoryMajorPagesFaults", "warning", 15min,
       {above(metric("node_vmstat_pgmajfault", Take::Rate, 5min), 500)},
-      {"", "{{node}} reads {{value}} pages a second back from its disk",
-       "Its memory is too small for what runs there."});
+      {"", "{{node}} has {{value}} major page faults per second",
+       "The node has too little memory for its workloads."});
   add(rules, "NodeMemoryPressure", "warning", 10min,
       {above(metric("node_pressure_memory_stalled_seconds_total", Take::Rate, 5min), 0.1)},
-      {"ratio", "{{node}} stands still {{value}} of the time for want of memory",
-       "Pressure stall information of the kernel; every task waited at once."});
+      {"ratio", "{{node}} is stalled on memory {{value}} of the time",
+       "All tasks waited for memory at the same time (pressure stall information)."});
   add(rules, "NodeOOMKill", "warning", 0min,
       {above(metric("node_vmstat_oom_kill", Take::Increase, 10min), 0)},
-      {"", "The kernel of {{node}} killed for want of memory",
-       "Its log says whom (`journalctl -k`)."});
+      {"", "The OOM killer terminated a process on {{node}}",
+       "The kernel log names the process (`journalctl -k`)."});
   add(rules, "NodeDiskIOSaturation", "warning", 30min,
       {above(series("disk_queue:*", Take::Mean, 5min), 10)},
       {"", "{{device}} of {{node}} has {{value}} requests waiting",
-       "The mean of the last minutes, for half an hour."});
+       "The 5-minute average of the queue length has been high for 30 minutes."});
   add(rules, "NodeFileDescriptorLimit", "warning", 15min,
       {above(metric("node_filefd_allocated"), 0.8, metric("node_filefd_maximum"))},
       {"ratio", "{{node}} has used {{value}} of the kernel's file descriptors",
-       "When there are none left, nothing opens a file or a connection (fs.file-max)."});
+       "At the limit, processes cannot open files or connections (fs.file-max)."});
 }
 
 void add_filesystems(Rules& rules) {
@@ -91,7 +91,7 @@ void add_filesystems(Rules& rules) {
     if (ahead > Duration{0}) conditions.push_back(below(metric(what, Take::Trend, 6h, ahead), 0));
     return conditions;
   };
-  constexpr const char* kGoesOn = "{{value}} are left, and that is how the last six hours go on.";
+  constexpr const char* kGoesOn = "{{value}} are free. The prediction uses the last six hours.";
   constexpr const char* kLeft = "{{mountpoint}} of {{node}} has {{value}} left";
   add(rules, "NodeFilesystemSpaceFillingUp", "warning", 1h, left(kSpace, 0.4, 24h),
       {"ratio", "{{mountpoint}} of {{node}} will be full within a day", kGoesOn});
@@ -100,7 +100,7 @@ void add_filesystems(Rules& rules) {
   add(rules, "NodeFilesystemAlmostOutOfSpace", "warning", 30min, left(kSpace, 0.05),
       {"ratio", kLeft, "It is {{device}} ({{fstype}})."});
   add(rules, "NodeFilesystemAlmostOutOfSpace", "critical", 5min, left(kSpace, 0.03),
-      {"ratio", kLeft, "It is {{device}} ({{fstype}}). A master that cannot write steps back."});
+      {"ratio", kLeft, "It is {{device}} ({{fstype}}). A master that cannot write steps down."});
   add(rules, "NodeFilesystemFilesFillingUp", "warning", 1h, left(kFiles, 0.4, 24h),
       {"ratio", "{{mountpoint}} of {{node}} will have no inode left within a day", kGoesOn});
   add(rules, "NodeFilesystemAlmostOutOfFiles", "critical", 15min, left(kFiles, 0.03),
@@ -109,14 +109,14 @@ void add_filesystems(Rules& rules) {
   add(rules, "NodeFilesystemDeviceError", "warning", 15min,
       {above(metric("node_filesystem_device_error"), 0)},
       {"", "{{mountpoint}} of {{node}} does not answer",
-       "It is {{device}} ({{fstype}}); a server of NFS that is gone, for example."});
+       "It is {{device}} ({{fstype}}); a common cause is an unreachable NFS server."});
 }
 
 void add_network(Rules& rules) {
   const auto broken = [](const char* errors, const char* packets) {
     return above(metric(errors, Take::Rate, 5min), 0.01, metric(packets, Take::Rate, 5min));
   };
-  constexpr const char* kCable = "A cable, a plug, or the port at the other end.";
+  constexpr const char* kCable = "Check the cable, the connector and the switch port.";
   add(rules, "NodeNetworkReceiveErrs", "warning", 30min,
       {broken("node_network_receive_errs_total", "node_network_receive_packets_total")},
       {"ratio", "{{device}} of {{node}} receives {{value}} broken packets", kCable});
@@ -129,7 +129,7 @@ void add_network(Rules& rules) {
        "The next one that fails may cut the node off."});
   add(rules, "NodeHighNumberConntrackEntriesUsed", "warning", 5min,
       {above(metric("node_nf_conntrack_entries"), 0.75, metric("node_nf_conntrack_entries_limit"))},
-      {"ratio", "{{node}} has used {{value}} of its table of connections",
+      {"ratio", "{{node}} has used {{value}} of its conntrack table",
        "When it is full, packets of new connections are dropped "
        "(net.netfilter.nf_conntrack_max)."});
 }
@@ -138,8 +138,8 @@ void add_others(Rules& rules) {
   const Measure offset = metric("node_timex_offset_seconds");
   const Measure drift = metric("node_timex_offset_seconds", Take::Slope, 5min);
   constexpr double kNextToNothing = 1e-12;  // PromQL has >= there
-  const Words skew{"s", "The clock of {{node}} is {{value}} off, and does not come nearer",
-                   "Is the service that keeps the time (chrony, systemd-timesyncd) well?"};
+  const Words skew{"s", "The clock of {{node}} is {{value}} off, and is not converging",
+                   "Check the time synchronization service (chrony, systemd-timesyncd)."};
   add(rules, "NodeClockSkewDetected", "warning", 10min,
       {above(offset, 0.05), above(drift, -kNextToNothing)}, skew);
   add(rules, "NodeClockSkewDetected", "warning", 10min,
@@ -147,14 +147,14 @@ void add_others(Rules& rules) {
   add(rules, "NodeClockNotSynchronising", "warning", 10min,
       {below(metric("node_timex_sync_status", Take::Min, 5min), 1),
        above(metric("node_timex_maxerror_seconds"), 16 - kNextToNothing)},
-      {"", "Nobody keeps the clock of {{node}}",
+      {"", "The clock of {{node}} is not synchronized",
        "Is a service that keeps the time (chrony, systemd-timesyncd) installed, and does it reach "
        "a server?"});
   add(rules, "NodeRAIDDegraded", "critical", 15min,
       {exceeds(metric("node_md_disks_required"), where(metric("node_md_disks"), "state", "active"),
                0)},
       {"", "The array {{device}} of {{node}} lacks disks",
-       "There is no spare that it could take."});
+       "The array has no spare disk to rebuild on."});
   add(rules, "NodeRAIDDiskFailure", "warning", 0min,
       {above(where(metric("node_md_disks"), "state", "failed"), 0)},
       {"", "A disk has failed in the array {{device}} of {{node}}",
@@ -168,7 +168,7 @@ void add_others(Rules& rules) {
        "`journalctl -u {{name}}` says why."});
   add(rules, "NodeTextFileCollectorScrapeError", "warning", 5min,
       {above(metric("node_textfile_scrape_error"), 0)},
-      {"", "A textfile of {{node}} cannot be taken",
+      {"", "The textfile collector on {{node}} cannot read a file",
        "The log of its agent names the file and the line."});
 }
 

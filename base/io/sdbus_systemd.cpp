@@ -90,19 +90,19 @@ Status SdbusSystemd::begin(std::function<void()> connected, std::chrono::microse
         [this](sd_bus_message* message) {
           const char *changed = nullptr, *before = nullptr, *now = nullptr;
           if (sd_bus_message_read(message, "sss", &changed, &before, &now) <= 0) return;
-          if (!owner_.empty() && owner_ != now) fail_with("systemd began anew or left the bus");
+          if (!owner_.empty() && owner_ != now) fail_with("systemd restarted or left the bus");
         });
   const auto subscribed = [this, connected = std::move(connected)](sd_bus_message* answer) {
     const auto error = error_of(answer);
     // A connection may be a subscriber once.
     if (error && error->code != Code::Conflict) {
-      return fail_with("systemd does not tell what happens: " + error->text);
+      return fail_with("systemd sends no signals: " + error->text);
     }
     connected();
   };
   const auto owned = [this, subscribed](sd_bus_message* answer) {
     if (const auto error = error_of(answer)) {
-      return fail_with("nobody on the bus is systemd: " + error->text);
+      return fail_with("systemd is not on the bus: " + error->text);
     }
     owner_ = text_of(answer);
     const Status sent = call(kSystemdManagerPath, kSystemdManager, "Subscribe", {}, subscribed);

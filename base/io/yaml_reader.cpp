@@ -266,10 +266,10 @@ bool YamlNode::read_duration(Duration& out) const {
   return text && value;
 }
 
-bool YamlNode::read_address(Address& out) const {
+bool YamlNode::read_address(Address& out, std::uint16_t default_port) const {
   std::string text;
   if (!read(text)) return false;
-  const auto address = parse_address(text);
+  const auto address = default_port != 0 ? parse_address(text, default_port) : parse_address(text);
   if (!address) wrong(address.error().text);
   if (address) out = *address;
   return address.has_value();
@@ -292,7 +292,7 @@ bool YamlNode::read_size(std::uint64_t& out) const {
 }
 
 bool YamlNode::read_cpu(std::uint32_t& out_millis) const {
-  const std::string* text = scalar("a share of processors such as 500m or 1.5");
+  const std::string* text = scalar("a CPU amount such as 500m or 1.5");
   const auto value = text ? parse_cpu(*text) : Result<std::uint32_t>(0);
   if (!value) wrong(value.error().text);
   if (text && value) out_millis = *value;

@@ -71,8 +71,8 @@ class YamlNode {
   bool read_duration(Duration& out) const;   // parse_duration()
   bool read_seconds(Duration& out) const;    // parse_seconds(), without quotes
   bool read_size(std::uint64_t& out) const;  // parse_size()
-  bool read_cpu(std::uint32_t& out_millis) const;  // parse_cpu()
-  bool read_address(Address& out) const;           // parse_address()
+  bool read_cpu(std::uint32_t& out_millis) const;                         // parse_cpu()
+  bool read_address(Address& out, std::uint16_t default_port = 0) const;  // 0: it needs a port
   template <std::integral T>
   bool read_number(T& out, T min, T max) const {  // decimal, without quotes, in [min, max]
     std::int64_t value = 0;

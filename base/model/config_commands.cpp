@@ -16,7 +16,7 @@ Error no_secrets_here() {
 Status check_files(const std::vector<PutFile>& files) {
   const auto wrong = [](std::string why) { return fail(Code::InvalidArgument, std::move(why)); };
   if (files.empty() || files.size() > kFilesMax) {
-    return wrong("a set has 1 to " + std::to_string(kFilesMax) + " files, these are " +
+    return wrong("a config set has 1 to " + std::to_string(kFilesMax) + " files, these are " +
                  std::to_string(files.size()));
   }
   std::set<std::string_view> names;
@@ -30,7 +30,8 @@ Status check_files(const std::vector<PutFile>& files) {
     bytes += file.bytes.size();
   }
   if (bytes <= kSetBytesMax) return {};
-  return wrong("these files have " + std::to_string(bytes) + " bytes: a set has at most 1 MiB");
+  return wrong("these files have " + std::to_string(bytes) +
+               " bytes: a config set has at most 1 MiB");
 }
 
 }  // namespace muster

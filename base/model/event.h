@@ -28,7 +28,7 @@ using EventFields = AlertTexts;
 struct EventRecord {
   std::uint64_t sequence = 0;
   WallTime at{};
-  std::string kind;     // "node-failed", "placed", ...: docs/REFERENCE.md lists them
+  std::string kind;     // "node-failed", "placed", ...: docs/reference/events.md lists them
   std::string subject;  // "node/n3", "workload/web", "instance/17", "cluster"
   // One of these two is stored: the sentence before kTypedEventsSince, the fields since.
   std::string stored_text{};

@@ -2,7 +2,7 @@
 //
 // Plain values. failover/state/limits.h enforces them when a command is applied, and the planner
 // when it places an instance. The decoder of a snapshot enforces none of them, so every stored
-// state opens. docs/REFERENCE.md lists them.
+// state opens. docs/reference/limits.md lists them.
 #pragma once
 
 #include <cstddef>

@@ -1,8 +1,8 @@
 // Which series of a node are kept as its history, and how do they come out of what is collected?
 //
 // Core. Two readings of all families in, one number a series out: rates instead of counters, shares
-// instead of seconds, so that a value can be drawn and compared as it is. docs/METRICS.md lists
-// all.
+// instead of seconds, so that a value can be drawn and compared as it is. docs/reference/metrics.md
+// lists all.
 #pragma once
 
 #include <cstddef>

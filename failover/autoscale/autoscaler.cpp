@@ -99,9 +99,9 @@ Scaling Autoscaler::decide(const ScaleSpec& spec, Situation now_there, Instant n
     hold(std::min(copies, highest_lately(out.copies, now)), UINT32_MAX,
          "it goes down only to the highest wish of 5 minutes");
   }
-  if (now_there.rolls) hold(copies, UINT32_MAX, "it does not go down during a roll-out");
+  if (now_there.rolls) hold(copies, UINT32_MAX, "it does not go down during a rollout");
   hold(0, most_for_now(copies, now), "in 15 s it goes up by 4 or 100 %, whichever is more");
-  if (now_there.no_room) hold(0, copies, "no node has room for another copy");
+  if (now_there.no_room) hold(0, copies, "no node has room for another instance");
   hold(0, spec.max, "scale.max is " + std::to_string(spec.max));
   hold(spec.min, UINT32_MAX, "scale.min is " + std::to_string(spec.min));
   return out;

@@ -94,7 +94,8 @@ void RaftEngine::advance_change() {
   if (!change_ || !running()) return;
   if (change_->stage == ChangeStage::Hearing) return hear_quorum();
   if (change_->stage == ChangeStage::HandOver) {
-    if (!library_.transferring()) end_change(Code::Timeout, "nobody took the office over in time");
+    if (!library_.transferring())
+      end_change(Code::Timeout, "no master took over the leadership in time");
     return;
   }
   if (change_->stage == ChangeStage::Submitted) return;
@@ -186,9 +187,8 @@ void RaftEngine::end_change(Code code, const std::string& why) {
   const PendingChange ended = *std::exchange(change_, std::nullopt);
   if (ended.stage == ChangeStage::Submitted) code = Code::Unknown;
   std::string text = "could not " + describe(library_.configuration(), ended.change) + ": " + why;
-  text += ended.stage == ChangeStage::Submitted
-              ? "; whether it comes about yet the list of masters tells"
-              : "; retry at the coordinator";
+  text += ended.stage == ChangeStage::Submitted ? "; `muster masters` shows whether it took effect"
+                                                : "; retry at the coordinator";
   effects_.emplace_back(ChangeFailed{ended.change, {code, std::move(text)}});
 }
 

@@ -65,11 +65,9 @@ void RaftEngine::succeed() {
   }
   if (role() == raft::Role::Follower) return;
   handed_over_ = due.asked;
-  election_reason_ =
-      due.asked
-          ? "the master at " + where + " led and asked this one to take over"
-          : "this master stood for election: the coordinator's process was gone, nobody listened "
-            "there";
+  election_reason_ = due.asked ? "the master at " + where + " led and asked this one to take over"
+                               : "this master stood for election: the coordinator's process was "
+                                 "gone, its port was closed";
 }
 
 // Rule 11: the successor is asked when it has everything; what asks it may be lost, so again.
@@ -96,15 +94,15 @@ void RaftEngine::advance_hand_over() {
   }
   if (const MasterId next = leader(); next != 0 && next != self_) return end(TransferDone{next});
   if (role() == raft::Role::Leader) {
-    return end(
-        TransferFailed{{Code::Timeout, "nobody took over, and this master was elected again"}});
+    return end(TransferFailed{
+        {Code::Timeout, "no other master took over, and this master was elected again"}});
   }
   if (hand_over_->until_ms == 0) {
     hand_over_->until_ms = now_ms_ + 2 * to_ms(options_.election_timeout);
   }
   if (now_ms_ < hand_over_->until_ms) return;
   end(TransferFailed{
-      {Code::Unknown, "this master gave its office up, and nobody is known yet who took it over"}});
+      {Code::Unknown, "this master gave up the leadership, and the new leader is not known yet"}});
 }
 
 void RaftEngine::note_vote(MasterId from, const raft::RequestVote& vote) {

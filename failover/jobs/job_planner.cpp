@@ -215,7 +215,7 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
       continue;
     }
     if (task->node.empty() ? !ending.empty() : ending.contains(task->node)) {
-      draft_.wait(record, which + " starts when the copy before it has ended");
+      draft_.wait(record, which + " starts when the instance before it has ended");
       continue;
     }
     Choice choice{task->node, "once on every node"};

@@ -128,7 +128,7 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
   if (active == nullptr && awaited != nullptr) {
     if (awaited->node == preferred) {
-      return {{}, "the copy on " + preferred + ", which is preferred, starts"};
+      return {{}, "the instance on " + preferred + ", which is preferred, starts"};
     }
     const WallTime until = awaited->placed_at + kFirstInLineFor;
     if (best != nullptr && rank(awaited) < rank(best) && at >= awaited->placed_at && at < until) {
@@ -136,7 +136,7 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
     }
   }
   if (best == nullptr && active == nullptr) {
-    return {{}, record.replicas() == 0 ? "" : "no copy is ready to be made active"};
+    return {{}, record.replicas() == 0 ? "" : "no instance is ready to be made active"};
   }
   if (best == nullptr && !trouble.empty()) {
     return {{}, instance_text(*active) + " " + trouble + ", and no standby is ready"};

@@ -3,7 +3,8 @@
 //
 // A core; owned by an Instance, which is both sides at different times. A promise counts like a
 // lease (failover/leases/lease.h), and only extends one that has not run out.
-// failover/leases/failsafe_gate.h is the coordinator's part; docs/LEASES.md has the proof.
+// failover/leases/failsafe_gate.h is the coordinator's part; docs/reference/leases.md has the
+// proof.
 #pragma once
 
 #include <cstdint>

@@ -15,7 +15,8 @@ inline constexpr Duration kLease = kLeaseUsual;
 // Bound on how much faster one clock may run than another, in thousandths.
 inline constexpr int kDriftPerMille = 10;
 
-// The moments of one lease, from the heartbeat that renewed it: docs/LEASES.md has the reasons.
+// The moments of one lease, from the heartbeat that renewed it: docs/reference/leases.md has the
+// reasons.
 struct LeaseTimes {
   Duration lease;
   [[nodiscard]] constexpr Duration renew_every() const { return lease / 10; }

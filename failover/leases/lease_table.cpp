@@ -75,13 +75,13 @@ std::string LeaseTable::why_not_taken(const ClusterState& state, const Placement
   // With the same token it has been the only candidate ever since it had the lease.
   const bool resumes = ask.paused_token == copy.token;
   if (now < grant.until && (grant.holder != asker || (grant.instance == 0 && !resumes))) {
-    return grant.instance == 0 ? "an earlier coordinator may have granted it to another copy"
+    return grant.instance == 0 ? "an earlier coordinator may have granted it to another instance"
                                : "an earlier agent of this node has it";
   }
   // A node that is cut off answers no check for duplicates.
   for (const IpAddress& ip : addresses_of(state, copy)) {
     const std::string other = other_with(ip, copy.workload, now);
-    if (!other.empty()) return "a copy of " + other + " may still have " + ip.text();
+    if (!other.empty()) return "an instance of " + other + " may still have " + ip.text();
   }
   return resumes ? "" : failsafe_.why_not(state, copy, ask, now);
 }
@@ -91,7 +91,7 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
   const auto found = state.placements.find(ask.instance);
   if (found == state.placements.end() || found->second.node != asker.node ||
       found->second.lease == Duration{0}) {
-    return {ask.instance, "the coordinator does not know this copy", true};
+    return {ask.instance, "the coordinator does not know this instance", true};
   }
   const Placement& copy = found->second;
   Grant& grant = grants_[copy.workload];

@@ -147,8 +147,8 @@ std::string PlacementHolds::why_not_yet(const WorkloadSpec& spec, bool has_run) 
     if (!known || draft_.is_unplaceable(name)) draft_.set_stuck();
     const char* how = !known                                                   ? "is not applied"
                       : other->second.spec.restart.when != RestartWhen::Always ? "has not succeeded"
-                      : has_active(other->second.spec) ? "has no active copy"
-                                                       : "has no ready copy";
+                      : has_active(other->second.spec) ? "has no active instance"
+                                                       : "has no ready instance";
     return "it starts after " + name + ", which " + how;
   }
   return "";

@@ -44,7 +44,7 @@ const Placement* copy_of(const Placements& copies, std::string_view workload) {
 }
 
 std::string holder_text(const Placement& copy) {
-  return (copy.instance >= kFirstPromised ? "the next copy"
+  return (copy.instance >= kFirstPromised ? "the next instance"
                                           : "instance " + std::to_string(copy.instance)) +
          " of " + copy.workload;
 }

@@ -96,8 +96,8 @@ class Occupancy::Balancing {
         continue;
       if (nodes_.flaps(load) || !nodes_.has_room(load, spec) || why_unsuited(*load.node, spec))
         continue;
-      if (is_sick(*load.node) ||
-          start_failure(nodes_.state_.workloads.at(spec.name), copy.revision, *load.node) != nullptr)
+      if (is_sick(*load.node) || start_failure(nodes_.state_.workloads.at(spec.name), copy.revision,
+                                               *load.node) != nullptr)
         continue;
       if (unmet_wishes(load, spec) <= unmet_wishes(full, spec)) return &load;
     }

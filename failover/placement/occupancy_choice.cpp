@@ -220,16 +220,16 @@ class Occupancy::Choosing {
   [[nodiscard]] std::string reason() const {
     const NodeInfo& node = chosen_->node->info;
     const auto [in_zone, on_node] = present_.around(node);
-    std::string text = std::to_string(in_zone) + " copies in zone \"" + node.zone + "\", " +
-                       std::to_string(on_node) + " on " + node.name + ", " +
-                       std::to_string(reserved(*chosen_) / 10) + " % reserved";
+    std::string text = "instances already there: " + std::to_string(on_node) + " on " + node.name;
+    if (!node.zone.empty()) text += ", " + std::to_string(in_zone) + " in zone " + node.zone;
+    text += "; " + std::to_string(reserved(*chosen_) / 10) + " % reserved";
     if (packs_) text += ", the fullest that has room";
     if (const auto wishes = std::ssize(spec_.affinity); wishes != 0) {
       text += ", meets " + std::to_string(wishes - best_.unmet_wishes) + " of " +
               std::to_string(wishes) + " of affinity";
     }
     if (preferred_) text += ", preferred by the group";
-    if (node.name == errand_.last) text += ", the last copy was there";
+    if (node.name == errand_.last) text += ", the last instance was there";
     if (best_.hopeless) text += ", though no node is known to be fit for it";
     if (best_.sick) text += ", though it is unhealthy";
     if (best_.flaps) text += ", though it fails often";
@@ -251,7 +251,7 @@ class Occupancy::Choosing {
     }
     if (score.hopeless != best_.hopeless || score.sick != best_.sick)
       return "it is unhealthy: " + conditions_text(load.node->conditions);
-    if (score.given_up != best_.given_up) return "the copy was given up there";
+    if (score.given_up != best_.given_up) return "the instance was given up there";
     if (score.flaps != best_.flaps) return "it fails often";
     for (const Constraint& wish : spec_.affinity) {
       if (score.unmet_wishes == best_.unmet_wishes || fulfils(load, wish)) continue;
@@ -259,16 +259,16 @@ class Occupancy::Choosing {
     }
     if (score != best_) {
       const auto [in_zone, on_node] = score.present != best_.present ? score.present : score.all;
-      return "more copies are near: " + std::to_string(in_zone) + " in its zone, " +
+      return "more instances are near: " + std::to_string(in_zone) + " in its zone, " +
              std::to_string(on_node) + " on it";
     }
-    if (chosen_->node->info.name == errand_.last) return "the last copy was not there";
+    if (chosen_->node->info.name == errand_.last) return "the last instance was not there";
     if (reserved(load) != reserved(*chosen_)) {
       return (packs_ ? "less is reserved: " : "more is reserved: ") +
              std::to_string(reserved(load) / 10) + " %";
     }
     if (load.copies.size() == chosen_->copies.size()) return "as good, but for its name";
-    return packs_ ? "it runs fewer copies in all" : "it runs more copies in all";
+    return packs_ ? "it runs fewer instances in all" : "it runs more instances in all";
   }
 
   [[nodiscard]] std::string ground(const Load& load) const {

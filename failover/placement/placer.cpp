@@ -24,7 +24,7 @@ Placements on_their_way_out(const Copies& copies) {
 }
 
 std::string needs_room_of(const Placement& copy) {
-  return "the next copy needs the room of one that ends: " + instance_text(copy) + " is ending";
+  return "the next instance needs the room of one that ends: " + instance_text(copy) + " is ending";
 }
 
 }  // namespace
@@ -66,7 +66,7 @@ void Placer::find_no_room(const WorkloadRecord& record) {
     reasons.push_back(r.node + ": " + r.reason);
   }
   if (record.roll.open() && !record.roll.refused_on.empty())
-    reasons.push_back(record.roll.refused_on + ": it has refused a copy of this revision");
+    reasons.push_back(record.roll.refused_on + ": it has refused an instance of this revision");
   if (std::string failures = start_failures_text(record, record.revision); !failures.empty())
     reasons.push_back("it has failed on " + failures);
   draft_.unplaceable(record, std::move(reasons));
@@ -307,7 +307,8 @@ Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement
         draft_.stop(*copy, "revision " + std::to_string(record.revision) + " is exclusive");
       }
       if (draft_.nodes().cut_off.contains(copy->node)) continue;
-      draft_.wait(record, "the exclusive copy starts when " + instance_text(*copy) + " has ended");
+      draft_.wait(record,
+                  "the exclusive instance starts when " + instance_text(*copy) + " has ended");
       waits = true;
     } else if (!room && copy->node == choice.node) {
       make_room(record, *copy);
@@ -409,7 +410,8 @@ bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
     moves ? draft_.evict(*victim, std::move(why)) : draft_.stop(*victim, std::move(why));
   }
   draft_.occupancy().promise(spec, eviction->node);
-  draft_.wait(record, "the next copy needs the room of copies that end on " + eviction->node);
+  draft_.wait(record,
+              "the next instance needs the room of instances that end on " + eviction->node);
   return true;
 }
 
@@ -417,8 +419,8 @@ bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
 std::string Placer::why_no_room_yet(const WorkloadRecord& record) {
   const Copies& copies = draft_.copies_of(record);
   const auto text = [](const Placement& copy, const char* what) {
-    return "the next copy needs the room of an old one, which ends when " + instance_text(copy) +
-           what;
+    return "the next instance needs the room of an old one, which ends when " +
+           instance_text(copy) + what;
   };
   if (!copies.stopping.empty()) return text(*copies.stopping.front(), " has ended");
   for (const Placements* some : {&copies.current, &copies.old}) {

@@ -106,7 +106,7 @@ void PlanDraft::evict(const Placement& copy, std::string why) {
 void PlanDraft::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {
   const std::string& name = record.spec.name;
   stuck_ = true;
-  wait(record, "no node can take another copy");
+  wait(record, "no node can take another instance");
   if (reasons.empty()) reasons.emplace_back("no node is registered");
   const auto known = scratch_.unplaceable.find(name);
   if (known != scratch_.unplaceable.end() && known->second == reasons) return;

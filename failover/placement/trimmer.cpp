@@ -10,7 +10,7 @@ namespace muster::failover {
 namespace {
 
 std::string copies_text(std::size_t count) {
-  return std::to_string(count) + (count == 1 ? " copy" : " copies");
+  return std::to_string(count) + (count == 1 ? " instance" : " instances");
 }
 
 // The phase of an instance begins again with its agent, and its process does not.
@@ -104,7 +104,7 @@ void Trimmer::stop_replaced(const WorkloadRecord& record) {
 // Stops instances beyond the wanted number, never one that is needed to have that many ready.
 void Trimmer::trim(const WorkloadRecord& record) {
   const std::uint32_t wanted = record.replicas();
-  const auto surplus = [&] { return "more copies than the wanted " + std::to_string(wanted); };
+  const auto surplus = [&] { return "more instances than the wanted " + std::to_string(wanted); };
   while (draft_.copies_of(record).current.size() >= wanted &&
          !draft_.copies_of(record).moving.empty()) {
     draft_.stop(*draft_.copies_of(record).moving.front(), surplus());

@@ -179,7 +179,7 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
     if (entry.state != NodeState::Alive) continue;
     Copies& here = on[node];
     for (; here.current.size() > 1; here.current.pop_back()) {
-      draft_.stop(*here.current.back(), "one copy a node");
+      draft_.stop(*here.current.back(), "one instance a node");
     }
     if (!here.current.empty() || !here.stopping.empty()) continue;
     if (!here.old.empty()) {  // its end frees the place
@@ -194,7 +194,7 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
       draft_.wait(record, awaited);
     } else if (!why) {
       draft_.decide(PlaceInstance{name, back ? stable->number : record.revision, node, 0,
-                                  "one copy on every node"});
+                                  "one instance on every node"});
       fresh += !back;
     } else if (back || !placer_.preempt(record, node)) {
       reasons.push_back(node + ": " + *why);

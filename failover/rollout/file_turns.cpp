@@ -48,7 +48,7 @@ void grant_turns(PlanDraft& draft, const RolloutLimits& limits, const WorkloadRe
   if (awaited == nullptr) return;
   const std::string& kept = awaited->status.files.kept;
   const bool ready = awaited->status.phase == Phase::Ready;
-  draft.wait(record, "copies take new files one after another, and " +
+  draft.wait(record, "instances take new files one after another, and " +
                          (!kept.empty() ? instance_text(*awaited) + " cannot: " + kept
                           : ready ? instance_text(*awaited) + " is yet to be found ready with them"
                                   : how_it_is(*awaited)));

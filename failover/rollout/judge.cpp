@@ -30,7 +30,7 @@ std::string last_end(const ClusterState& state, const Placement& copy) {
 
 std::string pause_text(const WorkloadRecord& record) {
   const Roll& roll = record.roll;
-  return "its roll-out is paused" + (roll.pause == Pause::Asked ? "" : " (" + roll.why + ")") +
+  return "its rollout is paused" + (roll.pause == Pause::Asked ? "" : " (" + roll.why + ")") +
          " until `muster rollout resume " + record.spec.name + "`, or revert";
 }
 
@@ -38,7 +38,7 @@ std::string pause_text(const WorkloadRecord& record) {
 
 bool RolloutJudge::step(const WorkloadRecord& record, RollStep step, std::string why,
                         NodeName node) {
-  if (step != RollStep::Finish) draft_.wait(record, why.empty() ? "its roll-out goes on" : why);
+  if (step != RollStep::Finish) draft_.wait(record, why.empty() ? "its rollout continues" : why);
   draft_.decide(
       StepRollout{record.spec.name, record.revision, step, std::move(why), std::move(node)});
   return true;
@@ -51,7 +51,7 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
   if (roll.pause != Pause::No) draft_.wait(record, pause_text(record));
   if (draft_.circumstances().version < kRolloutsSince) return false;
   if (record.count && limits_.budget().wanted == 0) {
-    draft_.wait(record, "its roll-out goes on when it has copies again");
+    draft_.wait(record, "its rollout continues when it has instances again");
     return false;
   }
   Placements fresh;
@@ -93,7 +93,7 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
   });
   const auto stuck = draft_.state().unplaceable.find(record.spec.name);
   return step(record, RollStep::Fail,
-              "no more copies became healthy within " + duration_text(update.deadline) +
+              "no more instances became healthy within " + duration_text(update.deadline) +
                   (late != fresh.end() ? ": " + how_it_is(**late)
                    : stuck != draft_.state().unplaceable.end()
                        ? ": no node can take one; " + stuck->second.front()
@@ -155,7 +155,7 @@ bool RolloutJudge::judge_copies(const WorkloadRecord& record, const Placements& 
       return true;
     }
     if (!everywhere && copy->proof == Proof::None && draft_.nodes().cut_off.contains(copy->node)) {
-      draft_.stop(*copy, "its node is away, and would hold the roll-out up");
+      draft_.stop(*copy, "its node is away, and would hold the rollout up");
       return true;
     }
   }
@@ -292,7 +292,7 @@ void RolloutJudge::conclude(const WorkloadRecord& record) {
       (healthy >= limits_.budget().wanted || (healthy != 0 && copies.stopping.empty()))) {
     step(record, RollStep::Finish, std::move(left));
   } else {
-    draft_.wait(record, "its roll-out goes on");
+    draft_.wait(record, "its rollout continues");
   }
 }
 

@@ -107,7 +107,7 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
     if (!choice.node.empty() && !choice.last_resort && (!anew || copies.stopping.empty()) &&
         (!roll.free() || repairs || choice.node == roll.refused_on)) {
       choice.reason +=
-          "; revision " + std::to_string(record.revision) + " may have no more copies yet";
+          "; revision " + std::to_string(record.revision) + " may have no more instances yet";
       placer_.place(record, std::move(choice), replaces, stable->number);
       return true;
     }
@@ -142,7 +142,7 @@ void SurgePlanner::retire(const WorkloadRecord& record) {
       return draft_.wait(record, std::move(why));
     const bool replaced = record.roll.free() || draft_.nodes().moves(*victim);
     draft_.stop(*victim, replaced ? why_it_goes(draft_, record, *victim)
-                                  : "the roll-out of revision " + std::to_string(record.revision) +
+                                  : "the rollout of revision " + std::to_string(record.revision) +
                                         " can do without it");
   }
 }

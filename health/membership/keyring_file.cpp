@@ -10,7 +10,7 @@ constexpr std::string_view kDigits =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr std::string_view kBlanks = " \t\r";
 constexpr std::string_view kTitle =
-    "# muster keyring: a secret of this cluster. One key a line; the first seals, all open.";
+    "# muster keyring: a secret of this cluster. One key a line; the first encrypts, all decrypt.";
 constexpr std::size_t kKeyChars = 44;  // 32 bytes in base64: 43 digits and one =
 
 std::string_view trimmed(std::string_view text) {
@@ -155,7 +155,7 @@ Status KeyringFile::remove(std::size_t index) {
   if (index == 0) {
     return fail(Code::Conflict, keys_.size() == 1
                                     ? "it is the only key: add another one and use that first"
-                                    : "it is the key that seals: use another one first");
+                                    : "it is the key that encrypts: use another one first");
   }
   lines_.erase(lines_.begin() + static_cast<std::ptrdiff_t>(line_of(index)));
   keys_.erase(keys_.begin() + static_cast<std::ptrdiff_t>(index));

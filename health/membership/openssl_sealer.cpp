@@ -254,8 +254,9 @@ Result<std::unique_ptr<OpensslSealer>> OpensslSealer::make(const std::vector<Rin
   if (cipher == nullptr || impl->kdf == nullptr ||
       EVP_EncryptInit_ex2(impl->sealing.get(), cipher, nullptr, nullptr, nullptr) != 1 ||
       EVP_DecryptInit_ex2(impl->opening.get(), cipher, nullptr, nullptr, nullptr) != 1) {
-    return fail(Code::Internal,
-                "gossip cannot be sealed: OpenSSL gives no AES-256-GCM and HKDF; see openssl.cnf");
+    return fail(
+        Code::Internal,
+        "gossip cannot be encrypted: OpenSSL gives no AES-256-GCM and HKDF; see openssl.cnf");
   }
   impl->adopt(std::move(*ring));
   return std::unique_ptr<OpensslSealer>(new OpensslSealer(std::move(impl)));
@@ -309,7 +310,7 @@ tl::expected<std::string, GossipDrop> OpensslSealer::open(SealKind kind, std::st
 }
 
 Status OpensslSealer::rekey(const std::vector<RingKey>& keys) {
-  if (keys.empty()) return fail(Code::InvalidArgument, "a keyring without keys seals nothing");
+  if (keys.empty()) return fail(Code::InvalidArgument, "a keyring without keys encrypts nothing");
   Result<Ring> ring = ring_of(keys);
   if (!ring) return tl::unexpected<Error>(ring.error());
   impl_->adopt(std::move(*ring));

@@ -58,7 +58,7 @@ std::optional<Error> exposed(const struct stat& state, const std::string& path) 
   if ((state.st_mode & 077) != 0) {
     return Error{Code::PermissionDenied,
                  "keyring " + path + " is open to others than its owner: chmod 600 " + path +
-                     ", and change the keys if somebody may have read them"};
+                     ", and change the keys if an outsider may have read them"};
   }
   if (state.st_uid != 0 && state.st_uid != ::geteuid()) {
     const std::string own = ::geteuid() == 0 ? "" : std::to_string(::geteuid()) + " or ";

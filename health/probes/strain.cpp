@@ -16,8 +16,7 @@ std::string_view Busy::with(const Strain& strain) const {
   if (strain.memory >= most) return "this machine is short of memory";
   if (strain.io >= most) return "this machine waits for its disks";
   // To the kernel a task waits also at its own limit, beside processors that are idle.
-  if (strain.cpu >= most && 1 - strain.idle >= most)
-    return "this machine is short of processor time";
+  if (strain.cpu >= most && 1 - strain.idle >= most) return "this machine is short of CPU time";
   return strain.loop_lag >= kLate ? "this agent is late itself" : "";
 }
 

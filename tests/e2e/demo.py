@@ -80,7 +80,7 @@ class Demo:
         lost = sum(self.copies(victim) for victim in victims)
         _, killed = cluster.kill_node(*victims)
         say(paint("red", f"killed   {' and '.join(victims)}: SIGKILL to the agent and to all it "
-                         f"runs ({lost} of 5 copies)"))
+                         f"runs ({lost} of 5 instances)"))
         for victim in victims:
             cluster.wait_event("node-failed", since, f"node/{victim}", timeout=20)
 

@@ -4,7 +4,7 @@
 side_by_side.py [--newest] MACHINE
 
 Starts both on the same roots, scrapes them at nearly the same time and prints every difference, those
-that the table in docs/NODE_EXPORTER.md allows with `documented` before them. The agent has metrics.compat
+that the table in docs/reference/node-exporter.md allows with `documented` before them. The agent has metrics.compat
 "1.5", which is the version that Debian 12 has; --newest leaves that out. The machines:
 
 real       this one
@@ -32,7 +32,7 @@ from scrape_differences import differences, parse
 EXPORTER = "/usr/bin/prometheus-node-exporter"
 PORT = 9100
 FIXTURES = harness.ROOT / "tests/fixtures"
-TABLE = harness.ROOT / "docs/NODE_EXPORTER.md"
+TABLE = harness.ROOT / "docs/reference/node-exporter.md"
 HEADING = "## Differences, one by one"
 KINDS = ("missing", "extra", "label", "value", "type", "help")
 MACHINES = ("real", "fixtures", "odd", "textfiles", "units")

@@ -36,7 +36,7 @@ class AgentDeath(ClusterCase):
             self.assertEqual([one["restarts"] for one in cluster.instances(name)],
                              [0] * len(places))
         table = cluster.muster("workloads", "unasked").stdout
-        self.assertEqual(table.count("one copy on every node"), len(cluster.nodes), table)
+        self.assertEqual(table.count("one instance on every node"), len(cluster.nodes), table)
         kinds = {event["kind"] for event in cluster.events(since)}
         self.assertFalse(kinds & {"placed", "instance-starting", "instance-stopping",
                                   "instance-backoff"}, kinds)

@@ -99,7 +99,7 @@ class Documents(AlertingCase):
         changed["route"]["group_wait"] = "1s"
         revision = self.document()["revision"]
         said = self.muster("alerts", "apply", "--dry-run", "-f", self.file(changed))
-        self.assertEqual(said.splitlines(), ["the document for alerts would change", '  - route.group_wait: "100ms"',
+        self.assertEqual(said.splitlines(), ["the alerting configuration would change", '  - route.group_wait: "100ms"',
                                              '  + route.group_wait: "1s"'])
         self.assertEqual(self.document()["revision"], revision)
         audit = (self.cluster.nodes[self.worker].data / "audit.log").read_text()

@@ -9,7 +9,7 @@ import cluster as harness
 # Four for each of two processors, and memory that is written all the time.
 SPIN = ["/bin/sh", "-c", "while :; do :; done"]
 TOUCH = ["/usr/bin/python3", "-c", "data = bytearray(1 << 28)\nwhile True: data[::4096] = bytes(len(data) // 4096)"]
-EXCUSE = "liveness probe fails, which does not count while this machine is short of processor time"
+EXCUSE = "liveness probe fails, which does not count while this machine is short of CPU time"
 
 
 class Judging(harness.Cluster):
@@ -56,7 +56,7 @@ class Busy(unittest.TestCase):
                  "failureThreshold": 2, "timeoutSeconds": 5}
         cluster.apply(cluster.spec(replicas=1, port=None, readiness=None, command=["/bin/sleep", "3600"],
                                    liveness=probe))
-        cluster.wait_for(lambda: cluster.settled("web"), "the copy", 20, 0.05)
+        cluster.wait_for(lambda: cluster.settled("web"), "the instance", 20, 0.05)
         (copy,) = cluster.instances("web")
 
         pressure.share = 1.0
@@ -77,7 +77,7 @@ class Busy(unittest.TestCase):
         cluster.start().wait_whole()
         quick = {"httpGet": {"path": "/healthz"}, "periodSeconds": 0.5, "timeoutSeconds": 0.1, "failureThreshold": 3}
         cluster.apply(cluster.spec(replicas=1, liveness=quick))
-        cluster.wait_for(lambda: cluster.settled("web"), "the copy", 20, 0.05)
+        cluster.wait_for(lambda: cluster.settled("web"), "the instance", 20, 0.05)
         (copy,) = cluster.instances("web")
         keys = {"port": None, "readiness": None, "liveness": None, "resources": None}
         cluster.apply(cluster.spec("spin", replicas=8, command=SPIN, **keys))

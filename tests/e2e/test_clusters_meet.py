@@ -129,7 +129,7 @@ class TwoClusters(unittest.TestCase):
         production.kill_agent("n2")
         os.killpg(ours["pid"], signal.SIGKILL)  # the next agent looks for what it has left
         production.start("n2")
-        production.wait_for(lambda: copy(production)["pid"] != ours["pid"], "another copy", 20)
+        production.wait_for(lambda: copy(production)["pid"] != ours["pid"], "another instance", 20)
         self.assertNotEqual(copy(production)["pid"], theirs["pid"])
         staging.kill_agent("n2")
         staging.start("n2")

@@ -46,7 +46,7 @@ class Words(unittest.TestCase):
         self.assertIn("--holder NAME", self.refused("lease", "take", "a"))
         self.assertIn("muster stop name", self.refused("stop"))
         self.assertIn("status", self.refused())
-        self.assertIn("one word too many: muster stop name", self.refused("stop", "a", "b"))
+        self.assertIn("one argument too many: muster stop name", self.refused("stop", "a", "b"))
 
     def test_help_of_a_word_is_that_of_its_flag(self):
         self.assertEqual(run("help", "kv", "put").stdout, run("kv", "put", "--help").stdout)
@@ -287,7 +287,7 @@ class Commands(ClusterCase):
         first = lines[0].split(".")[0]
         self.apply(count + "env: {A: b}\nupdate: {minReady: 0s}\n", "--wait")
         self.wait(lambda: any(re.match(r"\d+\.1\.x", line) and not line.startswith(first + ".")
-                              for line in lines), "the first line of the next copy", 20)
+                              for line in lines), "the first line of the next instance", 20)
         self.assertIsNone(process.poll())
         self.cluster.remove("count")
         self.wait(lambda: process.poll() is not None, "the end of what is over")
@@ -296,7 +296,7 @@ class Commands(ClusterCase):
     def test_logs_are_followed_from_before_the_first_copy_on(self):
         soon = "name: soon\ncommand: [/bin/sh, -c, 'echo begun; exec sleep 600']\nupdate: {minReady: 0s}\n"
         self.apply(soon + 'constraints: ["disk == none"]\n')
-        self.assertIn("no copy of soon runs", self.muster("logs", "soon", status=3))
+        self.assertIn("no instance of soon runs", self.muster("logs", "soon", status=3))
         process, lines = self.following("logs", "-f", "soon")
         self.wait(lambda: "cannot be placed" in self.muster("workloads", "soon"), "a reason")
         self.apply(soon, "--wait")

@@ -201,7 +201,7 @@ class Containers(unittest.TestCase):
         podman.images["registry.test/arm:1"] = {"Architecture": "arm64"}
         for keys, why in (
                 ({"image": "registry.test/none:1"}, "manifest unknown"),
-                ({"image": "registry.test/arm:1"}, "is for arm64 processors"),
+                ({"image": "registry.test/arm:1"}, "is for arm64 CPUs"),
                 ({"volumes": ["/no/such:/data"]}, "/no/such: no such file or directory")):
             with self.subTest(why):
                 self.apply(**{"restart": {"maxDelay": "10m"}, **keys})

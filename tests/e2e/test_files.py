@@ -135,7 +135,7 @@ class Files(SharedCase):
         self.assertEqual(listed, [f"{self.cluster.nodes[self.nodes_of()[0]].address}:8080 "])
         since = self.cluster.last_event()
         self.cluster.remove("web")
-        self.cluster.wait_event("files-kept", since, text="conf: service web has no copy")
+        self.cluster.wait_event("files-kept", since, text="conf: service web has no instance")
         self.assertEqual((self.contents(), self.contents(file="bare")), (listed, [""]))
 
     def test_an_agent_that_restarts_signals_only_for_what_has_changed_meanwhile(self):

@@ -59,7 +59,7 @@ class History(unittest.TestCase):
         names = [one["name"] for one in json.loads(answer.body)["series"]]
         for name in WANTED:
             self.assertIn(name, names)
-        page = (harness.ROOT / "docs/METRICS.md").read_text(encoding="utf-8")
+        page = (harness.ROOT / "docs/reference/metrics.md").read_text(encoding="utf-8")
         section = page.split("\n## Series of the history\n")[1].split("\n## ")[0]
         described = set(re.findall(r"\b([a-z_0-9]+)(?::DEVICE)?", section))
         self.assertEqual([name for name in names if name.split(":")[0] not in described], [])

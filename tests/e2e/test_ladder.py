@@ -82,7 +82,7 @@ class Ladder(LadderCase):
         self.assertEqual(self.copy()["instance"], first["instance"])
         self.assertEqual(self.copy()["restarts"], first["restarts"])
         self.apply("exit 1", restart=ladder)
-        self.wait_copy("another copy to be given up",
+        self.wait_copy("another instance to be given up",
                        lambda one: given_up(one) and one["instance"] != first["instance"])
 
     def test_a_crash_loop_says_when_it_goes_on(self):

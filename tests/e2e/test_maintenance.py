@@ -282,6 +282,6 @@ class WhatIf(OperatorCase):
         self.assertIn("32.0s*", said)
         self.assertEqual({name: one["revision"] for name, one in self.cluster.workloads().items()}, {"web": 1})
         file.write_text("---\n".join(self.cluster.spec(f"w{number}", replicas=1000) for number in range(11)))
-        self.assertIn("10000 copies at most", self.muster("plan", "--apply", file, status=1))
+        self.assertIn("10000 instances at most", self.muster("plan", "--apply", file, status=1))
         file.write_text(self.cluster.spec("web") + "# " + 70_000 * "x" + "\n")
         self.assertIn("at most 61440 bytes", self.muster("plan", "--apply", file, status=1))

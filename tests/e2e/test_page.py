@@ -204,7 +204,7 @@ class Trouble(PageCase):
         self.cluster.kill_node("n5")
         browser.shows("n5 failed", ".chip")
         browser.go("#/failovers")
-        browser.shows("1 copy ready after", ".failover:first-of-type")
+        browser.shows("1 instance ready after", ".failover:first-of-type")
         self.assertEqual([step.rsplit(" +")[0] for step in browser.texts(".failover:first-of-type li")],
                          ["last heard", "suspected", "failed", "placed", "started", "ready"])
         browser.go("#/")
@@ -247,7 +247,7 @@ class Trouble(PageCase):
         browser.shows("No connection", "#broken")
         self.assertTrue(self.is_grey())
         self.cluster.start("n4")
-        browser.shows("has started anew", "#broken")
+        browser.shows("has started again", "#broken")
         self.assertEqual(len(browser.texts(".chip")), 5)
         self.cluster.start()
         self.cluster.wait_whole()

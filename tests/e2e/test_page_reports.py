@@ -87,7 +87,7 @@ class Reports(PageCase):
         browser = self.open(node="n1")
         self.cluster.kill_node(*self.cluster.nodes)
         self.cluster.start("n1")
-        browser.shows("has started anew", "#broken")
+        browser.shows("has started again", "#broken")
         self.assertEqual(len(browser.texts(".chip")), 5)
         browser.open(self.url("n1"))
         browser.shows("Nothing is known of the cluster")
@@ -107,7 +107,7 @@ class Reports(PageCase):
         self.place(replicas=2, constraints=["role == worker"])
         self.place("pinned", replicas=1, constraints=["node == n5"])
         self.cluster.kill_node("n5")
-        self.open("failovers").shows("1 copy not moved", ".failover:first-of-type")
+        self.open("failovers").shows("1 instance not moved", ".failover:first-of-type")
         self.assertIn("NOT MOVED", self.cluster.muster("failovers").stdout)
 
     def test_back_returns_to_where_it_was_and_leaves_no_question_open(self):

@@ -165,7 +165,7 @@ class Placement(unittest.TestCase):
         self.waits("web", "after db, which is not applied")
         self.assertIn("neither could ever start", self.refused("db", after=["web"]))
         self.apply("db", readiness={"exec": {"command": ["/bin/test", "-e", str(ready)]}, "periodSeconds": 0.1})
-        self.waits("web", "after db, which has no ready copy")
+        self.waits("web", "after db, which has no ready instance")
         self.start("migrate", restart={"policy": "never"},
                    command=["/bin/sh", "-c", f"until test -e {json.dumps(str(migrated))}; do sleep 0.05; done"])
         ready.touch()

@@ -68,7 +68,7 @@ class Rollouts(Rolling, ClassCase):
 
     def test_a_change_goes_out_behind_a_canary_within_its_limits_and_is_on_record(self):
         self.place(self.spec(1, replicas=4))
-        self.assertIn("no copies to replace", self.muster("rollout", "status", "web"))
+        self.assertIn("no instances to replace", self.muster("rollout", "status", "web"))
         self.assertIn("one revision only", self.muster("rollout", "diff", "web", status=3))
         with Course(self.cluster) as course:
             self.apply(self.spec(2, replicas=4, update={"canary": 1, "promote": "auto", "maxSurge": "30%"}, **SLOW),
@@ -152,7 +152,7 @@ class Rollouts(Rolling, ClassCase):
     def test_at_its_deadline_it_pauses_with_an_alert_if_it_says_so(self):
         self.place(self.spec(1, name="slow"))
         stuck = self.spec(2, name="slow", update={"deadline": "1s", "onFailure": "pause"}, **NEVER_READY)
-        self.assertRegex(self.apply(stuck, "--wait", status=1), "paused: no more copies became healthy within 1s")
+        self.assertRegex(self.apply(stuck, "--wait", status=1), "paused: no more instances became healthy within 1s")
         self.assertIn("within 1s", json.dumps(self.wait_alert("RolloutFailed", "slow")))
         self.wait_metric("muster_rollout_state", "slow", lambda value: value == STATES.index("failed"))
         self.assertEqual(self.versions("slow"), [1, 1, 1, 2])

@@ -64,7 +64,7 @@ class Routes(Case):
         self.place(replicas=0)
         self.wait(lambda: self.get("/").status == 503, "a route without copies")
         self.place(replicas=1, port=8091)
-        self.wait(self.shop_is_reached, "the copy")
+        self.wait(self.shop_is_reached, "the instance")
         ports = set()
         with contextlib.closing(http.client.HTTPConnection(self.router, 80, timeout=10)) as client:
             for _ in range(20):

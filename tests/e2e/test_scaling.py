@@ -54,7 +54,7 @@ class Scaling(ClassCase):
         spec = version(self.cluster, 1, replicas=2, **IDLE)
         self.place(spec)
         self.assertIn("web: 2 wanted, by its file", self.muster("scale", "web"))
-        self.assertIn("web has 4 copies, was 2", self.muster("scale", "web", 4))
+        self.assertIn("web has 4 instances, was 2", self.muster("scale", "web", 4))
         self.reach("web", 4)
         self.check("POST", SCALE, {"copies": 0}, name="web")
         self.reach("web", 0)
@@ -74,7 +74,7 @@ class Scaling(ClassCase):
         self.muster("scale", "auto", 4)
         self.reach("auto", 4)
         self.held_back("auto", "an operator has set it")
-        self.assertIn("auto has 3 copies, was 4", self.muster("scale", "auto", "auto"))
+        self.assertIn("auto has 3 instances, was 4", self.muster("scale", "auto", "auto"))
         self.apply(version(self.cluster, 2, **keys), "--wait")
         self.assertEqual(self.versions("auto"), [2] * 3)
         self.muster("rollout", "revert", "auto")
@@ -94,26 +94,26 @@ class Scaling(ClassCase):
 
     def test_counters_are_rates_and_the_highest_wish_counts_up_to_max(self):
         self.reach("rate", 3)
-        self.assertRegex(self.told("scaled", "rate")[0], r"3 copies, was 1.*requests_total.*1 x 2[45]\d[.\d]* / 100")
+        self.assertRegex(self.told("scaled", "rate")[0], r"3 instances, was 1.*requests_total.*1 x 2[45]\d[.\d]* / 100")
         self.wait_metric("muster_scale_wanted", "rate", lambda value: value == 3)
         self.assertEqual(self.cluster.workload("rate")["revision"], 1)
 
     def test_cpu_and_memory_are_percentages_and_it_goes_up_by_four_at_most(self):
         self.reach("hot", 2)
         self.assertRegex(self.told("scaled", "hot")[0], "cpu: 1 x .*% / 1 ?%.*scale.max is 2")
-        self.assertRegex(self.told("scaled", "large")[0], "5 copies, was 1.*memory: .*by 4 or 100 %")
+        self.assertRegex(self.told("scaled", "large")[0], "5 instances, was 1.*memory: .*by 4 or 100 %")
 
     def test_one_number_of_prometheus_is_for_all_copies(self):
         self.reach("queue", 4)
         self.assertEqual(len(self.told("scaled", "queue")), 1)
-        self.assertIn("4 copies, was 2", self.told("scaled", "queue")[0])
+        self.assertIn("4 instances, was 2", self.told("scaled", "queue")[0])
 
     def test_within_a_tenth_nothing_moves_and_when_the_load_doubles_copies_come(self):
         self.wait(lambda: "within 10 %" in self.muster("scale", "steady"), "a sample")
         self.assertRegex(self.muster("scale", "steady"), r"by its autoscaler; min 1, max 4\n.*\n  instance \d+: 10.5\n")
         (self.cluster.directory / "steady.page").write_text("load 20\n")
-        self.wait(lambda: self.told("scaled", "steady"), "more copies", 10)
-        self.assertIn("2 copies, was 1", self.told("scaled", "steady")[0])
+        self.wait(lambda: self.told("scaled", "steady"), "more instances", 10)
+        self.assertIn("2 instances, was 1", self.told("scaled", "steady")[0])
 
     def test_it_goes_down_only_to_the_highest_wish_of_five_minutes(self):
         self.held_back("calm", "5 minutes")

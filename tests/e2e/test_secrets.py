@@ -43,7 +43,7 @@ class Keys(OwnCase):
 
     def test_only_the_node_with_the_copy_has_it_and_no_disk_or_answer(self):
         cluster = self.begin_sealed(3, 2)
-        self.assertRegex(self.muster("status"), r"secrets +sealed with key \w{8}\n")
+        self.assertRegex(self.muster("status"), r"secrets +encrypted with key \w{8}\n")
         put = subprocess.run([cluster.binary, "--address", f"{cluster.nodes['n4'].address}:{harness.HTTP}", "secret",
                               "put", "db"], input=VALUE, text=True, capture_output=True, check=True)
         self.assertEqual(put.stdout, "secret db is at version 1\n")
@@ -88,7 +88,7 @@ class Keys(OwnCase):
     def test_what_was_kept_in_the_clear_or_under_another_key_is_sealed_anew(self):
         cluster = self.begin(1, 0)
         node = cluster.nodes["n1"]
-        self.assertIn("not sealed", self.muster("status"))
+        self.assertIn("not encrypted", self.muster("status"))
         self.secret("db", VALUE)
         node.config.write_text(node.config.read_text() + "secrets: {keyring: secrets.keyring}\n")
         environment = cluster.environment()
@@ -154,7 +154,7 @@ class Keys(OwnCase):
         shown = self.muster("config", "get", "alerts") + self.muster("config", "diff", "alerts")
         self.assertIn('"secret"', shown)
         self.assertNotIn("inline-token", shown)
-        self.assertIn("the document for alerts", self.muster("secret", "delete", "token", status=1))
+        self.assertIn("the alerting configuration", self.muster("secret", "delete", "token", status=1))
         self.put("alerts", **{"alerts.yaml": "builtin_rules: false\n"})
         self.assertEqual(cluster.get("/v1/alerts/document")["document"], {"builtin_rules": False})
         self.muster("config", "revert", "alerts")
@@ -167,7 +167,7 @@ class Keys(OwnCase):
             "route": {"receiver": "ops"}, "receivers": [{"name": "ops", "webhook_configs": [{"url": url}]}],
             "heartbeat": {"url": url}, "alertmanagers": [{"url": url}]})))
         self.muster("alerts", "test", "ops")
-        self.assertIn("the document for alerts", self.muster("secret", "delete", "url", status=1))
+        self.assertIn("the alerting configuration", self.muster("secret", "delete", "url", status=1))
         self.muster("alerts", "withdraw")
         self.assertEqual(cluster.get("/v1/config")["sets"], [])
 

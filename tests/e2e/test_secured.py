@@ -429,7 +429,7 @@ class Rotated(SecuredCase):
         def changed():
             kept = one()
             return kept if kept and kept.count("BEGIN") == 1 and kept != other_than else None
-        return self.wait(changed, "every node to trust the new authority alone", 10)
+        return self.wait(changed, "every node to trust the new CA alone", 10)
 
     def test_the_authority_is_replaced_and_nobody_notices(self):
         since, old = self.events()[-1]["sequence"], self.authorities("n1")
@@ -471,7 +471,7 @@ class Rotated(SecuredCase):
         self.stop("n5")
         self.stop("n6")
         self.ask("ca", "rotate", status=0)
-        waits = "a new authority: made known to all; waits for n5, n6\n  a node that is down"
+        waits = "a new CA: made known to all; waits for n5, n6\n  a node that is down"
         self.wait(lambda: self.status().startswith(waits), "two to be waited for")
         again = self.ask("ca", "rotate", status=1)
         self.assertIn("muster ca status", again.stderr)
@@ -481,7 +481,7 @@ class Rotated(SecuredCase):
         new = self.wait_one_authority(old)
         self.assertIsNotNone(self.shown("n5", new))
         self.start("n6")
-        self.wait(lambda: "missed a change of the authority" in self.log("n6"), "n6 to be told")
+        self.wait(lambda: "missed a change of the CA" in self.log("n6"), "n6 to be told")
         said = [line for line in self.log("n6").splitlines() if "missed a change" in line][-1]
         self.assertIn("muster join", said)
         self.stop("n6")

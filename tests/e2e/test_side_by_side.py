@@ -1,4 +1,4 @@
-"""Does an agent say of a machine what node_exporter says, but for what docs/NODE_EXPORTER.md lists?"""
+"""Does an agent say of a machine what node_exporter says, but for what docs/reference/node-exporter.md lists?"""
 import subprocess
 import unittest
 
@@ -91,7 +91,7 @@ class SideBySide(unittest.TestCase):
     def setUpClass(cls):
         version = side_by_side.exporter_version()
         if not version.startswith("1.5."):
-            raise unittest.SkipTest(f"node_exporter {version} is not the 1.5 of docs/NODE_EXPORTER.md")
+            raise unittest.SkipTest(f"node_exporter {version} is not the 1.5 of docs/reference/node-exporter.md")
         cls.rows = side_by_side.allowed()
         cls.texts, cls.runs = {}, {}
         for machine, newest in RUNS:

@@ -33,7 +33,7 @@ class Units(ClusterCase):
     def test_what_cannot_be_a_unit_is_refused_with_its_place(self):
         path = self.cluster.directory / "bad.yaml"
         for lines, place, word in (
-                ("unit: postgresql", "3:7: unit", "not the name of a service"),
+                ("unit: ssh", "3:7: unit", "ssh.service is one that every node needs"),
                 ("unit: web.socket", "3:7: unit", "not the name of a service"),
                 ("unit: muster.service", "3:7: unit", "is muster itself"),
                 ("unit: systemd-journald.service", "3:7: unit", "needs for itself"),

@@ -156,7 +156,7 @@ class BadWebConfig(unittest.TestCase):
         self.cluster.web.write_text("")
         said = self.refused("agent", "-c", config)
         self.assertIn(f"{self.cluster.web}:1:1: ", said)
-        self.assertIn("asks nobody for anything", said)
+        self.assertIn("requires no authentication", said)
 
 
 if __name__ == "__main__":

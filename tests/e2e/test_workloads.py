@@ -105,7 +105,7 @@ class Workloads(ClusterCase):
         event = self.cluster.wait_event("unplaceable", since, "workload/web")
         self.assertIn("zone", event["text"] + json.dumps(self.cluster.workload("web")))
         self.assertEqual(self.cluster.processes("web"), [])
-        self.assertEqual(self.cluster.workload("web")["waiting"], "no node can take another copy")
+        self.assertEqual(self.cluster.workload("web")["waiting"], "no node can take another instance")
         self.run_web(replicas=1, constraints=["zone == b"])
         self.assertEqual([self.cluster.nodes[name].zone for name in self.nodes_of()], ["b"])
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Plays an operator's week on a fleet of real, secured agents, and judges muster's promises (docs/FLEET.md).
+"""Plays an operator's week on a fleet of real, secured agents, and judges muster's promises (docs/dev/fleet.md).
 
 Exit status 1: a promise was violated. 77: this machine cannot make the namespaces.
 """

@@ -83,7 +83,7 @@ def fetch(stream: socket.socket, address: str, port: int) -> None:
 WAYS: dict[str, Callable[[Node], None]] = {
     "router": lambda edge: fetch(socket.socket(), edge.address, 80),
     "name": lambda edge: fetch_by_name(edge, "web", WEB_PORT),
-    "virtual address": lambda edge: fetch_by_name(edge, "api", 80),
+    "service IP": lambda edge: fetch_by_name(edge, "api", 80),
 }
 
 

@@ -5,7 +5,7 @@ import time
 
 PROMISES = {
     "requests": "each request is answered, but for 10 s at most after nodes are lost",
-    "exclusive": "no exclusive copy, active member or floating address is there twice",
+    "exclusive": "no exclusive instance, active member or floating IP is there twice",
     "writes": "no acknowledged write is lost, and no refused one is done",
     "alerts": "each alert is told once, and so is its end",
     "converges": "each act does what the manual says, and afterwards all is whole",

@@ -74,7 +74,7 @@ TEST_F(Refusal, AProtocolThatIsNotSpokenHereIsRefusedWithBothRanges) {
   newer.protocol_min = rpc::kProtocolMax + 1;
   newer.protocol_max = rpc::kProtocolMax + 3;
   const std::string why = refusal_of(newer);
-  EXPECT_TRUE(has(why, "protocol 2 to 4 is not spoken here")) << why;
+  EXPECT_TRUE(has(why, "protocol 2 to 4 is not supported here")) << why;
   EXPECT_TRUE(has(why, "1 to 1 is")) << why;
   rpc::Hello older = good;
   older.protocol_min = 0;

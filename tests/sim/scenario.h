@@ -1,6 +1,6 @@
 // What does a scenario script say?
 //
-// A script is lines of words; docs/TESTING.md says which there are. All of it is checked before
+// A script is lines of words; docs/dev/testing.md says which there are. All of it is checked before
 // any of it is run.
 #pragma once
 

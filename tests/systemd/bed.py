@@ -115,7 +115,7 @@ class Bed(Nodes):
         def running():
             copies = self.copies()
             return len(copies) == 1 and self.runs(*copies[0]) and copies[0]
-        return self.wait_for("one copy", running)
+        return self.wait_for("one instance", running)
 
     def states(self):
         return {node["name"]: node["state"] for node in json.loads(self.muster("nodes", "-o", "json"))["nodes"]}

@@ -43,7 +43,7 @@ class Failover(unittest.TestCase):
 
     def test_exclusive_copies_never_overlap(self):
         self.assertEqual(self.trial("exclusive")["exclusive_overlaps"], 0)
-        holder = self.cluster.wait_for(lambda: self.cluster.instances("only")[0]["node"], "a copy")
+        holder = self.cluster.wait_for(lambda: self.cluster.instances("only")[0]["node"], "an instance")
         self.assertEqual(self.cluster.node_records()[holder]["fencers"], ["systemd"])
 
     def test_an_address_is_never_answered_by_two(self):

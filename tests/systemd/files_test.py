@@ -26,7 +26,7 @@ class Files(bed.Bed):
         return cls.bed("sh", "n1", "muster", *words, **options)
 
     def setUp(self):
-        self.assertIn("sealed with key", self.muster("status"))
+        self.assertIn("encrypted with key", self.muster("status"))
 
     def said(self, name, text):
         self.wait_for(f"{name} to say {text}", lambda: text in self.muster("logs", name))

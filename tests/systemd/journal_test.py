@@ -43,7 +43,7 @@ class Journal(bed.Bed):
 
     def test_systemctl_status_has_the_agents_part(self):
         node, _ = self.lone_copy()
-        for where, status in (("n1", "coordinator; no copies"), (node, "agent, coordinator n1; 1 of 1 copy ready")):
+        for where, status in (("n1", "coordinator; no instances"), (node, "agent, coordinator n1; 1 of 1 instance ready")):
             self.wait_for(status, lambda: self.property(where, "StatusText") == status)
 
     def test_an_agent_without_a_master_starts_and_says_what_it_lacks(self):
@@ -52,7 +52,7 @@ class Journal(bed.Bed):
         self.inside("n1", "systemctl", "stop", "muster")
         self.inside(node, "systemctl", "restart", "muster")
         self.assertEqual(self.property(node, "ActiveState"), "active")
-        self.assertEqual(self.property(node, "StatusText"), "agent, no coordinator; 1 of 1 copy ready")
+        self.assertEqual(self.property(node, "StatusText"), "agent, no coordinator; 1 of 1 instance ready")
 
     def refused(self, node, change, reason):
         self.assertNotEqual(self.configure(node, change), 0)

@@ -86,7 +86,7 @@ class Service(bed.Bed):
         self.bed("sh", node, "systemctl", "stop", "muster")
         self.assertFalse(self.runs(node, pid))
         self.doCleanups()
-        self.wait_for("another copy", lambda: self.copies() not in ([], [(node, pid)]))
+        self.wait_for("another instance", lambda: self.copies() not in ([], [(node, pid)]))
 
     def test_who_stops_a_service_that_has_only_just_begun_ends_its_work(self):
         for _ in range(5):

@@ -361,7 +361,7 @@ class Units(bed.Bed):
                                 ("masked", "hidden.service", "hidden.service is masked"),
                                 ("wrong", "wrong.service", "wrong.service cannot be loaded"),
                                 ("template", "worker.service", "write worker@.service"),
-                                ("long", "w" * 246 + "@.service", "systemd cannot tell of www"),
+                                ("long", "w" * 246 + "@.service", "systemd cannot report on www"),
                                 ("stubborn", "stubborn.service", "RefuseManualStop=yes")):
             self.unit(name, unit)
             copy = self.wait_for(name, lambda name=name: self.copies_of(name, "refused"))[0]

@@ -136,6 +136,11 @@ Result<Crontab> parse_crontab(std::string_view text) {
   if (lower.find("tz=") != lower.npos) return refuse("names a time zone: write timeZone");
   std::vector<std::string_view> words = split_at(lower, " \t");
   std::erase(words, "");
+  if (words.size() == 1 && words.front() == "@reboot") {
+    return refuse(
+        "is not supported: muster starts workloads after every boot, so remove job, and write "
+        "`on: every node` to run one on each node");
+  }
   for (const auto& [nickname, meant] : kNicknames) {
     if (words.size() == 1 && words.front() == nickname) words = split_at(meant, " ");
   }

@@ -71,14 +71,14 @@ void check_lease(const WorkloadSpec& spec, std::vector<Problem>& out) {
     out.push_back({path, std::move(what)});
   };
   if (spec.exclusive && spec.on_every_node) {
-    add("on", "contradicts exclusive, of which one copy runs at most: remove one of the two");
+    add("on", "contradicts exclusive, of which one instance runs at most: remove one of the two");
   } else if (spec.exclusive && spec.replicas > 1 && !spec.group) {
     add("replicas", std::to_string(spec.replicas) +
-                        " contradicts exclusive, of which one copy runs at most: write 1, or make "
-                        "it a group");
+                        " contradicts exclusive, of which one instance runs at most: write 1, or "
+                        "make it a group");
   }
   if (spec.on_return != OnReturn::KeepReplacement && (spec.exclusive || spec.group)) {
-    add("onReturn", "must be keep-replacement: a copy that has lost its lease has been ended");
+    add("onReturn", "must be keep-replacement: an instance that has lost its lease has been ended");
   }
   if (spec.lease == Duration{0}) return;
   if (lease_of(spec) == Duration{0}) {

@@ -18,7 +18,8 @@ std::string source_problem(const FileSpec& file) {
   if (file.source == FileSource::Secret) return secret_problem(file.from);
   const std::string set(set_of(file.from));
   if (set == file.from || !valid_name(set)) {
-    return in_quotes(file.from) + " is no file of a set: write SET/FILE, such as web/nginx.conf";
+    return in_quotes(file.from) +
+           " is no file of a config set: write SET/FILE, such as web/nginx.conf";
   }
   if (is_own_set(set)) return "set " + set + " is muster's own: no workload gets it";
   const Status named = check_file_name(std::string_view(file.from).substr(set.size() + 1));

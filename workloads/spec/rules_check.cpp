@@ -83,9 +83,9 @@ class RuleCheck {
     portion("update.maxUnavailable", unavailable);
     if (unavailable.value == 0 && spec_.on_every_node) {
       add("update.maxUnavailable",
-          "is 0, and on every node the old copy ends first: write 1 or more");
+          "is 0, and on every node the old instance ends first: write 1 or more");
     } else if (unavailable.value == 0 && update.max_surge.value == 0 && !spec_.exclusive) {
-      add("update.maxSurge", "is 0, and so is maxUnavailable: no copy could ever be exchanged");
+      add("update.maxSurge", "is 0, and so is maxUnavailable: no instance could ever be exchanged");
     }
     if (update.promote == Promotion::Manual && (update.canary == 0 || spec_.exclusive))
       add("update.promote", spec_.exclusive ? "an exclusive workload has no canary to promote"
@@ -94,7 +94,7 @@ class RuleCheck {
     at_most("update.deadline", update.deadline, hours(24 * 30));
     if (update.deadline <= update.min_ready) {
       add("update.deadline", duration_text(update.deadline) + " is not longer than minReady, " +
-                                 duration_text(update.min_ready) + ": every roll-out would fail");
+                                 duration_text(update.min_ready) + ": every rollout would fail");
     }
     at_most("update.gates", update.gates.size(), kMeasuresMax);
     for (std::size_t i = 0; i < update.gates.size(); ++i) {
@@ -110,9 +110,9 @@ class RuleCheck {
     if (const std::string_view why = why_not_scalable(spec_); !why.empty())
       return add("scale", "has no meaning: " + std::string(why));
     if (scale.min == 0)
-      add("scale.min", "is 0, and without a copy nothing is measured: write 1 or more");
+      add("scale.min", "is 0, and without an instance nothing is measured: write 1 or more");
     if (scale.max == 0) {
-      add("scale.max", "is missing: write how many copies there may be at most");
+      add("scale.max", "is missing: write how many instances there may be at most");
     } else if (scale.min > scale.max) {
       add("scale.min",
           std::to_string(scale.min) + " is more than scale.max, " + std::to_string(scale.max));
@@ -125,13 +125,13 @@ class RuleCheck {
       const std::string path = "scale.metrics[" + std::to_string(i) + "]";
       measure(path, scale.metrics[i].measure);
       if (scale.metrics[i].target == 0)
-        add(path, "has no target above 0: write what one copy is to have");
+        add(path, "has no target above 0: write what one instance is to have");
     }
   }
 
   void job(const JobSpec& job) {
     if (spec_.replicas != 1)
-      add("replicas", "has no meaning beside job: a run has one copy, or one on every node");
+      add("replicas", "has no meaning beside job: a run has one instance, or one on every node");
     if (spec_.restart != RestartSpec{.when = RestartWhen::Never})
       add("restart", "has no meaning beside job: write job.retries");
     if (has_active(spec_)) add("job", "has no active member: remove group and floatingAddress");

@@ -62,10 +62,11 @@ void check_service(const WorkloadSpec& spec, const ServiceSpec& service,
         std::to_string(service.weight) + " is not between 1 and " + std::to_string(kWeightMax));
   }
   if (service.port != 0 && !service.address) {
-    add("service.port", "is that of the virtual address: write address: auto, or remove it");
+    add("service.port", "is that of the service IP: write address: auto, or remove it");
   }
   if (service.address && service.balance == Balance::LeastConnections && service.routes.empty()) {
-    add("service.balance", "least-connections is for routers: a virtual address cannot count them");
+    add("service.balance",
+        "least-connections is for the HTTP load balancer: a service IP cannot count them");
   }
   for (const auto& [path, time] : {std::pair{"service.slowStart", service.slow_start},
                                    std::pair{"service.drain", service.drain}}) {
@@ -108,7 +109,7 @@ std::string why_no_route(const HttpRoute& route) {
   const std::string closed = lower_case(path == "/" ? path : path + "/");
   for (const char* part : {"//", "/./", "/..", "%2e"}) {
     if (closed.find(part) == std::string::npos) continue;
-    return in_quotes(path) + " has " + part + ", for which routers refuse a request";
+    return in_quotes(path) + " has " + part + ", for which the load balancer refuses a request";
   }
   return "";
 }
@@ -121,7 +122,7 @@ std::vector<Problem> service_problems(const WorkloadSpec& spec) {
     out.push_back({"port", "auto contradicts ports, which name those of the node: remove one"});
   }
   if (spec.service && service_of(spec) == kRouterService) {
-    out.push_back({"service.name", "muster-router is the name of the routers' own exporters"});
+    out.push_back({"service.name", "muster-router is the name of the load balancers' exporters"});
   }
   check_names("uses", spec.uses, out);
   return out;

@@ -27,6 +27,15 @@ bool valid_service(std::string_view unit) {
          std::all_of(unit.begin(), unit.end(), valid_byte);
 }
 
+std::string with_service_suffix(std::string unit) {
+  constexpr std::array kTypes{".service", ".socket", ".target", ".device", ".mount", ".automount",
+                              ".timer",   ".swap",   ".path",   ".slice",  ".scope"};
+  const bool has_type =
+      std::ranges::any_of(kTypes, [&](const char* type) { return unit.ends_with(type); });
+  if (!unit.empty() && !has_type) unit += kSuffix;
+  return unit;
+}
+
 bool is_template(std::string_view unit) {
   return unit.ends_with("@.service") && unit.find('@') == unit.size() - kSuffix.size() - 1;
 }

@@ -14,6 +14,9 @@ namespace muster::workloads {
 // As systemd.unit(5) has it: "postgresql.service", "web@blue.service", "web@.service".
 [[nodiscard]] bool valid_service(std::string_view unit);
 
+// "nginx" means "nginx.service", as for systemctl. A name of any unit type stays as it is.
+[[nodiscard]] std::string with_service_suffix(std::string unit);
+
 // "web@.service": every instance is an instance of its own, so a node may run several.
 [[nodiscard]] bool is_template(std::string_view unit);
 

@@ -243,10 +243,10 @@ class Check {
       add("limits.cpu", "is more than 1000000 cores");
     } else if (most.cpu_millis != 0 && most.cpu_millis < kLimitCpuMillisMin) {
       add("limits.cpu", millis(most.cpu_millis) + " is less than " + millis(kLimitCpuMillisMin) +
-                            ", the least that a kernel can hold a copy to");
+                            ", the least that a kernel can hold an instance to");
     } else if (most.cpu_millis != 0 && most.cpu_millis < reserved.cpu_millis) {
       add("limits.cpu", millis(most.cpu_millis) + " is less than resources.cpu, " +
-                            millis(reserved.cpu_millis) + ", which is reserved for a copy");
+                            millis(reserved.cpu_millis) + ", which is reserved for an instance");
     }
     if (most.memory_bytes > kMemoryBytesMax) {
       add("limits.memory", size_text(most.memory_bytes) + " is more than 1024TiB");
@@ -255,7 +255,8 @@ class Check {
                                " is too little for any program: write 1MiB or more, with the unit");
     } else if (most.memory_bytes != 0 && most.memory_bytes < reserved.memory_bytes) {
       add("limits.memory", size_text(most.memory_bytes) + " is less than resources.memory, " +
-                               size_text(reserved.memory_bytes) + ", which is reserved for a copy");
+                               size_text(reserved.memory_bytes) +
+                               ", which is reserved for an instance");
     }
     if (most.pids > kPidsMax) {
       add("limits.pids", "is more than " + std::to_string(kPidsMax) + ", all that a machine has");
@@ -287,11 +288,11 @@ class Check {
       add("restart.attempts", "has no meaning with policy: never");
     }
     if (restart.moves != 0 && spec_.on_every_node) {
-      add("restart.moves", "has no meaning with on: every node: each node has its copy");
+      add("restart.moves", "has no meaning with on: every node: each node has its instance");
     }
     // systemd may give up a unit by itself.
     if (restart.attempts == 0 && restart.moves != 0 && spec_.driver != "systemd") {
-      add("restart.moves", "needs restart.attempts: without it no node ever gives a copy up");
+      add("restart.moves", "needs restart.attempts: without it no node ever gives an instance up");
     }
     if (restart.attempts == 0 && restart.interval != Duration{0}) {
       add("restart.interval", "needs restart.attempts: how many restarts within it are too many");

@@ -13,7 +13,8 @@ constexpr std::array kForeignVariable{ForeignKey{"valueFrom", "write value: {sec
 constexpr std::array kForeignFile{
     ForeignKey{"configMap", "write config: SET/FILE"},
     ForeignKey{"source", "write config, template or secret"},
-    ForeignKey{"data", "put it into a set with `muster config put`, and write template: SET/FILE"},
+    ForeignKey{"data",
+               "put it into a config set with `muster config put`, and write template: SET/FILE"},
     ForeignKey{"perms", "write mode"},
     ForeignKey{"defaultMode", "write mode"},
     ForeignKey{"change_mode", "write onFileChange beside files"}};

@@ -144,7 +144,7 @@ void name_foreign_rules(const YamlNode& document) {
   if (const YamlNode scale = document.key("scale"); scale.is_text() && !scale.is_blank())
     scale.wrong("is for an autoscaler: for a fixed number write replicas");
   if (const YamlNode strategy = document.key("strategy"); strategy.is_mapping())
-    strategy.wrong("is about placement here: for roll-outs write update");
+    strategy.wrong("is about placement here: for rollouts write update");
   document.key("update").foreign(kForeignUpdate);
   document.key("scale").foreign(kForeignScale);
   document.key("job").foreign(kForeignJob);
@@ -158,8 +158,8 @@ void complete_job(const YamlNode& document, WorkloadSpec& spec) {
   for (const char* key : {"replicas", "restart", "reschedule"}) {
     if (document.key(key).present())
       document.key(key).wrong(
-          "has no meaning beside job: a run has one copy, or one on every node, and job.retries "
-          "says how often it is tried again");
+          "has no meaning beside job: a run has one instance, or one on every node, and "
+          "job.retries says how often it is tried again");
   }
   spec.restart.when = RestartWhen::Never;
 }

@@ -10,6 +10,7 @@
 #include "base/io/yaml_reader.h"
 #include "workloads/spec/container.h"
 #include "workloads/spec/service_check.h"
+#include "workloads/spec/unit_name.h"
 #include "workloads/spec/workload_check.h"
 #include "workloads/spec/workload_keys.h"
 #include "workloads/spec/yaml_files.h"
@@ -80,7 +81,7 @@ constexpr std::array kForeign{
     ForeignKey{"endpoints", "write external, a list of address:port"},
     ForeignKey{"depends_on", "write after"},
     ForeignKey{"disconnect", "write exclusive, or onReturn"},
-    ForeignKey{"spread", "copies are spread over zones and nodes unless strategy is binpack"},
+    ForeignKey{"spread", "instances are spread over zones and nodes unless strategy is binpack"},
     ForeignKey{"distinct_hosts", "write antiAffinity with the workload's own name"},
     ForeignKey{"host_volume", "write hostVolumes, a list of names"},
     ForeignKey{"After", "write after"},
@@ -136,7 +137,8 @@ constexpr std::array kForeignProbe{
     ForeignKey{"timeout", "write timeoutSeconds, a number"},
     ForeignKey{"retries", "write failureThreshold"},
     ForeignKey{"start_period", "write initialDelaySeconds, a number"},
-    ForeignKey{"terminationGracePeriodSeconds", "no copy ends because it is not ready: remove it"},
+    ForeignKey{"terminationGracePeriodSeconds",
+               "no instance ends because it is not ready: remove it"},
 };
 
 void read_items(const YamlNode& from, std::string_view expected, std::vector<std::string>& out) {
@@ -180,7 +182,8 @@ void read_copies(const YamlNode& document, std::uint32_t& out, bool& on_every_no
   if (where != "every node") on.wrong("expected \"every node\", found " + in_quotes(where));
   if (replicas.present()) {
     on.wrong(
-        "contradicts replicas: a workload runs on every node or as so many copies, remove one");
+        "contradicts replicas: a workload runs on every node or as a number of instances, remove "
+        "one");
   }
   on_every_node = true;
 }
@@ -435,6 +438,7 @@ WorkloadSpec read_workload(const YamlNode& document) {
   YamlKeys keys(document);
   workload_keys(spec, keys);
   complete_job(document, spec);
+  spec.unit = with_service_suffix(std::move(spec.unit));
   read_reschedule(document.key("reschedule"), spec.restart);
   if (spec.group && !document.key("replicas").present()) spec.replicas = spec.group->standbys + 1;
   if (spec.port == 0 && !spec.auto_port) spec.port = first_port(spec.ports);

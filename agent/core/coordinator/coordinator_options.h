@@ -18,8 +18,8 @@
 
 namespace muster::agent {
 
-// With more workloads or alerts, a new coordinator spreads its first work over several turns. In one
-// turn it would outlast the election timeout, and so would each successor.
+// With more workloads or alerts, a new coordinator spreads its first work over several turns. In
+// one turn it would outlast the election timeout, and so would each successor.
 inline constexpr std::size_t kLargeState = 5'000;
 
 struct CoordinatorOptions {

@@ -50,7 +50,7 @@ std::vector<CommandBody> FailureVerdicts::take_verdicts(const ClusterState& stat
     } else if (seen == sightings_.end()) {
       if (now - began_ >= options_.unseen_max) {
         verdicts.emplace_back(
-            NodeFailed{node, "nobody has seen it since " + self_ + " became coordinator"});
+            NodeFailed{node, "no member has seen it since " + self_ + " became coordinator"});
       }
     } else if (seen->second.state == MemberState::Failed) {
       if (!is_contradicted(node, now))

@@ -211,7 +211,7 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   if (steps_back) step_back();
   if (!same || steps_back) save();
   if (std::holds_alternative<Ending>(stage_)) return;
-  if (amid) return unfit("it was started anew amid its promotion", now);
+  if (amid) return unfit("it was restarted during its promotion", now);
   if (same && event.progress == progress_ && event.restarts == 0) {
     if (progress_ != Progress::Up || event.why == remark_) return;
     remark_ = event.why;

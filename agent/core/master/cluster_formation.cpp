@@ -59,12 +59,13 @@ ClusterFormation::Verdict ClusterFormation::on(const LinkRefused& refused) {
 
 void ClusterFormation::explain_waiting(const NodeName& master, const rpc::HelloReply& reply) {
   if (reply.blank) {
-    emit_(Notice{Level::Error,
-                 "this master and " + master + " have no log of cluster " +
-                     (cluster_id_.empty() ? reply.cluster_id : cluster_id_) +
-                     ", which their data directories know: they begin no other one, and wait for a "
-                     "master that has the log; if there is none left, restore a snapshot (`muster "
-                     "snapshot restore`), or begin anew with empty data directories"});
+    emit_(Notice{
+        Level::Error,
+        "this master and " + master + " have no log of cluster " +
+            (cluster_id_.empty() ? reply.cluster_id : cluster_id_) +
+            ", which their data directories know: they create no new cluster, and wait for a "
+            "master that has the log; if there is none left, restore a snapshot (`muster "
+            "snapshot restore`), or begin again with empty data directories"});
     return;
   }
   emit_(Notice{Level::Warning,

@@ -48,8 +48,7 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   const auto* revoke = std::get_if<RevokeNode>(&command.body);
   if (revoke != nullptr && context_.electorate.contains(revoke->node)) {
     return fail(Code::Conflict,
-                revoke->node +
-                    " is a master, and nobody can be without one: `muster masters remove " +
+                revoke->node + " is a master, and needs its certificate: `muster masters remove " +
                     revoke->node + "` first");
   }
   // One clock decides what has expired, and one version what is meant.
@@ -89,8 +88,8 @@ Status CommandPreparation::check_lease(const WorkloadSpec& spec) const {
   return fail(Code::InvalidArgument,
               "lease: " + duration_text(lease) + " is shorter than the " +
                   duration_text(context_.options.lease_min) +
-                  " that this cluster's membership needs to notice a death, so that a healthy copy "
-                  "would be ended: write that or more");
+                  " that this cluster's membership needs to notice a death, so that a healthy "
+                  "instance would be ended: write that or more");
 }
 
 Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t version) const {
@@ -112,7 +111,8 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
   put.shown.clear();
   put.secrets.clear();
   if (!put.canary.empty() && put.name != kAgentsSet) {
-    return fail(Code::InvalidArgument, "only the set agents has a canary: others go copy by copy");
+    return fail(Code::InvalidArgument,
+                "only the set agents has a canary: others are rolled out one instance at a time");
   }
   if (put.like) put.files.clear();
   if (put.like) return {};
@@ -136,7 +136,7 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
   if (put.name != kAlertsSet) return {};
   if (put.files.size() != 1) return fail(Code::InvalidArgument, "the set alerts is one file");
   if (!context_.options.read_document)
-    return fail(Code::Internal, "this master reads no documents");
+    return fail(Code::Internal, "this master cannot read an alerting configuration");
   return context_.options
       .read_document(put.files.front().bytes, alerting::reading_for(context_.state))
       .map([&](const std::shared_ptr<const alerting::Document>& document) {
@@ -188,7 +188,7 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
   const auto* put = std::get_if<PutAlertDocument>(&command.body);
   if (put == nullptr || put->text.empty()) return {};
   if (!context_.options.read_document)
-    return fail(Code::Internal, "this master reads no documents");
+    return fail(Code::Internal, "this master cannot read an alerting configuration");
   const auto read =
       context_.options.read_document(put->text, alerting::reading_for(context_.state));
   if (!read) return tl::unexpected(read.error());

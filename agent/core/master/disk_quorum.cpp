@@ -38,8 +38,8 @@ std::string DiskQuorum::why() const {
   text += " cannot be written";
   if (!own_error_.empty()) text += " (" + own_error_ + ")";
   return text +
-         ", and without it no majority of the masters keeps what is agreed on: make room there, "
-         "or mend it; then writing goes on by itself";
+         ", and without it no majority of the masters keeps what is agreed on: make room there, or "
+         "repair it; then writing goes on by itself";
 }
 
 }  // namespace muster::agent

@@ -9,8 +9,8 @@ constexpr std::size_t kRefusedMax = 1024;
 
 tl::unexpected<Error> plain() {
   return fail(Code::Unavailable,
-              "this cluster is not secured: `muster init` makes one that is, with an authority "
-              "that signs certificates");
+              "this cluster is not secured: `muster init` makes one that is, with a CA that signs "
+              "certificates");
 }
 
 }  // namespace

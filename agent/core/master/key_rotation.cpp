@@ -16,8 +16,8 @@ Result<CommandBody> KeyRotation::begin(const ClusterState& state, rpc::Rotation 
     look_at_clocks(now);
     if (clocks_.own_is_wrong()) {
       return fail(Code::Unavailable,
-                  "a new authority would not be valid: the clock of coordinator " + self +
-                      " says " + utc_text(wall_.wall_at(now)) +
+                  "a new CA would not be valid: the clock of coordinator " + self + " says " +
+                      utc_text(wall_.wall_at(now)) +
                       ", and most masters differ from it: set it (`timedatectl` shows it), or let "
                       "another lead with `muster masters transfer`");
     }

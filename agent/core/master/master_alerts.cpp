@@ -52,8 +52,9 @@ bool MasterAlerts::follow_configuration(const ClusterState& state) {
     in_force_.document = read ? with_secrets(state, options_.coordinator.vault, *read) : before;
     // Not what is wrong with it: that may quote a secret.
     if (!read)
-      emit_(Notice{Level::Error,
-                   "this master cannot read the document for alerts, and goes by the one before"});
+      emit_(
+          Notice{Level::Error,
+                 "this master cannot read the alerting configuration, and goes by the one before"});
     for (const std::string& warning : in_force_.document->warnings)
       emit_(Notice{Level::Error, warning});
   }

@@ -28,10 +28,10 @@ Effect Relays::pass_on(const AnswerRead& asked, const NodeName& node, StreamId t
                       "GET /v1/nodes lists those there are");
   }
   if (to == 0) {
-    return refusal_to(asked,
-                      {Code::Unavailable,
-                       node + " keeps that itself, and has no connection to the coordinator now"},
-                      "if its agent runs, ask it at " + state.nodes.at(node).info.http.text());
+    return refusal_to(
+        asked,
+        {Code::Unavailable, node + " stores this data, but is not connected to the coordinator"},
+        "if its agent runs, ask it at " + state.nodes.at(node).info.http.text());
   }
   if (open_.size() >= kOpenMax) {
     return refusal_to(asked, {Code::Unavailable, "too many reads wait for other nodes"},

@@ -26,7 +26,7 @@ Notice said_of(const NodeName& master, const raft::Change& step) {
         {.node = master}};
   }
   return {Level::Warning,
-          "master " + master + " lost its log before it had a vote: it is added anew",
+          "master " + master + " lost its log before it had a vote: it is added again",
           {.node = master}};
 }
 
@@ -54,12 +54,12 @@ Result<Outcome> VoterChanges::add(const Context& context, const NodeName& name) 
                                     "upgrade it first");
   }
   if (!context.coordinator.candidates().contains(name)) {
-    return fail(Code::InvalidArgument,
-                name +
-                    " is not registered as an agent with `role: master`: set it in its "
-                    "configuration, or join it with a token for masters, and start it; one "
-                    "that was removed before begins anew when consensus.db.retired* is out of "
-                    "its data directory and it is restarted");
+    return fail(
+        Code::InvalidArgument,
+        name +
+            " is not registered as an agent with `role: master`: set it in its configuration, or "
+            "join it with a token for masters, and start it; one that was removed before begins "
+            "again when consensus.db.retired* is out of its data directory and it is restarted");
   }
   electorate_.unretire(name);
   due_ = true;

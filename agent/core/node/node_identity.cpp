@@ -114,7 +114,7 @@ void Node::heed_refusal(const std::string& refused, Instant now) {
   const bool before = !facts_refused_.empty();
   facts_refused_ = refused;
   if (before == !refused.empty()) return;
-  emit(before ? Notice{Level::Info, "the new authority of this cluster is trusted now"}
+  emit(before ? Notice{Level::Info, "the new CA of this cluster is trusted now"}
               : Notice{Level::Error, refused + "; this is tried again every minute"});
 }
 

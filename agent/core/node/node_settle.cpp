@@ -90,8 +90,8 @@ void Node::say_outsider(const health::Outsider& outsider) {
             health::cluster_text(outsider.cluster_id) + ", this is " + cluster_id() + ")";
   }
   emit(Notice{Level::Warning,
-              text + ": it is not heeded; see whether `join` and `masters` name the "
-                     "right addresses, there and here",
+              text + ": it is ignored; see whether `join` and `masters` name the right addresses, "
+                     "there and here",
               {.node = outsider.name}});
 }
 

@@ -134,7 +134,7 @@ void Node::on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, I
 std::string Node::objection(StreamId stream, const rpc::Hello& hello) const {
   if (hello.protocol_min > rpc::kProtocolMax || hello.protocol_max < rpc::kProtocolMin) {
     return "protocol " + std::to_string(hello.protocol_min) + " to " +
-           std::to_string(hello.protocol_max) + " is not spoken here, " +
+           std::to_string(hello.protocol_max) + " is not supported here, " +
            std::to_string(rpc::kProtocolMin) + " to " + std::to_string(rpc::kProtocolMax) +
            " is: upgrade the older agent";
   }
@@ -260,7 +260,7 @@ void Node::heed_masters(const rpc::Facts& facts, Instant now) {
       [&](const rpc::MasterAddress& master) { return master.name == options_.info.name; });
   if (among || !master_->belongs() || facts.revision < master_->membership_index()) return;
   const std::string why =
-      "this node is no master any more: an operator took it away; it goes on "
+      "this node is no master any more: an operator removed it; it goes on "
       "as an agent, and its log is put aside";
   for (const auto& [stream, peer] : std::exchange(peers_, {})) emit(CloseStream{stream, why});
   strangers_.clear();
@@ -336,11 +336,10 @@ void Node::ask(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame,
   }
   if (session_.send(frame)) return questions_.sent(id, request, frame, now + patience);
   if (std::holds_alternative<rpc::Read>(frame)) return emit(ReadDone{request, 503, ""});
-  emit(WriteDone{request,
-                 fail(Code::Unavailable,
-                      "no coordinator is known to " + options_.info.name +
-                          ": without a quorum, a majority of the masters, nothing can be changed "
-                          "and nobody joins; nothing was done")});
+  emit(WriteDone{request, fail(Code::Unavailable,
+                               "no coordinator is known to " + options_.info.name +
+                                   ": without a quorum, a majority of the masters, nothing can be "
+                                   "changed and no node can join; nothing was done")});
 }
 
 void Node::on(const WriteRequested& event, Instant now) {

@@ -15,15 +15,15 @@ std::string_view meaning_of(GossipDrop reason) {
     case GossipDrop::TooMany: return "too many connections are open already";
     case GossipDrop::TooSlow: return "a connection said too little for too long";
     case GossipDrop::UnknownKey:
-      return "it is sealed under a key that is not in this agent's keyring: an agent of another "
+      return "it is encrypted with a key that is not in this agent's keyring: an agent of another "
              "cluster, or with another keyring";
     case GossipDrop::Unauthentic:
-      return "it was changed on its way, or comes from somebody without the key that it names";
+      return "it was changed on its way, or comes from a sender without the key that it names";
     case GossipDrop::Replayed: return "it was taken before: a repeated or a very late message";
     case GossipDrop::Unsealed:
-      return "it is not sealed, and this agent has a keyring: set gossip.keyring there too";
+      return "it is not encrypted, and this agent has a keyring: set gossip.keyring there too";
     case GossipDrop::Sealed:
-      return "it is sealed, and this agent has no keyring: set gossip.keyring here too";
+      return "it is encrypted, and this agent has no keyring: set gossip.keyring here too";
   }
   return "";
 }

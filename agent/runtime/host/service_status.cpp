@@ -28,9 +28,9 @@ std::string copies_of(const View& view) {
   const auto ready =
       std::count_if(view.instances.begin(), view.instances.end(), has_phase(Phase::Ready));
   const std::size_t here = all - static_cast<std::size_t>(over);
-  if (here == 0) return "no copies";
+  if (here == 0) return "no instances";
   return std::to_string(ready) + " of " + std::to_string(here) +
-         (here == 1 ? " copy ready" : " copies ready");
+         (here == 1 ? " instance ready" : " instances ready");
 }
 
 }  // namespace

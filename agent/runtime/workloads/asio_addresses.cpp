@@ -142,7 +142,7 @@ void AsioAddresses::Impl::look(const Held& claim) {
 Result<Duration> AsioAddresses::Impl::advance(const Held& claim) {
   const IpAddress& ip = claim->prefix.ip;
   if (!claim->owns && owned(ip)) {
-    tell(claim, State::Waiting, "another copy on this node has " + ip.text());
+    tell(claim, State::Waiting, "another instance on this node has " + ip.text());
     return kProbeEvery;
   }
   claim->owns = true;
@@ -244,7 +244,8 @@ void AsioAddresses::Impl::end_check(Claim& claim) {
 void AsioAddresses::Impl::tell(const Held& claim, State state, const std::string& why) {
   if (claim->told == std::pair(state, why)) return;
   if (claim->told && claim->told->first == State::Held) {
-    say(Level::Warning, "nobody reaches " + claim->prefix.ip.text() + " here any more: " + why);
+    say(Level::Warning,
+        "no client can reach " + claim->prefix.ip.text() + " here any more: " + why);
   }
   claim->told.emplace(state, why);
   asio::post(io_,

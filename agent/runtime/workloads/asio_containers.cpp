@@ -183,7 +183,7 @@ void AsioContainers::on_process(Copy& copy, const PodmanAnswer& answer) {
   const auto made = workloads::read_container(answer.body);
   const auto begun = made && made->pid != 0 ? workloads::start_time_of(made->pid) : std::nullopt;
   if (!begun || copy.unwanted) {
-    return not_started(copy, Error{Code::Internal, copy.unwanted ? "it was told to end"
+    return not_started(copy, Error{Code::Internal, copy.unwanted ? "it was asked to stop"
                                                                  : "its process is not to be seen "
                                                                    "from this node"});
   }
@@ -332,7 +332,7 @@ void AsioContainers::kill(Copy& copy, const std::string& signal) {
 }
 
 void AsioContainers::break_off(Copy& copy) {
-  if (copy.container.empty()) not_started(copy, Error{Code::Internal, "it was told to end"});
+  if (copy.container.empty()) not_started(copy, Error{Code::Internal, "it was asked to stop"});
 }
 
 void AsioContainers::remove(const std::string& container) {

@@ -264,7 +264,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     if (std::exchange(own.written, written) == written) return;
     if (!written) {
       say(Level::Warning,
-          "nobody ends " + guarded_text(own.copy) +
+          "nothing stops " + guarded_text(own.copy) +
               " when this agent cannot: " + std::generic_category().message(errno),
           {.instance = own.copy.instance});
     }
@@ -348,7 +348,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
 
   void lack(const std::string& why) {
     if (!std::exchange(lacking_, true))
-      say(Level::Warning, why + ": it ends no leased copy when this agent cannot");
+      say(Level::Warning, why + ": it ends no leased instance when this agent cannot");
     publish();
   }
 
@@ -399,7 +399,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     hang_up();
     if (!greeted_ && !by_unit_) return lack("the lease keeper has ended at its start");
     unit_failed_ = !greeted_;
-    say(Level::Warning, "the lease keeper has ended, and another is begun");
+    say(Level::Warning, "the lease keeper has ended, and a new one is started");
     call();  // also without guards: it may have left the watchdog armed
   }
 

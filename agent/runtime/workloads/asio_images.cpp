@@ -36,7 +36,7 @@ void AsioImages::look(const std::string& image, bool pulled) {
     const std::string machine = workloads::machine();
     if (workloads::runs_on(made_for, machine)) return answer(image, {});
     answer(image, fail(Code::InvalidArgument, text_of(image) + "it is for " + made_for +
-                                                  " processors, and this node's is " + machine));
+                                                  " CPUs, and this node's is " + machine));
   });
 }
 
@@ -51,7 +51,8 @@ void AsioImages::pull(const std::string& image) {
     const Status got = pulled.good() ? workloads::read_pull(pulled.body)
                                      : tl::unexpected(workloads::pull_error(pulled.error));
     if (got) return look(image, true);
-    answer(image, fail(got.error().code, text_of(image) + "it cannot be had: " + got.error().text));
+    answer(image,
+           fail(got.error().code, text_of(image) + "it cannot be pulled: " + got.error().text));
   });
 }
 

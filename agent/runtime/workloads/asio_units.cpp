@@ -99,7 +99,7 @@ class AsioUnits::Impl {
         [this] {
           again_ = kAgainFirst;
           if (std::exchange(said_lost_, false))
-            say(Level::Info, "systemd tells of its units again");
+            say(Level::Info, "systemd reports on its units again");
           hear_of_units(*systemd_, copies_);
         },
         kPatience);

@@ -87,7 +87,8 @@ std::uint64_t PosixExecProber::check(const RunCheck& order, const Done& done,
 Status PosixExecProber::begin(std::uint64_t id, const RunCheck& order, const Done& done) {
   const std::lock_guard lock(mutex_);
   if (wanted_.size() >= at_once_) {
-    return fail(Code::Exhausted, std::to_string(at_once_) + " programs beside copies run already");
+    return fail(Code::Exhausted,
+                std::to_string(at_once_) + " programs beside instances run already");
   }
   int ends[2] = {-1, -1};
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Code::Exhausted, "no descriptor is free");

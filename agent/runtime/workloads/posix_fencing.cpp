@@ -60,7 +60,7 @@ std::shared_ptr<Fencing> open_fencing(const Surroundings& around) {
     made->table = workloads::GuardTable(std::move(file));
   }
   if (made->table.descriptor() < 0) {
-    say(Level::Warning, "nobody ends leased copies when this agent cannot: memfd_create: " +
+    say(Level::Warning, "nothing stops leased instances when this agent cannot: memfd_create: " +
                             std::generic_category().message(errno));
     return made;
   }

@@ -134,7 +134,7 @@ Surroundings surroundings(const Config& config) {
 Status publish_authorities(const Config& config) {
   if (!config.secured()) return {};
   const auto failed = [&] {
-    return fail(Code::Internal, "workloads do not see the authorities' certificates in " +
+    return fail(Code::Internal, "workloads do not see the CAs' certificates in " +
                                     public_authorities(config) + ": " +
                                     std::error_code(errno, std::generic_category()).message());
   };

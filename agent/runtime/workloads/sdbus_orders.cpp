@@ -125,7 +125,7 @@ void read_piecemeal(SdbusSystemd& systemd, UnitInstances& copies, const std::str
   ask(nullptr, [&systemd, &copies, unit, state, whole](sd_bus_message* answer) {
     const auto error = error_of(answer);
     if (!error && *whole && read_properties(answer, *state)) return copies.on_read(unit, *state);
-    const std::string why = "systemd cannot tell of " + unit + (error ? ": " + error->text : "");
+    const std::string why = "systemd cannot report on " + unit + (error ? ": " + error->text : "");
     if (!error || !is_from_systemd(answer) || !copies.on_unreadable(unit, why))
       systemd.fail_with(why);
   });

@@ -47,9 +47,9 @@ std::string remark_on(const std::string& unit, bool everywhere, const UnitState&
   if (everywhere || !state.file.starts_with("enabled")) return "";
   if (state.file == "enabled-runtime") {
     return unit + " is enabled below /run, as by a generator: it may start whenever this node " +
-           "does, also when its copies run elsewhere; its package's own settings end that";
+           "does, also when its instances run elsewhere; its package's own settings end that";
   }
-  return unit + " is enabled: it starts whenever this node does, also when its copies run " +
+  return unit + " is enabled: it starts whenever this node does, also when its instances run " +
          "elsewhere; `systemctl disable " + unit + "` ends that";
 }
 

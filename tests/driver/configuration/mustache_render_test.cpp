@@ -54,7 +54,7 @@ TEST(Rendering, WhatIsMissingIsNotTakenForEmptyUnlessTheTemplateAsks) {
   EXPECT_EQ(made_of("{{node rack}}"), "! this node has no rack");
   EXPECT_EQ(made_of("{{#key none}}{{key none}}{{/key none}}{{^key none}}7{{/key none}}"), "7");
   const std::string fallback = "{{^service none}}down{{/service none}}";
-  EXPECT_EQ(made_of(fallback), "! service none has no copy that is ready (allowEmpty)");
+  EXPECT_EQ(made_of(fallback), "! service none has no instance that is ready (allowEmpty)");
   EXPECT_EQ(made_of(fallback, true), "down");
 }
 

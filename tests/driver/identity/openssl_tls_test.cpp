@@ -97,7 +97,7 @@ TEST(OpensslTls, APeerOfAnotherAuthorityIsRefusedByBothEnds) {
   const auto here = tls(ours.issue(node("n1")));
   const auto there = tls(others.issue(node("n2")));
   const Refused expected{TlsRefusal::WrongAuthority,
-                         {"node n2 of cluster prod", "does not trust", "`muster join` it anew"}};
+                         {"node n2 of cluster prod", "does not trust", "`muster join` it again"}};
   refused_by_client(*there, *here, expected);
   // The client that trusts the server only because it was told to sees the server refuse.
   Credentials mixed = others.issue(node("n2"));
@@ -124,7 +124,7 @@ TEST(OpensslTls, AnExpiredCertificateIsRefusedNamingTheClock) {
   refused_by_server(*tls(town.issue(node("n1")), later), *old,
                     {TlsRefusal::Expired,
                      {"node n2", "expired at 2026-11-22T12:00:00Z",
-                      "clock says 2026-11-22T12:00:01Z", "join that node anew"}});
+                      "clock says 2026-11-22T12:00:01Z", "join that node again"}});
 }
 
 TEST(OpensslTls, ANodeWhoseClockIsADayBehindRefusesAYoungCertificateNamingTheClock) {
@@ -150,7 +150,7 @@ TEST(OpensslTls, ARevokedCertificateIsRefusedFromThatMomentOn) {
   const auto there = tls(town.issue(node("n2")));
   EXPECT_TRUE(between(*here, *there).stands());
   here->revoke({"123abc", there->own().serial});
-  refused_by_server(*here, *there, {TlsRefusal::Revoked, {"node n2", "revoked", "anew"}});
+  refused_by_server(*here, *there, {TlsRefusal::Revoked, {"node n2", "revoked", "again"}});
   refused_by_client(*there, *here, {TlsRefusal::Revoked, {"node n2", "revoked"}});
   here->revoke({"123abc"});
   EXPECT_TRUE(between(*here, *there).stands());
@@ -271,7 +271,7 @@ TEST(OpensslTls, CredentialsThatDoNotBelongTogetherChangeNothing) {
       {{good.certificate, good.key, ""}, "bundle: there is no certificate"},
       {{good.certificate, second.key, good.bundle}, "is not that of its certificate"},
       {{good.certificate, good.key, other.authority.certificate}, "not in its bundle"},
-      {{good.certificate, good.key, good.bundle + good.certificate}, "is not an authority's"},
+      {{good.certificate, good.key, good.bundle + good.certificate}, "is not a CA's"},
       {town.issue(user("ann", Role::Viewer)), "is of user ann"},
       {town.issue(node("n1", NodeRole::Agent, "test")), "is of cluster test"},
       {{town.authority.certificate, town.authority.key, good.bundle}, "names no node"},

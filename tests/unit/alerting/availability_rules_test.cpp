@@ -57,6 +57,24 @@ TEST_F(AvailabilityRulesTest, AWorkloadIsDownAfter30SecondsThoughItIsReadyForMom
   EXPECT_EQ(firing_after(5s), "");
 }
 
+TEST_F(AvailabilityRulesTest, ANewCoordinatorReadsManyWorkloadsInSeveralEvaluations) {
+  web(Phase::Backoff);
+  for (int i = 0; i < 25'000; ++i) {
+    const std::string name = "job" + std::to_string(i);  // before "web"
+    state.workloads[name].spec.name = name;
+  }
+  EXPECT_EQ(firing_after(40s), "");
+  EXPECT_EQ(firing_after(1s), "");
+  EXPECT_EQ(firing_after(1s), "WorkloadDown");
+  EXPECT_EQ(alerts.at(0).starts_at, kBegan + kDownFor);
+
+  AlertRecord firing = record_of(alerts.at(0));
+  firing.source = AlertSource::Cluster;
+  state.alerts.put(fingerprint(firing.labels), firing);
+  rules = {};
+  EXPECT_EQ(firing_after(1s), "WorkloadDown") << "what fires goes on without a break";
+}
+
 TEST_F(AvailabilityRulesTest, AMasterThatStaysOffIsToldAfterAMinuteAndAgainAfterTen) {
   state.nodes["n2"].state = NodeState::Left;
   state.nodes["n2"].since = now;

@@ -216,7 +216,7 @@ TEST_F(RulesTest, ACopyThatMovesIsOneAlertUntilItHasSettledOrIsGivenUp) {
   EXPECT_TRUE(now()[0]
                   .annotations.at("description")
                   .starts_with("instance 1 on n1 was given up after 3 restarts: exit 1, and before "
-                               "that on n7; nobody"));
+                               "that on n7; apply"));
   copy.status.phase = Phase::Ready;
   copy.status.failed = false;
   EXPECT_EQ(now().at(0).labels.at("alertname"), "WorkloadFailing") << "it has only just been moved";

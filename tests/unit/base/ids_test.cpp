@@ -5,6 +5,14 @@
 namespace muster {
 namespace {
 
+TEST(ParseAddress, AHostWithoutAPortGetsTheDefault) {
+  EXPECT_EQ(parse_address("10.0.0.1", 7948), (Address{"10.0.0.1", 7948}));
+  EXPECT_EQ(parse_address("[fd00::2]", 7948), (Address{"fd00::2", 7948}));
+  EXPECT_EQ(parse_address("n1:80", 7948), (Address{"n1", 80}));
+  for (const char* wrong : {"", "9100", "n1:", ":80", "fd00::2"})
+    EXPECT_FALSE(parse_address(wrong, 7948)) << wrong;
+}
+
 TEST(Ids, AValidNameIsShortLowerCaseAndBeginsAndEndsWithALetterOrDigit) {
   for (const char* good : {"a", "n1", "web-1", "a.b.c", "0", "rack-7.site-b"}) {
     EXPECT_TRUE(valid_name(good)) << good;

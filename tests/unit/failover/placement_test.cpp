@@ -212,12 +212,13 @@ TEST_F(PlacementTest, WhoeverWaitsIsToldForWhat) {
   report(2, Phase::Ready);
   EXPECT_EQ(waits(), "");
   ASSERT_TRUE(put(PutWorkload{spec("web", 3)}));
-  EXPECT_EQ(waits(), "no node can take another copy");
+  EXPECT_EQ(waits(), "no node can take another instance");
   WorkloadSpec changed = spec("web", 2);
   changed.env = {{"V", "2"}};
   ASSERT_TRUE(put(PutWorkload{changed}));
   step();  // one old copy makes room
-  EXPECT_EQ(waits(), "the next copy needs the room of one that ends: instance 2 on n1 is ending");
+  EXPECT_EQ(waits(),
+            "the next instance needs the room of one that ends: instance 2 on n1 is ending");
   report(2, Phase::Stopped);
   step();
   EXPECT_EQ(waits(), "instance 3 on n1 is pending");

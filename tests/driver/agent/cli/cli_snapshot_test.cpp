@@ -326,8 +326,7 @@ TEST_F(SecuredCliSnapshotTest, RestoreRefusesAnIdentityThatTheOthersWouldNotBeli
   config_ = data_ + ".yaml";
   testing::internal::CaptureStderr();
   EXPECT_EQ(restore(save(good)), Exit::Failed);
-  EXPECT_NE(testing::internal::GetCapturedStderr().find("signed by no authority"),
-            std::string::npos);
+  EXPECT_NE(testing::internal::GetCapturedStderr().find("signed by no CA"), std::string::npos);
   EXPECT_FALSE(fs::exists(database_));
 }
 

@@ -282,8 +282,8 @@ TEST(YamlConfig, BadInputIsRefusedWithItsPlaceAndPath) {
       {"listen: {rpc_port: 7946}\nnode2: x", "f.yaml:5:1: node2: unknown key, did you mean node?"},
       {"log:\n  level: loud\n",
        "f.yaml:5:10: log.level: \"loud\" is not known: write trace, debug, info, warn or error"},
-      {"join:\n  - 127.0.0.1\n",
-       "f.yaml:5:5: join[0]: \"127.0.0.1\" is not an address: write host:port, port 1 to 65535"},
+      {"join:\n  - '127.0.0.1:'\n",
+       "f.yaml:5:5: join[0]: \"127.0.0.1:\" is not an address: write host:port, port 1 to 65535"},
       {"join: 127.0.0.1:1\n",
        "f.yaml:4:7: join: expected a list of host:port, found \"127.0.0.1:1\""},
       {"membership:\n  probe_timeout: 300ms\n",
@@ -308,8 +308,8 @@ TEST(YamlConfig, BadInputIsRefusedWithItsPlaceAndPath) {
       {"alerts:\n  receivers:\n    - name: a\n",
        "f.yaml:6:7: alerts.receivers[0].url: is missing: write http://... or https://..."},
       {"resources: {cpu: lots}\n",
-       "f.yaml:4:18: resources.cpu: \"lots\" is not a share of processors: write thousandths of a "
-       "core such as 500m, or cores with up to three decimals such as 1.5"},
+       "f.yaml:4:18: resources.cpu: \"lots\" is not a CPU amount: write thousandths of a core such "
+       "as 500m, or cores with up to three decimals such as 1.5"},
       {"insecure: yes\n", "f.yaml:4:11: insecure: expected true or false, found \"yes\""},
       {"data_dir:\n", "f.yaml:4:1: data_dir: expected text, found nothing"},
       {"gossip: {keyring: ring}\n",
@@ -317,9 +317,8 @@ TEST(YamlConfig, BadInputIsRefusedWithItsPlaceAndPath) {
       {"metrics: {listen: 9100}\n",
        "f.yaml:4:19: metrics.listen: \"9100\" is not an address: write host:port, port 1 to 65535"},
       {"metrics:\n  listen: 0.0.0.0:9100\n",
-       "f.yaml:5:11: metrics.listen: 0.0.0.0 can be reached from outside and nobody has to prove "
-       "who "
-       "they are: write a metrics.web_config with basic_auth_users, or listen on 127.0.0.1"},
+       "f.yaml:5:11: metrics.listen: 0.0.0.0 can be reached from outside and has no "
+       "authentication: write a metrics.web_config with basic_auth_users, or listen on 127.0.0.1"},
       {"metrics: {web_config: /w}\n",
        "f.yaml:4:23: metrics.web_config: is of no use without metrics.listen, whose port it is "
        "about"},

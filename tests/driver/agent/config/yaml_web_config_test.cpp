@@ -183,7 +183,7 @@ TEST_F(YamlWebConfig, AFileThatIsNotThereIsNamed) {
 }
 
 TEST_F(YamlWebConfig, WhereEverybodyCouldComeSomebodyMustBeAskedForSomething) {
-  EXPECT_TRUE(problem_of("", true).starts_with("web.yml:1:1: asks nobody for anything"));
+  EXPECT_TRUE(problem_of("", true).starts_with("web.yml:1:1: requires no authentication"));
   EXPECT_NE(problem_of(kTls, true), "none");
   EXPECT_NE(problem_of(kTls + "  client_auth_type: RequireAnyClientCert\n", true), "none");
   EXPECT_NE(problem_of(kTls + "  client_auth_type: VerifyClientCertIfGiven\n"

@@ -131,7 +131,7 @@ TEST_F(SdbusUnitsTest, OnlyTheOwnerOfTheNameIsBelieved) {
 }
 
 TEST_F(SdbusUnitsTest, WhenSystemdLeavesItFailsAndComesBackWithIt) {
-  EXPECT_TRUE(failing("nobody on the bus is systemd"));
+  EXPECT_TRUE(failing("systemd is not on the bus"));
   start_systemd();
   EXPECT_TRUE(shown("a.service active simple"));
   systemd_.reset();

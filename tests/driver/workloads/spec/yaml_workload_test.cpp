@@ -175,8 +175,8 @@ TEST(YamlWorkload, BadInputIsRefusedWithItsPlaceAndPath) {
        "w.yaml:3:11: replicas: expected a whole number from 0 to 1000, found \"-1\""},
       {"replcas: 2", "w.yaml:3:1: replcas: unknown key, did you mean replicas?"},
       {"replicas: 2\non: every node",
-       "w.yaml:4:5: on: contradicts replicas: a workload runs on every node or as so many copies, "
-       "remove one"},
+       "w.yaml:4:5: on: contradicts replicas: a workload runs on every node or as a number of "
+       "instances, remove one"},
       {"on: some nodes", "w.yaml:3:5: on: expected \"every node\", found \"some nodes\""},
       {"driver: magic",
        "w.yaml:3:9: driver: \"magic\" is not known: write process, systemd or podman"},
@@ -198,16 +198,17 @@ TEST(YamlWorkload, BadInputIsRefusedWithItsPlaceAndPath) {
        "w.yaml:3:18: limits.memory: 64 is too little for any program: write 1MiB or more, with "
        "the unit"},
       {"limits: {cpu: 5m}",
-       "w.yaml:3:15: limits.cpu: 5m is less than 10m, the least that a kernel can hold a copy to"},
+       "w.yaml:3:15: limits.cpu: 5m is less than 10m, the least that a kernel can hold an instance "
+       "to"},
       {"limits: {pids: 0}",
        "w.yaml:3:16: limits.pids: expected a whole number from 1 to 1000000, found \"0\""},
       {"limits: {cpus: 1}", "w.yaml:3:10: limits.cpus: unknown key: write cpu"},
       {"resources: {memory: 64Mi}\nlimits: {memory: 32Mi}",
        "w.yaml:4:18: limits.memory: 32MiB is less than resources.memory, 64MiB, which is reserved "
-       "for a copy"},
+       "for an instance"},
       {"resources: {cpu: 2}\nlimits: {cpu: 0.5}",
-       "w.yaml:4:15: limits.cpu: 500m is less than resources.cpu, 2000m, which is reserved for a "
-       "copy"},
+       "w.yaml:4:15: limits.cpu: 500m is less than resources.cpu, 2000m, which is reserved for an "
+       "instance"},
       {"port: 8080/tcp",
        "w.yaml:3:7: port: every port is of TCP: write the number alone, found \"8080/tcp\""},
       {"readiness: {tcpSocket: {port: http}}",
@@ -226,7 +227,8 @@ TEST(YamlWorkload, BadInputIsRefusedWithItsPlaceAndPath) {
       {"liveness:\n  periodSeconds: 1",
        "w.yaml:4:3: liveness: has no check: write one of httpGet, tcpSocket, exec and grpc"},
       {"readiness: {tcpSocket: {port: 1}, terminationGracePeriodSeconds: 3}",
-       "w.yaml:3:35: readiness.terminationGracePeriodSeconds: unknown key: no copy ends because it "
+       "w.yaml:3:35: readiness.terminationGracePeriodSeconds: unknown key: no instance ends "
+       "because it "
        "is "
        "not ready: remove it"},
       {"startup: {tcpSocket: {port: 1}, terminationGracePeriodSeconds: 0}",

@@ -53,7 +53,7 @@ TEST_F(LeaseTableTest, AnAddressPassesToAnotherWorkloadWhenTheLeaseOfTheFirstIsO
   LeaseTable successor(state, now);
   with_address("new", "n2");
   now += 2019ms;
-  EXPECT_EQ(refusal(second, 3), "a copy of old may still have 10.0.0.50");
+  EXPECT_EQ(refusal(second, 3), "an instance of old may still have 10.0.0.50");
   EXPECT_NE(successor.answer(state, second, {3, false}, now, now).refusal, "");
   now += 1ms;
   EXPECT_EQ(refusal(second, 3), "");
@@ -74,7 +74,7 @@ TEST_F(LeaseTableTest, ANewCoordinatorMindsTheAddressOfAWorkloadWhoseNameWasGive
   ASSERT_TRUE(put(PutWorkload{made}));
   ASSERT_TRUE(put(PlaceInstance{"new", 1, "n2", 0, "room"}));
   now += 2019ms;
-  EXPECT_EQ(refusal(second, 3), "a copy of old may still have 10.0.0.50");
+  EXPECT_EQ(refusal(second, 3), "an instance of old may still have 10.0.0.50");
   now += 1ms;
   EXPECT_EQ(refusal(second, 3), "");
 }
@@ -95,13 +95,13 @@ TEST_F(LeaseTableTest, AnotherAgentOfTheSameNameNeitherTakesItNorGivesItBack) {
   const Asker clone{"n1", "c"};
   EXPECT_EQ(refusal(clone, 1), "an earlier agent of this node has it");
   EXPECT_FALSE(table->keep_only(clone, {}));
-  EXPECT_EQ(refusal(second, 1), "the coordinator does not know this copy");
+  EXPECT_EQ(refusal(second, 1), "the coordinator does not know this instance");
   EXPECT_EQ(refusal(clone, 1, true), "") << "it has taken the copy over with its lease";
 }
 
 TEST_F(LeaseTableTest, ANewCoordinatorRenewsAtOnceAndGrantsOnlyAfterALease) {
   table.emplace(state, now);
-  EXPECT_EQ(refusal(first, 1), "an earlier coordinator may have granted it to another copy");
+  EXPECT_EQ(refusal(first, 1), "an earlier coordinator may have granted it to another instance");
   EXPECT_EQ(table->free_at(placement(1)), now + 2020ms);
   EXPECT_EQ(refusal(first, 1, true), "");
 }

@@ -106,7 +106,7 @@ TEST_F(GroupPlanTest, MembersShareNoNodeAndOneIsMadeActiveWhenItIsReady) {
   EXPECT_EQ(where("db"), (Names{"n1", "n2"}));
   EXPECT_EQ(state.unplaceable.at("db")[0],
             "n1: instance 1 of db is there, and the members of a group share no node");
-  EXPECT_TRUE(waits("db", "no copy is ready to be made active"));
+  EXPECT_TRUE(waits("db", "no instance is ready to be made active"));
   is(2, Phase::Ready);
   EXPECT_EQ(turn().again, wall + 10s) << "instance 1 is first in line";
   wall += 10s;

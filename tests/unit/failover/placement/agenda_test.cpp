@@ -146,7 +146,7 @@ TEST_F(EventfulTest, WorkloadsWithoutAnInstanceArePlannedSomeAtATimeUntilAllHadT
   plan_until_calm();
   EXPECT_EQ(state.unplaceable.size(), 50U);
   EXPECT_EQ(planner.parked().size(), 50U);
-  EXPECT_EQ(planner.parked().at("w7"), "no node can take another copy");
+  EXPECT_EQ(planner.parked().at("w7"), "no node can take another instance");
   node("n2");
   plan_until_calm();
   EXPECT_EQ(state.placements.size(), 50U);

@@ -20,7 +20,7 @@ TEST_F(MaintenancePlanTest, InADrainTheReplacementIsReadyFirst) {
   run(spec("web", 1));
   drain("n1");
   EXPECT_EQ(stopped(), Ids{});
-  EXPECT_TRUE(waits("web", "1 copy on nodes that are draining"));
+  EXPECT_TRUE(waits("web", "1 instance on nodes that are draining"));
   is(2, Phase::Ready);
   const auto ended = decided<StopInstance>();
   ASSERT_EQ(ended.size(), 1U);

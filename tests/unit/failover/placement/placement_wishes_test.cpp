@@ -125,7 +125,7 @@ TEST_F(PriorityTest, NoVictimGetsTheRoomBackWhileAnotherEnds) {
   EXPECT_FALSE(state.unplaceable.contains("high"));
   is(1, Phase::Stopped);
   EXPECT_TRUE(decided<PlaceInstance>().empty());
-  EXPECT_TRUE(waits("high", "needs the room of copies that end on n1"));
+  EXPECT_TRUE(waits("high", "needs the room of instances that end on n1"));
   EXPECT_EQ(finish(), Ids{});
   EXPECT_EQ(copies("high"), Ids{3});
 }
@@ -250,12 +250,12 @@ TEST_F(WishesTest, AfterWaitsForAReadyCopyAnActiveMemberAndAJobsSuccess) {
   EXPECT_TRUE(waits("web", "after cache, which is not applied"));
   now(PutWorkload{spec("cache", 1)});
   turn();
-  EXPECT_TRUE(waits("web", "after cache, which has no ready copy"));
+  EXPECT_TRUE(waits("web", "after cache, which has no ready instance"));
   now(PutWorkload{group("db")});
   turn();
   obey();
   turn();
-  EXPECT_TRUE(waits("web", "after db, which has no active copy"));
+  EXPECT_TRUE(waits("web", "after db, which has no active instance"));
   WorkloadSpec migrate = spec("migrate", 1);
   migrate.restart.when = RestartWhen::Never;
   run(migrate);
@@ -299,8 +299,8 @@ TEST_F(WishesTest, TheGroundsSayWhyEachOtherNodeWasNotTaken) {
   EXPECT_EQ(placed[0].grounds,
             (Names{"n2: cpu: 100m wanted, 0m of 50m are reserved", "n6: as good, but for its name",
                    "n7: affinity node != n7 is not met",
-                   "n1: more copies are near: 1 in its zone, 1 on it", "n4: more is reserved: 2 %",
-                   "n3: it is failed"}));
+                   "n1: more instances are near: 1 in its zone, 1 on it",
+                   "n4: more is reserved: 2 %", "n3: it is failed"}));
 }
 
 TEST_F(WishesTest, TheGroundsAreBoundedAndNotForOlderMasters) {

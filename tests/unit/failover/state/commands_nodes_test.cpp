@@ -14,7 +14,7 @@ TEST_F(CommandsNodesTest, ADeadNodeIsForgottenWithWhatItRan) {
   web.constraints = {{"node", true, "n2"}};
   ASSERT_TRUE(put(PutWorkload{web}));
   settle();
-  ASSERT_TRUE(put(NodeFailed{"n2", "nobody reaches it"}));
+  ASSERT_TRUE(put(NodeFailed{"n2", "no client can reach it"}));
   EXPECT_EQ(put(ForgetNode{"n2"}), "n2 is forgotten");
   EXPECT_FALSE(state.nodes.contains("n2"));
   settle();

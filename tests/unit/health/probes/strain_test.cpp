@@ -38,7 +38,7 @@ TEST_F(BusyTest, WhoWantsNoExcusesGetsNone) {
 
 TEST_F(BusyTest, EachKindOfWantExcusesWhatFailsThenAndSaysWhich) {
   for (const auto& [strain, why] :
-       {std::pair{Strain{0ms, 0.8, 0, 0}, "this machine is short of processor time"},
+       {std::pair{Strain{0ms, 0.8, 0, 0}, "this machine is short of CPU time"},
         {Strain{0ms, 1, 0.8, 1}, "this machine is short of memory"},
         {Strain{0ms, 1, 0, 0.8}, "this machine waits for its disks"},
         {Strain{100ms, 0, 0, 0}, "this agent is late itself"}}) {
@@ -60,7 +60,7 @@ TEST_F(BusyTest, WhatBeganWhileItWasBusyOrJustAfterwardsIsExcusedHoweverLongItTo
 TEST_F(BusyTest, OneTimeOfWantHasOneName) {
   second({0ms, 1, 0, 0});
   second({0ms, 1, 1, 0});
-  EXPECT_EQ(busy.excuse(now), "this machine is short of processor time");
+  EXPECT_EQ(busy.excuse(now), "this machine is short of CPU time");
   for (int quiet = 0; quiet < 6; ++quiet) second({});
   second({0ms, 1, 1, 0});
   EXPECT_EQ(busy.excuse(now), "this machine is short of memory");

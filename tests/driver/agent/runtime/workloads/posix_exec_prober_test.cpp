@@ -85,7 +85,7 @@ TEST(PosixExecProberTest, OneTooManyIsNotMadeAndTheRoomComesBack) {
   }
   const Answer refused = ask(prober, order("true")).get();
   EXPECT_EQ(refused.result, CheckResult::NotMade);
-  EXPECT_EQ(refused.text, "64 programs beside copies run already");
+  EXPECT_EQ(refused.text, "64 programs beside instances run already");
   write_file(dir.file("go"), "1");
   for (auto& one : all) EXPECT_EQ(one.get().result, CheckResult::Passed);
   EXPECT_TRUE(

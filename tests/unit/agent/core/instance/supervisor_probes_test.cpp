@@ -353,7 +353,7 @@ TEST_F(SupervisorTest, ABusyMachineKillsNobodyAndSaysSoOnce) {
   item.spec.liveness = probe(1);
   running(item);
   const std::string why =
-      "liveness probe fails, which does not count while this machine is short of processor time";
+      "liveness probe fails, which does not count while this machine is short of CPU time";
   std::size_t told = 0;
   for (int i = 0; i < 60; ++i) {
     supervisor->on(Strained{{0ms, 1, 0, 0}}, now);

@@ -22,18 +22,18 @@ struct ServiceStatus : testing::Test {
 };
 
 TEST_F(ServiceStatus, HasTheRoleTheCoordinatorAndTheCopies) {
-  EXPECT_EQ(service_status(view), "agent, coordinator n1; no copies");
+  EXPECT_EQ(service_status(view), "agent, coordinator n1; no instances");
   for (const Phase phase :
        {Phase::Ready, Phase::Running, Phase::Backoff, Phase::Done, Phase::Stopped}) {
     copy(phase);
   }
-  EXPECT_EQ(service_status(view), "agent, coordinator n1; 1 of 3 copies ready");
+  EXPECT_EQ(service_status(view), "agent, coordinator n1; 1 of 3 instances ready");
   master.has_leader = true;
   publish_master();
-  EXPECT_EQ(service_status(view), "master, coordinator n1; 1 of 3 copies ready");
+  EXPECT_EQ(service_status(view), "master, coordinator n1; 1 of 3 instances ready");
   master.coordinating = true;
   publish_master();
-  EXPECT_EQ(service_status(view), "coordinator; 1 of 3 copies ready");
+  EXPECT_EQ(service_status(view), "coordinator; 1 of 3 instances ready");
 }
 
 TEST_F(ServiceStatus, SaysWhatIsMissingAndWhoRefusesTheAgent) {
@@ -42,13 +42,13 @@ TEST_F(ServiceStatus, SaysWhatIsMissingAndWhoRefusesTheAgent) {
   view.refusal = "n1 refuses this agent: no\nREADY=1\xff" + std::string(5000, 'x');
   const std::string line = service_status(view);
   EXPECT_TRUE(
-      line.starts_with("agent, no coordinator; 1 of 1 copy ready; n1 refuses this agent: "
-                       "no\\nREADY=1\\ufffdxxx"))
+      line.starts_with("agent, no coordinator; 1 of 1 instance ready; n1 refuses this agent: no\\n"
+                       "READY=1\\ufffdxxx"))
       << line;
   EXPECT_LT(line.size(), 1000U);
   view.refusal.clear();
   publish_master();
-  EXPECT_EQ(service_status(view), "master, no quorum of masters; 1 of 1 copy ready");
+  EXPECT_EQ(service_status(view), "master, no quorum of masters; 1 of 1 instance ready");
 }
 
 TEST_F(ServiceStatus, AnAgentHasSettledWhenItsClusterHasTakenIt) {

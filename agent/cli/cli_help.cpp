@@ -1,0 +1,268 @@
+#include "agent/cli/cli_help.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+
+#include "agent/cli/cli_words.h"
+#include "base/error.h"
+
+namespace muster::agent {
+namespace {
+
+using HelpPair = std::pair<std::string_view, std::string_view>;
+
+constexpr auto kCommandGroups = std::to_array<HelpPair>(
+    {{"Workload",
+      "apply validate workloads logs restart scale stop rollout job run services dns group plan "
+      "unmanage manage"},
+     {"Node", "agent status nodes members node reload rebalance brake acknowledge discover"},
+     {"Monitoring", "alerts silence events why failovers top history page"},
+     {"Configuration", "config secret kv lease"},
+     {"Security", "init join token user revoke ca keyring"},
+     {"Master", "masters snapshot recover"},
+     {"Other", "version completion help"}});
+
+constexpr auto kCommandAliases = std::to_array<HelpPair>({{"backup", "snapshot save"},
+                                                          {"config rollback", "config revert"},
+                                                          {"cordon", "node cordon"},
+                                                          {"delete", "stop"},
+                                                          {"drain", "node drain"},
+                                                          {"ps", "workloads"},
+                                                          {"restore", "snapshot restore"},
+                                                          {"rollback", "rollout revert"},
+                                                          {"rollout rollback", "rollout revert"},
+                                                          {"rollout undo", "rollout revert"},
+                                                          {"ui", "page"},
+                                                          {"uncordon", "node uncordon"}});
+
+// Commands that only read, and that may follow `get`.
+constexpr std::string_view kListings = "workloads nodes members services events failovers status";
+
+// A command shows the first example that starts with its name.
+constexpr auto kCommandExamples = std::to_array<std::string_view>(
+    {"muster agent --config /etc/muster/muster.yaml",
+     "muster status",
+     "muster members --watch",
+     "muster nodes --output json",
+     "muster workloads web",
+     "muster events web --since 1h",
+     "muster logs web --follow --lines 20",
+     "muster why node n4",
+     "muster why workload web",
+     "muster why alert NodeFailed",
+     "muster why instance 17",
+     "muster why service web",
+     "muster apply -f web.yaml --wait",
+     "muster stop web",
+     "muster restart web",
+     "muster rollout status web --wait",
+     "muster rollout history web",
+     "muster rollout diff web 3 4",
+     "muster rollout pause web --comment 'checking latency'",
+     "muster rollout resume web",
+     "muster rollout promote web",
+     "muster rollout revert web 3",
+     "muster scale web 5",
+     "muster job list",
+     "muster job runs backup",
+     "muster job start backup",
+     "muster job suspend backup",
+     "muster job resume backup",
+     "muster run --on 'every node' --wait -- /usr/bin/uptime",
+     "muster validate -f web.yaml",
+     "muster version",
+     "muster reload",
+     "muster alerts --state active",
+     "muster alerts show 3f9a",
+     "muster alerts ack 3f9a --for 2h --comment 'replacing the disk'",
+     "muster alerts test ops",
+     "muster alerts apply -f alerts.yaml",
+     "muster alerts check alerts.yaml",
+     "muster alerts document",
+     "muster alerts withdraw",
+     "muster alerts routes severity=critical team=db",
+     "muster alerts preview alerts.yaml --node n4 --since 12h",
+     "muster node label n4 disk=ssd",
+     "muster node taint n4 gpu=yes:NoSchedule",
+     "muster node drain n4 --deadline 10m --wait",
+     "muster node replace n4 n9 --wait",
+     "muster node remove n4 --wait",
+     "muster node cordon n4",
+     "muster node uncordon n4",
+     "muster node forget n4",
+     "muster rebalance --dry-run",
+     "muster unmanage db",
+     "muster manage db",
+     "muster brake --output json",
+     "muster brake release --comment 'rack 3 lost power'",
+     "muster acknowledge workload db",
+     "muster acknowledge node n4",
+     "muster group switch db n5",
+     "muster plan --node-fails n4",
+     "muster failovers n4",
+     "muster services web",
+     "muster dns forward unbound",
+     "muster discover",
+     "muster config put web nginx.conf --comment 'enable gzip'",
+     "muster config get web nginx.conf",
+     "muster config list",
+     "muster config history web",
+     "muster config diff web 3 4",
+     "muster config revert web 3",
+     "muster config delete web",
+     "muster config render web --node n4",
+     "muster config agent n4",
+     "muster config pause",
+     "muster config resume",
+     "muster config promote",
+     "muster secret put db-password --file password.txt",
+     "muster secret list",
+     "muster secret history db-password",
+     "muster secret delete db-password",
+     "muster keyring generate -f /etc/muster/secrets.keyring",
+     "muster keyring list",
+     "muster keyring add",
+     "muster keyring use 1a2b3c4d",
+     "muster keyring remove 1a2b3c4d",
+     "muster top --once",
+     "muster page --port 8080",
+     "muster history n4 cpu_busy --since 6h",
+     "muster init --name n1 --cluster prod --advertise 10.0.0.1",
+     "muster join --join-token-file join.token --name n2 10.0.0.1",
+     "muster token create --role agent --uses 10 --ttl 1h",
+     "muster token list",
+     "muster token revoke 5c1e9a70",
+     "muster revoke n4",
+     "muster ca rotate",
+     "muster ca rotate-gossip-key",
+     "muster ca status --watch",
+     "muster user certificate deploy --role operator --out deploy",
+     "muster user list",
+     "muster kv get app/mode",
+     "muster kv put app/mode maintenance",
+     "muster kv delete app/ --prefix",
+     "muster kv list app/",
+     "muster kv watch app/",
+     "muster lease list",
+     "muster lease take migration --holder ci --ttl 1m",
+     "muster lease renew migration --holder ci --token 42",
+     "muster lease release migration --holder ci --token 42",
+     "muster silence list",
+     "muster silence add node=n4 --for 2h --comment 'kernel upgrade'",
+     "muster silence end 3f9a1c2e",
+     "muster masters --watch",
+     "muster masters add n6",
+     "muster masters remove n3",
+     "muster masters keep 3 --after 10m",
+     "muster masters transfer n2",
+     "muster snapshot save /var/backups/muster.snap",
+     "muster snapshot inspect /var/backups/muster.snap",
+     "muster snapshot restore /var/backups/muster.snap",
+     "muster recover --from-surviving-master",
+     "muster completion bash",
+     "muster help kv put"});
+
+constexpr const char* kExitStatuses =
+    "Exit status:\n"
+    "  0   success\n"
+    "  1   the request failed or was refused\n"
+    "  2   the command line is wrong\n"
+    "  3   there is no such workload, instance, node or key\n"
+    "  4   unavailable: no agent at the address, no quorum, or no answer in time\n"
+    "  78  a file is wrong or unreadable, or the agent cannot start with its configuration\n"
+    "\n"
+    "To get started, run `muster agent --dev` in one terminal and `muster status` in another.";
+
+std::vector<std::string> split_words(std::string_view text) {
+  return CLI::detail::split(std::string(text), ' ');
+}
+
+class GroupedHelp : public CLI::Formatter {
+ public:
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode /*mode*/) const override {
+    std::string text;
+    std::size_t listed = 0;
+    for (const auto& [group, names] : kCommandGroups) {
+      text += "\n" + std::string(group) + " commands:\n";
+      for (const std::string& name : split_words(names)) {
+        text += make_subcommand(app->get_subcommand(name));
+        ++listed;
+      }
+    }
+    CHECK(listed == words_of(*app).size());
+    return text;
+  }
+};
+
+// A subcommand inherits its parent's footer. Only a footer of its own is kept.
+void add_examples(CLI::App& parent, const std::string& inherited) {
+  for (const std::string& name : words_of(parent)) {
+    CLI::App& command = *parent.get_subcommand(name);
+    const std::string start = spelled(command) + " ";
+    const auto* example = std::ranges::find_if(kCommandExamples, [&](std::string_view one) {
+      return one.starts_with(start) || one == spelled(command);
+    });
+    CHECK(example != kCommandExamples.end());
+    const std::string footer = command.get_footer();
+    const std::string own = footer == inherited || footer.empty() ? "" : "\n\n" + footer;
+    command.footer("Example:\n  " + std::string(*example) + own);
+    add_examples(command, footer);
+  }
+}
+
+// The index of the first argument that is no global option, nor the value of one.
+std::size_t command_position(const CLI::App& app, const std::vector<std::string>& arguments) {
+  std::size_t at = 0;
+  for (; at < arguments.size() && arguments[at].starts_with('-'); ++at) {
+    const CLI::Option* option = app.get_option_no_throw(arguments[at]);
+    if (option != nullptr && option->get_items_expected_max() > 0) ++at;
+  }
+  return std::min(at + (at < arguments.size() && arguments[at] == "help"), arguments.size());
+}
+
+}  // namespace
+
+void complete_help(CLI::App& app) {
+  add_examples(app, "");
+  app.formatter(std::make_shared<GroupedHelp>());
+  constexpr std::size_t kColumn = 28;  // of CLI11's descriptions
+  std::string aliases = "Aliases:\n";
+  const auto add = [&](std::string alias, std::string_view meaning) {
+    alias.resize(kColumn, ' ');
+    aliases += "  " + alias + std::string(meaning) + "\n";
+  };
+  for (const auto& [alias, meaning] : kCommandAliases) add(std::string(alias), meaning);
+  add("get NAME", "nodes, members, services, events; otherwise workloads NAME");
+  app.footer(aliases + "\n" + kExitStatuses);
+}
+
+std::vector<std::string> without_alias(const CLI::App& app, std::vector<std::string> arguments) {
+  const auto first =
+      arguments.begin() + static_cast<std::ptrdiff_t>(command_position(app, arguments));
+  if (first != arguments.end() && *first == "get") {
+    const auto next = std::next(first);
+    if (next != arguments.end() && std::ranges::count(split_words(kListings), *next) != 0) {
+      arguments.erase(first);
+    } else {
+      *first = "workloads";
+    }
+    return arguments;
+  }
+  for (const auto& [alias, meaning] : kCommandAliases) {
+    const std::vector<std::string> from = split_words(alias);
+    const auto [unmatched, rest] = std::mismatch(from.begin(), from.end(), first, arguments.end());
+    if (unmatched != from.end()) continue;
+    const std::vector<std::string> to = split_words(meaning);
+    const auto at = arguments.erase(first, rest);
+    arguments.insert(at, to.begin(), to.end());
+    break;
+  }
+  return arguments;
+}
+
+}  // namespace muster::agent

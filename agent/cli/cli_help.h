@@ -1,0 +1,22 @@
+// The layout of `muster --help`: groups of commands, an example for each, and aliases.
+//
+// A driver (CLI11).
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace CLI {
+class App;
+}
+
+namespace muster::agent {
+
+// Pre: all commands have been added. Each needs a group and an example in cli_help.cpp.
+void complete_help(CLI::App& app);
+
+// The arguments with an alias such as `ps` replaced by the command that it stands for.
+[[nodiscard]] std::vector<std::string> without_alias(const CLI::App& app,
+                                                     std::vector<std::string> arguments);
+
+}  // namespace muster::agent

@@ -1,0 +1,64 @@
+#include "workloads/spec/command_warnings.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "base/problem.h"
+
+namespace muster::workloads {
+namespace {
+
+bool is_shell_operator(const std::string& argument) {
+  constexpr std::array kOperators{">", ">>", "<", "2>", "2>>", "&>", "|", "||", "&&", "&"};
+  constexpr std::array kRedirections{">/", ">>/", "2>/", "2>>/", "&>/", "2>&", "1>&", ">&"};
+  return std::ranges::count(kOperators, argument) != 0 ||
+         std::ranges::any_of(kRedirections,
+                             [&](const char* start) { return argument.starts_with(start); });
+}
+
+// An absolute path may have spaces.
+bool is_command_line(const std::string& program) {
+  return program.find(' ') != program.npos &&
+         (!program.starts_with('/') || program.find_first_of("&|<>;") != program.npos ||
+          program.find(" -") != program.npos || program.find(" /") != program.npos);
+}
+
+// Empty: there is none.
+std::string shell_syntax_in(const std::vector<std::string>& command) {
+  if (command.empty()) return "";
+  if (is_command_line(command.front())) return command.front();
+  constexpr std::array kTakeOperators{"ssh", "test", "[", "expr", "watch"};
+  const std::string program = command.front().substr(command.front().rfind('/') + 1);
+  if (std::ranges::count(kTakeOperators, program) != 0) return "";
+  const auto found = std::ranges::find_if(command, is_shell_operator);
+  return found == command.end() ? "" : *found;
+}
+
+}  // namespace
+
+std::vector<std::string> command_warnings(const WorkloadSpec& spec) {
+  std::vector<std::string> warnings;
+  const auto check = [&](const std::string& key, const std::vector<std::string>& command) {
+    const std::string syntax = shell_syntax_in(command);
+    if (syntax.empty()) return;
+    warnings.push_back(key + " of " + spec.name + " is run without a shell, so " +
+                       in_quotes(syntax) + " is passed as it is: write [/bin/sh, -c, \"...\"]");
+  };
+  check("command", spec.command);
+  check("postStart", spec.post_start);
+  check("preStop", spec.pre_stop);
+  check("onAcquire", spec.on_acquire);
+  check("onRelease", spec.on_release);
+  if (spec.startup) check("startup.exec.command", spec.startup->command);
+  if (spec.liveness) check("liveness.exec.command", spec.liveness->command);
+  if (spec.readiness) check("readiness.exec.command", spec.readiness->command);
+  if (spec.group) {
+    check("group.promote", spec.group->promote);
+    check("group.demote", spec.group->demote);
+    check("group.check", spec.group->check);
+  }
+  return warnings;
+}
+
+}  // namespace muster::workloads

@@ -1,4 +1,5 @@
 """Does a fault that passes cost no process and no failover? On a Lan, as root."""
+import os
 import pathlib
 import signal
 import unittest
@@ -107,6 +108,19 @@ class Availability(Stamping, unittest.TestCase):
         self.cluster.start(life.node).wait_whole()
         self.assert_goes_on(life)
         self.assertLess(self.longest_gap(), 1)
+
+    def test_the_address_of_a_process_that_died_during_a_restart_does_not_outlast_its_lease(self):
+        life = self.place(floatingAddress=FLOATING, restart={"policy": "never"})
+        node = self.cluster.nodes[life.node]
+        node.wanted = False
+        node.agent.send_signal(signal.SIGUSR1)
+        node.agent.wait(10 * harness.SCALE)
+        os.kill(life.pid, signal.SIGKILL)
+        self.wait(lambda: not runs(life.pid), "it to end")
+        self.cluster.start(life.node)
+        self.wait(lambda: self.cluster.status(life.node)["registered"], "its agent")
+        self.wait_until(now() + LEASE)
+        self.assertNotIn(ADDRESS, self.cluster.hosts[life.node].addresses())
 
     def test_a_coordinator_that_no_worker_reaches_gives_way(self):
         life = self.place()

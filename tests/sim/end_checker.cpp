@@ -50,19 +50,25 @@ std::vector<std::string> EndChecker::on_state(const ClusterState& state, const W
 
 bool EndChecker::has_cause_in_lease(const Host& host, const Process& process, const Placement& copy,
                                     const WorkloadSpec& spec, Instant now) const {
+  // The disk was full: a new agent finds the record of an earlier process, which may be active.
+  const auto stored = host.instances.durable.find(process.instance);
+  if (host.started > process.started && stored != host.instances.durable.end() &&
+      stored->second.pid != process.pid && stored->second.may_be_active)
+    return true;
   // Only its agent knew that a promotion had not begun, or that a demotion was over.
   if (!process.exclusive && !process.promoted) return host.well_since > process.guarded_at;
   if (!copy.leased() || copy.token != process.acts_with) return true;  // another's turn has come
+  const Instant steady = std::max(process.started, process.hook_ran);
+  // Its agent ended before it had stored that the promotion was over.
+  if (process.promoted && host.started > steady && !process.stored_active) return true;
   if (process.paused_since != kNever)
     return now - process.paused_since >= max_pause_of(spec) * 98 / 100 - copy.lease / 4;
   // What cannot be paused: an instance that its agent has not seen start, or amid a hook.
   const auto granted = granted_.find(copy.instance);
-  const Instant steady = std::max(process.started, process.hook_ran);
   const bool disturbed = host.well_since > steady || host.disk_full;
   const bool unrenewed = granted == granted_.end() || granted->second.empty() ||
                          granted->second.rbegin()->first < steady + copy.lease / 4;
-  return max_pause_of(spec) == Duration{0} || ((disturbed || unrenewed) && !process.was_pausable) ||
-         (process.promoted && host.started > steady && !process.stored_active);
+  return max_pause_of(spec) == Duration{0} || ((disturbed || unrenewed) && !process.was_pausable);
 }
 
 std::string EndChecker::judge(const Host& host, const Process& process, Instant now) const {

@@ -5,6 +5,7 @@
 
 #include "agent/runtime/history_families.h"
 #include "collector/history/history_series.h"
+#include "workloads/spec/failover_check.h"
 #include "world.h"
 
 namespace muster::sim {
@@ -123,6 +124,15 @@ void World::start(const NodeName& name) {
   for (const auto& found : recovered.instances) {  // as resume_guards() does
     const auto guard = host.guards.find(found.stored.assignment.instance);
     if (!found.running && guard != host.guards.end()) guard->second.processes = false;
+  }
+  for (auto& [instance, guard] : host.guards) {
+    const bool adopted = std::ranges::any_of(recovered.instances, [id = instance](const auto& one) {
+      return one.running && one.stored.assignment.instance == id;
+    });
+    const Instant soon = local(host, now()) + failover::LeaseTimes{workloads::kLeaseMin}.guard();
+    if (adopted || guard.paused || guard.until <= soon) continue;
+    guard.until = soon;
+    run_fencer(id, instance, ++host.fencer_rounds[instance]);
   }
   host.node = std::make_unique<agent::Node>(host.options, std::move(recovered), codec_, wall(host),
                                             local(host, now()));

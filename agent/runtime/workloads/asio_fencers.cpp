@@ -63,7 +63,8 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     sweep();
     if (fencing_->keeper.good()) {
       by_unit_ = false;
-      return take(std::move(fencing_->keeper));
+      take(std::move(fencing_->keeper));
+      return wake();  // resume_guards() may have shortened a guard
     }
     if (needed() || found.armed) call();
   }

@@ -11,8 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "failover/leases/lease.h"
 #include "workloads/fencing/posix_lease_keeper.h"
+#include "workloads/spec/failover_check.h"
 
 namespace muster::agent {
 namespace {
@@ -82,15 +85,24 @@ void resume_guards(std::vector<RecoveredInstance>& recovered, const Surroundings
     const auto found = std::find_if(recovered.begin(), recovered.end(), [&copy](const auto& one) {
       return one.stored.assignment.instance == copy.instance;
     });
-    if (found == recovered.end() || copy.agent != around.agent_id) continue;
-    if (found->running) {
+    if (copy.agent != around.agent_id) continue;
+    if (found != recovered.end() && found->running) {
       found->guarded_until = copy.lease_ends();
       if (copy.pause != Duration{0} && (!entry.ended || copy.driver.empty()))
         found->pause_token = copy.token;
-    } else if (copy.driver == "process" && !entry.ended) {
+      continue;
+    }
+    if (entry.ended) continue;
+    if (found != recovered.end() && copy.driver == "process") {
       copy.driver.clear();
       copy.group.clear();
-      (void)table.write(slot, copy);
+    }
+    // Registering ends the lease's extension, and no instance here would shorten this guard.
+    const Instant soon = control_now() + failover::LeaseTimes{workloads::kLeaseMin}.guard();
+    if (!copy.paused) copy.until = std::min(copy.until, soon);
+    if (!table.write(slot, copy)) {
+      say(Level::Warning, "cannot shorten the lease of " + workloads::guarded_text(copy) + ": " +
+                              std::generic_category().message(errno));
     }
   }
 }

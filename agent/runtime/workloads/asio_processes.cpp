@@ -375,7 +375,8 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (exit == Exit{} && copy.left_some && !copy.asked_to_end) {
       how += "; what it had left in the background was ended: let it run in the foreground";
     }
-    asio::post(ending_, [groups = copy.groups] {
+    // On the thread that starts: the instance's next process makes groups of the same names.
+    asio::post(starting_, [groups = copy.groups] {
       for (const std::string& group : groups) workloads::remove_control_group(group);
     });
     if (!copy.asked_to_end) prepare_next(copy, failed(exit));

@@ -2,7 +2,7 @@
 //
 // A pure function; any thread. It applies the event to a copy of the state, and then takes turns
 // with plan() in a time of its own: it answers for the agents, whose copies all get ready and end
-// when they are told to. docs/FAILOVER.md says where its seconds come from.
+// when they are told to. docs/reference/placement.md says where its seconds come from.
 #pragma once
 
 #include <cstddef>

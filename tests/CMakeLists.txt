@@ -136,6 +136,11 @@ add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --s
 add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
 add_test(NAME sim.everything COMMAND muster-sim --mode everything --seeds 1..100)
 add_test(NAME sim.rollouts COMMAND muster-sim --mode rollouts --seeds 1..100)
+# They found loops of placing and stopping, repairs that waited, and an address that outlasted its lease.
+foreach(seed 732 953 1116 1722 2108 2645 3209 3495 4054 6977)
+  add_test(NAME sim.everything.${seed} COMMAND muster-sim --mode everything --seed ${seed})
+  set_tests_properties(sim.everything.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
+endforeach()
 add_test(NAME sim.week COMMAND muster-sim --mode week --nodes 100)
 # A node that was passed over is left without a copy; a new spec comes as the canary gets healthy;
 # one that has left waits to join again.

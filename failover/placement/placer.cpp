@@ -91,11 +91,18 @@ const Placement* Placer::unreplaced(const WorkloadRecord& record, const Copies& 
   const Placements& all = draft_.occupancy().copies_of(record.spec.name);
   const bool missing = copies.current.size() + copies.old.size() < record.replicas();
   std::set<InstanceId> taken;
-  for (const Placement* copy : all) taken.insert(copy->replaces);
+  std::set<InstanceId> relieved;  // by one that is still to run
   for (const Placement* copy : all) {
-    if (copy->wanted == Wanted::Stop || done(*copy) || taken.contains(copy->instance)) continue;
-    if (draft_.nodes().has_lost(*copy) ? missing && holds_.why_not_replaced(record, *copy).empty()
-                                       : draft_.nodes().moves(*copy)) {
+    taken.insert(copy->replaces);
+    if (copy->wanted == Wanted::Run && !draft_.nodes().has_lost(*copy))
+      relieved.insert(copy->replaces);
+  }
+  for (const Placement* copy : all) {
+    if (copy->wanted == Wanted::Stop || done(*copy)) continue;
+    if (draft_.nodes().has_lost(*copy)
+            ? missing && !taken.contains(copy->instance) &&
+                  holds_.why_not_replaced(record, *copy).empty()
+            : draft_.nodes().moves(*copy) && !relieved.contains(copy->instance)) {
       return copy;
     }
   }
@@ -202,7 +209,9 @@ Placer::Step Placer::add_copy(const WorkloadRecord& record, const Placement* rep
     const Placement* victim = given_up_first(old, first);
     std::erase(old, victim);
     if (choose_without(record, {victim}, anywhere).node.empty()) continue;
-    std::string why = open && !going_nowhere(*victim) ? why_no_room_yet(record) : "";
+    // One that this rollout has placed as a repair would be placed again at once.
+    const bool useless = going_nowhere(*victim) && victim->placed_at < record.applied_at;
+    std::string why = open && !useless ? why_no_room_yet(record) : "";
     why.empty() ? make_room(record, *victim) : draft_.wait(record, std::move(why));
     return Step::Waits;
   }
@@ -293,6 +302,11 @@ Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement
   if (!prepared) return Step::Waits;
   Choice choice = std::move(*prepared);
   if (choice.node.empty()) return Step::NoRoom;
+  if (replaces != nullptr && replaces->node == choice.node &&
+      replaces->revision == record.revision && draft_.nodes().ousted.contains(replaces->instance)) {
+    draft_.wait(record, instance_text(*replaces) + " stays: no other node can start it");
+    return Step::Waits;
+  }
   if (std::string why = replaces != nullptr ? holds_.why_not_succeeded(*replaces, choice.node) : "";
       !why.empty()) {
     draft_.wait(record, std::move(why));

@@ -4,6 +4,7 @@
 
 #include "failover/placement/feasibility.h"
 #include "failover/state/pins.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 
@@ -33,6 +34,15 @@ std::string why_not_broken(PlanDraft& draft, const WorkloadRecord& record, const
   if (found.state == Preparation::State::Refused)
     draft.note_refusal({.node = old.node, .why = found.why});
   return instance_text(old) + " keeps running: " + found.why;
+}
+
+const Revision* fallback_of(const ClusterState& state, const WorkloadRecord& record) {
+  const Revision* stable = stable_of(state, record);
+  if (stable == nullptr || record.roll.like != 0) return nullptr;
+  const WorkloadSpec& spec = stable->spec;
+  const bool same = runs_the_same(spec, record.spec) && same_contents(stable->pins, record.pins);
+  return same || spec.exclusive || spec.on_every_node != record.spec.on_every_node ? nullptr
+                                                                                   : stable;
 }
 
 std::string starved_for(const PlanDraft& draft, const WorkloadSpec& spec, const NodeName& node) {

@@ -5,7 +5,6 @@
 #include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/preparation.h"
-#include "failover/rollout/limits.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
@@ -90,9 +89,10 @@ bool Relocation::has_tried_enough(std::uint64_t revision) const {
 
 bool Relocation::has_better_node(const Placement& copy) const {
   const bool stable = record_.roll.open() && copy.revision == record_.roll.stable;
-  const Choice choice =
-      draft_.occupancy().choose_for(stable ? spec_of(record_, copy.revision) : record_.spec,
-                                    {.gone = copy.node, .revision = stable ? copy.revision : 0});
+  PlacementRequest request{.gone = copy.node, .revision = stable ? copy.revision : 0};
+  if (record_.roll.open() && !stable) request.excluded = {record_.roll.refused_on};
+  const Choice choice = draft_.occupancy().choose_for(
+      stable ? spec_of(record_, copy.revision) : record_.spec, request);
   return !choice.node.empty() && !choice.last_resort &&
          (cannot_start(copy.status) ||
           hindrance(copy, draft_.state().nodes.at(choice.node)) == nullptr);
@@ -112,8 +112,8 @@ NodeName Relocation::draining_node() const {
 
 void Relocation::move_unstartable(const Placement& copy) {
   // RolloutJudge's, unless the rollout is paused and has no other revision to go on with.
-  const bool judged = record_.roll.pause == Pause::No ||
-                      RolloutLimits(draft_.state(), record_).fallback() != nullptr;
+  const bool judged =
+      record_.roll.pause == Pause::No || fallback_of(draft_.state(), record_) != nullptr;
   if (record_.roll.open() && is_new(record_, copy) && judged) return;
   const bool superseded = record_.roll.stable != 0 && copy.revision != record_.roll.stable &&
                           copy.revision != record_.revision;
@@ -184,6 +184,14 @@ void Relocation::give_room_back() {
 void Relocation::spread_standbys() {
   const Copies& copies = draft_.copies_of(record_);
   const Placements& all = copies.current;
+  // A move under way goes on, or a successor that fails once would be one too many, again and
+  // again.
+  for (const Placement* next : all.size() > record_.replicas() ? all : Placements()) {
+    const Placements crowded = crowded_standbys(all);
+    const auto old = std::ranges::find(crowded, next->replaces, &Placement::instance);
+    if (old != crowded.end() && (*old)->node != next->node)
+      return draft_.oust(**old, "it shares " + (*old)->node + " with another instance");
+  }
   if (all.size() < 2 || all.size() != record_.replicas() || !copies.old.empty()) return;
   const NodeName node = all.front()->node;
   if (std::ranges::any_of(all, [&](const Placement* one) { return one->node != node; })) return;

@@ -169,6 +169,12 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
   const Revision* stable = limits_.fallback();
   const bool lacks_files =
       stable != nullptr && !what_is_missing(draft_.state(), record.pins).empty();
+  // Until a new instance has proven itself, a node that comes gets one only within the budget.
+  const bool is_proven = tally_of(record, all, draft_.nodes()).healthy != 0;
+  auto on_trial =
+      static_cast<std::uint32_t>(std::ranges::count_if(all.current, [&](const Placement* copy) {
+        return is_new(record, *copy) && !limits_.is_set_aside(*copy);
+      }));
   std::vector<std::string> reasons;
   const std::string awaited = holds_.why_not_yet(record);
   std::map<NodeName, Copies> on;
@@ -186,8 +192,10 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
       draft_.watch(record);
       continue;
     }
-    const bool back = stable != nullptr &&
-                      (lacks_files || node == record.roll.refused_on || !limits_.may_add(fresh));
+    const bool may_add =
+        limits_.may_add(fresh) && (is_proven || on_trial < limits_.budget().unavailable);
+    const bool back =
+        stable != nullptr && (lacks_files || node == record.roll.refused_on || !may_add);
     const std::optional<std::string> why =
         draft_.occupancy().why_not(entry, back ? stable->spec : record.spec);
     if (!awaited.empty() && ever_fits(entry, record.spec)) {
@@ -196,6 +204,7 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
       draft_.decide(PlaceInstance{name, back ? stable->number : record.revision, node, 0,
                                   "one instance on every node"});
       fresh += !back;
+      on_trial += !back;
     } else if (back || !placer_.preempt(record, node)) {
       reasons.push_back(node + ": " + *why);
       if (ever_fits(entry, record.spec)) draft_.wait(record, reasons.back());

@@ -3,6 +3,7 @@
 #include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/plan.h"
+#include "failover/placement/preparation.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
 
@@ -26,14 +27,7 @@ RolloutLimits::RolloutLimits(const ClusterState& state, const WorkloadRecord& re
       record_(record),
       budget_(budget_of(record.spec, record.roll.open() ? wanted_copies(state, record) : 0)) {}
 
-const Revision* RolloutLimits::fallback() const {
-  const Revision* stable = stable_of(state_, record_);
-  if (stable == nullptr || record_.roll.like != 0) return nullptr;
-  const WorkloadSpec& spec = stable->spec;
-  const bool same = runs_the_same(spec, record_.spec) && same_contents(stable->pins, record_.pins);
-  return same || spec.exclusive || spec.on_every_node != record_.spec.on_every_node ? nullptr
-                                                                                    : stable;
-}
+const Revision* RolloutLimits::fallback() const { return fallback_of(state_, record_); }
 
 bool RolloutLimits::may_add(std::uint32_t fresh) const {
   const Roll& roll = record_.roll;

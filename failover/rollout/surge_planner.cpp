@@ -25,7 +25,13 @@ static bool takes_turns(const WorkloadRecord& record, const Revision& stable) {
          fit_of(old, record.spec, record.pins) == Fit::InTurn;
 }
 
-// Of several instances that have never served and will not, one gives its room to a repair.
+// The new revision waits for another workload, or fits nowhere.
+static bool is_blocked(const PlanDraft& draft, PlacementHolds& holds,
+                       const WorkloadRecord& record) {
+  return draft.is_unplaceable(record.spec.name) || !holds.why_not_yet(record).empty();
+}
+
+// An instance that has never served gives its room to a repair. The newest revision keeps one.
 void SurgePlanner::make_room_for_repair(const WorkloadRecord& record) {
   const Copies& copies = draft_.copies_of(record);
   if (!copies.stopping.empty()) return;
@@ -36,8 +42,7 @@ void SurgePlanner::make_room_for_repair(const WorkloadRecord& record) {
         idle.push_back(copy);
     }
   }
-  if (idle.size() < 2) return;
-  if (record.roll.pause == Pause::No)
+  if (record.roll.pause == Pause::No || idle.size() < 2)
     std::erase_if(idle, [&](const Placement* copy) { return copy->revision == record.revision; });
   const Revision& stable = *limits_.fallback();
   std::erase_if(idle, [&](const Placement* copy) {
@@ -59,9 +64,10 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
   const auto is_unrepaired = [&](const Placement* copy) {
     return copy->revision == roll.stable && !copies.replaced.contains(copy->instance);
   };
-  const bool repairs = roll.free() && tally.healthy == 0 && tally.unproven != 0 &&
-                       (tally.unproven >= most.surge + most.unavailable ||
-                        std::ranges::any_of(copies.lost, is_unrepaired));
+  const bool repairs = roll.free() && tally.healthy == 0 &&
+                       (tally.unproven == 0 ? is_blocked(draft_, holds_, record)
+                                            : tally.unproven >= most.surge + most.unavailable ||
+                                                  std::ranges::any_of(copies.lost, is_unrepaired));
   const Revision* stable =
       roll.free() && roll.refused_on.empty() && !repairs ? nullptr : limits_.fallback();
   // An instance that has shown nothing yet stands for none that is lost.
@@ -71,10 +77,10 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
   const auto is_left_over = [&](const Placement* copy) {
     return copy->revision != roll.stable && !works(*copy);
   };
-  if (!missing && stable != nullptr && roll.pause != Pause::No && tally.available < most.wanted &&
+  if (!missing && stable != nullptr && tally.available < most.wanted &&
       std::ranges::any_of(copies.old, is_left_over)) {
     make_room_for_repair(record);
-    return false;
+    if (roll.pause != Pause::No || !draft_.copies_of(record).stopping.empty()) return false;
   }
   if (!anew && !(missing && stable != nullptr)) return false;
   if (full && takes_turns(record, *stable)) return false;
@@ -177,16 +183,19 @@ const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
   for (const Placement* copy : copies.old) {
     const bool for_room =
         roll.free() || (crowded_ && copies.stopping.empty() && would_free_room(record, *copy));
-    const bool dropped = half_done(copy) && roll.pause == Pause::No;
+    // A paused rollback has nothing to fall back on, and is repaired with its own revision.
+    const bool dropped =
+        half_done(copy) && (roll.pause == Pause::No || (roll.like != 0 && going_nowhere(*copy)));
     if (!for_room && !surplus && !dropped && !draft_.nodes().moves(*copy)) continue;
     const bool frees = for_room && copy->node != roll.refused_on;
     const std::uint32_t least = most.wanted - (frees ? most.unavailable : 0);
     // One that this rollout has placed as a stand-in would be placed again at once.
     const bool own =
         copy->revision == roll.stable && copy->placed_at >= record.applied_at && !done(*copy);
-    const bool needed = copy->node == roll.refused_on
-                            ? tally.staying - tally.unproven <= most.wanted
-                            : tally.healthy == 0 && tally.unproven != 0;
+    const bool needed =
+        copy->node == roll.refused_on
+            ? tally.staying - tally.unproven <= most.wanted
+            : tally.healthy == 0 && (tally.unproven != 0 || is_blocked(draft_, holds_, record));
     if (own && needed && roll.free() && !draft_.nodes().moves(*copy)) continue;
     const bool useless =
         (going_nowhere(*copy) || done(*copy)) &&

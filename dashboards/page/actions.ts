@@ -35,10 +35,10 @@ export function silence(alert: Alert): Action {
   const fitting = all.filter(([, value]) => value.length <= VALUE_MAX && !/[\0-\x1f\x7f]/.test(value));
   const labels = fitting.sort(([a], [b]) => Number(NAMING.includes(b)) - Number(NAMING.includes(a))).slice(0, MATCHERS_MAX)
     .map(([label, value]) => ({ label, op: "==", value: /^[\w.:/-]+$/.test(value) ? value : quoted(value) }));
-  const fewer = labels.length < all.length ? ` A silence can hold only ${labels.length} of its ${all.length}, so it may match others too.` : "";
+  const fewer = labels.length < all.length ? ` Only ${labels.length} of the alert's ${all.length} labels fit in a silence, so it may match other alerts too.` : "";
   return {
     verb: "Silence", of: called(alert), role: "operator", lasts: "2h",
-    effect: `Nobody is told of alerts with the labels in the command below until the time is over.${fewer}`,
+    effect: `Alerts with the labels in the command below send no notifications until the silence expires.${fewer}`,
     command: (quiet) => ["silence", "add", ...labels.map(({ label, value }) => `${label}=${value}`), ...forAndWhy(quiet)],
     request: (quiet) => ["POST", "v1/silences", { ...quiet, matchers: labels }],
   };
@@ -47,7 +47,7 @@ export function silence(alert: Alert): Action {
 export function acknowledge(alert: Alert): Action {
   return {
     verb: "Acknowledge", of: called(alert), role: "operator", lasts: "1h",
-    effect: "No reminders and no escalation until the alert ends, or the time does.",
+    effect: "Reminders and escalation stop until the alert resolves or the acknowledgement expires.",
     command: (quiet) => ["alerts", "ack", alert.key, ...forAndWhy(quiet)],
     request: (quiet) => ["POST", `v1/alerts/${encodeURIComponent(alert.key)}/acknowledge`, quiet],
   };
@@ -56,7 +56,7 @@ export function acknowledge(alert: Alert): Action {
 export function stop(workload: string): Action {
   return {
     verb: "Stop", of: workload, role: "operator",
-    effect: "All its copies end, and the masters forget it. Only applying its file brings it back.",
+    effect: "All instances stop, and the workload is deleted. To run it again, apply its file.",
     command: () => ["stop", workload],
     request: () => ["DELETE", `v1/workloads/${encodeURIComponent(workload)}`],
   };
@@ -65,7 +65,7 @@ export function stop(workload: string): Action {
 export function handOver(master: string): Action {
   return {
     verb: "Hand over", of: `to ${master}`, role: "admin",
-    effect: `${master} becomes the coordinator. Workloads go on as they are.`,
+    effect: `${master} becomes the coordinator. Workloads keep running.`,
     command: () => ["masters", "transfer", master],
     request: () => ["POST", "v1/masters/transfer", { name: master }],
   };
@@ -109,7 +109,7 @@ function confirm(action: Action): void {
     } catch (error) {
       const refused = error instanceof Refusal && error.status < 500;
       if (refused) id = requestId();
-      problem = `${refused ? "Not done" : "It may or may not have been done, and trying again is safe"}: ${inWords(error)}.`;
+      problem = `${refused ? "Failed" : "The result is unknown, and it is safe to retry"}: ${inWords(error)}.`;
       if (!dialog.open) outcome.value = problem;
     }
     busy = false;
@@ -126,8 +126,8 @@ function confirm(action: Action): void {
   const draw = (): void => show(dialog, h("form", { onsubmit: (event) => void submit(event) },
     h("h2", { id: "question" }, `${action.verb} ${action.of}?`),
     h("p", {}, action.effect),
-    action.lasts && [field("duration", "For"), field("comment", "Why")],
-    h("p", { class: "quiet" }, "The same from a shell:"),
+    action.lasts && [field("duration", "Duration"), field("comment", "Comment")],
+    h("p", { class: "quiet" }, "Equivalent command:"),
     h("code", {}, text(["muster", ...action.command(quiet)].map(forShell).join(" "), 4000)),
     h("p", { role: "alert", class: "problem" }, problem),
     h("div", { class: "buttons" },

@@ -22,7 +22,7 @@ export function refusalIn(status: number, body: string): Refusal {
   } catch {
     // a proxy's own words
   }
-  return new Refusal(status, "", `something between here and the agent answers HTTP ${status}`);
+  return new Refusal(status, "", `a proxy in front of the agent returned HTTP ${status}`);
 }
 
 export function turnAway(refusal: Refusal): void {
@@ -59,7 +59,7 @@ export async function ask(path: string, how: RequestInit = {}, headers = {}, pat
 }
 
 export function inWords(error: unknown): string {
-  return error instanceof Refusal ? error.message : "the agent does not answer";
+  return error instanceof Refusal ? error.message : "the agent does not respond";
 }
 
 // `muster page` prints an address with #code=..., which buys a key once.

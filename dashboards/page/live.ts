@@ -60,7 +60,7 @@ async function takeEvent(event: string, stop: AbortSignal): Promise<void> {
     // An agent that has just started knows nothing yet: the last state stays, and its time.
     const [blank] = Object.values(message.rows.agent ?? {}) as { source?: string }[];
     if (blank?.source === "" && agent()?.source) {
-      broken.value = "The agent has started anew and has heard no coordinator yet.";
+      broken.value = "The agent has restarted and has not reached a coordinator yet.";
       keptOver = true;
       return;
     }
@@ -117,7 +117,7 @@ const pause = (ms: number): Promise<void> => new Promise((go) => setTimeout(go, 
 async function keepUp(stop: AbortSignal): Promise<void> {
   const wanted = (): boolean => !stop.aborted && turnedAway.value === null;
   while (wanted()) {
-    let why = "the agent has ended the connection";
+    let why = "the agent closed the connection";
     try {
       if (!(await read(false, stop))) {
         // A proxy that collects an answer passes on one that ends.
@@ -129,10 +129,10 @@ async function keepUp(stop: AbortSignal): Promise<void> {
         continue;
       }
     } catch (error) {
-      why = error instanceof Refusal && error.status === 404 ? "this agent is too old for the page" : inWords(error);
+      why = error instanceof Refusal && error.status === 404 ? "this agent is too old for the web UI" : inWords(error);
     }
     if (!wanted()) return;
-    broken.value = `No connection: ${why}. Trying again.`;
+    broken.value = `No connection: ${why}. Retrying.`;
     await pause(AGAIN_MS);
   }
 }
@@ -179,13 +179,13 @@ export function watchOver(tick: () => void): void {
   let last = Date.now();
   document.addEventListener("visibilitychange", () => {
     last = Date.now();
-    resume("This tab was hidden, and catches up.");
+    resume("This tab was hidden. Catching up.");
   });
   setInterval(() => {
     const gap = Math.abs(Date.now() - last);
     last = Date.now();
     if (document.hidden) return;
-    if (gap > ASLEEP_MS) resume("This machine has slept, and the page catches up.");
+    if (gap > ASLEEP_MS) resume("This computer was asleep. Catching up.");
     tick();
   }, 1000);
 }

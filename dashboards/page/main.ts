@@ -39,11 +39,11 @@ function content(): Child {
   if (!self) return h("h1", { class: "unseen" }, "Connecting");
   const { view, name } = place.value;
   if (!self.source && !(view === "nodes" && name === self.key)) {
-    return [h("h1", {}, "Nothing is known of the cluster"),
-      quiet(h("a", { href: `#/nodes/${self.key}` }, `What ${self.key} knows of itself`))];
+    return [h("h1", {}, "No cluster data available"),
+      quiet(h("a", { href: `#/nodes/${self.key}` }, `Show the local data of ${self.key}`))];
   }
   const single = name ? SINGLES.get(view) : undefined;
-  return single?.(name) ?? LISTS.get(view)?.() ?? [h("h1", {}, "No such view"), quiet("The bar above has all.")];
+  return single?.(name) ?? LISTS.get(view)?.() ?? [h("h1", {}, "No such view"), quiet("Choose a view from the menu above.")];
 }
 
 function notices(): Child {
@@ -51,22 +51,22 @@ function notices(): Child {
   if (turnedAway.value !== null) return [];
   const notice = (key: string, ...words: Child[]): Child => h("p", { key, id: key, class: "notice" }, words);
   const asOf = self?.stale ? self.as_of_ms : now();
-  const old = self?.source && [" This is the last state that is known", asOf ? [", of ", time(asOf), "."] : "."];
+  const old = self?.source && [" Showing the last known state", asOf ? [", from ", time(asOf), "."] : "."];
   const build = self && `${self.version} ${self.page_digest}`;
   firstBuild ||= build ?? "";
   const off = Math.abs(Date.now() - now());
   return [
     // Those with a button first: the others come and go by themselves, and would move it from under the pointer.
     outcome.value && notice("outcome", `${outcome.value} `, h("button", { type: "button", onclick: () => (outcome.value = "") }, "Dismiss")),
-    build && build !== firstBuild && notice("upgraded", `The agent has been changed, and is version ${self?.version} now. `,
+    build && build !== firstBuild && notice("upgraded", `The agent was updated and now runs version ${self?.version}. `,
       h("button", { type: "button", onclick: () => location.reload() }, "Reload the page")),
     broken.value ? notice("broken", broken.value, old)
-      : self?.stale && notice("stale", `${self.key} has no news of the cluster (${self.problem}).`, old),
+      : self?.stale && notice("stale", `${self.key} receives no cluster updates (${self.problem}).`, old),
     polled.value && !broken.value &&
-      notice("polled", "Something between here and the agent holds the stream back, so the page asks every 2 seconds."),
+      notice("polled", "A proxy buffers the live stream, so the web UI polls every 2 seconds."),
     !broken.value && off > CLOCK_OFF_MS && notice("clock",
-      `The clock of this machine and the agent's are ${off > 7_200_000 ? count(Math.round(off / 3_600_000), "hour")
-        : count(Math.round(off / 60_000), "minute")} apart. Times and ages here are the agent's.`),
+      `Your clock and the agent's clock are ${off > 7_200_000 ? count(Math.round(off / 3_600_000), "hour")
+        : count(Math.round(off / 60_000), "minute")} apart. Times and ages use the agent's clock.`),
   ];
 }
 
@@ -78,9 +78,9 @@ function whose(): Child {
     turnedAway.value = "";
   };
   return [
-    `As ${self.key} (version ${self.version}) has it${self.source && self.source !== self.key ? ` from ${self.source}` : ""}`,
+    `Served by ${self.key} (version ${self.version})${self.source && self.source !== self.key ? ` with data from ${self.source}` : ""}`,
     isStale() ? ", not live. " : ", live. ",
-    viewer.value && `You are ${viewer.value.name}, ${viewer.value.role}${self.page === "full" ? "" : "; this page only reads"}. `,
+    viewer.value && `Signed in as ${viewer.value.name}, role ${viewer.value.role}${self.page === "full" ? "" : "; the web UI is read-only"}. `,
     token.value && !throughCommand.value && h("button", { type: "button", onclick: signOut }, "Sign out"),
   ];
 }
@@ -119,8 +119,8 @@ function draw(): void {
   show(part("#notices"), notices());
   show(part("#whose"), whose());
   show(part("#cluster"), agent()?.cluster);
-  show(part("#choices"), setting("Colours", theme, { "": "Auto theme", light: "Light", dark: "Dark" }),
-    setting("Times", zone, { "": "Local time", utc: "UTC" }),
+  show(part("#choices"), setting("Theme", theme, { "": "Auto theme", light: "Light", dark: "Dark" }),
+    setting("Time zone", zone, { "": "Local time", utc: "UTC" }),
     h("button", { id: "pause", type: "button", disabled: !agent(), onclick: togglePause }, paused.value ? "Resume" : "Pause"));
   for (const link of document.querySelectorAll<HTMLAnchorElement>("nav a")) {
     const current = String(link.hash === `#/${view}` && "page");
@@ -128,7 +128,7 @@ function draw(): void {
   }
   if (document.documentElement.className !== theme.value) document.documentElement.className = theme.value;
   const troubled = troubles().length;
-  const wrong = !agent() ? "" : isStale() ? "(not live) " : troubled ? `(${troubled} wrong) ` : "";
+  const wrong = !agent() ? "" : isStale() ? "(not live) " : troubled ? `(${count(troubled, "problem")}) ` : "";
   const title = harmless(`${wrong}${name || view || "overview"} · ${agent()?.cluster ?? "muster"}`, 100);
   if (document.title !== title) document.title = title;
 }

@@ -21,12 +21,12 @@ export function facts(...pairs: [name: string, value: Child][]): Shape {
   return h("dl", {}, told.map(([name, value]) => h("div", { key: name }, h("dt", {}, name), h("dd", {}, value))));
 }
 
-export const notYet = (): Shape => quiet(broken.value ? "Not known until the page is live again." : "Asking…");
+export const notYet = (): Shape => quiet(broken.value ? "Not available until the web UI is live again." : "Loading…");
 
 // What was read, or why there is none or no newer one.
 export function loaded<T>({ value, problem }: Detail<T>, shown: (value: T) => Child): Child {
-  if (value === undefined) return problem ? quiet(`Not known: ${problem}.`) : notYet();
-  return [problem && quiet(`This is the last that was read: ${problem}.`), shown(value)];
+  if (value === undefined) return problem ? quiet(`Not available: ${problem}.`) : notYet();
+  return [problem && quiet(`Showing older data: ${problem}.`), shown(value)];
 }
 
 const typed = (name: string) => (event: Event): void => setFilter(name, (event.target as HTMLInputElement).value);
@@ -41,7 +41,7 @@ export function choice(name: string, label: string, options: readonly string[], 
 export function filters(shown: number, of: number, ...choices: Child[]): Shape {
   const words = h("input", { type: "search", name: "q", value: filter("q"), oninput: typed("q"), autocomplete: "off" });
   return h("div", { class: "filters", role: "search" }, h("label", {}, "Filter", words), choices,
-    h("span", { class: "quiet" }, shown === of ? `${of} in all` : `${shown} of ${of}`));
+    h("span", { class: "quiet" }, shown === of ? `${of} total` : `${shown} of ${of}`));
 }
 
 // Those whose text has every word of the filter.
@@ -61,7 +61,11 @@ const WHOLE_MAX = 100; // rows that are drawn without being seen
 const ROW_PIXELS = 36; // as style.css has it for .windowed
 const BEYOND = 4; // rows, so that the keyboard finds a next one
 // On a phone a cell may stand without its column: these say themselves what they are.
-const PLAIN = /^(Name|Alert|State|Phase|Time|Kind|About|What|Step|Evidence|Actions)$/;
+const PLAIN = /^(Name|Alert|State|Phase|Time|Kind|Subject|Details|Step|Evidence|Actions)$/;
+
+// What readers see of a table's name, where that differs from its id.
+const NOUNS: Record<string, string> = { copies: "instances", "moved copies": "moved instances", sightings: "observations" };
+const noun = (name: string): string => NOUNS[name] ?? name;
 
 const cellsAt = remembered((_table: string, _second: number, _zone: string) => new WeakMap<Row, Shape[]>());
 
@@ -80,7 +84,7 @@ function tableOf<T extends Row>(name: string, columns: Column<T>[], all: readonl
     made?.set(row, cells);
     return h("tr", { key: row.key, "aria-rowindex": from + i + 2, later: windowed }, cells);
   });
-  return h("div", { key: name, class: "scrolls", tabindex: 0, role: "region", "aria-label": `Table of ${name}` },
+  return h("div", { key: name, class: "scrolls", tabindex: 0, role: "region", "aria-label": `Table of ${noun(name)}` },
     h("table", { id: name.replace(/ /g, "-"), class: windowed && "windowed", "aria-rowcount": all.length + 1 },
       h("thead", {}, head), h("tbody", {}, gap(" above", from), body, gap(" below", all.length - to))));
 }
@@ -88,10 +92,10 @@ function tableOf<T extends Row>(name: string, columns: Column<T>[], all: readonl
 // Of a long one only a part is in the document: with `windowed` the rows that can be seen, each on one line; else
 // the first. The browser's search and screen readers need all, which a link shows.
 export function table<T extends Row>(name: string, columns: Column<T>[], all: readonly T[], windowed = false): Child {
-  if (!all.length) return quiet(`No ${name}.`);
+  if (!all.length) return quiet(`No ${noun(name)}.`);
   if (all.length <= WHOLE_MAX) return tableOf(name, columns, all, 0, all.length, false);
   const whole = filter("all") === name;
-  const offer = quiet(whole ? "All are drawn, which is slower. " : `Only the ${windowed ? "rows in sight" : `first ${WHOLE_MAX} rows`} are drawn. `,
+  const offer = quiet(whole ? "Rendering all rows, which is slower. " : `Rendering only the ${windowed ? "visible rows" : `first ${WHOLE_MAX} rows`}. `,
     h("a", { href: linkWith("all", whole ? "" : name) }, whole ? "Show fewer" : `Show all ${all.length}`));
   if (whole || !windowed) return [offer, tableOf(name, columns, all, 0, whole ? all.length : WHOLE_MAX, false)];
   const top = document.getElementById(name)?.getBoundingClientRect().top ?? 0;
@@ -116,6 +120,6 @@ export function steps(name: string, all: readonly Step[]): Child {
   return table(name, [
     ["Time", (step) => time(step.at_ms, true)],
     ["Kind", (step) => step.kind],
-    ["What", (step) => lines(step).map((line, i) => h("div", { class: i > 0 && "quiet" }, line)), "prose"],
+    ["Details", (step) => lines(step).map((line, i) => h("div", { class: i > 0 && "quiet" }, line)), "prose"],
   ], all.map((step) => ({ ...step, key: `${step.sequence} ${step.kind}` })).reverse());
 }

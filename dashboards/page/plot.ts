@@ -36,7 +36,7 @@ function stretches(values: Values): number[][] {
 export function plot(title: string, history: History, series: Series): Shape {
   const known = stretches(series.mean);
   const last = known[known.length - 1]?.slice(-1)[0];
-  if (last === undefined) return h("figure", { key: series.name }, h("figcaption", {}, title), quiet("Nothing was measured."));
+  if (last === undefined) return h("figure", { key: series.name }, h("figcaption", {}, title), quiet("No data."));
   const highest = Math.max(...series.high.map((value) => value ?? 0));
   const top = series.unit === "ratio" ? Math.max(1, highest) : highest || 1;
   const point = (values: Values) => (i: number): string =>
@@ -52,7 +52,7 @@ export function plot(title: string, history: History, series: Series): Shape {
       h("a", { href: linkWith("values", open ? "" : series.name), "aria-label": `${open ? "Hide table" : "Table"} of ${title}` },
         open ? "Hide table" : "Table")),
     h("svg", { class: "plot", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img",
-      "aria-label": `${title}: last ${latest}, highest ${quantity(highest, series.unit)}` },
+      "aria-label": `${title}: last ${latest}, maximum ${quantity(highest, series.unit)}` },
     h("path", { class: "band", d: band.join("") }), h("path", { class: "line", d: line.join("") })),
     h("div", { class: "axis" }, h("span", {}, moment(0)), h("span", {}, moment(series.mean.length - 1))));
 }
@@ -61,13 +61,13 @@ export function plot(title: string, history: History, series: Series): Shape {
 export function values(title: string, history: History, series: Series): Child {
   const cell = (of: Values) => ({ i }: { i: number }): string => {
     const value = of[i] ?? null;
-    return value === null ? "not measured" : quantity(value, series.unit);
+    return value === null ? "no data" : quantity(value, series.unit);
   };
   const at = (i: number): number => history.from_ms + i * history.step_ms;
   return [h("h3", {}, title), table("values", [
     ["Time", ({ i }) => time(at(i))],
     ["Mean", cell(series.mean), "number"],
-    ["Lowest", cell(series.low), "number"],
-    ["Highest", cell(series.high), "number"],
+    ["Minimum", cell(series.low), "number"],
+    ["Maximum", cell(series.high), "number"],
   ], series.mean.map((_, i) => ({ key: String(at(i)), i })).reverse())];
 }

@@ -1,5 +1,5 @@
-# Each alert of muster_alerts.yml that takes hours: when it fires, for whom, with which words, and that it does not before;
-# besides what is sick there is something well each time.
+# Tests each alert in muster_alerts.yml that takes hours to fire: its timing, labels and annotations.
+# Each case also has a healthy series that must not fire.
 rule_files: [muster_rules.yml, muster_alerts.yml]
 evaluation_interval: 5m
 group_eval_order: [muster.rules, muster.cluster, muster.members, muster.workloads, muster.agent]
@@ -18,4 +18,4 @@ tests:
           - exp_labels: {cluster: "prod", severity: "info"}
             exp_annotations:
               summary: "2 versions of muster run in the cluster prod"
-              description: "An upgrade that was not finished?"
+              description: "Check for an unfinished upgrade."

@@ -1,5 +1,5 @@
-# Each alert of muster_alerts.yml that takes minutes: when it fires, for whom, with which words, and that it does not before;
-# besides what is sick there is something well each time.
+# Tests each alert in muster_alerts.yml that takes minutes to fire: its timing, labels and annotations.
+# Each case also has a healthy series that must not fire.
 rule_files: [muster_rules.yml, muster_alerts.yml]
 evaluation_interval: 1m
 group_eval_order: [muster.rules, muster.cluster, muster.members, muster.workloads, muster.agent]
@@ -15,8 +15,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "critical"}
             exp_annotations:
-              summary: "No agent of muster is scraped"
-              description: "Does Prometheus reach the agents that it asks for targets, and is its token good?"
+              summary: "No muster agent is being scraped"
+              description: "Check that Prometheus reaches the agents in http_sd_configs and that its token is valid."
   - name: "MusterAgentDown"
     interval: 1m
     input_series:
@@ -30,8 +30,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The agent of n1 does not answer"
-              description: "`muster why node n1` says whether the node is dead. What it ran runs elsewhere by now."
+              summary: "The agent on n1 does not respond"
+              description: "`muster why node n1` shows whether the node has failed. Instances of a failed node are replaced on other nodes."
   - name: "MusterNoCoordinator"
     interval: 1m
     input_series:
@@ -45,7 +45,7 @@ tests:
           - exp_labels: {cluster: "prod", severity: "critical"}
             exp_annotations:
               summary: "The cluster prod has no coordinator"
-              description: "What runs goes on, but nothing is decided and no copy is replaced. Are most of the masters up, and do they reach one another? docs/MASTERS.md."
+              description: "Running instances continue, but changes and failover are blocked. Check that a majority of the masters is up and that they reach each other. See docs/MASTERS.md."
   - name: "MusterTwoCoordinators"
     interval: 1m
     input_series:
@@ -58,8 +58,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "critical"}
             exp_annotations:
-              summary: "2 agents of the cluster prod take themselves for the coordinator"
-              description: "Either two clusters bear one name, or the masters do not reach one another."
+              summary: "2 agents in the cluster prod report that they are the coordinator"
+              description: "Either two clusters have the same name, or the masters cannot reach each other."
   - name: "MusterElectionsRepeat"
     interval: 1m
     input_series:
@@ -73,7 +73,7 @@ tests:
           - exp_labels: {cluster: "prod", severity: "warning"}
             exp_annotations:
               summary: "The cluster prod elected a coordinator 4 times in 15 minutes"
-              description: "Are the masters' disks or the network between them too slow? `muster masters` says why the last one was held."
+              description: "Check the masters for slow disks or a slow network. `muster masters` shows the reason for the last election."
   - name: "MusterNoMasterToLose"
     interval: 1m
     input_series:
@@ -97,8 +97,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "critical"}
             exp_annotations:
-              summary: "No further master of the cluster prod may be lost"
-              description: "`muster masters` says which ones are not heard."
+              summary: "The cluster prod cannot tolerate another master failure"
+              description: "`muster masters` shows which masters are unreachable."
   - name: "MusterNoMasterToLose is quiet while the missing master is in maintenance"
     interval: 1m
     input_series:
@@ -120,8 +120,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "critical"}
             exp_annotations:
-              summary: "No further master of the cluster prod may be lost"
-              description: "`muster masters` says which ones are not heard."
+              summary: "The cluster prod cannot tolerate another master failure"
+              description: "`muster masters` shows which masters are unreachable."
   - name: "MusterMasterWithoutLeader"
     interval: 1m
     input_series:
@@ -134,8 +134,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The master n1 follows nobody"
-              description: "It is cut off from the others, or there is no quorum."
+              summary: "The master n1 has no leader"
+              description: "The master is cut off from the other masters, or there is no quorum."
   - name: "MusterMasterSilent"
     interval: 1m
     input_series:
@@ -151,8 +151,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", master: "n2", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The coordinator has not heard the master n2 for 3m 0s"
-              description: "Is it up, and does it reach the coordinator n1?"
+              summary: "The coordinator has had no contact with the master n2 for 3m 0s"
+              description: "Check that the master is up and can reach the coordinator n1."
   - name: "MusterMasterLags"
     interval: 1m
     input_series:
@@ -168,8 +168,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", master: "n2", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The master n2 is 20000 entries behind"
-              description: "Until it has them, it does not help to decide. Is its disk slow?"
+              summary: "The master n2 is 20000 log entries behind"
+              description: "The master does not help to commit changes until it catches up. Check for a slow disk."
   - name: "MusterMasterApplySlow"
     interval: 1m
     input_series:
@@ -184,8 +184,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The master n1 is 49900 entries behind with what is agreed on"
-              description: "It would serve late as the coordinator. Is its CPU taken by something else?"
+              summary: "The master n1 has not applied 49900 committed log entries"
+              description: "The master would be slow to take over as coordinator. Check its CPU load."
   - name: "MusterMasterVoteless"
     interval: 1m
     input_series:
@@ -202,7 +202,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", master: "n4", node: "n1", severity: "warning"}
             exp_annotations:
               summary: "The master n4 has been joining for 15 minutes"
-              description: "It gets its vote when it has caught up. Does it run, and is it reached?"
+              description: "The master gets a vote when it has caught up. Check that it is running and reachable."
   - name: "MusterCertificateExpires"
     interval: 1m
     input_series:
@@ -218,8 +218,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The certificate of n1 ends in 9d 22h 59m 0s"
-              description: "It should have been renewed long ago; its log says what keeps it."
+              summary: "The certificate of n1 expires in 9d 22h 59m 0s"
+              description: "Automatic renewal is overdue. The agent's log shows the cause."
   - name: "MusterCertificateExpires"
     interval: 1m
     input_series:
@@ -233,8 +233,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", node: "n1", severity: "critical"}
             exp_annotations:
-              summary: "The certificate of n1 ends in 1d 23h 58m 0s"
-              description: "After that nobody speaks with it; `muster join` gives it another."
+              summary: "The certificate of n1 expires in 1d 23h 58m 0s"
+              description: "Other nodes reject an expired certificate. Run `muster join` to get a new one."
   - name: "MusterReplacementSlow"
     interval: 1m
     input_series:
@@ -249,8 +249,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "info"}
             exp_annotations:
-              summary: "A lost copy was missing for more than 30 s in the cluster prod"
-              description: "How long do its processes take to become ready, and was there room for them?"
+              summary: "Replacing a lost instance took more than 30 s in the cluster prod"
+              description: "Check how long the workload takes to become ready, and whether the cluster had free capacity."
   - name: "MusterInsecure"
     interval: 1m
     input_series:
@@ -264,8 +264,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "info"}
             exp_annotations:
-              summary: "The agent of n1 believes whoever reaches its ports"
-              description: "docs/SECURITY.md says how to have a secured cluster."
+              summary: "The agent on n1 accepts unauthenticated connections"
+              description: "See docs/SECURITY.md to secure the cluster."
   - name: "MusterNodeFailed"
     interval: 1m
     input_series:
@@ -282,7 +282,7 @@ tests:
           - exp_labels: {cluster: "prod", severity: "warning", state: "failed"}
             exp_annotations:
               summary: "Failed nodes in the cluster prod: 1"
-              description: "`muster nodes` says which, `muster why node NAME` who accused and who confirmed."
+              description: "`muster nodes` lists the failed nodes. `muster why node NAME` shows which members reported and confirmed the failure."
   - name: "MusterNodeUnhealthy"
     interval: 1m
     input_series:
@@ -301,7 +301,7 @@ tests:
           - exp_labels: {cluster: "prod", node: "n4", severity: "warning"}
             exp_annotations:
               summary: "The node n4 is unhealthy"
-              description: "`muster nodes` shows its conditions. Placement avoids the node until they end."
+              description: "`muster nodes` shows the node's conditions. Placement avoids the node until they clear."
       - {alertname: MusterNodeUnhealthy, eval_time: 3m, exp_alerts: []}
   - name: "MusterNodeLeft"
     interval: 1m
@@ -356,7 +356,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning", state: "suspect"}
             exp_annotations:
               summary: "Members that n1 has suspected for two minutes: 1"
-              description: "A suspicion ends within seconds unless it is renewed; is the network lossy?"
+              description: "A suspicion normally clears within seconds. Check the network for packet loss."
   - name: "MusterMembersDisagree"
     interval: 1m
     input_series:
@@ -371,8 +371,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "warning"}
             exp_annotations:
-              summary: "The agents of the cluster prod do not agree on who is alive"
-              description: "Some see 2 members more than others; is a part of the network cut off?"
+              summary: "The agents in the cluster prod disagree on which members are alive"
+              description: "Some agents see 2 more members than others. Check for a network partition."
   - name: "MusterMemberFlaps"
     interval: 1m
     input_series:
@@ -385,8 +385,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "n1 sees members fail and come back again and again"
-              description: "`muster events` and `muster why node NAME` say which, and on whose word."
+              summary: "n1 sees members that fail and recover repeatedly"
+              description: "`muster events` and `muster why node NAME` show which members flap and which agents reported them."
   - name: "MusterProbesFail"
     interval: 1m
     input_series:
@@ -401,8 +401,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "50% of the probes of n1 are not answered"
-              description: "Packets are lost on the way, or it is this node that is slow."
+              summary: "50% of the gossip probes from n1 get no response"
+              description: "The network is losing packets, or this node is slow."
   - name: "MusterUdpBlocked"
     interval: 1m
     input_series:
@@ -417,8 +417,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "50% of the probes of n1 are answered over TCP alone"
-              description: "UDP is lost or blocked between it and others (port 7946)."
+              summary: "50% of the gossip probes from n1 succeed only over TCP"
+              description: "UDP packets between this node and others are lost or blocked. Check the firewall for port 7946."
   - name: "MusterAgentUnwell"
     interval: 1m
     input_series:
@@ -431,8 +431,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The agent of n1 distrusts its own judgement (5 of 7)"
-              description: "It misses answers that others get; is its CPU or its network overloaded?"
+              summary: "The agent on n1 has a poor gossip health score (5 of 7)"
+              description: "The agent misses responses that other agents receive. Check for an overloaded CPU or network."
   - name: "MusterGossipRefused"
     interval: 1m
     input_series:
@@ -446,8 +446,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "n1 refuses 2 gossip messages a second"
-              description: "Another cluster's agents, another version, a key that was retired, or an attack; the label `reason` says which."
+              summary: "n1 rejects 2 gossip messages per second"
+              description: "The label `reason` shows the cause, such as agents of another cluster, another version, a retired key or an attack."
   - name: "MusterClockOff"
     interval: 1m
     input_series:
@@ -461,12 +461,12 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The clocks of n1 and of the coordinator are 1m 30s apart"
-              description: "Half an hour apart, the node gets no certificates any more. Is the time kept on both?"
+              summary: "The clocks of n1 and the coordinator differ by 1m 30s"
+              description: "At a difference of 30 minutes, the node can no longer get certificates. Check time synchronization on both nodes."
           - exp_labels: {cluster: "prod", instance: "10.0.0.3:7948", job: "node", node: "n3", severity: "warning"}
             exp_annotations:
-              summary: "The clocks of n3 and of the coordinator are 2m 0s apart"
-              description: "Half an hour apart, the node gets no certificates any more. Is the time kept on both?"
+              summary: "The clocks of n3 and the coordinator differ by 2m 0s"
+              description: "At a difference of 30 minutes, the node can no longer get certificates. Check time synchronization on both nodes."
   - name: "MusterNodeWithoutLease"
     interval: 1m
     input_series:
@@ -479,8 +479,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "n1 is registered with no coordinator"
-              description: "What it runs goes on, but may be started elsewhere too; does it reach the masters (port 7947)?"
+              summary: "n1 is not registered with a coordinator"
+              description: "The node's instances keep running, but may also be started elsewhere. Check that the node reaches the masters (port 7947)."
   - name: "MusterWorkloadDown"
     interval: 1m
     input_series:
@@ -497,7 +497,7 @@ tests:
           - exp_labels: {cluster: "prod", severity: "critical", workload: "web"}
             exp_annotations:
               summary: "No instance of web is ready"
-              description: "`muster workloads web` and `muster logs web` say why."
+              description: "`muster workloads web` and `muster logs web` show the cause."
       - {alertname: MusterWorkloadDown, eval_time: 3m, exp_alerts: []}
   - name: "MusterWorkloadShort"
     interval: 1m
@@ -518,8 +518,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "warning", workload: "web"}
             exp_annotations:
-              summary: "Copies of web that are missing: 1"
-              description: "`muster workloads web` says what they wait for."
+              summary: "Missing instances of web: 1"
+              description: "`muster workloads web` shows what the instances are waiting for."
   - name: "MusterProbeBlind"
     interval: 1m
     input_series:
@@ -535,7 +535,7 @@ tests:
           - exp_labels: {cluster: "prod", severity: "warning", workload: "web"}
             exp_annotations:
               summary: "Instances of web with a probe that cannot be run: 2"
-              description: "`muster alerts` says why. The health of these instances is unknown."
+              description: "`muster alerts` shows the cause. The health of these instances is unknown."
       - {alertname: MusterProbeBlind, eval_time: 2m, exp_alerts: []}
   - name: "MusterRolloutFailed"
     interval: 1m
@@ -552,8 +552,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "critical", workload: "web"}
             exp_annotations:
-              summary: "The roll-out of web cannot go on"
-              description: "`muster rollout status web` says why. Resume or revert it, or apply another spec."
+              summary: "The rollout of web has failed"
+              description: "`muster rollout status web` shows the cause. Resume the rollout, roll it back, or apply another spec."
       - {alertname: MusterRolloutFailed, eval_time: 12m, exp_alerts: []}
   - name: "MusterRolloutReverted"
     interval: 1m
@@ -570,7 +570,7 @@ tests:
           - exp_labels: {cluster: "prod", severity: "warning", workload: "web"}
             exp_annotations:
               summary: "The last change of web was rolled back"
-              description: "`muster rollout history web` says why. This ends with the next change, or in an hour."
+              description: "`muster rollout history web` shows the cause. This alert resolves with the next change, or after an hour."
       - {alertname: MusterRolloutReverted, eval_time: 2m, exp_alerts: []}
   - name: "MusterJobFailed"
     interval: 1m
@@ -588,7 +588,7 @@ tests:
           - exp_labels: {cluster: "prod", severity: "warning", workload: "backup"}
             exp_annotations:
               summary: "The last run of backup has failed"
-              description: "`muster job runs backup` and `muster logs backup` say why."
+              description: "`muster job runs backup` and `muster logs backup` show the cause."
       - {alertname: MusterJobFailed, eval_time: 12m, exp_alerts: []}
   - name: "MusterJobLate"
     interval: 1m
@@ -606,7 +606,7 @@ tests:
           - exp_labels: {cluster: "prod", severity: "warning", workload: "backup"}
             exp_annotations:
               summary: "A run of backup is 3m 0s overdue"
-              description: "`muster job runs backup` says what it waits for."
+              description: "`muster job runs backup` shows what the run is waiting for."
       - {alertname: MusterJobLate, eval_time: 12m, exp_alerts: []}
   - name: "MusterWorkloadRestarts"
     interval: 1m
@@ -621,8 +621,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", severity: "warning", workload: "web"}
             exp_annotations:
-              summary: "Copies of web were restarted 18 times in 15 minutes"
-              description: "They end by themselves, or fail their liveness probe: `muster logs web`."
+              summary: "Instances of web were restarted 18 times in 15 minutes"
+              description: "The instances exit or fail their liveness probe. See `muster logs web`."
   - name: "MusterProbeFailing"
     interval: 1m
     input_series:
@@ -638,7 +638,7 @@ tests:
           - exp_labels: {cluster: "prod", node: "n1", probe: "readiness", severity: "warning", workload: "web"}
             exp_annotations:
               summary: "75% of the readiness probes of web on n1 fail"
-              description: "`muster workloads web` has the last answer."
+              description: "`muster workloads web` shows the last probe result."
   - name: "MusterDiskFailing"
     interval: 1m
     input_series:
@@ -651,8 +651,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "critical"}
             exp_annotations:
-              summary: "The agent of n1 cannot write its state"
-              description: "It starts nothing new; as a master it does not vote. Is the file system full, or read-only?"
+              summary: "The agent on n1 cannot write its state"
+              description: "The agent starts no new instances, and a master does not vote. Check for a full or read-only file system."
   - name: "MusterLoopLate"
     interval: 1m
     input_series:
@@ -671,8 +671,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The agent of n1 is 241ms late with what is due"
-              description: "The slowest of a hundred times; its CPU is taken by something else, or it waits for a disk."
+              summary: "The control loop of the agent on n1 runs 241ms late"
+              description: "This is the 99th percentile. Check for an overloaded CPU or a slow disk."
   - name: "MusterLoopStalls"
     interval: 1m
     input_series:
@@ -685,8 +685,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The agent of n1 stood still 12 times in 15 minutes"
-              description: "A machine that is paused, or without CPU; others may take it for dead."
+              summary: "The agent on n1 stalled 12 times in 15 minutes"
+              description: "The machine was paused or had no CPU time. Other nodes may declare it failed."
   - name: "MusterCollectorFailing"
     interval: 1m
     input_series:
@@ -701,26 +701,26 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", collector: "filesystem", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The collector filesystem of n1 fails"
-              description: "Its family of metrics is missing; the log of the agent says why."
+              summary: "The collector filesystem on n1 is failing"
+              description: "The collector's metrics are missing. The agent's log shows the cause."
       - alertname: MusterCollectorFailing
         eval_time: 110m
         exp_alerts:
           - exp_labels: {cluster: "prod", collector: "filesystem", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The collector filesystem of n1 fails"
-              description: "Its family of metrics is missing; the log of the agent says why."
+              summary: "The collector filesystem on n1 is failing"
+              description: "The collector's metrics are missing. The agent's log shows the cause."
           - exp_labels: {cluster: "prod", collector: "timex", instance: "10.0.0.2:7948", job: "node", node: "n2", severity: "warning"}
             exp_annotations:
-              summary: "The collector timex of n2 fails"
-              description: "Its family of metrics is missing; the log of the agent says why."
+              summary: "The collector timex on n2 is failing"
+              description: "The collector's metrics are missing. The agent's log shows the cause."
       - alertname: MusterCollectorFailing
         eval_time: 2d
         exp_alerts:
           - exp_labels: {cluster: "prod", collector: "filesystem", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The collector filesystem of n1 fails"
-              description: "Its family of metrics is missing; the log of the agent says why."
+              summary: "The collector filesystem on n1 is failing"
+              description: "The collector's metrics are missing. The agent's log shows the cause."
   - name: "MusterCollectorParked"
     interval: 1m
     input_series:
@@ -733,8 +733,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "Collectors of n1 that hang: 1"
-              description: "A driver or a disk that does not answer, mostly; the log of the agent names them. The others are not concerned."
+              summary: "Hung collectors on n1: 1"
+              description: "The usual cause is an unresponsive driver or disk. The agent's log names the collectors. Other collectors are not affected."
   - name: "MusterMountHangs"
     interval: 1m
     input_series:
@@ -747,8 +747,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "Mounts of n1 that hang: 1"
-              description: "Their server is gone, mostly; the log of the agent names them. The others are not concerned."
+              summary: "Hung mounts on n1: 1"
+              description: "The usual cause is an unreachable file server. The agent's log names the mounts. Other mounts are not affected."
   - name: "MusterCollectorSlow"
     interval: 1m
     input_series:
@@ -761,8 +761,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "Collectors of n1 did not end in time 14 times in 15 minutes"
-              description: "node_scrape_collector_duration_seconds says which ones are slow."
+              summary: "Collectors on n1 timed out 14 times in 15 minutes"
+              description: "node_scrape_collector_duration_seconds shows which collectors are slow."
   - name: "MusterAuditLost"
     interval: 1m
     input_series:
@@ -775,8 +775,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "critical"}
             exp_annotations:
-              summary: "n1 could not write 2 changes into its audit log"
-              description: "Is the file system that it lies on full?"
+              summary: "n1 could not write 2 changes to its audit log"
+              description: "Check whether the file system of the audit log is full."
   - name: "MusterAuthFailures"
     interval: 1m
     input_series:
@@ -789,8 +789,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "n1 refuses 0.2 requests a second for lack of proof"
-              description: "A client with a token that was deleted, or somebody who guesses; its log has the addresses."
+              summary: "n1 rejects 0.2 unauthenticated requests per second"
+              description: "A client uses a revoked token, or someone is guessing tokens. The agent's log has the client addresses."
   - name: "MusterHttpRefused"
     interval: 1m
     input_series:
@@ -803,8 +803,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "n1 turns away 2 HTTPS connections or requests a second unread"
-              description: "Clients without the cluster's authority, too many at once, or garbage; the label `reason` says which."
+              summary: "n1 drops 2 HTTPS connections or requests per second"
+              description: "The label `reason` shows the cause, such as clients without the cluster's CA, too many connections or malformed requests."
   - name: "MusterRpcRefused"
     interval: 1m
     input_series:
@@ -817,8 +817,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "n1 refuses or gives up 2 streams or frames a second"
-              description: "The label `reason` says why; a certificate that is out of date, for example."
+              summary: "n1 drops 2 RPC streams or frames per second"
+              description: "The label `reason` shows the cause, such as an expired certificate."
   - name: "MusterSeriesDropped"
     interval: 1m
     input_series:
@@ -831,8 +831,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "info"}
             exp_annotations:
-              summary: "The agent of n1 has more series of a metric than it keeps"
-              description: "Too many workloads, mostly; the label `metric` says of which."
+              summary: "The agent on n1 has reached the series limit of a metric"
+              description: "The usual cause is too many workloads. The label `metric` names the metric."
   - name: "MusterNotificationsFail"
     interval: 1m
     input_series:
@@ -847,5 +847,5 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", receiver: "hook", severity: "critical"}
             exp_annotations:
-              summary: "The receiver hook did not take 9 notifications in 15 minutes"
-              description: "They are tried again. What n1 reports does not arrive meanwhile."
+              summary: "9 notifications to the receiver hook failed in 15 minutes"
+              description: "n1 keeps retrying. The receiver gets no alerts until a retry succeeds."

@@ -1,5 +1,5 @@
-# What dashboards and alerts ask of muster_* again and again. Several masters serve what is replicated, and one that
-# was cut off an old state of it: what is said of the cluster is what its coordinator says.
+# Recording rules for muster_* metrics. Every master exports the replicated state, and a partitioned master exports
+# stale values. Cluster-wide rules therefore use only the coordinator's series.
 groups:
   - name: muster.rules
     rules:
@@ -11,13 +11,13 @@ groups:
         expr: max by (cluster, state) (muster_nodes and on (instance) muster_is_coordinator == 1)
       - record: cluster:muster_masters_voting:count
         expr: count by (cluster) (muster_master_vote == 1 and on (instance) muster_is_coordinator == 1)
-      - record: cluster:muster_masters_reached:count # voting ones that the coordinator heard within ten seconds, and itself
+      - record: cluster:muster_masters_reached:count # the coordinator, plus voters in contact within 10 s
         expr: |
           count by (cluster) (
             (muster_master_vote == 1 and on (instance) muster_is_coordinator == 1)
               and on (instance, master) muster_master_lag_entries
               unless on (instance, master) muster_master_last_contact_seconds > 10)
-      - record: cluster:muster_masters_spare:count # that may be lost before nothing can be decided any more
+      - record: cluster:muster_masters_spare:count # masters that can fail without a loss of quorum
         expr: |
           cluster:muster_masters_reached:count - floor(cluster:muster_masters_voting:count / 2) - 1
       - record: workload:muster_workload_wanted:max
@@ -27,7 +27,7 @@ groups:
           max by (cluster, workload) (
               muster_workload_instances{phase="ready"} and on (instance) muster_is_coordinator == 1)
             or workload:muster_workload_wanted:max * 0
-      - record: workload:muster_workload_done:max # jobs that have ended well
+      - record: workload:muster_workload_done:max # instances that completed successfully
         expr: |
           max by (cluster, workload) (
               muster_workload_instances{phase="done"} and on (instance) muster_is_coordinator == 1)

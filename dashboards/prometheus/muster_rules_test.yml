@@ -1,8 +1,8 @@
-# Each rule of muster_rules.yml.
+# Tests each rule in muster_rules.yml.
 rule_files: [muster_rules.yml]
 evaluation_interval: 1m
 tests:
-  - name: "what the coordinator says of the cluster, not what another master does"
+  - name: "cluster-wide rules use only the coordinator's series"
     interval: 1m
     input_series:
       - {series: 'muster_is_coordinator{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '1x240'}
@@ -99,7 +99,7 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{__name__="workload:muster_workload_memory_bytes:sum", cluster="prod", workload="web"}', value: 2E+03}
-  - name: "how long things took"
+  - name: "durations"
     interval: 1m
     input_series:
       - {series: 'muster_detection_seconds_bucket{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", le="0.5"}', values: '0x60'}

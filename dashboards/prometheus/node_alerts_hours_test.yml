@@ -1,5 +1,5 @@
-# Each alert of node_alerts.yml that takes hours: when it fires, for whom, with which words, and that it does not before;
-# besides what is sick there is something well each time.
+# Tests each alert in node_alerts.yml that takes hours to fire: its timing, labels and annotations.
+# Each case also has a healthy series that must not fire.
 rule_files: [node_rules.yml, node_alerts.yml]
 evaluation_interval: 5m
 group_eval_order: [node.rules, node.alerts]
@@ -23,8 +23,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "/dev/vda", fstype: "ext4", instance: "10.0.0.1:7948", job: "node", mountpoint: "/", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "/ of 10.0.0.1:7948 will be full within a day"
-              description: "33% are left, and that is how the last six hours go on."
+              summary: "/ on 10.0.0.1:7948 will be full within a day"
+              description: "33% of the space is free. The prediction is based on the last six hours."
   - name: "NodeFilesystemSpaceFillingUp"
     interval: 5m
     input_series:
@@ -44,8 +44,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "/dev/vda", fstype: "ext4", instance: "10.0.0.1:7948", job: "node", mountpoint: "/", node: "n1", severity: "critical"}
             exp_annotations:
-              summary: "/ of 10.0.0.1:7948 will be full within four hours"
-              description: "10% are left, and that is how the last six hours go on."
+              summary: "/ on 10.0.0.1:7948 will be full within four hours"
+              description: "10% of the space is free. The prediction is based on the last six hours."
   - name: "NodeFilesystemFilesFillingUp"
     interval: 5m
     input_series:
@@ -65,5 +65,5 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "/dev/vda", fstype: "ext4", instance: "10.0.0.1:7948", job: "node", mountpoint: "/", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "/ of 10.0.0.1:7948 will have no inode left within a day"
-              description: "33% are left, and that is how the last six hours go on."
+              summary: "/ on 10.0.0.1:7948 will run out of inodes within a day"
+              description: "33% of the inodes are free. The prediction is based on the last six hours."

@@ -1,5 +1,5 @@
-# Each alert of node_alerts.yml that takes minutes: when it fires, for whom, with which words, and that it does not before;
-# besides what is sick there is something well each time.
+# Tests each alert in node_alerts.yml that takes minutes to fire: its timing, labels and annotations.
+# Each case also has a healthy series that must not fire.
 rule_files: [node_rules.yml, node_alerts.yml]
 evaluation_interval: 1m
 group_eval_order: [node.rules, node.alerts]
@@ -19,7 +19,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "info"}
             exp_annotations:
               summary: "10.0.0.1:7948 has used 95% of its CPUs for 15 minutes"
-              description: "Nothing is wrong yet; latencies of what runs there suffer first."
+              description: "High CPU usage is not a fault, but it can increase the latency of workloads."
   - name: "NodeSystemSaturation"
     interval: 1m
     input_series:
@@ -36,8 +36,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "10.0.0.1:7948 has a load of 3 for each CPU"
-              description: "Tasks wait for a CPU, or hang in the kernel (state D), for example on a disk or on NFS."
+              summary: "10.0.0.1:7948 has a load of 3 per CPU"
+              description: "Tasks are waiting for a CPU or are blocked in the kernel (state D), for example on a disk or on NFS."
   - name: "NodeMemoryHighUtilization"
     interval: 1m
     input_series:
@@ -53,7 +53,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
               summary: "10.0.0.1:7948 has used 95% of its memory for 15 minutes"
-              description: "When nothing is available any more, the kernel kills."
+              description: "When memory runs out, the kernel's OOM killer terminates processes."
   - name: "NodeMemoryMajorPagesFaults"
     interval: 1m
     input_series:
@@ -66,8 +66,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "10.0.0.1:7948 reads 600 pages a second back from its disk"
-              description: "Its memory is too small for what runs there."
+              summary: "10.0.0.1:7948 has 600 major page faults per second"
+              description: "The node has too little memory for its workloads."
   - name: "NodeMemoryPressure"
     interval: 1m
     input_series:
@@ -80,8 +80,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "10.0.0.1:7948 stands still 20% of the time for want of memory"
-              description: "Pressure stall information of the kernel; every task waited at once."
+              summary: "10.0.0.1:7948 is stalled on memory 20% of the time"
+              description: "The kernel's pressure stall information (PSI) shows that all tasks waited for memory at the same time."
   - name: "NodeOOMKill"
     interval: 1m
     input_series:
@@ -94,8 +94,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The kernel of 10.0.0.1:7948 killed for want of memory"
-              description: "Its log says whom (`journalctl -k`)."
+              summary: "The OOM killer terminated a process on 10.0.0.1:7948"
+              description: "The kernel log names the process (`journalctl -k`)."
   - name: "NodeDiskIOSaturation"
     interval: 1m
     input_series:
@@ -108,8 +108,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "vda", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "vda of 10.0.0.1:7948 has 15 requests waiting"
-              description: "The mean of the last minutes, for half an hour."
+              summary: "vda on 10.0.0.1:7948 has 15 queued requests"
+              description: "The 5-minute average of the queue length has been high for 30 minutes."
   - name: "NodeFilesystemAlmostOutOfSpace"
     interval: 1m
     input_series:
@@ -129,8 +129,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "/dev/vda", fstype: "ext4", instance: "10.0.0.1:7948", job: "node", mountpoint: "/", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "/ of 10.0.0.1:7948 has 4% left"
-              description: "It is /dev/vda (ext4)."
+              summary: "/ on 10.0.0.1:7948 has 4% free space"
+              description: "The device is /dev/vda (ext4)."
   - name: "NodeFilesystemAlmostOutOfSpace"
     interval: 1m
     input_series:
@@ -150,8 +150,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "/dev/vda", fstype: "ext4", instance: "10.0.0.1:7948", job: "node", mountpoint: "/", node: "n1", severity: "critical"}
             exp_annotations:
-              summary: "/ of 10.0.0.1:7948 has 2% left"
-              description: "It is /dev/vda (ext4). A master that cannot write steps back."
+              summary: "/ on 10.0.0.1:7948 has 2% free space"
+              description: "The device is /dev/vda (ext4). A master that cannot write steps down."
   - name: "NodeFilesystemAlmostOutOfFiles"
     interval: 1m
     input_series:
@@ -171,8 +171,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "/dev/vda", fstype: "ext4", instance: "10.0.0.1:7948", job: "node", mountpoint: "/", node: "n1", severity: "critical"}
             exp_annotations:
-              summary: "/ of 10.0.0.1:7948 has 2% of its inodes left"
-              description: "It is /dev/vda (ext4); no file can be made without one."
+              summary: "/ on 10.0.0.1:7948 has 2% free inodes"
+              description: "The device is /dev/vda (ext4). Files cannot be created without free inodes."
   - name: "NodeFilesystemDeviceError"
     interval: 1m
     input_series:
@@ -185,8 +185,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "/dev/vda", fstype: "ext4", instance: "10.0.0.1:7948", job: "node", mountpoint: "/", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "/ of 10.0.0.1:7948 does not answer"
-              description: "It is /dev/vda (ext4); a server of NFS that is gone, for example."
+              summary: "/ on 10.0.0.1:7948 does not respond"
+              description: "The device is /dev/vda (ext4). A common cause is an unreachable NFS server."
   - name: "NodeNetworkReceiveErrs"
     interval: 1m
     input_series:
@@ -201,8 +201,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "eth0", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "eth0 of 10.0.0.1:7948 receives 2% broken packets"
-              description: "A cable, a plug, or the port at the other end."
+              summary: "eth0 on 10.0.0.1:7948 has errors in 2% of received packets"
+              description: "Check the cable, the connector and the switch port."
   - name: "NodeNetworkTransmitErrs"
     interval: 1m
     input_series:
@@ -217,8 +217,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "eth0", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "eth0 of 10.0.0.1:7948 fails to send 2% of its packets"
-              description: "A cable, a plug, or the port at the other end."
+              summary: "eth0 on 10.0.0.1:7948 fails to send 2% of its packets"
+              description: "Check the cable, the connector and the switch port."
   - name: "NodeBondingDegraded"
     interval: 1m
     input_series:
@@ -233,8 +233,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", master: "bond0", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The bond bond0 of 10.0.0.1:7948 lacks 1 of its links"
-              description: "The next one that fails may cut the node off."
+              summary: "The bond bond0 on 10.0.0.1:7948 has lost 1 of its links"
+              description: "Another link failure may disconnect the node."
   - name: "NodeHighNumberConntrackEntriesUsed"
     interval: 1m
     input_series:
@@ -249,8 +249,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "10.0.0.1:7948 has used 80% of its table of connections"
-              description: "When it is full, packets of new connections are dropped (net.netfilter.nf_conntrack_max)."
+              summary: "10.0.0.1:7948 has used 80% of its conntrack table"
+              description: "When the table is full, the kernel drops new connections (net.netfilter.nf_conntrack_max)."
   - name: "NodeFileDescriptorLimit"
     interval: 1m
     input_series:
@@ -266,7 +266,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
               summary: "10.0.0.1:7948 has used 90% of the kernel's file descriptors"
-              description: "When there are none left, nothing opens a file or a connection (fs.file-max)."
+              description: "At the limit, processes cannot open files or connections (fs.file-max)."
   - name: "NodeClockSkewDetected"
     interval: 1m
     input_series:
@@ -282,12 +282,12 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "The clock of 10.0.0.1:7948 is 80ms off, and does not come nearer"
-              description: "Is the service that keeps the time (chrony, systemd-timesyncd) well?"
+              summary: "The clock of 10.0.0.1:7948 is off by 80ms and is not converging"
+              description: "Check the time synchronization service (chrony, systemd-timesyncd)."
           - exp_labels: {cluster: "prod", instance: "10.0.0.3:7948", job: "node", node: "n3", severity: "warning"}
             exp_annotations:
-              summary: "The clock of 10.0.0.3:7948 is -80ms off, and does not come nearer"
-              description: "Is the service that keeps the time (chrony, systemd-timesyncd) well?"
+              summary: "The clock of 10.0.0.3:7948 is off by -80ms and is not converging"
+              description: "Check the time synchronization service (chrony, systemd-timesyncd)."
   - name: "NodeClockNotSynchronising"
     interval: 1m
     input_series:
@@ -304,8 +304,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "Nobody keeps the clock of 10.0.0.1:7948"
-              description: "Is a service that keeps the time (chrony, systemd-timesyncd) installed, and does it reach a server?"
+              summary: "The clock of 10.0.0.1:7948 is not synchronized"
+              description: "Check that a time synchronization service (chrony, systemd-timesyncd) is installed and reaches a server."
   - name: "NodeRAIDDegraded"
     interval: 1m
     input_series:
@@ -320,8 +320,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "md0", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "critical"}
             exp_annotations:
-              summary: "The array md0 of 10.0.0.1:7948 lacks 1 of its disks"
-              description: "There is no spare that it could take."
+              summary: "The RAID array md0 on 10.0.0.1:7948 is missing 1 of its disks"
+              description: "The array has no spare disk to rebuild on."
   - name: "NodeRAIDDiskFailure"
     interval: 1m
     input_series:
@@ -334,8 +334,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", device: "md0", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning", state: "failed"}
             exp_annotations:
-              summary: "Failed disks in the array md0 of 10.0.0.1:7948: 1"
-              description: "`mdadm --detail /dev/md0` says which."
+              summary: "Failed disks in the RAID array md0 on 10.0.0.1:7948: 1"
+              description: "`mdadm --detail /dev/md0` shows the failed disks."
   - name: "NodeSystemdServiceFailed"
     interval: 1m
     input_series:
@@ -348,8 +348,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", name: "web.service", node: "n1", severity: "warning", state: "failed"}
             exp_annotations:
-              summary: "web.service of 10.0.0.1:7948 has failed"
-              description: "`systemctl status web.service` says why."
+              summary: "web.service on 10.0.0.1:7948 has failed"
+              description: "`systemctl status web.service` shows the cause."
   - name: "NodeSystemdServiceCrashlooping"
     interval: 1m
     input_series:
@@ -362,8 +362,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", name: "web.service", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "web.service of 10.0.0.1:7948 was restarted 15 times in 15 minutes"
-              description: "`journalctl -u web.service` says why."
+              summary: "web.service on 10.0.0.1:7948 was restarted 15 times in 15 minutes"
+              description: "`journalctl -u web.service` shows the cause."
   - name: "NodeTextFileCollectorScrapeError"
     interval: 1m
     input_series:
@@ -376,5 +376,5 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "A textfile of 10.0.0.1:7948 cannot be taken"
-              description: "The log of its agent names the file and the line."
+              summary: "The textfile collector on 10.0.0.1:7948 cannot read a file"
+              description: "The agent's log names the file and the line."

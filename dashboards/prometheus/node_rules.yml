@@ -1,10 +1,10 @@
-# What dashboards and alerts ask of node_* again and again, under the names that the node mixin's users expect.
+# Recording rules for node_* metrics, with the rule names of the Prometheus node mixin.
 groups:
   - name: node.rules
     rules:
       - record: instance:node_num_cpu:sum
         expr: count without (cpu, mode) (node_cpu_seconds_total{job="node", mode="idle"})
-      - record: instance:node_cpu_utilisation:rate5m # of all CPUs; waiting for a disk or the hypervisor is no work
+      - record: instance:node_cpu_utilisation:rate5m # across all CPUs; iowait and steal count as idle
         expr: |
           1 - sum without (cpu, mode) (rate(node_cpu_seconds_total{job="node", mode=~"idle|iowait|steal"}[5m]))
             / instance:node_num_cpu:sum
@@ -26,7 +26,7 @@ groups:
         expr: sum without (device) (rate(node_network_receive_drop_total{job="node", device!="lo"}[5m]))
       - record: instance:node_network_transmit_drop_excluding_lo:rate5m
         expr: sum without (device) (rate(node_network_transmit_drop_total{job="node", device!="lo"}[5m]))
-      # What goes through a bridge or a container's pair is counted again on the card below it.
+      # Bridges and veth pairs are excluded because their traffic is also counted on the physical interface.
       - record: instance:node_network_receive_bytes_physical:rate5m
         expr: |
           sum without (device) (

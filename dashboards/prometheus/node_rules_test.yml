@@ -1,4 +1,4 @@
-# Each rule of node_rules.yml.
+# Tests each rule in node_rules.yml.
 rule_files: [node_rules.yml]
 evaluation_interval: 1m
 tests:
@@ -35,7 +35,7 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{__name__="instance:node_vmstat_pgmajfault:rate5m", cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', value: 2E+00}
-  - name: "disks, without those that are none"
+  - name: "disks, without virtual devices"
     interval: 1m
     input_series:
       - {series: 'node_disk_io_time_seconds_total{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", device="vda"}', values: '0+30x60'}
@@ -51,7 +51,7 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{__name__="instance_device:node_disk_io_time_weighted_seconds:rate5m", cluster="prod", device="nvme0n1", instance="10.0.0.1:7948", job="node", node="n1"}', value: 2E+00}
-  - name: "the network, without what is counted twice"
+  - name: "the network, without traffic that is counted twice"
     interval: 1m
     input_series:
       - {series: 'node_network_receive_bytes_total{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", device="lo"}', values: '0+60000x60'}

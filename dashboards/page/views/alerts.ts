@@ -24,11 +24,11 @@ function whyQuiet(alert: Alert): string {
 export function alertTable(all: readonly Alert[]): Child {
   const aside = (words: string): Child => words && h("div", { class: "quiet" }, words);
   const columns: Column<Alert>[] = [
-    ["Alert", ({ labels }) => [h("b", {}, labels.alertname ?? "without a name"), aside(labels.severity ?? "")]],
+    ["Alert", ({ labels }) => [h("b", {}, labels.alertname ?? "unnamed"), aside(labels.severity ?? "")]],
     ["State", (alert) => mark(alertState(alert))],
     ["For", (alert) => age(alert.starts_ms), "number"],
-    ["About", ({ labels }) => h("span", { class: "links" }, labels.node && nodeLink(labels.node), labels.workload && workloadLink(labels.workload))],
-    ["What", (alert) => [alert.summary, aside(labelsOf(alert, SHOWN_ELSEWHERE)),
+    ["Subject", ({ labels }) => h("span", { class: "links" }, labels.node && nodeLink(labels.node), labels.workload && workloadLink(labels.workload))],
+    ["Details", (alert) => [alert.summary, aside(labelsOf(alert, SHOWN_ELSEWHERE)),
       aside(whyQuiet(alert))], "prose"],
   ];
   if (may("operator")) {
@@ -51,15 +51,15 @@ export function alerts(): Child {
   return [
     h("h1", {}, "Alerts"),
     filters(newestFirst.length, rows.alerts.all.length, choice("state", "State", STATES)),
-    firing > rows.alerts.all.length && quiet(`${firing} fire. These are the most urgent; muster alerts lists all.`),
+    firing > rows.alerts.all.length && quiet(`${firing} alerts are firing. These are the most urgent. Run muster alerts to list all.`),
     alertTable(worstFirst(newestFirst, alertState)),
     section("Silences", table("silences", [
-      ["Matches", matchersOf, "prose"],
+      ["Matchers", matchersOf, "prose"],
       ["State", (one) => mark([one.state, one.state === "active" ? "warn" : "off"])],
       ["From", (one) => time(one.starts_ms)],
       ["Until", (one) => time(one.ends_ms)],
-      ["Made by", (one) => one.created_by],
-      ["Why", (one) => one.comment, "prose"],
+      ["Created by", (one) => one.created_by],
+      ["Comment", (one) => one.comment, "prose"],
     ], silences)),
   ];
 }

@@ -18,8 +18,8 @@ export function eventTable(all: readonly Happening[]): Child {
   return table("events", [
     ["Time", (event) => time(event.at_ms, true)],
     ["Kind", (event) => event.kind],
-    ["About", about],
-    ["What", (event) => event.text, "prose"],
+    ["Subject", about],
+    ["Details", (event) => event.text, "prose"],
   ], all);
 }
 
@@ -40,7 +40,7 @@ export function events(): Child {
   return [
     h("h1", {}, "Events"),
     filters(shown.length, all.length, choice("kind", "Kind", [...new Set(all.map((one) => one.kind))].sort())),
-    older.problem && !older.value && quiet(`Older ones are not known: ${older.problem}.`),
+    older.problem && !older.value && quiet(`Older events are not available: ${older.problem}.`),
     eventTable(shown),
   ];
 }

@@ -39,8 +39,8 @@ function line(one: Failover): Child {
   }).sort((a, b) => a.at_ms - b.at_ms);
   const began = known[0]?.at_ms ?? 0;
   const into = (ms: number | null): string => (ms === null ? "not yet" : `+${seconds(ms - began)}`);
-  const moved = count(one.moved, "copy", "copies");
-  const end: State = one.waiting ? [`${count(one.waiting, "copy", "copies")} not moved`, "bad"] : !one.moved ? ["nothing moved", "off"]
+  const moved = count(one.moved, "instance");
+  const end: State = one.waiting ? [`${count(one.waiting, "instance")} not moved`, "bad"] : !one.moved ? ["nothing moved", "off"]
     : one.ready ? [`${moved} ready after ${seconds(one.ready.at_ms - began)}`, "good"] : [`${moved} moved, not all ready`, "warn"];
   const open = filter("open") === String(one.sequence);
   return h("section", { key: one.sequence, class: "failover" },
@@ -53,7 +53,7 @@ function line(one: Failover): Child {
         ["Time", (step) => time(step.at_ms, true)],
         ["Evidence", (step) => step.evidence.map((words, i) => h("div", { class: i > 0 && "quiet" }, words)), "prose"],
       ], known),
-      !one.last_heard && quiet("The master that answers did not see when it was last heard."),
+      !one.last_heard && quiet("The master that answered has no record of when it last heard from the node."),
       one.moved > one.copies.length && quiet(`The first ${one.copies.length} of ${moved}:`),
       one.moved > 0 && table("moved copies", [
         ["Workload", (copy) => workloadLink(copy.workload)],
@@ -72,7 +72,7 @@ export function failovers(): Child {
   return [h("h1", {}, "Failovers"), loaded(read, ({ failovers: all }) => {
     const shown = matching(all, (one) => `${one.node} ${one.copies.map((copy) => copy.workload).join(" ")}`);
     return [filters(shown.length, all.length), shown.map(line),
-      !all.length && quiet("No node has failed, as far as the record goes back: a week."),
-      all.length === LIMIT && quiet(`These are the last ${LIMIT}. muster failovers --limit shows more.`)];
+      !all.length && quiet("No node has failed in the last week."),
+      all.length === LIMIT && quiet(`Showing the last ${LIMIT}. Run muster failovers --limit N to see more.`)];
   })];
 }

@@ -12,13 +12,13 @@ import { age, copyAge, copyState, mark, nodeState, quantity, time, worstFirst, z
 
 const STATES = ["failed", "unregistered", "restarting", "leaving", "alive", "left"];
 const PLOTS: Record<string, string> = {
-  cpu_busy: "Processors busy",
+  cpu_busy: "CPU usage",
   memory_used: "Memory used",
   load1: "Load",
   network_receive_total: "Network in",
   network_transmit_total: "Network out",
-  disk_read_total: "Disks read",
-  disk_write_total: "Disks written",
+  disk_read_total: "Disk reads",
+  disk_write_total: "Disk writes",
 };
 const SPANS = ["15m", "6h", "24h"];
 const FILESYSTEM = "filesystem_used:";
@@ -48,8 +48,8 @@ export function nodes(): Child {
       ["For", (one) => age(one.since_ms), "number", 6],
       ["Role", role, "", 7],
       ["Zone", (one) => one.zone || "-", "", 10],
-      ["Copies", (one) => one.instances, "number", 6],
-      ["Cores reserved", cores, "number", 11],
+      ["Instances", (one) => one.instances, "number", 6],
+      ["CPU reserved", cores, "number", 11],
       ["Memory reserved", memory, "number", 16],
       ["Version", (one) => one.version, "", 7],
     ], shown, true),
@@ -68,11 +68,11 @@ function historyOf(path: string): Child {
   const since = SPANS.includes(filter("since")) ? filter("since") : "1h";
   // One that the node does not keep would be refused, and the others with it.
   const kept = detail<{ series: { name: string }[] }>(`${path}/history`, { everyMs: 10_000 });
-  return [h("div", { class: "filters" }, choice("since", "Of the last", SPANS, "1h")), loaded(kept, ({ series }) => {
+  return [h("div", { class: "filters" }, choice("since", "Time range", SPANS, "1h")), loaded(kept, ({ series }) => {
     const there = series.map((one) => one.name);
     const names = [...Object.keys(PLOTS).filter((name) => there.includes(name)),
       ...there.filter((name) => name.startsWith(FILESYSTEM) && !name.includes(",")).slice(0, FILESYSTEMS_MAX)];
-    if (!names.length) return quiet("Nothing has been measured yet.");
+    if (!names.length) return quiet("No data yet.");
     const read = detail<History>(`${path}/history?since=${since}&series=${names.map(encodeURIComponent).join(",")}`, { everyMs: 10_000 });
     return loaded(read, (history) => plots(history, filter("values"), zone.value, location.hash));
   })];
@@ -95,7 +95,7 @@ function held(of: string, log: string): string {
 
 const logLines = remembered((log: string): Child => {
   const lines = log.replace(/\r?\n$/, "").split(/\r?\n/).slice(-LOG_LINES);
-  if (!log) return quiet("It has printed nothing.");
+  if (!log) return quiet("The instance has no output.");
   // Its one child in a reversed column: so it stays at its end until somebody scrolls.
   return h("div", { id: "log", tabindex: 0, role: "region", "aria-label": "Lines of output" },
     h("div", {}, lines.map((line) => h("div", {}, text(asPrinted(line), LOG_LINE_MAX)))));
@@ -115,10 +115,10 @@ function output(path: string, copies: number): Child {
       `${log.workload || "instance"} ${log.instance}${log.ended ? " (ended)" : ""}`);
   const asked = `${path}/logs?lines=${LOG_LINES}&instance=${encodeURIComponent(chosen)}`;
   return [
-    loaded(kept, ({ logs }) => (logs.length ? h("p", { class: "links" }, logs.slice(-50).reverse().map(link)) : quiet("None is kept."))),
+    loaded(kept, ({ logs }) => (logs.length ? h("p", { class: "links" }, logs.slice(-50).reverse().map(link)) : quiet("This node has no logs."))),
     chosen && kept.value && loaded(detail<string>(asked, { everyMs: 2000, text: true }), (log) => {
       const shown = held(asked, log);
-      return [logLines(shown), shown !== log && quiet("There is more: scroll to the end, with nothing selected.")];
+      return [logLines(shown), shown !== log && quiet("New output is available. To see it, clear the selection and scroll to the end.")];
     }),
   ];
 }
@@ -137,7 +137,7 @@ function why(name: string, when: string): Child {
 export function node(name: string): Child {
   needCopies();
   const one = rows.nodes.get(name);
-  if (!one && name !== agent()?.key) return [h("h1", {}, name), quiet("No node of this name is known here.")];
+  if (!one && name !== agent()?.key) return [h("h1", {}, name), quiet("No node with this name exists.")];
   const path = `v1/nodes/${encodeURIComponent(name)}`;
   const copies = copiesOn(rows.copies.all, name);
   const printed = section("Output", output(path, copies.length));
@@ -145,10 +145,10 @@ export function node(name: string): Child {
   return [
     h("h1", {}, name),
     one && facts(["State", standing(one)], ["Since", time(one.since_ms)], ["Role", role(one)], ["Zone", one.zone],
-      ["Cores reserved", cores(one)], ["Memory reserved", memory(one)], ["Version", one.version]),
+      ["CPU reserved", cores(one)], ["Memory reserved", memory(one)], ["Version", one.version]),
     first && printed,
     section("History", historyOf(path)),
-    section("Copies", !hasCopies.value ? notYet() : table("copies", [
+    section("Instances", !hasCopies.value ? notYet() : table("copies", [
       ["Workload", (copy) => workloadLink(copy.workload)],
       ["Instance", (copy) => copy.key, "number"],
       ["Phase", (copy) => mark(copyState(copy))],
@@ -157,6 +157,6 @@ export function node(name: string): Child {
       ["Output", (copy) => outputLink(linkWith("log", copy.key), copy.key)],
     ], copies)),
     !first && printed,
-    section("Why", why(name, `${one?.state} ${one?.registered} ${one?.maintenance}`)),
+    section("Events and reasons", why(name, `${one?.state} ${one?.registered} ${one?.maintenance}`)),
   ];
 }

@@ -42,8 +42,8 @@ const maintained = remembered((all: typeof rows.nodes.all): Trouble[] => ["drain
 export function troubles(): Trouble[] {
   const [cluster] = rows.cluster.all;
   const all: Trouble[] = [];
-  if (cluster && !cluster.quorum) all.push(["No quorum", "bad", "Nothing is moved or changed until most masters are up."]);
-  if (cluster?.brake_engaged) all.push(["The brake is engaged", "bad", "The work of failed nodes is not moved: see muster brake."]);
+  if (cluster && !cluster.quorum) all.push(["No quorum", "bad", "Failover and changes are blocked until a majority of the masters is up."]);
+  if (cluster?.brake_engaged) all.push(["The mass-failure brake is engaged", "bad", "Instances on failed nodes are not replaced. See muster brake."]);
   for (const master of rows.masters.all) {
     if (master.disk_failing) all.push(["A master cannot write its log", "bad", nodeLink(master.key)]);
   }
@@ -61,7 +61,7 @@ export function troubles(): Trouble[] {
 
 function wrong(): Child {
   const all = troubles();
-  if (!all.length) all.push(isStale() ? ["Nothing was wrong then", "off"] : ["Nothing is wrong", "good"]);
+  if (!all.length) all.push(isStale() ? ["No problems in the last known state", "off"] : ["No problems", "good"]);
   all.push(...maintained(rows.nodes.all));
   return h("ul", { id: "wrong" }, all.map(([words, tone, more]) => h("li", { class: tone }, mark([words, tone]), more)));
 }
@@ -76,12 +76,12 @@ function masters(): Child {
     ["Master", (master) => nodeLink(master.key)],
     ["Role", (master) => master.role],
     ["State", (master) => mark(seen(master))],
-    ["Lag", (master) => master.lag ?? "not known", "number"],
+    ["Lag", (master) => master.lag ?? "unknown", "number"],
   ];
   if (may("admin")) {
     columns.push(["Action", (master) => master.role === "follower" && master.member === "alive" && button(handOver(master.key))]);
   }
-  const quorum: State = isStale() && cluster?.quorum ? ["not known", "off"] : cluster?.quorum ? ["yes", "good"] : ["no", "bad"];
+  const quorum: State = isStale() && cluster?.quorum ? ["unknown", "off"] : cluster?.quorum ? ["yes", "good"] : ["no", "bad"];
   return [
     facts(["Coordinator", cluster?.coordinator ? nodeLink(cluster.coordinator) : "none"], ["Term", cluster?.term],
       ["Quorum", [mark(quorum), `: ${alive} of ${voters.length} alive, ${Math.floor(voters.length / 2) + 1} needed`]]),
@@ -105,7 +105,7 @@ export function overview(): Child {
     h("div", { class: "pair" }, section("Masters", masters()),
       section("Workloads", workloadTable(workloads.slice(0, LISTED), true), more("workloads", workloads.length))),
     section("Alerts", alertTable(alerts.slice(0, LISTED)), more("alerts", rows.cluster.all[0]?.alerts ?? 0)),
-    section("Last events", eventTable(rows.events.all.slice(-LISTED).reverse()),
+    section("Recent events", eventTable(rows.events.all.slice(-LISTED).reverse()),
       quiet(h("a", { href: linkTo("events") }, "All events"))),
   ];
 }

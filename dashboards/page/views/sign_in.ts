@@ -10,7 +10,7 @@ function signIn(event: Event): void {
   const typed = field.value.trim();
   field.value = "";
   if (!/^[!-~]+$/.test(typed)) {
-    turnedAway.value = "a token is one word of letters, digits and signs";
+    turnedAway.value = "a token consists of ASCII letters, digits and punctuation, without spaces";
     return;
   }
   token.keep(typed);
@@ -19,12 +19,12 @@ function signIn(event: Event): void {
 }
 
 export function signInView(why: string): Child {
-  const problem = h("p", { role: "alert", class: "problem" }, why && `Not let in: ${why}.`);
+  const problem = h("p", { role: "alert", class: "problem" }, why && `Access denied: ${why}.`);
   if (throughCommand.value) return [h("h1", {}, "Not signed in"), problem];
   return h("form", { id: "sign-in", onsubmit: signIn },
     h("h1", {}, "Sign in"), problem,
     h("label", {}, "Token", h("input", { name: "token", type: "password", required: true, autocomplete: "off" })),
     h("button", { type: "submit", class: "main" }, "Sign in"),
-    quiet("It stays in this tab until that is closed. An admin makes one with ", h("code", {}, "muster token create"),
+    quiet("This tab keeps the token until you close it. An admin can create a token with ", h("code", {}, "muster token create"),
       ". Or run ", h("code", {}, "muster page"), ", which needs no token in the browser."));
 }

@@ -25,7 +25,7 @@ export function workloadTable(all: readonly Workload[], short = false): Child {
     ["State", (one) => mark(workloadState(one)), "", 13],
     ["Ready", ready, "number", 9],
   ];
-  return table("workloads", short ? columns : [...columns, ["Revision", revision, "", 12], ["Remark", remark, "prose"]], all, true);
+  return table("workloads", short ? columns : [...columns, ["Revision", revision, "", 12], ["Note", remark, "prose"]], all, true);
 }
 
 export function workloads(): Child {
@@ -61,7 +61,7 @@ function copies(all: Instance[]): Child {
     ["Restarts", (copy) => copy.restarts, "number"],
     ["Revision", (copy) => copy.revision, "number"],
     ["Output", (copy) => outputOn(copy.node, copy.key)],
-    ["Why there", (copy) => [copy.reason, copy.phase !== "ready" && h("div", { class: "quiet" }, copy.probe || copy.why)], "prose"],
+    ["Placement reason", (copy) => [copy.reason, copy.phase !== "ready" && h("div", { class: "quiet" }, copy.probe || copy.why)], "prose"],
   ], listed(all));
 }
 
@@ -80,13 +80,13 @@ function runs(name: string, when: string, steps: Step[]): Child {
     const node = steps.find((step) => step.instance === instance && step.node)?.node;
     return node && outputOn(node, String(instance));
   };
-  return loaded(read, (job) => [job.next && quiet("Next: ", time(Date.parse(job.next))), table("runs", [
+  return loaded(read, (job) => [job.next && quiet("Next run: ", time(Date.parse(job.next))), table("runs", [
     ["Run", (run) => run.run, "number"],
     ["State", (run) => mark([run.state, RUNS[run.state] ?? "warn"])],
     ["Time", (run) => time(Date.parse(run.scheduled))],
-    ["Took", (run) => (run.seconds === null ? "-" : `${run.seconds} s`), "number"],
+    ["Duration", (run) => (run.seconds === null ? "-" : `${run.seconds} s`), "number"],
     ["Output", output],
-    ["What", (run) => run.why, "prose"],
+    ["Details", (run) => run.why, "prose"],
   ], job.runs.map((run) => ({ ...run, key: String(run.run) })).reverse())]);
 }
 
@@ -98,12 +98,12 @@ export function workload(name: string): Child {
   return [
     h("div", { class: "title" }, h("h1", {}, name), one && button(stop(name))),
     one ? facts(["State", mark(workloadState(one))], ["Ready", ready(one)], ["Revision", revision(one)],
-      ["Active on", one.active_node && nodeLink(one.active_node)], ["Waits", one.waiting], ["Managed", one.unmanaged && "no"])
-      : quiet("No workload of this name is there now."),
+      ["Active on", one.active_node && nodeLink(one.active_node)], ["Waiting", one.waiting], ["Managed", one.unmanaged && "no"])
+      : quiet("No workload with this name exists."),
     reasons.length > 0 && section("Cannot be placed",
       h("ul", {}, reasons.slice(0, REASONS_MAX).map((reason) => h("li", {}, reason)))),
     one?.job && section("Runs", runs(name, when, read.value?.events ?? [])),
-    one && section("Copies", loaded(read, (why) => copies(why.workload.instances))),
-    (one || read.value) && section("Why", loaded(read, (why) => steps("steps", why.events))),
+    one && section("Instances", loaded(read, (why) => copies(why.workload.instances))),
+    (one || read.value) && section("Events and reasons", loaded(read, (why) => steps("steps", why.events))),
   ];
 }

@@ -1,4 +1,4 @@
-# Goes to /etc/grafana/provisioning/dashboards/; the JSON files to the path below.
+# Install this file in /etc/grafana/provisioning/dashboards/. Install the JSON files in the path below.
 apiVersion: 1
 providers:
   - name: muster

@@ -1,4 +1,4 @@
-# Goes to /etc/grafana/provisioning/datasources/. Dashboards take any data source of type prometheus.
+# Install this file in /etc/grafana/provisioning/datasources/. The dashboards work with any Prometheus data source.
 apiVersion: 1
 datasources:
   - name: Prometheus
@@ -8,5 +8,5 @@ datasources:
     url: http://127.0.0.1:9090
     isDefault: true
     jsonData:
-      timeInterval: 15s # the scrape interval: what $__rate_interval is reckoned from
+      timeInterval: 15s # the scrape interval; Grafana derives $__rate_interval from it
       httpMethod: POST

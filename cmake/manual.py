@@ -1,74 +1,131 @@
 #!/usr/bin/env python3
-"""Which manual pages does muster have? Those that its own --help and the annotated muster.yaml make.
+"""Generates muster's man pages from its --help and from the annotated muster.yaml.
 
 manual.py MUSTER DIRECTORY    writes muster.1 and muster.yaml.5
 """
 from __future__ import annotations
 
+import dataclasses
+import functools
 import pathlib
 import re
 import subprocess
 import sys
+import textwrap
+from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-COLUMN = 30  # where descriptions begin in what --help prints
+COLUMN = 30  # where descriptions begin in the output of --help
+SECTION = re.compile(r"^(\w.*):\n((?:  .*\n)+)", re.M)
+OPTION_GROUP = re.compile(r"^\[Option Group: .*\]\n *\n  \[(.*)\]\n((?:  .*\n)+)", re.M)  # with its rule
 SEE = ".SH SEE ALSO\n.BR muster (1),\n.BR muster.yaml (5),\n.I /usr/share/doc/muster\n"
 
+Entries = list[tuple[str, str]]  # terms with their descriptions
 
-def said(binary: str, *words: str) -> str:
+
+@dataclasses.dataclass
+class Help:
+    """The --help of one command, parsed."""
+    words: tuple[str, ...]
+    description: str
+    usage: str
+    options: dict[str, Entries]  # by heading; positional arguments too
+    groups: dict[str, Entries]  # the subcommands, by heading
+    aliases: Entries
+    exit_statuses: Entries
+    example: str
+    notes: str  # text outside the sections
+
+    def subcommands(self) -> list[str]:
+        return [name for group in self.groups.values() for name, _ in group]
+
+    def has_own_example(self) -> bool:
+        """A command that only groups others shows the example of a subcommand."""
+        arguments = self.example.split()[1 + len(self.words):]
+        return bool(self.example) and not (arguments and arguments[0] in self.subcommands())
+
+
+def output_of(binary: str, *words: str) -> str:
     return subprocess.run([binary, *words], capture_output=True, text=True, check=True, timeout=60).stdout
 
 
+def entries(section: str) -> Entries:
+    lines = section.splitlines()
+    found: Entries = []
+    for line, following in zip(lines, [*lines[1:], ""]):
+        if line.startswith(" " * COLUMN):
+            found[-1] = found[-1][0], f"{found[-1][1]} {line.strip()}".strip()
+            continue
+        term, _, description = line.strip().partition("  ")
+        if not description and line[COLUMN - 1:COLUMN] == " " and not following.startswith(" " * COLUMN):
+            term, description = line[:COLUMN].strip(), line[COLUMN:]
+        found.append((term, description.strip()))
+    return found
+
+
+@functools.cache
+def help_of(binary: str, *words: str) -> Help:
+    description, usage, rest = output_of(binary, *words, "--help").split("\n", 2)
+    rest = OPTION_GROUP.sub(lambda group: f"{textwrap.dedent(group[2])}{group[1].replace('following ', '')}.\n", rest)
+    tables: dict[str, Entries] = {}
+    example = ""
+    for title, section in SECTION.findall(rest):
+        if title == "Example":
+            example = section.strip()
+        else:
+            tables.setdefault(title, []).extend(entries(section))
+    aliases, exit_statuses = tables.pop("Aliases", []), tables.pop("Exit status", [])
+    groups = {title: tables.pop(title) for title in list(tables) if title.endswith("commands")}
+    if words:
+        tables["Options"] = [entry for entry in tables["Options"] if entry[0] != "-h,--help"]
+    return Help(words, description, usage.removeprefix("Usage: "), tables, groups, aliases, exit_statuses, example,
+                SECTION.sub("", rest).strip())
+
+
+def walk(binary: str, *words: str) -> Iterator[Help]:
+    """A command and all commands below it. `muster help` has no help of its own, and is left out."""
+    if words != ("help",):
+        command = help_of(binary, *words)
+        yield command
+        for name in command.subcommands():
+            yield from walk(binary, *words, name)
+
+
 def roff(text: str) -> str:
-    """Plain text as lines of troff's."""
+    """Escapes plain text for troff."""
     text = text.replace("\\", "\\e").replace("-", "\\-").replace("`", "\\(ga").replace("'", "\\(aq")
     return re.sub(r"^\.", r"\\&.", text, flags=re.M)
 
 
-def entries(text: str) -> str:
-    """The table of a section of --help as a list of terms, each with its description."""
-    lines = text.splitlines()
-    made = ""
-    for line, following in zip(lines, [*lines[1:], ""]):
-        if line.startswith(" " * COLUMN):
-            made += roff(line.strip()) + "\n"
-            continue
-        name, _, what = line.strip().partition("  ")
-        if not what and line[COLUMN - 1:COLUMN] == " " and not following.startswith(" " * COLUMN):
-            name, what = line[:COLUMN].strip(), line[COLUMN:]
-        made += f".TP\n.B {roff(name)}\n" + (f"{roff(what.strip())}\n" if what else "")
-    return made
+def roff_list(terms: Entries) -> str:
+    return "".join(f".TP\n.B {roff(term)}\n" + (f"{roff(text)}\n" if text else "") for term, text in terms)
 
 
-def sections(text: str) -> dict[str, str]:
-    return dict(re.findall(r"^(\w.*):\n((?:  .*\n)+)", text, re.M))
-
-
-def commands(binary: str, *words: str) -> str:
-    """Each word below these, with its own options and then the words below it."""
-    what, usage, rest = said(binary, *words, "--help").split("\n", 2)
-    tables = sections(rest.split("\nExit status:\n")[0])
-    below = re.findall(r"^  ([a-z][a-z-]*)", tables.pop("Subcommands", ""), re.M)
-    made = ""
-    if words:
-        made = f".SS {roff(usage.removeprefix('Usage: '))}\n{roff(what)}\n"
-        for title, table in tables.items():
-            made += f".PP\n{roff(title)}:\n" if title not in ("Positionals", "Options") else ""
-            made += entries(re.sub(r"^  -h,--help .*\n", "", table))
-    return made + "".join(commands(binary, *words, word) for word in below if word != "help")
+def roff_command(command: Help) -> str:
+    text = f".SS {roff(command.usage)}\n{roff(command.description)}\n"
+    for title, table in command.options.items():
+        text += f".PP\n{roff(title)}:\n" if title not in ("Positionals", "Options") else ""
+        text += roff_list(table)
+    if command.notes:
+        text += f".PP\n{roff(command.notes)}\n"
+    if command.has_own_example():
+        text += f".PP\nExample:\n.B {roff(command.example)}\n"
+    return text
 
 
 def page(binary: str) -> str:
     """All commands on one page, so that it can be searched."""
-    what, usage, rest = said(binary, "--help").split("\n", 2)
-    tables = sections(rest)
-    made = f".SH NAME\nmuster \\- {roff(what.removeprefix('muster '))}\n"
-    made += f".SH SYNOPSIS\n{roff(usage.removeprefix('Usage: '))}\n.SH OPTIONS\n{entries(tables['Options'])}"
-    return made + f".SH COMMANDS\n{commands(binary)}.SH EXIT STATUS\n{entries(tables['Exit status'])}{SEE}"
+    top = help_of(binary)
+    text = f".SH NAME\nmuster \\- {roff(top.description.removeprefix('muster '))}\n"
+    text += f".SH SYNOPSIS\n{roff(top.usage)}\n.SH OPTIONS\n{roff_list(top.options['Options'])}"
+    for title, group in top.groups.items():
+        text += f".SH {roff(title.upper())}\n"
+        text += "".join(roff_command(command) for name, _ in group for command in walk(binary, name))
+    return text + f".SH ALIASES\n{roff_list(top.aliases)}.SH EXIT STATUS\n{roff_list(top.exit_statuses)}{SEE}"
 
 
 def main(binary: str, directory: pathlib.Path) -> None:
-    version = said(binary, "--version").strip()
+    version = output_of(binary, "--version").strip()
     directory.mkdir(exist_ok=True)
     (directory / "muster.1").write_text(f'.TH MUSTER 1 "" "{version}" "User Commands"\n' + page(binary), "utf-8")
     example = (ROOT / "systemd/muster.yaml").read_text("utf-8")

@@ -1,71 +1,80 @@
 #!/usr/bin/env python3
-"""Is there every command that the product and its documents name?
+"""Checks that every command exists that the product and its documents name.
 
-commands_test.py MUSTER    one line for each that is not, exit status 1 when there is any
+commands_test.py MUSTER    prints one line for each problem, and exits with 1 if there is any
 
-Commands are looked for between backticks and on lines of their own in code blocks, in documents and
-in the string literals of the product. A group (`muster token`) that does nothing without a verb
-must be named with one, and options must be in the --help of the command that they are given to.
-What else the manual names, pages_test.py looks for; it is run from here.
+Commands are found between backticks and on lines of their own in code blocks: in documents, in the product's
+string literals, and in the examples of --help. A group (`muster token`) that does nothing by itself must be named
+with a subcommand. Options must be in the --help of their command. An alias counts as the command it stands for.
+The generated tables of docs/reference/ must be up to date. The checks of pages_test.py run from here too.
 """
-import functools
 import pathlib
 import re
-import subprocess
 import sys
 
 import pages_test
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-DOCUMENTS = ("README.md", "docs/*.md", "docs/openapi.yaml", "systemd/*.yaml", "dashboards/*")
+sys.path.append(str(ROOT / "cmake"))
+import manual  # noqa: E402
+import reference  # noqa: E402
+
+DOCUMENTS = ("README.md", "docs/**/*.md", "docs/openapi.yaml", "systemd/**/*.yaml", "dashboards/*")
 
 
-@functools.lru_cache(maxsize=None)
-def help_of(binary, *words):
-    return subprocess.run([binary, *words, "--help"], capture_output=True, text=True, check=True,
-                          timeout=20).stdout
+def without_alias(binary, tokens):
+    if tokens[:1] == ["get"]:  # a listing, or else a workload
+        listing = tokens[1:2] and tokens[1] in manual.help_of(binary).subcommands()
+        return tokens[1:] if listing else ["workloads", *tokens[1:]]
+    for alias, meaning in manual.help_of(binary).aliases:
+        words = alias.split()
+        if tokens[:len(words)] == words:
+            return meaning.split() + tokens[len(words):]
+    return tokens
 
 
-def verbs_of(binary, *words):
-    """The subcommands, and whether one is needed."""
-    text = help_of(binary, *words)
-    listed = re.search(r"^Subcommands:\n((?:  .*\n?)+)", text, re.M)
-    verbs = re.findall(r"^  ([a-z][a-z-]*)", listed[1], re.M) if listed else []
-    return verbs, bool(re.search(r"^Usage:.* SUBCOMMAND", text, re.M))
+def options_of(command):
+    return {name for table in command.options.values() for term, _ in table for name in term.split()[0].split(",")}
 
 
 def problem_of(binary, said):
     """What is wrong with "muster WORD...", or None."""
     tokens = said.split()[1:]
-    while len(tokens) > 1 and tokens[0] in ("--address", "--ca", "--token-file", "-o", "--output"):
+    while len(tokens) > 1 and tokens[0] in ("--address", "--ca", "--token-file", "--certificate", "--key", "-o",
+                                            "--output"):
         tokens = tokens[2:]
     if tokens[:1] == ["help"]:
         tokens = [*tokens[1:], "--help"]
+    tokens = without_alias(binary, tokens)
     chosen = []
     while True:
-        verbs, needed = verbs_of(binary, *chosen)
+        command = manual.help_of(binary, *chosen)
+        name = " ".join(["muster", *chosen])
         word = tokens[0] if tokens and re.fullmatch(r"[a-z][a-z-]*", tokens[0]) else None
-        if word in verbs:
+        if word in command.subcommands():
             chosen.append(tokens.pop(0))
-        elif verbs and word:
-            return f"`{' '.join(['muster', *chosen])}` has no {word}"
-        elif needed and "--help" not in tokens and "--version" not in tokens and tokens[:1] != ["..."]:
-            return f"`muster {' '.join(chosen)}` needs a verb"
+        elif command.subcommands() and word:
+            return f"`{name}` has no {word}"
+        elif command.usage.endswith(" SUBCOMMAND") and not {"--help", "--version"} & set(tokens) \
+                and tokens[:1] != ["..."]:
+            return f"`{name}` needs a subcommand"
         else:
             break
-    known = help_of(binary) + help_of(binary, *chosen) + "--help --version"
-    for option in re.findall(r"(?<!\S)\[?(--[a-z][a-z-]*)", " ".join(tokens)):
-        if not re.search(re.escape(option) + r"(?![a-z-])", known):
-            return f"`muster {' '.join(chosen)}` takes no {option}"
+    known = options_of(manual.help_of(binary)) | options_of(command)
+    own = " ".join(tokens).split(" -- ")[0]  # the rest belongs to another program
+    for option in re.findall(r"(?<!\S)\[?(--[a-z](?:[a-z.-]*[a-z])?|-[a-z](?!\S))", own):
+        if option not in known:
+            return f"`{name}` takes no {option}"
     return None
 
 
 def said_in(text):
     """Each "muster ..." that is meant to be run, with its line."""
+    text = reference.GENERATED.sub(lambda block: "\n" * block[0].count("\n"), text)
     text = re.sub(r"^```.*?^```", lambda block: re.sub(r"^", "    ", block[0], flags=re.M), text,
                   flags=re.M | re.S)
     for found in re.finditer(r"`(muster [^`]+)`|^ {4}(?:\$ )?(?:sudo )?(muster .+)$", text, re.M):
-        yield text.count("\n", 0, found.start()) + 1, re.split("#|&&|;", found[1] or found[2])[0]
+        yield text.count("\n", 0, found.start()) + 1, re.split(r"#|&&|;| \| ", found[1] or found[2])[0]
 
 
 def literals_of(text):
@@ -78,40 +87,38 @@ def literals_of(text):
     return "\n".join(kept)
 
 
-def unwritten(binary):
-    """Commands that docs/REFERENCE.md does not have."""
-    rows = re.findall(r"^\|.*", (ROOT / "docs/REFERENCE.md").read_text(encoding="utf-8"), re.M)
-    for word in verbs_of(binary)[0]:
-        own = " ".join(row.split("|")[1] for row in rows if re.search(rf"`muster {word}\b", row))
-        if not own and word != "help":
-            yield f"muster {word}"
-        for verb in verbs_of(binary, word)[0] if own else ():
-            if not re.search(rf"(?<![\w-]){verb}(?![\w-])", own):
-                yield f"muster {word} {verb}"
-
-
-def main():
-    binary = str(pathlib.Path(sys.argv[1]).resolve())
+def named_commands():
+    """(where, command) for each command that a document or a message names."""
     files = [file for pattern in DOCUMENTS for file in sorted(ROOT.glob(pattern)) if file.is_file()]
     files += [file for one in pages_test.ROOMS for file in sorted((ROOT / one["room"]).glob("*"))
               if file.suffix in (".cpp", ".h")]
-    count, wrong = 0, 0
     for file in files:
         text = file.read_text(encoding="utf-8")
         for line, said in said_in(literals_of(text) if file.suffix in (".cpp", ".h") else text):
-            count += 1
-            if problem := problem_of(binary, said):
-                wrong += 1
-                print(f"{file.relative_to(ROOT)}, near line {line}: {problem}: {said}")
-    if count < 50:
-        sys.exit(f"only {count} commands were found: this test does not see them any more")
-    for command in unwritten(binary):
-        wrong += 1
-        print(f"docs/REFERENCE.md does not have `{command}`")
-    print(f"{count} commands, {wrong} wrong")
-    manual = list(pages_test.problems())
-    print("\n".join([*manual, f"{len(manual)} wrong in the manual"]))
-    sys.exit(1 if wrong or manual else 0)
+            yield f"{file.relative_to(ROOT)}, near line {line}", said
 
 
-main()
+def problems(binary):
+    named = list(named_commands())
+    if len(named) < 50:
+        yield f"only {len(named)} commands were found: this test does not see them any more"
+    for command in manual.walk(binary):
+        if command.words:
+            name = " ".join(["muster", *command.words])
+            named.append((f"the example of `{name}`", command.example))
+            if not f"{command.example} ".startswith(f"{name} "):
+                yield f"`{name} --help` has no example of that command"
+    for where, said in named:
+        if problem := problem_of(binary, said):
+            yield f"{where}: {problem}: {said}"
+    try:
+        for page in reference.outdated(binary):
+            yield f"{page.relative_to(ROOT)} is out of date: run ./run reference"
+    except reference.Incomplete as problem:
+        yield str(problem)
+
+
+if __name__ == "__main__":
+    wrong = [*problems(str(pathlib.Path(sys.argv[1]).resolve())), *pages_test.problems()]
+    print("\n".join([*wrong, f"{len(wrong)} wrong"]))
+    sys.exit(1 if wrong else 0)

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Does the manual hold together? One line for each thing that it names and that there is not.
+"""Checks that the manual holds together. Prints one line for each problem.
 
-Links lead to a file and to one of its headings; README.md links every page; pages that tests, scripts
-and settings name are there; METRICS.md has each metric that muster declares, WORKLOADS.md each key that
-it reads; and what TROUBLESHOOTING.md quotes in the first column of its tables are muster's own words.
-commands_test.py asks for problems().
+Links lead to a file and to one of its headings. README.md or docs/reference/README.md links every page. The pages
+that code, tests, scripts and settings name exist. The first column of a table of messages quotes muster's own
+words. The terms that people search for occur in the guide. commands_test.py calls problems().
 """
 import json
 import pathlib
@@ -13,8 +12,24 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 ROOMS = json.loads((ROOT / "cmake/rooms.json").read_text("utf-8"))["rooms"]
-NAMING = ("run", "CMakeLists.txt", "docs/openapi.yaml", "tests/**/*.py", "systemd/*", "dashboards/**/*.yml",
+NAMING = ("run", "CMakeLists.txt", "docs/openapi.yaml", "tests/**/*.py", "systemd/**/*",
+          "dashboards/**/*.yml",
           *(f"{one['room']}/*.{kind}" for one in ROOMS for kind in ("h", "cpp")))  # files that name pages
+INDEXES = ("README.md", "docs/reference/README.md")
+QUOTING = ("docs/reference/messages.md", "docs/TROUBLESHOOTING.md")
+TERMS = {  # by the guide page that explains them
+    "docs/INSTALLING.md": ("firewall", "uninstall"),
+    "docs/WORKLOADS.md": ("environment variable",),
+    "docs/ROLLOUTS.md": ("rollback",),
+    "docs/FAILOVER.md": ("high availability", "split brain", "virtual IP"),
+    "docs/SERVICES.md": ("service discovery", "load balancer", "reverse proxy"),
+    "docs/MONITORING.md": ("web UI",)}
+
+
+def read(name):
+    """A missing page counts as empty, so that all that it should have is reported."""
+    file = ROOT / name
+    return file.read_text(encoding="utf-8") if file.exists() else ""
 
 
 def prose(text):
@@ -28,16 +43,31 @@ def anchors(page):
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in found}
 
 
-def broken_links(page):
-    for target in re.findall(r"\]\(([^)\s]+)\)", prose(page.read_text(encoding="utf-8"))):
-        if re.match(r"[a-z]+://", target):
-            continue
-        name, _, anchor = target.partition("#")
-        file = (page.parent / name).resolve() if name else page
-        if not file.exists():
-            yield f"there is no {target}"
-        elif anchor and anchor not in anchors(file):
-            yield f"{file.name} has no heading for #{anchor}"
+def links(page):
+    """(as written, file, anchor) of each link within the tree."""
+    for target in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", prose(read(page)))):
+        if not re.match(r"[a-z]+://", target):
+            name, _, anchor = target.partition("#")
+            yield target, (page.parent / name).resolve() if name else page, anchor
+
+
+def link_problems():
+    pages = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+    indexed = {file for index in INDEXES for _, file, _ in links(ROOT / index)}
+    for page in pages:
+        name = page.relative_to(ROOT)
+        for target, file, anchor in links(page):
+            if not file.exists():
+                yield f"{name}: there is no {target}"
+            elif anchor and anchor not in anchors(file):
+                yield f"{name}: {file.name} has no heading for #{anchor}"
+        if page not in indexed and page != pages[0]:
+            yield f"neither {' nor '.join(INDEXES)} links {name}"
+    for file in sorted(file for pattern in NAMING for file in ROOT.glob(pattern) if file.is_file()):
+        if "fixtures" not in file.parts:
+            for name in re.findall(r"\b(?:docs|doc/muster)/((?:\w+/)?[\w-]+\.md)", read(file)):
+                if not (ROOT / "docs" / name).exists():
+                    yield f"{file.relative_to(ROOT)} names docs/{name}, which is not there"
 
 
 def literals():
@@ -50,60 +80,37 @@ def literals():
 
 
 def quoted(page):
-    """What stands between backticks in the first column of tables of lines."""
-    for table in re.findall(r"^\| line \|.*\n\|[-|]+\n((?:\|.*\n)+)", page, re.M):
+    """What stands between backticks in the first column of tables of messages."""
+    for table in re.findall(r"^\| (?:line|message) \|.*\n\|[-| ]+\n((?:\|.*\n)+)", page, re.M | re.I):
         for row in table.splitlines():
             yield from re.findall(r"`([^`]+)`", row.split("|")[1])
 
 
-def problems():
-    pages = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
-    for page in pages:
-        for problem in broken_links(page):
-            yield f"{page.relative_to(ROOT)}: {problem}"
-    architecture = (ROOT / "docs/ARCHITECTURE.md").read_text(encoding="utf-8")
-    for one in ROOMS:
-        row = f"| {one['room']}/ | {one['question']} |"
-        if row not in architecture:
-            yield f"docs/ARCHITECTURE.md lacks the room {row!r}"
-    readme = pages[0].read_text(encoding="utf-8")
-    for page in pages[1:]:
-        if f"(docs/{page.name}" not in readme:
-            yield f"README.md does not link docs/{page.name}"
-    for file in sorted(file for pattern in NAMING for file in ROOT.glob(pattern) if file.is_file()):
-        if "fixtures" in file.parts:
-            continue
-        for name in re.findall(r"\b(?:docs|doc/muster)/(\w+\.md)", file.read_text(encoding="utf-8")):
-            if not (ROOT / "docs" / name).exists():
-                yield f"{file.relative_to(ROOT)} names docs/{name}, which is not there"
-    version = re.search(r'MUSTER_VERSION "(.+)"', (ROOT / "base/version.h").read_text(encoding="utf-8"))[1]
-    if not (ROOT / "debian/changelog").read_text(encoding="utf-8").startswith(f"muster ({version}) "):
-        yield f"debian/changelog does not begin with version {version}"
-    metrics = (ROOT / "docs/METRICS.md").read_text(encoding="utf-8")
-    declared = (ROOT / "collector/exposition/declarations.cpp").read_text(encoding="utf-8")
-    for name in re.findall(r'"(muster_\w+)"', declared):
-        if not re.search(rf"`{name}\b", metrics):
-            yield f"docs/METRICS.md does not have {name}"
-    keys = (ROOT / "docs/WORKLOADS.md").read_text(encoding="utf-8")
-    keys = keys.split("\n## Every key\n")[1].split("\n## ")[0]
-    rows = (ROOT / "workloads/spec/workload_keys.h").read_text(encoding="utf-8")
-    reader = (ROOT / "workloads/spec/yaml_workload.cpp").read_text(encoding="utf-8")
-    example = (ROOT / "systemd/examples/web.yaml").read_text(encoding="utf-8")
-    for name in sorted({*re.findall(r'\b(?:keys|in)\.\w+\("(\w+)"', rows), *re.findall(r'\bkey\("(\w+)"\)', reader)}):
-        for page, text in (("docs/WORKLOADS.md", keys), ("systemd/examples/web.yaml", example)):
-            if not re.search(rf"\b{name}\b", text):
-                yield f"{page} does not have the key {name}"
-    reference = (ROOT / "docs/REFERENCE.md").read_text(encoding="utf-8")
-    events = reference.split("\n## Events\n")[1].split("\n## ")[0]
-    messages = (ROOT / "base/model/event_messages.cpp").read_text(encoding="utf-8")
-    for kind in sorted(set(re.findall(r'^ *\{"([a-z-]+)[".]', messages, re.M)) - {"committed"}):  # a decision only
-        if not re.search(rf"(?<![\w-]){kind}(?![\w-])|-{kind.rpartition('-')[2]}(?![\w-])", events):
-            yield f"docs/REFERENCE.md does not have the event {kind}"
+def quote_problems():
+    quotes = [(name, line) for name in QUOTING for line in quoted(read(name))]
+    if len(quotes) < 50:
+        yield f"only {len(quotes)} quoted messages were found: this test does not see them any more"
     said = literals()
-    for line in quoted((ROOT / "docs/TROUBLESHOOTING.md").read_text(encoding="utf-8")):
+    for name, line in quotes:
         for part in filter(None, (part.strip() for part in line.split("..."))):
             if part not in said:
-                yield f"docs/TROUBLESHOOTING.md quotes {part!r}, which muster does not say"
+                yield f"{name} quotes {part!r}, which muster does not say"
+
+
+def problems():
+    yield from link_problems()
+    yield from quote_problems()
+    for name, terms in TERMS.items():
+        for term in terms:
+            if term.lower() not in read(name).lower():  # on one line, where grep finds it
+                yield f"{name} does not say {term!r}"
+    for one in ROOMS:
+        row = f"| {one['room']}/ | {one['question']} |"
+        if row not in read("docs/dev/architecture.md"):
+            yield f"docs/dev/architecture.md lacks the room {row!r}"
+    version = re.search(r'MUSTER_VERSION "(.+)"', read("base/version.h"))[1]
+    if not read("debian/changelog").startswith(f"muster ({version}) "):
+        yield f"debian/changelog does not begin with version {version}"
 
 
 if __name__ == "__main__":

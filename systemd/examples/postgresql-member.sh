@@ -5,7 +5,7 @@
 #   postgresql-member.sh run | promote | demote | check | follows | stop
 #
 # A commit waits for one standby, so two of the three members have it. A member is promoted only when its log is at
-# least as recent as that of one other member. docs/recipes/postgresql.md has the complete argument.
+# least as recent as that of one other member. docs/reference/failover.md has the complete argument.
 #
 # State that a base backup must not pass on is kept next to the data directory:
 #   $PGDATA.first      no other member has the data yet, so this one may be promoted alone

@@ -35,13 +35,13 @@ class Machine:
         self.shell(f"mount --bind {directory}/etc /etc && mount -t tmpfs tmpfs /var/lib && "
                    "mount -t proc proc /proc && ip link set lo up")
 
-    def shell(self, command):
+    def shell(self, command, timeout=20):
         """What it printed. Pre: it ends well."""
         environment = {"PATH": f"{self.directory}/bin:{os.environ['PATH']}",
                        "AGENT_LOG": str(self.log), "HOME": "/root"}
         done = subprocess.run(
             ["nsenter", "-t", self.inside, "-n", "-m", "-p", "--", "sh", "-c", command],
-            capture_output=True, text=True, env=environment, timeout=20 * harness.SCALE,
+            capture_output=True, text=True, env=environment, timeout=timeout * harness.SCALE,
             check=False)
         if done.returncode:
             log = self.log.read_text() if self.log.exists() else ""

@@ -230,7 +230,7 @@ class Failovers(AlertingCase):
         self.assertEqual(json.loads(self.came("/boss", 3).body)["status"], "resolved")
         kinds = [one["kind"] for one in self.cluster.events(since) if one["subject"] == "alert/Unseen"]
         self.assertEqual(kinds, ["alert-firing", "alert-escalated", "alert-resolved"])
-        self.assertIn("Unseen is over", self.muster("why", "alert", unseen))
+        self.assertIn("Unseen is resolved", self.muster("why", "alert", unseen))
 
     def test_without_a_quorum_the_last_document_counts_and_the_heartbeat_stops(self):
         (self.files / "ping").write_text(self.receiver.root + "/ping\r\n")

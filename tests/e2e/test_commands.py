@@ -12,6 +12,7 @@ import unittest
 
 import cluster as harness
 from shared import ClusterCase
+import used
 from terminal import on_terminal
 
 EVIL = "ann\u202etxt\x1b[2J\u00e4"  # turns the direction of reading, and clears a screen
@@ -55,6 +56,40 @@ class Words(unittest.TestCase):
         wrong = run("help", "kv", "ptu")
         self.assertEqual(wrong.returncode, 2)
         self.assertIn("did you mean put?", wrong.stderr)
+
+    def test_help_has_groups_and_every_command_a_verb_and_an_example(self):
+        groups = re.findall(r"^(\w+) commands:$", run("--help").stdout, re.M)
+        self.assertEqual(groups, ["Workload", "Node", "Monitoring", "Configuration", "Security", "Master", "Other"])
+        for command in set(used.commands()) - {"muster", "muster help"}:
+            text = used.said(*command.split()[1:], "--help")
+            self.assertRegex(text, r"\A[A-Z][a-z]+\b", command)
+            self.assertIn(f"\nExample:\n  {command}", text)
+
+    def test_an_alias_is_the_command_that_it_stands_for(self):
+        listed = run("--help").stdout.split("Aliases:\n")[1].split("\n\n")[0]
+        aliases = dict(re.findall(r"^  ([a-z ]+?)  +([a-z ]+)$", listed, re.M))
+        self.assertLessEqual({"delete", "rollback", "backup", "ui", "drain", "ps"}, set(aliases))
+        for alias, command in {**aliases, "get": "workloads", "get nodes": "nodes", "get web": "workloads"}.items():
+            wanted = used.said(*command.split(), "--help")
+            self.assertEqual(used.said(*alias.split(), "--help"), wanted)
+            self.assertEqual(used.said("-o", "json", "--address=n1", *alias.split(), "--help"), wanted)
+        self.assertEqual(used.said("help", "ps"), used.said("workloads", "--help"))
+
+    def test_common_mistakes_in_a_workload_get_a_warning_or_a_hint(self):
+        done = run("validate", "-f", "-", input="{name: dump, command: [/bin/echo, rows, '>', /tmp/dump]}")
+        self.assertEqual(done.returncode, 0)
+        self.assertIn('command of dump is run without a shell, so ">"', done.stderr)
+        done = run("validate", "-f", "-", input="{name: a, command: [/bin/true], job: {schedule: '@reboot'}}")
+        self.assertEqual(done.returncode, 78)
+        self.assertIn("on: every node", done.stderr)
+        done = run("validate", "-f", "-", input="{name: a, driver: systemd, unit: nginx}")
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_an_address_without_a_port_gets_the_default(self):
+        self.assertIn("no agent answers at 127.0.0.77:7948", run("--address", "127.0.0.77", "status").stderr)
+        done = run("validate", "-f", "-",
+                   input="{node: {name: n1}, masters: [{name: n1, rpc: 127.0.0.1}], join: [127.0.0.2]}")
+        self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_scripts_for_shells_are_taken_by_them(self):
         for shell in ("bash", "zsh", "fish"):

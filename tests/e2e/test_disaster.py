@@ -1,6 +1,7 @@
 """Does docs/MASTERS.md help? Each of its commands is run, in its order, against real agents, of a
 plain cluster and of a secured one."""
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -14,6 +15,7 @@ import test_secured
 
 PAGE = harness.ROOT / "docs" / "MASTERS.md"
 BLOCK = re.compile(r"^```sh\n(.*?)^```", re.DOTALL | re.MULTILINE)
+SCRIPT = re.compile(r"^```shell\n(.*?)^```", re.DOTALL | re.MULTILINE)  # the one for cron
 MUSTER = re.compile(r"(?<![\w/])muster (?=[a-z])")  # the program, in a command
 
 
@@ -88,10 +90,41 @@ class OnThePage:
 
     def set_up_again(self, *names):
         """What the page says to do on n3, on each of these."""
-        for _, _, commands in sections()["One master's disk is lost"][1:2]:
+        for _, _, commands in sections()["Replace a master"][1:2]:
             for command in commands:
                 for name in names:
                     self.shell(self.node(name), command)
+
+    def back_up_from_cron(self):
+        """Runs the script for cron, with no environment and with the coordinator last in its list."""
+        script, = SCRIPT.findall(PAGE.read_text())
+        backups = self.root / "backups"
+        backups.mkdir()
+        old = backups / "muster-old.snap"
+        old.touch()
+        os.utime(old, (0, 0))
+        coordinator = self.coordinator()
+        names = sorted(("n1", "n2", "n3"), key=lambda name: name == coordinator)
+        text = script.replace("/root/", f"{self.root}/").replace("/var/backups", str(backups))
+        if not self.secured:
+            text = re.sub(r"^.*# omit in a plain cluster$", "", text, flags=re.MULTILINE)
+        text = MUSTER.sub(f"{str(self.surroundings(self.node('n1'))[0]).split()[0]} ", text)
+
+        def run(masters):
+            addresses = " ".join(self.node(name).address for name in masters)
+            self.assertIn("10.0.0.1 10.0.0.2 10.0.0.3", text)
+            return subprocess.run(["sh", "-c", text.replace("10.0.0.1 10.0.0.2 10.0.0.3", addresses)], text=True,
+                                  capture_output=True, timeout=60 * harness.SCALE, env={"PATH": "/usr/bin:/bin"})
+
+        failed = run(names[:-1])
+        self.assertEqual((failed.returncode, list(backups.iterdir())), (1, [old]))
+        self.assertIn("coordinator", failed.stderr)
+        done = run(names)
+        self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
+        saved, = backups.iterdir()
+        self.shell(self.node("n1"),
+                   f"muster snapshot inspect /root/backups/{saved.name} --passphrase-file /root/passphrase")
+        self.executed.update(script.splitlines())
 
     def assert_all_was_run(self):
         executed = {command for command in self.executed
@@ -172,9 +205,10 @@ class Disaster(OnThePage, unittest.TestCase):
 
     def test_snapshots_are_saved_encrypted_and_inspected(self):
         self.put_key("colour", "green")
-        outputs = self.run_section("Snapshots")
+        outputs = self.run_section("Back up the cluster")
+        self.back_up_from_cron()
         plain = (self.root / "muster.snap").read_bytes()
-        sealed = (self.root / "muster-sealed.snap").read_bytes()
+        sealed = (self.root / "muster-encrypted.snap").read_bytes()
         self.assertIn(b"green", plain)
         self.assertNotIn(b"green", sealed)
         self.assertEqual((self.root / "muster.snap").stat().st_mode & 0o777, 0o600)
@@ -185,11 +219,11 @@ class Disaster(OnThePage, unittest.TestCase):
         other = self.root / "other"
         other.write_text("another passphrase\n")
         other.chmod(0o600)
-        inspect = "muster snapshot inspect /root/muster-sealed.snap"
+        inspect = "muster snapshot inspect /root/muster-encrypted.snap"
         self.assertIn("is encrypted", self.shell(node, inspect, 78))
         self.assertIn("another passphrase",
                       self.shell(node, f"{inspect} --passphrase-file /root/other", 78))
-        (self.root / "muster-sealed.snap").write_bytes(sealed[:-1] + b"\0")
+        (self.root / "muster-encrypted.snap").write_bytes(sealed[:-1] + b"\0")
         self.assertIn("the passphrase is right, but",
                       self.shell(node, f"{inspect} --passphrase-file /root/passphrase", 78))
         (self.root / "cut.snap").write_bytes(plain[:-20])
@@ -209,7 +243,7 @@ class Disaster(OnThePage, unittest.TestCase):
         self.cluster.wait_for(lambda: not node.alive(), "n3 to refuse to run", 15)
         self.assertEqual(node.agent.returncode, 78)
         self.assertIn("neither serve nor vote", node.log.read_text())
-        self.run_section("One master's disk is lost")
+        self.run_section("Replace a master")
         self.wait_masters("n1", "n2", "n3")  # as the last command of the page shows
         self.assertEqual(self.key("n3", "colour"), "green")
 
@@ -231,7 +265,7 @@ class Disaster(OnThePage, unittest.TestCase):
         self.cluster.start("n1")
         self.cluster.wait_for(self.cluster.coordinator, "a coordinator", 15)
         self.lose("n2", "n3")
-        self.run_section("Most masters are gone", {look: 1}, only=(0,))
+        self.run_section("Disaster recovery from one master", {look: 1}, only=(0,))
         before = (node.data / "consensus.db").read_bytes()
         explained = self.shell(node, look, 1)
         for part in ("n1 holds the state", "n2 at", "n3 at", "does not answer", "may be lost",
@@ -239,12 +273,12 @@ class Disaster(OnThePage, unittest.TestCase):
             self.assertIn(part, explained)
         self.assertEqual((node.data / "consensus.db").read_bytes(), before)
         self.assertEqual(list(node.data.glob("before-recovery-*")), [])
-        self.run_section("Most masters are gone", only=(1,))
+        self.run_section("Disaster recovery from one master", only=(1,))
         self.cluster.wait_for(self.cluster.coordinator, "a coordinator", 15)
         self.assertEqual(self.cluster.coordinator(), "n1")
         self.assertEqual(self.key("n1", "colour"), "green")
         self.assertEqual(len(list(node.data.glob("before-recovery-*"))), 1)
-        self.run_section("Most masters are gone", only=(2,))
+        self.run_section("Disaster recovery from one master", only=(2,))
         self.wait_masters("n1", "n2")
         self.set_up_again("n3")
         self.wait_masters("n1", "n2", "n3")
@@ -291,7 +325,7 @@ class Disaster(OnThePage, unittest.TestCase):
         self.shell(coordinator, "muster snapshot save /root/muster.snap")
         self.put_key("colour", "blue")
         self.lose("n1", "n2", "n3")
-        self.run_section("All masters are gone")
+        self.run_section("Restore from a backup")
         self.cluster.wait_for(self.cluster.coordinator, "a coordinator", 15)
         self.assertEqual(self.key("n1", "colour"), "green")
         again = self.shell(self.cluster.nodes["n2"],
@@ -315,6 +349,7 @@ class SecuredDisaster(OnThePage, test_secured.SecuredCase):
         self.root = self.directory / "root"
         self.root.mkdir()
         shutil.copy(self.identity_of("n1") / "admin.token", self.root)  # the mode too
+        shutil.copy(self.identity_of("n1") / "ca.pem", self.root)
 
     @classmethod
     def identity_of(cls, name):
@@ -378,26 +413,27 @@ class SecuredDisaster(OnThePage, test_secured.SecuredCase):
 
     def one_is_replaced(self):
         self.shell(self.node("n1"), "muster kv put colour green")
-        self.run_section("Snapshots")
-        self.run_section("One master's disk is lost")
+        self.run_section("Back up the cluster")
+        self.back_up_from_cron()
+        self.run_section("Replace a master")
         self.wait_masters("n1", "n2", "n3")
         self.lose("n3", machine=True)
-        self.run_section("One master's disk is lost", only=(0,))
-        self.run_section("A machine is gone from a secured cluster")
+        self.run_section("Replace a master", only=(0,))
+        self.run_section("Replace a machine in a secured cluster")
         self.wait_masters("n1", "n2", "n3")
 
     def the_last_goes_on(self):
         shown = (self.identity_of("n1") / "node.pem").read_text()
         look = "muster recover --from-surviving-master -c /etc/muster/muster.yaml"
         self.lose("n2", "n3")
-        self.run_section("Most masters are gone", {look: 1}, only=(0,))
+        self.run_section("Disaster recovery from one master", {look: 1}, only=(0,))
         self.start("n3")
         self.wait(lambda: "answers, but has lost its data" in self.shell(self.node("n1"), look, 1),
                   "n3 to say that it is empty", 15)
         self.agent_stops(self.node("n3"))
-        self.run_section("Most masters are gone", only=(1,))
+        self.run_section("Disaster recovery from one master", only=(1,))
         self.wait_agent()
-        self.run_section("Most masters are gone", only=(2,))
+        self.run_section("Disaster recovery from one master", only=(2,))
         self.wait_masters("n1", "n2")
         self.assertEqual((self.identity_of("n1") / "node.pem").read_text(), shown)
         self.assertEqual(self.key("n2"), "green")
@@ -405,7 +441,7 @@ class SecuredDisaster(OnThePage, test_secured.SecuredCase):
     def all_begin_again(self):
         self.lose("n1", "n2")
         shutil.rmtree(self.node("n1").data)
-        said = self.run_section("All masters are gone")
+        said = self.run_section("Restore from a backup")
         self.assertIn(
             "admin.token", said["muster snapshot restore /root/muster.snap "
                                 "-c /etc/muster/muster.yaml"])
@@ -423,7 +459,7 @@ class SecuredDisaster(OnThePage, test_secured.SecuredCase):
         self.set_up_again("n2")
         self.node("n3").config.unlink()
         shutil.rmtree(self.node("n3").data)
-        self.run_section("A machine is gone from a secured cluster")
+        self.run_section("Replace a machine in a secured cluster")
         self.wait_masters("n1", "n2", "n3")
         self.assertEqual(self.key("n3"), "green")
 

@@ -148,7 +148,7 @@ class WhatIsWritten(unittest.TestCase):
                 ("join:\n  - [fd00::1]:7946", "an address of IPv6, which YAML takes in quotes"),
                 ('join: ["fd00::1:7946"]', "an address of IPv6 stands in brackets"),
                 ('join: ["[fd00::1:7946"]', "lacks one of its two brackets"),
-                ('join: ["[fd00::1]"]', "write host:port"),
+                ('join: ["[fd00::1]:"]', "write host:port"),
                 ('join: ["[10.0.0.1]:7946"]', "which are for addresses of IPv6"),
                 ('metrics: {listen: "[::]:9100"}', "can be reached from outside"),
                 ('metrics: {listen: "[::]:7948"}\ninsecure: true', "is listen.http_port too"),

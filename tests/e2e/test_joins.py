@@ -150,7 +150,7 @@ class Joins(SecuredCase):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
                         "-nodes", "-keyout", "/dev/null", "-out", strange, "-subj", "/CN=strange"],
                        check=True, capture_output=True)
-        for authorities, reason in ((strange, "not known to the CAs"),
+        for authorities, reason in ((strange, "not signed by a CA"),
                                     (self.directory / "none.pem", "there is no file")):
             with self.subTest(authorities=authorities.name):
                 done = self.muster("--ca", authorities, "--address", f"https://{self.address('n1')}:{harness.HTTP}",

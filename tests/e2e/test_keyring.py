@@ -207,7 +207,7 @@ class Keyring(unittest.TestCase):
         first = re.search(r"^([0-9a-f]{8}) ", keyring("list").stdout, re.MULTILINE)[1]
         self.assertIn("only key", keyring("remove", first, status=1).stderr)
         keyring("add")
-        self.assertIn("seals", keyring("remove", first, status=1).stderr)
+        self.assertIn("encrypts", keyring("remove", first, status=1).stderr)
         self.assertIn("00000000", keyring("use", "00000000", status=3).stderr)
         self.assertIn("already", keyring("generate", status=1).stderr)
         keyring("list", "--output", "json")

@@ -61,7 +61,7 @@ class Ladder(LadderCase):
                      f"on {first} has failed: given up after 2 restarts: exit 3",
                      f"was given up on {first}, move 1 of 2",
                      f"was given up on {second}, move 2 of 2",
-                     f"on {last['node']} has failed: given up after 2 restarts: exit 3; nobody tries it again"):
+                     f"on {last['node']} has failed: given up after 2 restarts: exit 3; it is not retried"):
             self.assertIn(rung, told[at:])
             at = told.index(rung, at)
         self.assertIn("move 2 of 2", self.muster("why", "instance", str(last["instance"])))

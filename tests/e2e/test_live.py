@@ -165,7 +165,7 @@ class Live(Asking, ClusterCase):
         late = self.described("/v1/nodes/{name}/logs", "GET", self.answer_to("GET", "/v1/nodes/n5/logs"))
         self.assertIn(b"n5 did not answer", late.body)
         self.cluster.kill_node("n5")
-        self.cluster.wait_for(lambda: b"has no connection to the coordinator" in self.answer_to(
+        self.cluster.wait_for(lambda: b"is not connected to the coordinator" in self.answer_to(
             "GET", "/v1/nodes/n5/history").body, "n5 to be known as gone")
 
     def failover_of(self, node, since):

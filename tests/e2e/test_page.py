@@ -99,7 +99,7 @@ class Views(PageCase):
         for name, (place, words) in views.items():
             browser.go(f"#/{place}")
             browser.shows(words)
-            browser.wait(lambda: "Asking…" not in browser.text("main"), "all of it")
+            browser.wait(lambda: "Loading…" not in browser.text("main"), "all of it")
             for scheme, width in (("light", 1280), ("dark", 390)):
                 with self.subTest(view=name, scheme=scheme):
                     browser.scheme(scheme)
@@ -133,8 +133,8 @@ class Views(PageCase):
         browser.go("#/workloads/huge")
         browser.shows("memory", "main ul")
         browser.go("#/nodes/n5")
-        browser.shows("n5 keeps that itself, and has no connection")
-        for place, words in (("nodes/none", "No node of this name"), ("workloads/%zz", "No workload of this name"),
+        browser.shows("n5 stores this data, but is not connected")
+        for place, words in (("nodes/none", "No node with this name"), ("workloads/%zz", "No workload with this name"),
                              ("constructor", "No such view")):
             browser.go(f"#/{place}")
             browser.shows(words)
@@ -164,7 +164,7 @@ class Views(PageCase):
         self.cluster.wait_for(lambda: measured()[-2] is not None, "a measurement after it")
         browser = self.open("nodes/n5?since=15m")
         browser.click('a[aria-label="Table of Load"]')
-        browser.shows("not measured", "#values")
+        browser.shows("no data", "#values")
         line, band = browser.run("return ['.line', '.band'].map(kind => document.querySelector("
                                  "`svg[aria-label^=Load] ${kind}`).getAttribute('d'))")
         self.assertGreaterEqual(line.count("M"), 2)
@@ -188,8 +188,8 @@ class Views(PageCase):
         background = "return getComputedStyle(document.body).backgroundColor"
         light = browser.run(background)
         browser.shows(" UTC+05:30", "time")
-        browser.use("select[aria-label=Colours]", lambda element: element.send_keys("Dark"))
-        browser.use("select[aria-label=Times]", lambda element: element.send_keys("UTC"))
+        browser.use("select[aria-label=Theme]", lambda element: element.send_keys("Dark"))
+        browser.use("select[aria-label='Time zone']", lambda element: element.send_keys("UTC"))
         self.open("events", "n3")
         self.assertNotEqual(browser.run(background), light)
         shown, meant = browser.run("const one = document.querySelector('time'); return [one.innerText, one.dateTime]")
@@ -225,14 +225,14 @@ class Trouble(PageCase):
         self.place(replicas=1)
         browser = self.open()
         self.cluster.kill_node("n2", "n3")
-        browser.shows("n4 has no news of the cluster", "#stale")
-        self.assertRegex(browser.text("#stale"), r"last state that is known, of 20\d\d-\d\d-\d\d \d\d:\d\d:\d\d UTC")
+        browser.shows("n4 receives no cluster updates", "#stale")
+        self.assertRegex(browser.text("#stale"), r"last known state, from 20\d\d-\d\d-\d\d \d\d:\d\d:\d\d UTC")
         self.assertEqual((self.is_grey(), len(browser.texts(".chip"))), (True, 5))
         self.assertEqual(browser.texts("main button:enabled"), [])
         browser.picture(self.cluster.binary, "stale-1280")
         self.assertEqual(browser.barriers(), [])
         browser.go("#/nodes/n4")  # a node that is cut off shows its own
-        browser.shows("Processors busy")
+        browser.shows("CPU usage")
         browser.open(self.url("n1"))
         browser.shows("No quorum", "#wrong", 30)
         browser.go("#/workloads/web")
@@ -247,7 +247,7 @@ class Trouble(PageCase):
         browser.shows("No connection", "#broken")
         self.assertTrue(self.is_grey())
         self.cluster.start("n4")
-        browser.shows("has started again", "#broken")
+        browser.shows("has restarted", "#broken")
         self.assertEqual(len(browser.texts(".chip")), 5)
         self.cluster.start()
         self.cluster.wait_whole()
@@ -267,7 +267,7 @@ class Trouble(PageCase):
         usual, self.cluster.binary = self.cluster.binary, newer
         self.cluster.start("n4")
         self.cluster.binary = usual
-        browser.shows("is version 9.", "#upgraded")
+        browser.shows("runs version 9.", "#upgraded")
         browser.click("#upgraded button")
         browser.lacks("#upgraded")
         browser.live()
@@ -284,7 +284,7 @@ class Trouble(PageCase):
         with contextlib.closing(Proxy(self.cluster.nodes["n4"].address)) as proxy:
             proxy.holds = True
             browser = self.open(url=proxy.url)
-            browser.shows("holds the stream back", "#polled")
+            browser.shows("buffers the live stream", "#polled")
             self.cluster.kill_node("n5")
             browser.shows("n5 failed", ".chip")
 
@@ -294,7 +294,7 @@ class Trouble(PageCase):
             browser = self.open(url=proxy.url)
             proxy.swallows = True
             browser.run("slept = 20000")
-            browser.shows("has slept", "#broken", 3)
+            browser.shows("was asleep", "#broken", 3)
             self.assertTrue(self.is_grey())
             self.cluster.kill_node("n5")
             proxy.swallows = False
@@ -329,7 +329,7 @@ class Trouble(PageCase):
         self.browser.tell("Emulation.setScriptExecutionDisabled", value=True)
         self.addCleanup(self.browser.tell, "Emulation.setScriptExecutionDisabled", value=False)
         self.browser.open(self.url())
-        self.browser.shows("This page needs JavaScript")
+        self.browser.shows("The web UI needs JavaScript")
 
 
 class Actions(PageCase):
@@ -369,7 +369,7 @@ class Actions(PageCase):
         browser.click('button[aria-label^="Silence Refused"]')
         browser.type("dialog input[name=duration]", "soon")
         browser.click("dialog button[type=submit]")
-        browser.shows("Not done: ", "dialog")
+        browser.shows("Failed: ", "dialog")
         browser.picture(self.cluster.binary, "question-1280")
         self.assertEqual(browser.barriers(), [])
         browser.press(Keys.ESCAPE)
@@ -383,7 +383,7 @@ class Actions(PageCase):
         browser.lacks("dialog")
         self.assertTrue(self.cluster.settled("web"))
         self.assertEqual(self.do("Stop web"), ["stop", "web"])
-        browser.shows("No workload of this name")
+        browser.shows("No workload with this name")
         self.assertEqual(self.cluster.processes("web"), [])
 
     def test_the_coordinator_hands_over(self):

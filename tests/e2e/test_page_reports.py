@@ -42,7 +42,7 @@ class Reports(PageCase):
         self.post_alert("Many", zz="a\tb", **{f"a{number}": "x" for number in range(20)})
         browser = self.open("silences/new?filter=x")  # where Alertmanager's templates link to
         browser.click('button[aria-label="Silence Many"]')
-        browser.shows("only 16 of its 23", "dialog")
+        browser.shows("Only 16 of the alert's 23 labels", "dialog")
         browser.click("dialog button[type=submit]")
         browser.shows("silenced by local")
         self.assertEqual(browser.run("return document.activeElement.tagName"), "MAIN")
@@ -70,7 +70,7 @@ class Reports(PageCase):
         browser = self.prints("seq 300; for i in $(seq 301 9999); do echo $i; sleep 0.1; done")
         browser.shows("300", "#log")
         before = browser.run("log.scrollTop = -500; return log.innerText")
-        browser.shows("There is more")
+        browser.shows("New output is available")
         self.assertEqual(browser.run("return log.innerText"), before)
         browser.run("log.scrollTop = 0")
         browser.wait(lambda: browser.run("return log.innerText") != before, "it to go on")
@@ -80,17 +80,17 @@ class Reports(PageCase):
         self.cluster.kill_node("n4")
         browser.shows("No connection", "#broken")
         browser.go("#/nodes/n2")
-        self.assertNotIn("No copies", browser.text())
-        self.assertIn("Not known until", browser.text())
+        self.assertNotIn("No instances", browser.text())
+        self.assertIn("Not available until", browser.text())
 
     def test_a_master_that_starts_alone_does_not_show_an_empty_cluster(self):
         browser = self.open(node="n1")
         self.cluster.kill_node(*self.cluster.nodes)
         self.cluster.start("n1")
-        browser.shows("has started again", "#broken")
+        browser.shows("has restarted", "#broken")
         self.assertEqual(len(browser.texts(".chip")), 5)
         browser.open(self.url("n1"))
-        browser.shows("Nothing is known of the cluster")
+        browser.shows("No cluster data available")
 
     def test_a_node_without_some_series_has_the_other_plots(self):
         node = self.cluster.nodes["n5"]
@@ -125,7 +125,7 @@ class Reports(PageCase):
     def test_it_can_be_paused(self):
         browser = self.open()
         browser.click("#pause")
-        browser.shows("Paused. This is the last state", "#broken")
+        browser.shows("Paused. Showing the last known state", "#broken")
         self.place(replicas=1)
         self.assertEqual(browser.texts("#workloads"), [])
         browser.click("#pause")
@@ -145,7 +145,7 @@ class Reports(PageCase):
         browser = self.open("workloads/web", url=f"http://127.0.0.1:{port}/muster")
         browser.click('button[aria-label="Stop web"]')
         browser.click("dialog button[type=submit]")
-        browser.shows("No workload of this name")
+        browser.shows("No workload with this name")
         self.assertEqual(browser.texts("#polled"), [])
         self.open(url=f"http://ann:word@127.0.0.1:{port}/closed")
         browser.open(f"http://127.0.0.1:{port}/bare")

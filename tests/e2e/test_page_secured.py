@@ -67,14 +67,14 @@ class SecuredPage(SecuredCase):
         browser = self.browser
         browser.open(f"https://{self.address('n4')}:{harness.HTTP}/")
         self.sign_in("muster1.nobody.knows")
-        browser.shows("Not let in")
+        browser.shows("Access denied")
         self.assertNotIn("Bearer", browser.text())
         browser.picture(self.binary, "sign-in-1280")
         self.assertEqual(browser.barriers(), [])
         for role, buttons in OFFERED.items():
             token = self.token(role).read_text().strip()
             self.sign_in(token)
-            browser.shows(f", {role}.", "#whose")
+            browser.shows(f", role {role}.", "#whose")
             self.assertEqual(self.offered(), buttons, role)
             self.assertEqual(browser.run("return [Object.values(sessionStorage), localStorage.length]"), [[token], 0])
             self.assertFalse([one for one in browser.asked() if token in one["url"]])
@@ -90,7 +90,7 @@ class SecuredPage(SecuredCase):
         self.sign_in(file.read_text().strip())
         browser.live()
         self.ask("token", "revoke", file.name.removeprefix("token-"), status=0)
-        browser.shows("Not let in")
+        browser.shows("Access denied")
         earlier = len(browser.asked())
         browser.go("#/failovers")
         browser.driver.execute_async_script("document.dispatchEvent(new Event('visibilitychange'));"
@@ -120,7 +120,7 @@ class SecuredPage(SecuredCase):
         self.assertEqual(self.offered(), OFFERED["operator"])
         browser.click('button[aria-label="Stop web"]')
         browser.click("dialog button[type=submit]")
-        browser.shows("No workload of this name")
+        browser.shows("No workload with this name")
         secret = file.read_text().strip()
         self.assertNotIn(secret, json.dumps([browser.asked(), browser.run("return Object.values(sessionStorage)")]))
         browser.open(address)  # this tab has its key

@@ -1,4 +1,4 @@
-"""Does the example of a group keep what FAILOVER.md says of it? Debian's PostgreSQL on a Lan, as root."""
+"""Does the example of a group keep what recipes/postgresql.md says of it? Debian's PostgreSQL on a Lan, as root."""
 import random
 import time
 import unittest

@@ -1,5 +1,5 @@
-"""Does a secured cluster begin as README.md prints it? On two machines of which each has a network
-and a file system of its own: the commands are run to the letter, with no address or file to help."""
+"""Runs the commands of README.md and of the quick start to the letter, on machines that each have a
+network and a file system of their own."""
 import os
 import pathlib
 import re
@@ -21,6 +21,58 @@ def commands():
     lines = re.findall(r"^    \$ (.*)$", section, re.MULTILINE)
     both = [tuple(part.strip() for part in (*line.split("  #"), "")[:2]) for line in lines]
     return both[1:]  # ./run installs on the machine itself
+
+
+def steps(text):
+    """[(command, [lines of its output that are shown]), ...]; a here-document belongs to its command."""
+    found = []
+    for block in re.findall(r"^    \$ .*\n(?:    (?!\$ ).*\n)*", text, re.MULTILINE):
+        lines = [line[4:] for line in block.splitlines()]
+        end = lines.index("END") + 1 if "<<END" in lines[0] else 1
+        found.append(("\n".join(lines[:end])[2:], [line for line in lines[end:] if line != "..."]))
+    return found
+
+
+class SingleNode(unittest.TestCase):
+    # `./run test` builds and runs this file, the demo has a test below, and tests/systemd installs the package.
+    RUN_ELSEWHERE = ("./run build && PATH=$PWD/build/release:$PATH", "./run demo", "./run test",
+                     "./run package && sudo apt install ./build/muster_*.deb")
+
+    def follow(self, text):
+        """What the commands of `text` print, run in one shell."""
+        if os.geteuid() != 0:
+            self.skipTest("only root can make machines of their own")
+        directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-readme-"))
+        self.addCleanup(shutil.rmtree, directory)
+        machine = Machine("127.0.0.1", directory)
+        self.addCleanup(machine.close)
+        own = [step for step in steps(text) if step[0].split("  #")[0].strip() not in self.RUN_ELSEWHERE]
+        (directory / "steps").write_text("\n".join(["set -ex", *(command for command, _ in own), "wait %1"]))
+        output = machine.shell(f"cd {directory} && TMPDIR={directory} bash steps && ! pgrep -f 'slee[p] 1h|http[.]server'",
+                               timeout=60)
+        for _, shown in own:
+            for line in shown:
+                self.assertIn(line, output.splitlines())
+        return output
+
+    def test_the_readme_runs_a_workload(self):
+        before, _, after = README.read_text().partition("\n## Install\n")
+        self.assertIn("hello: 1 of 1 ready", self.follow(before))
+        self.assertIn(steps(after)[0][0], self.RUN_ELSEWHERE)
+        self.assertEqual(len(steps(after)), 1 + len(commands()), "SecuredCluster runs all the others")
+
+    def test_the_quick_start_recovers_and_rolls_back(self):
+        output = self.follow((harness.ROOT / "docs/FIRST_STEPS.md").read_text())
+        self.assertIn("instance-backoff", output)
+        self.assertIn("revision 3", output)
+        self.assertIn('muster_workload_wanted{workload="hello"} 1', output)
+
+    def test_the_demo_fails_over(self):
+        binaries = pathlib.Path(harness.binary("muster", "MUSTER_BINARY")).parent
+        done = subprocess.run(["/usr/bin/python3", "-B", harness.ROOT / "tests/e2e/demo.py", "--binaries", binaries],
+                              capture_output=True, text=True, timeout=180 * harness.SCALE, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("NodeFailed firing for", done.stdout)
 
 
 class SecuredCluster(unittest.TestCase):

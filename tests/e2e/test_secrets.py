@@ -154,7 +154,7 @@ class Keys(OwnCase):
         shown = self.muster("config", "get", "alerts") + self.muster("config", "diff", "alerts")
         self.assertIn('"secret"', shown)
         self.assertNotIn("inline-token", shown)
-        self.assertIn("the alerting configuration", self.muster("secret", "delete", "token", status=1))
+        self.assertIn("the document for alerts", self.muster("secret", "delete", "token", status=1))
         self.put("alerts", **{"alerts.yaml": "builtin_rules: false\n"})
         self.assertEqual(cluster.get("/v1/alerts/document")["document"], {"builtin_rules": False})
         self.muster("config", "revert", "alerts")
@@ -167,7 +167,7 @@ class Keys(OwnCase):
             "route": {"receiver": "ops"}, "receivers": [{"name": "ops", "webhook_configs": [{"url": url}]}],
             "heartbeat": {"url": url}, "alertmanagers": [{"url": url}]})))
         self.muster("alerts", "test", "ops")
-        self.assertIn("the alerting configuration", self.muster("secret", "delete", "url", status=1))
+        self.assertIn("the document for alerts", self.muster("secret", "delete", "url", status=1))
         self.muster("alerts", "withdraw")
         self.assertEqual(cluster.get("/v1/config")["sets"], [])
 

@@ -15,14 +15,16 @@ import pathlib
 import re
 import shlex
 import subprocess
-import tempfile
+import sys
 
 import yaml
 
 import cluster as harness
 from receiver import Receiver
 
-NO_KEY = "no-such-key-anywhere"
+sys.path.append(str(harness.ROOT / "cmake"))
+import reference  # noqa: E402
+
 LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 OPTION = re.compile(r"^  ((?:-\w,)?--[\w.-]+(?:,--[\w.-]+)*)"  # its names, and a value's type
                     r"(?: (?!Excludes:|Needs:)([A-Z{]\S*))?", re.M)
@@ -191,8 +193,8 @@ def commands():
             for name in names.split(","):
                 options[name] = re.search(r"--[^,]+", names)[0], bool(value)
         found[" ".join(["muster", *words])] = options
-        listed = re.search(r"^Subcommands:\n((?:  .*\n?)+)", text, re.M)
-        for verb in re.findall(r"^  ([a-z][a-z-]*)", listed[1], re.M) if listed else []:
+        listed = "".join(re.findall(r"^(?:Sub|\w+ )commands:\n((?:  .*\n?)+)", text, re.M))
+        for verb in re.findall(r"^  ([a-z][a-z-]*)", listed, re.M):
             if verb == "help":  # it has nothing but what it explains
                 found["muster help"] = {}
             else:
@@ -208,48 +210,9 @@ def commands_to_use():
         if long != "--help"}
 
 
-def put(document, path, value, lists):
-    """Puts a value at `alerts.receivers.name`, in one item where there is a list."""
-    *outer, last = path.split(".")
-    place, so_far = document, []
-    for key in outer:
-        so_far.append(key)
-        inner = {}
-        if ".".join(so_far) in lists:
-            place[key] = item = place[key] if isinstance(place.get(key), list) else [inner]
-            place = item[0]
-        else:
-            place[key] = place[key] if isinstance(place.get(key), dict) else inner
-            place = place[key]
-    place[last] = value
-
-
 def keys(around, command=("validate", "-f")):
-    """The keys of a file, by what is said of one that is none; `around` is a file of that kind."""
-    found, lists, level = set(), set(), [""]
-    with tempfile.TemporaryDirectory(prefix="muster-keys-") as directory:
-        file = pathlib.Path(directory, "asked.yaml")
-        while level:
-            below = []
-            for value in ({NO_KEY: 1}, [{NO_KEY: 1}]):  # a mapping, or a list of them
-                document = json.loads(json.dumps(around))
-                for path in level:
-                    if path:
-                        put(document, path, value, lists)
-                    else:
-                        document.update({NO_KEY: 1})
-                file.write_text(json.dumps(document))
-                for path, names in re.findall(
-                        r" (\S*)" + NO_KEY + r": unknown key, the keys here are (.*)",
-                        said(*command, file)):
-                    path = re.sub(r"\[\d+\]", "", path)
-                    if isinstance(value, list) and path:
-                        lists.add(path.strip("."))
-                    if not path.endswith("routes."):  # they are routes again, without end
-                        below += [path + name for name in names.split(", ")]
-            level = sorted(set(below) - found)
-            found |= set(below)
-    return found
+    """The keys that muster reads in a kind of file; `around` is a file of that kind."""
+    return reference.known_keys(around, lambda file: said(*command, file))
 
 
 def routes():

@@ -55,8 +55,12 @@ def deploy(week: Week) -> str:
 def deploy_bad(week: Week) -> str:
     spec = week.specs[week.random.choice(SERVICES)]
     how, words = week.random.choice([("ends at once", ["--wrong"]), ("is never ready", ["--ready-after-ms", "999999"])])
+    began = time.time()
     roll_out(week, [{**spec, "command": spec["command"] + words, "env": {"VERSION": str(time.time())},
                      "update": {**spec["update"], "deadline": "5s"}}], "reverted")
+    week.estate.until("RolloutReverted", lambda: not week.told.since(began, "RolloutReverted") and "it is not sent")
+    spec["env"] = {"VERSION": str(time.time())}  # the corrected change, which resolves that alert
+    roll_out(week, [spec], "done")
     return f"{spec['name']} {how}"
 
 

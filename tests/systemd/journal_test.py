@@ -38,12 +38,13 @@ class Journal(bed.Bed):
         self.assertEqual((entry["PRIORITY"], entry["SYSLOG_IDENTIFIER"]), ("6", "muster"))
         self.assertIn("registered with coordinator n1", self.texts(node, "MUSTER_NODE=n1"))
         warnings = "\n".join(self.texts(node, "--priority=warning"))
-        self.assertIn("INSECURE: nobody", warnings)
+        self.assertIn("INSECURE: no client", warnings)
         self.assertNotIn("registered", warnings)
 
     def test_systemctl_status_has_the_agents_part(self):
         node, _ = self.lone_copy()
-        for where, status in (("n1", "coordinator; no instances"), (node, "agent, coordinator n1; 1 of 1 instance ready")):
+        for where, status in (("n1", "coordinator; no instances"),
+                              (node, "agent, coordinator n1; 1 of 1 instance ready")):
             self.wait_for(status, lambda: self.property(where, "StatusText") == status)
 
     def test_an_agent_without_a_master_starts_and_says_what_it_lacks(self):

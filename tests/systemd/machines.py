@@ -152,7 +152,7 @@ class Machines(lan.Lan):
 
 
 class Database(postgresql.Database):
-    """Set up as FAILOVER.md says: each member has its data on its node's own disk."""
+    """Set up as recipes/postgresql.md says: each member has its data on its node's own disk."""
 
     def prepare(self):
         for node in self.cluster.nodes.values():

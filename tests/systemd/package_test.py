@@ -23,6 +23,9 @@ allow_workloads: false
 gossip: {keyring: /etc/muster/keyring}
 masters: [{name: a, rpc: "127.0.0.1:7947"}, {name: b, rpc: "127.0.0.2:7947"}, {name: c, rpc: "127.0.0.3:7947"}]
 """
+IMAGES = ("web-ui.png", "concepts.svg")
+RENAMED = ("REFERENCE.md", "METRICS.md", "NODE_EXPORTER.md", "PAGE.md", "POSTGRESQL.md", "LEASES.md",
+           "ARCHITECTURE.md", "DESIGN.md", "MEMBERSHIP.md", "TESTING.md", "FLEET.md")  # pages of earlier releases
 
 
 class Manual(unittest.TestCase):
@@ -31,14 +34,16 @@ class Manual(unittest.TestCase):
         with tempfile.TemporaryDirectory() as root:
             run("dpkg-deb", "--extract", package, root)
             manual = pathlib.Path(root, "usr/share/doc/muster")
-            links = [(page.name, link) for page in manual.glob("*.md")
+            pages = [page for page in manual.rglob("*.md") if not page.is_symlink()]
+            links = [page.parent / link for page in pages
                      for link in re.findall(r"\]\(([^)#\s]+)", page.read_text()) if "://" not in link]
             self.assertGreater(len(links), 100)
-            self.assertEqual([link for link in links if not (manual / link[1]).exists()], [])
-            named = {name for page in manual.glob("*.md")
-                     for name in re.findall(r"/usr/share/doc/muster/([\w-]+\.\w+)", page.read_text())}
-            self.assertIn("postgresql-member.sh", named)
-            self.assertEqual([name for name in named if not (manual / name).exists()], [])
+            self.assertEqual([link for link in links if not link.exists()], [])
+            units = pathlib.Path(root, "usr/lib/systemd/system").glob("*.*")
+            named = {name for file in (*pages, *units)
+                     for name in re.findall(r"/usr/share/doc/muster/([\w/-]+\.\w+)", file.read_text())}
+            self.assertLessEqual({"postgresql-member.sh", "reference/README.md"}, named)
+            self.assertEqual([name for name in (*named, *IMAGES, *RENAMED) if not (manual / name).exists()], [])
 
 
 class Files(unittest.TestCase):
@@ -74,6 +79,8 @@ class Files(unittest.TestCase):
             options = re.findall(r"--[a-z-]+", run(prefix / "bin/muster", "join", "--help"))
             self.assertIn("--advertise", options)
             self.assertEqual([option for option in options if option not in page], [])
+            self.assertIn("\nExample:\n.B muster join ", page)
+            self.assertIn("\n.B rollback\nrollout revert\n", page)
 
 
 class Supplied(bed.Nodes):

@@ -79,7 +79,7 @@ class Service(bed.Bed):
                 systemctl restart --no-block muster
                 until systemctl show --property MainPID,StatusText,ActiveState muster >/run/now
                   ! grep -qx "MainPID=$before" /run/now && grep -qx ActiveState=activating /run/now &&
-                  grep -q "no coordinator; 1 of 1 copy ready" /run/now; do sleep 0.05; done""")
+                  grep -q "no coordinator; 1 of 1 instance ready" /run/now; do sleep 0.05; done""")
             self.assertTrue(self.runs(node, pid))
         restart()
         restart()

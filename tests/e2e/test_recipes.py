@@ -1,0 +1,379 @@
+"""Runs the commands in docs/recipes/ to the letter, on machines with their own network and file system.
+
+A page has two kinds of code blocks. A `sh` block begins with `# on MACHINES`. A `yaml` block begins with `# FILE`, and
+is saved on the machine of the next command. The machines have no systemd, so `systemctl` and `sudo` are stand-ins, and
+`apt install` only checks that the package is installed.
+"""
+import collections
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tarfile
+import tempfile
+import unittest
+
+import cluster as harness
+from machine import Machine
+
+RECIPES = harness.ROOT / "docs/recipes"
+BLOCK = re.compile(r"^```(\w*)\n(.*?)^```\n", re.DOTALL | re.MULTILINE)
+COMMAND = re.compile(r"^.*<<'END'\n(?:.*\n)*?END$|^.+$", re.MULTILINE)
+COMMAND_IN_PROSE = re.compile(r"^ {4}.*|`(?:sudo|muster|systemctl|apt|curl|psql) [^`]*`", re.MULTILINE)
+TOKEN, FLOATING_IP = "MUSTER-1-...", "10.0.0.50"
+
+SUDO = """#!/bin/sh
+[ "$1" != -u ] || { user=$2; shift 2; exec setpriv --reuid "$user" --regid "$user" --init-groups "$@"; }
+exec "$@"
+"""
+SYSTEMCTL = """#!/usr/bin/python3
+import os, pathlib, select, signal, socket, subprocess, sys
+
+def stop(pid_file, number):
+    process = os.pidfd_open(int(pathlib.Path(pid_file).read_text()))
+    signal.pidfd_send_signal(process, number)
+    select.select([process], [], [])
+
+def start_agent():
+    notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+    notify.bind("\\0notify")
+    log = open(os.environ["AGENT_LOG"], "ab")
+    agent = subprocess.Popen(["muster", "agent", "--config", "/etc/muster/muster.yaml"], cwd="/",
+                             stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
+                             env={"PATH": os.environ["PATH"], "NOTIFY_SOCKET": "@notify"})
+    pathlib.Path("/run/muster.pid").write_text(str(agent.pid))
+    while b"READY=1" not in notify.recv(4096):
+        pass
+
+match " ".join(sys.argv[1:]):
+    case "enable --now muster":
+        start_agent()
+    case "restart muster":
+        stop("/run/muster.pid", signal.SIGUSR1)
+        start_agent()
+    case "enable --now nginx" | "start nginx":
+        if not os.path.exists("/run/nginx.pid"):
+            subprocess.run(["nginx"], check=True)
+    case "stop nginx":
+        stop("/run/nginx.pid", signal.SIGTERM)
+    case "disable --now haproxy":
+        pass
+    case other:
+        sys.exit(f"no stand-in for systemctl {other}")
+"""
+# What the post-installation script of a package leaves on a machine.
+POSTINST = {
+    "nginx": "mkdir -p /var/lib/nginx /var/log/nginx /var/www/html && echo $NODE >/var/www/html/index.html",
+    "postgresql-15": "rm -rf /etc/postgresql && "
+                     "install -d -o postgres -g postgres /etc/postgresql /var/lib/postgresql /run/postgresql && "
+                     "pg_createcluster 15 main -- --no-sync",
+}
+
+Step = collections.namedtuple("Step", "heading where command files")
+
+
+def steps_of(page):
+    """The commands of a page, in order. Fails if the page has a command outside of a `sh` block."""
+    text, steps, files = page.read_text(), [], {}
+    if stray := COMMAND_IN_PROSE.findall(BLOCK.sub("", text)):
+        raise harness.Failure(f"{page.name}: no test runs {stray}")
+    for block in BLOCK.finditer(text):
+        heading = re.findall(r"^## (.*)", text[:block.start()], re.MULTILINE)[-1]
+        first, body = block[2].split("\n", 1)
+        if block[1] == "yaml" and re.fullmatch(r"# \S+", first):
+            files[first[2:]] = block[2]
+        elif block[1] == "sh" and first.startswith("# on "):
+            for command in COMMAND.findall(body):
+                steps.append(Step(heading, first[5:], command, files))
+                files = {}
+        else:
+            raise harness.Failure(f"{page.name}: a block under {heading!r} names neither a machine nor a file")
+    if files:
+        raise harness.Failure(f"{page.name}: no command uses {list(files)}")
+    return steps
+
+
+def memory_directory():
+    """Each machine has a copy of /etc, which takes seconds to write and remove on a busy disk."""
+    usable = os.path.isdir("/dev/shm") and not os.statvfs("/dev/shm").f_flag & os.ST_NOEXEC
+    return "/dev/shm" if usable else None
+
+
+class Host(Machine):
+    """A machine that also has its own copy of each directory that a recipe writes to."""
+
+    def __init__(self, name, address, directory):
+        super().__init__(address, directory)
+        self.name, self.on = name, True
+        self.environment = {"PATH": f"{directory}/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "NODE": name,
+                            "AGENT_LOG": str(self.log), "HOME": "/srv/home"}
+        for program, text in (("sudo", SUDO), ("systemctl", SYSTEMCTL)):
+            path = directory / "bin" / program
+            path.unlink()
+            path.write_text(text)
+            path.chmod(0o755)
+
+    def prepare(self, shared):
+        self.shell("set -e; for own in /run /srv /usr/local/bin /usr/share/doc /var/log /var/www; do "
+                   "[ ! -d $own ] || mount -t tmpfs -o mode=755 tmpfs $own; done; "
+                   f"mkdir /srv/home /srv/shared; mount --bind {shared} /srv/shared; "
+                   f"cp -r {harness.ROOT}/systemd/examples /usr/share/doc/muster")
+
+    def run(self, command, text=""):
+        """The output of a command that must succeed."""
+        try:
+            done = subprocess.run(
+                ["nsenter", "-t", self.inside, "-n", "-m", "-p", "--", "sh", "-c", f"cd || exit\n{command}"],
+                input=text, capture_output=True, text=True, env=self.environment, timeout=60 * harness.SCALE)
+        except subprocess.TimeoutExpired as late:
+            raise harness.Failure(f"on {self.name}: {command}: did not end\n{late.stdout}") from None
+        if done.returncode:
+            raise harness.Failure(f"on {self.name}: {command}: {done.returncode}\n{done.stdout}{done.stderr}")
+        return done.stdout
+
+    def journal(self):
+        return self.log.read_text(errors="replace") if self.log.exists() else ""
+
+
+class Recipe:
+    """The nodes and a workstation, which is also the client and the switch."""
+    page, names = None, ("n1", "n2", "n3")
+
+    def setUp(self):
+        if os.geteuid() != 0:
+            self.skipTest("only root can make machines of their own")
+        self.steps, self.token = steps_of(RECIPES / self.page), ""
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-recipe-", dir=memory_directory()))
+        self.addCleanup(shutil.rmtree, self.directory)
+        self.shared = self.directory / "shared"
+        self.shared.mkdir()
+        self.workstation = self.add_host("workstation", "10.0.0.254")
+        self.workstation.run("ip link add lan type bridge && ip address add 10.0.0.254/24 dev lan && "
+                             "ip link set lan up")
+        self.nodes = {name: self.add_host(name, f"10.0.0.{name[1:]}") for name in self.names}
+        for name, node in self.nodes.items():
+            subprocess.run(["ip", "link", "add", name, "netns", self.workstation.inside, "type", "veth",
+                            "peer", "name", "eth0", "netns", node.inside], check=True)
+            self.workstation.run(f"ip link set {name} master lan up")
+            node.run(f"ip address add {node.address}/24 dev eth0 && ip link set eth0 up")
+        self.admin = self.nodes["n1"]
+
+    def tearDown(self):
+        for node in self.nodes.values():
+            self.assertNotRegex(node.journal(), harness.FINDINGS)
+
+    def add_host(self, name, address):
+        host = Host(name, address, self.directory / name)
+        self.addCleanup(host.close)
+        host.prepare(self.shared)
+        return host
+
+    def create_cluster(self):
+        """A secured cluster of three masters, and a token for the workstation, as in INSTALLING.md."""
+        first, *others = self.nodes.values()
+        first.run(f"muster init --name n1 --advertise {first.address} && systemctl enable --now muster")
+        token = self.wait_for(lambda: first.run("muster token create --role master --uses 2"), "a join token").strip()
+        for node in others:
+            node.run(f"muster join --token {token} --name {node.name} --advertise {node.address} {first.address}:7948 "
+                     "&& systemctl enable --now muster")
+        self.workstation.run("umask 077; cat >admin.token", first.run("muster token create --role admin"))
+        self.workstation.run("cat >ca.pem", first.run("cat /var/lib/muster/identity/ca.pem"))
+        self.workstation.environment.update(MUSTER_TOKEN_FILE="admin.token", MUSTER_CA="ca.pem",
+                                            MUSTER_HTTP_ADDRESS=f"{first.address}:7948")
+        self.admin = self.workstation
+        self.wait_for(lambda: len(re.findall(r"^n\d +(leader|follower) ", self.admin.run("muster masters"),
+                                             re.MULTILINE)) == 3, "three masters with a vote")
+
+    def wait_for(self, condition, what):
+        def journals():
+            return "\n".join(f"--- {name}\n{node.journal()[-3000:]}" for name, node in self.nodes.items())
+        return harness.wait_for(condition, what, 60, 0.1, journals)
+
+    def hosts(self, where):
+        if where in ("your workstation", "a client"):
+            return [self.workstation]
+        if where == "the active node":
+            return [self.nodes[self.holder()]]
+        return [self.nodes[name] for name in re.split(", | and ", where)]
+
+    def follow(self, heading, until=None):
+        """Runs the next section of the page, and returns the last output of each command.
+
+        `until` maps the beginning of a command to a regular expression. That command is repeated until its output
+        matches, as a reader would repeat it. Every other command must succeed at once.
+        """
+        self.assertEqual(self.steps[0].heading, heading)
+        outputs = {}
+        while self.steps and self.steps[0].heading == heading:
+            outputs.update(self.next_command(until))
+        self.assertEqual([start for start in until or {} if not any(line.startswith(start) for line in outputs)], [])
+        return outputs
+
+    def next_command(self, until=None):
+        step = self.steps.pop(0)
+        command = step.command.replace(TOKEN, self.token)
+        wanted = next((pattern for start, pattern in (until or {}).items() if command.startswith(start)), None)
+        for host in self.hosts(step.where):
+            for name, text in step.files.items():
+                host.run(f"cat >{name}", text)
+            if command.startswith("sudo apt install "):
+                output = self.install(host, command.split()[3:])
+            elif wanted:
+                output = self.repeat(host, command, wanted)
+            else:
+                output = host.run(command)
+            self.token = next(iter(re.findall(r"MUSTER-1-\S+", output)), self.token)
+        return {step.command: output}
+
+    def repeat(self, host, command, pattern):
+        def matching():
+            output = host.run(command)
+            if not re.search(pattern, output, re.MULTILINE):
+                raise harness.Failure(output)
+            return output
+        return self.wait_for(matching, f"{pattern!r} from {command}")
+
+    def install(self, host, packages):
+        for package in packages:
+            status = subprocess.run(["dpkg", "-s", package], capture_output=True, text=True).stdout
+            # The unversioned PostgreSQL packages only depend on the versioned ones.
+            if package == "postgresql-client" and not status:
+                status = subprocess.run(["dpkg", "-s", f"{package}-15"], capture_output=True, text=True).stdout
+            self.assertIn("Status: install ok installed", status, package)
+            host.run(POSTINST.get(package, "true"))
+        return ""
+
+    def assert_all_was_run(self):
+        self.assertEqual(self.steps, [])
+
+    def holder(self):
+        """The one running node that has the floating IP."""
+        def holders():
+            found = [name for name, node in self.nodes.items()
+                     if node.on and f" {FLOATING_IP}/" in node.run("ip address show eth0")]
+            return found if len(found) == 1 else None
+        return self.wait_for(holders, "one node to have the floating IP")[0]
+
+    def instances(self, workload):
+        """The instances that are ready."""
+        shown = json.loads(self.admin.run(f"muster workloads {workload} -o json"))
+        return [one for one in shown["instances"] if one["phase"] == "ready" and not one["lost"]]
+
+    def power_off(self, name):
+        self.workstation.run(f"ip link set {name} down")
+        self.nodes[name].close()
+        self.nodes[name].on = False
+        survivor = next(node for node in self.nodes.values() if node.on)
+        self.workstation.environment["MUSTER_HTTP_ADDRESS"] = f"{survivor.address}:7948"
+
+
+class WebService(Recipe, unittest.TestCase):
+    page = "web-service.md"
+
+    def test_the_shop_answers_after_the_loss_of_the_node_with_the_floating_ip(self):
+        self.create_cluster()
+        self.follow("Install the application")
+        self.follow("Turn on the load balancer")
+        self.follow("Start the service", {"curl": "^Welcome to the shop$"})
+        self.assertEqual({one["node"] for one in self.instances("shop")}, set(self.nodes))
+
+        first = self.holder()
+        self.next_command({"muster workloads shop-ip": rf" {first} .* active "})
+        self.power_off(first)
+        self.follow("Test a failover", {"curl": "^Welcome to the shop$", "muster workloads shop": "3 of 3 ready"})
+        self.assertNotEqual(self.holder(), first)
+        self.wait_for(lambda: sum(one["node"] != first for one in self.instances("shop")) == 3, "the replacement")
+        for _ in range(6):
+            self.workstation.run(f"curl -fsS -H 'Host: shop.example' http://{FLOATING_IP}/")
+        self.assert_all_was_run()
+
+
+class FloatingIp(Recipe, unittest.TestCase):
+    page, names = "floating-ip.md", ("n1", "n2")
+
+    def wait_served_by(self, name):
+        self.repeat(self.workstation, f"curl -fsS -m 1 http://{FLOATING_IP}/", f"^{name}$")
+
+    def wait_both_ready(self):
+        self.wait_for(lambda: len(self.instances("vip")) == 2, "both instances to be ready")
+
+    def test_the_address_leaves_a_stopped_nginx_and_a_dead_master(self):
+        self.follow("Create the cluster")
+        self.follow("Add the floating IP", {"sudo muster workloads": " active "})
+        self.wait_both_ready()
+        first = self.holder()
+        second, = set(self.nodes) - {first}
+        self.wait_served_by(first)
+
+        self.follow("Test a failover", {"curl": f"^{second}$"})
+        self.wait_both_ready()
+        self.assertEqual(self.holder(), second)
+        self.assert_all_was_run()
+
+        # The hard case: the node that dies has the address and is the only master.
+        if second != "n1":
+            self.nodes[second].run("systemctl stop nginx")
+            self.wait_served_by("n1")
+            self.nodes[second].run("systemctl start nginx")
+            self.wait_both_ready()
+        self.power_off("n1")
+        self.wait_served_by("n2")
+
+
+@unittest.skipUnless(os.path.exists("/usr/lib/postgresql/15/bin/postgres"), "the recipe is for PostgreSQL 15")
+class PostgreSQL(Recipe, unittest.TestCase):
+    page = "postgresql.md"
+
+    def wait_primary(self, name):
+        question = "select count(*) from pg_stat_replication where state = 'streaming'"
+        self.repeat(self.workstation, f'psql -XAt -h {self.nodes[name].address} -U postgres -c "{question}"', "^2$")
+        self.assertEqual(self.holder(), name)
+
+    def test_rows_survive_a_switch_and_a_failover(self):
+        self.create_cluster()
+        self.follow("Install PostgreSQL")
+        self.follow("Start the group")
+        self.wait_primary("n1")
+        self.follow("Switch over", {"muster workloads": r"3 of 3 ready(.*\n)*.* n2 .* active "})
+        self.wait_primary("n2")
+
+        self.power_off("n2")
+        self.assertNotEqual(self.holder(), "n2")
+        outputs = self.follow("Test a failover", {'psql -h 10.0.0.50 -U postgres -c "insert': "^INSERT 0 1$"})
+        rows = next(output for command, output in outputs.items() if "select" in command)
+        self.assertRegex(rows, r" book\n pen\n\(2 rows\)")
+        self.assert_all_was_run()
+
+
+class NightlyJob(Recipe, unittest.TestCase):
+    page = "nightly-job.md"
+
+    def test_it_writes_an_archive_also_after_the_loss_of_its_node(self):
+        (self.shared / "uploads").mkdir()
+        (self.shared / "uploads/photo").write_text("a cat")
+        self.create_cluster()
+        self.follow("Install the script")
+        self.follow("Schedule the job", {"muster job list": r"^archive .*30 2 \* \* \*"})
+        outputs = self.follow("Run it now", {"muster job runs": " succeeded ", "muster logs": "wrote "})
+        first = re.search(r"wrote /srv/shared/\S+ on (n\d)", outputs["muster logs archive"])[1]
+
+        self.power_off(first)
+        self.repeat(self.admin, "muster nodes", rf"^{first} .*failed")
+        self.follow("Test a failover", {"muster job runs": r" succeeded .*\n.* succeeded "})
+        self.assert_all_was_run()
+        archives = list(self.shared.glob("uploads-*.tar.gz"))
+        self.assertGreaterEqual(len(archives), 2)  # three if the test runs at 02:30
+        for path in archives:
+            with tarfile.open(path) as archive:
+                self.assertEqual(archive.extractfile("uploads/photo").read(), b"a cat")
+
+
+class Pages(unittest.TestCase):
+    def test_each_recipe_has_a_test(self):
+        self.assertEqual({page.name for page in RECIPES.glob("*.md")}, {test.page for test in Recipe.__subclasses__()})
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -47,7 +47,9 @@ class SingleNode(unittest.TestCase):
         machine = Machine("127.0.0.1", directory)
         self.addCleanup(machine.close)
         own = [step for step in steps(text) if step[0].split("  #")[0].strip() not in self.RUN_ELSEWHERE]
-        (directory / "steps").write_text("\n".join(["set -ex", *(command for command, _ in own), "wait %1"]))
+        # Without the trap, the agent keeps the output open after a failed command, and hides it behind a timeout.
+        script = ["set -ex", "trap 'kill %1' ERR", *(command for command, _ in own), "wait %1"]
+        (directory / "steps").write_text("\n".join(script))
         output = machine.shell(f"cd {directory} && TMPDIR={directory} bash steps && ! pgrep -f 'slee[p] 1h|http[.]server'",
                                timeout=60)
         for _, shown in own:

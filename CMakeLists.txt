@@ -189,10 +189,10 @@ function(muster_folder folder)
 endfunction()
 
 muster_folder(base DRIVER_LINK protobuf::libprotobuf-lite yaml-cpp PkgConfig::CURL PkgConfig::SQLITE
-              PkgConfig::SYSTEMD OpenSSL::Crypto ${ABSL_ARCHIVES})
+              PkgConfig::SYSTEMD PkgConfig::RE2 OpenSSL::SSL OpenSSL::Crypto ${ABSL_ARCHIVES})
 muster_folder(collector PURE_LINK base_core DRIVER_LINK base prometheus-cpp::core PkgConfig::ISAL
               Threads::Threads)
-muster_folder(health PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto)
+muster_folder(health PURE_LINK base_core DRIVER_LINK base PkgConfig::LDNS OpenSSL::Crypto Threads::Threads)
 muster_folder(identity PURE_LINK base_core DRIVER_LINK base OpenSSL::SSL OpenSSL::Crypto)
 muster_folder(workloads PURE_LINK base_core DRIVER_LINK base)
 muster_folder(failover PURE_LINK workloads_core ${MUSTER_RAFT} DRIVER_LINK base OpenSSL::Crypto)

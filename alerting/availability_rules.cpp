@@ -82,8 +82,8 @@ bool is_harmful(const ClusterState& state, const NodeRecord& node, const Surroun
 
 bool is_wanted(const ClusterState& state, const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
-  const bool runs = !spec.command.empty() || !spec.unit.empty() || !spec.image.empty();
-  if (!runs || spec.job || record.unmanaged || spec.restart.when == RestartWhen::Never)
+  if (!has_instances(spec) || spec.job || record.unmanaged ||
+      spec.restart.when == RestartWhen::Never)
     return false;
   const Placements copies = placements_of(state, spec.name);
   const auto has_succeeded = [](const Placement* copy) {

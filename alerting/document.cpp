@@ -2,6 +2,9 @@
 
 #include <set>
 
+#include <nlohmann/json.hpp>
+
+#include "base/json_text.h"
 #include "base/problem.h"
 
 namespace muster::alerting {
@@ -46,6 +49,12 @@ Document with_secrets(Document document,
                                 (value ? "it is not one line of text" : value.error().text));
   });
   return document;
+}
+
+std::string with_node_labels(std::string for_nodes,
+                             const std::map<std::string, std::string>& labels) {
+  if (for_nodes.size() <= 2) return for_nodes;  // it has no rules
+  return for_nodes.insert(1, R"("node_labels": )" + write_json(nlohmann::json(labels)) + ", ");
 }
 
 }  // namespace muster::alerting

@@ -138,4 +138,8 @@ struct Reading {                // of a document
 using ReadDocument =
     std::function<Result<std::shared_ptr<const Document>>(std::string_view text, const Reading&)>;
 
+// Document::for_nodes with NodeRules::node_labels.
+[[nodiscard]] std::string with_node_labels(std::string for_nodes,
+                                           const std::map<std::string, std::string>& labels);
+
 }  // namespace muster::alerting

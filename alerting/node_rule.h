@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "alerting/alert.h"
@@ -29,7 +30,7 @@ enum class Take {
 struct Measure {
   std::string series{};  // of the history: "memory_used", "filesystem_used:/var", "disk_busy:*"
   std::string metric{};  // without a series: a name on /metrics
-  Matchers matchers{};   // of its samples
+  Matchers matchers{};  // of its samples; of a series: device, and mountpoint and fstype of a mount
   Take take = Take::Last;
   Duration over{0};  // not 0 unless Last or Count
   Duration ahead{0};
@@ -65,6 +66,13 @@ struct NodeRules {  // what agents get of the document
   std::vector<NodeRule> rules;
   bool builtin = true;
   std::vector<std::string> certificates;  // paths, with * ? [
+  // All labels of the node that gets it, if `muster node label` has changed some.
+  std::optional<Labels> node_labels{};
 };
+
+inline constexpr std::string_view kNodeNotSelected = "`nodes` selects no node";
+[[nodiscard]] inline std::string cannot_fire_text(const NodeRule& rule, std::string_view why) {
+  return "rule " + rule.alert + " cannot fire: " + std::string(why);
+}
 
 }  // namespace muster::alerting

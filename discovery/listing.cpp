@@ -91,19 +91,27 @@ void Listing::follow(const ClusterState& state) {
     if (const auto* either = is != nullptr ? is : was) concern(placements_on(state, either->first));
     follow_node(value_of(was), value_of(is));
   });
+  std::set<std::string> probed;  // workloads whose external endpoints may have another state
+  state.checks.changes_since(state_.checks, [&](const auto* was, const auto* is) {
+    const std::string& workload = (is != nullptr ? is : was)->second.spec.workload;
+    if (!workload.empty()) probed.insert(workload);
+  });
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     concern(placements_of(state, (is != nullptr ? is : was)->first));
     follow_workload(was != nullptr ? &was->second.spec : nullptr,
                     is != nullptr ? &is->second.spec : nullptr);
     if (was != nullptr) services.insert(listed_as(was->second.spec));
     if (is != nullptr) services.insert(listed_as(is->second.spec));
+    if (is != nullptr && !is->second.spec.external.empty()) probed.insert(is->first);
   });
+  for (const std::string& workload : probed) follow_external(workload, state);
   for (const InstanceId instance : copies) follow_copy(instance, state);
   services.erase("");
   for (const std::string& service : services) restate(service, state);
   state_.placements = state.placements;
   state_.nodes = state.nodes;
   state_.workloads = state.workloads;
+  state_.checks = state.checks;
 }
 
 void Listing::follow_node(const NodeRecord* was, const NodeRecord* is) {
@@ -127,9 +135,19 @@ void Listing::follow_workload(const WorkloadSpec* was, const WorkloadSpec* is) {
   }
   if (const std::string service = is != nullptr ? listed_as(*is) : ""; !service.empty()) {
     workloads_[service].insert(is->name);
-    for (const Address& address : is->external) {
-      put(service, id_of(is->name, address), {is->name, "", address, weight_of(*is)});
-    }
+  }
+}
+
+void Listing::follow_external(const std::string& workload, const ClusterState& state) {
+  const std::string service = listed_as(state, workload);
+  if (service.empty()) return;
+  const WorkloadSpec& spec = state.workloads.at(workload).spec;
+  for (const Address& address : spec.external) {
+    const auto check = state.checks.find(endpoint_check_name(workload, address));
+    const bool fails = check != state.checks.end() && check->second.state == CheckState::Failing;
+    put(service, id_of(workload, address),
+        {workload, "", address, weight_of(spec),
+         fails ? EndpointState::NotReady : EndpointState::Ready});
   }
 }
 

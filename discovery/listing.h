@@ -21,12 +21,13 @@ class Listing {
  private:
   void follow_node(const NodeRecord* was, const NodeRecord* is);
   void follow_workload(const WorkloadSpec* was, const WorkloadSpec* is);
+  void follow_external(const std::string& workload, const ClusterState& state);
   void follow_copy(InstanceId instance, const ClusterState& state);
   void restate(const std::string& service, const ClusterState& state);
   void put(const std::string& service, EndpointId id, Endpoint endpoint);
   void erase(std::string_view service, EndpointId id);
 
-  ClusterState state_;                                      // its nodes, workloads and placements
+  ClusterState state_;  // its nodes, workloads, placements, checks
   std::map<std::string, std::set<std::string>> workloads_;  // by service
   Services services_;
 };

@@ -99,6 +99,7 @@ std::vector<rpc::Assignment> assignments_of(const ClusterState& state, const Nod
       item.spec.env["MUSTER_RUN_NUMBER"] = std::to_string(placement.run);
     }
     item.active = placement.active;
+    item.released = placement.released;
     item.pins = placement.pins;
     item.turn = placement.turn;
     if (item.spec.group) {

@@ -15,9 +15,11 @@ std::int64_t milliseconds(WallTime at) { return at.time_since_epoch().count(); }
 
 json token_json(const TokenRecord& token) {
   const bool join = token.kind == TokenKind::Join;
+  const bool ping = token.kind == TokenKind::Ping;
   return {{"id", token.id},
           {"kind", join ? "join" : "api"},
-          {"role", join ? json() : json(to_text(token.role))},
+          {"role", join ? json() : json(ping ? kPingRole : to_text(token.role))},
+          {"check", ping ? json(token.check) : json()},
           {"join", join ? json(to_text(token.node_role)) : json()},
           {"uses_left", join ? json(token.uses_left) : json()},
           {"description", token.description},

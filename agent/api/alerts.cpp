@@ -164,6 +164,7 @@ ApiResponse alert_list(const ViewRead& read) {
   }
   return indexed(ok_json({{"alerts", std::move(list)},
                           {"without_rules", nodes_without_rules(read.state())},
+                          {"warnings", read.master().rule_warnings.texts},
                           {"stale", !read.master().has_leader},
                           {"index", read.state().index}}),
                  read.state());
@@ -203,6 +204,8 @@ ApiResponse alert_document(const ViewRead& read) {
        {"revision", kept.revision},
        {"applied_at", time_json(kept.applied_at)},
        {"applied_by", kept.applied_by},
+       {"warnings", read.master().rule_warnings.texts},
+       {"warnings_pending", read.master().rule_warnings.pending},
        {"over_max", duration_text(alerting::reading_for(read.state()).over_max)},
        {"stale", !read.master().has_leader}});
 }

@@ -61,6 +61,7 @@ void Changes::observe(const std::shared_ptr<const View>& view) {
   note(Topic::Config, placements || differs(&ClusterState::workloads) ||
                           differs(&ClusterState::sets) || differs(&ClusterState::secrets) ||
                           differs(&ClusterState::rollout));
+  note(Topic::Checks, differs(&ClusterState::checks));
   note(Topic::Leases, differs(&ClusterState::leases));
   note(Topic::Tokens, differs(&ClusterState::tokens));
   note(Topic::UserCertificates,

@@ -17,9 +17,10 @@ namespace {
 std::string workloads_of(const std::vector<CommandBody>& writes) {
   std::string text;
   for (const CommandBody& write : writes) {
-    const auto* put = std::get_if<PutWorkload>(&write);
-    if (put == nullptr) continue;
-    text += (text.empty() ? "workload " : ", ") + put->spec.name;
+    if (const auto* put = std::get_if<PutWorkload>(&write))
+      text += (text.empty() ? "workload " : ", ") + put->spec.name;
+    if (const auto* put = std::get_if<PutCheck>(&write))
+      text += (text.empty() ? "check " : ", check ") + put->spec.name;
   }
   return text;
 }
@@ -99,15 +100,36 @@ ApiResponse put_workloads(Request& request) {
     return problem(Error{Code::InvalidArgument, "comment: expected a line of at most " +
                                                     std::to_string(kCommentBytesMax) + " bytes"});
   for (CommandBody& write : *writes) {
-    std::get<PutWorkload>(write).comment = comment;
-    std::get<PutWorkload>(write).retry = request.query.has("retry");
+    auto* put = std::get_if<PutWorkload>(&write);
+    if (put == nullptr) continue;
+    put->comment = comment;
+    put->retry = request.query.has("retry");
   }
   return propose_each(request, std::move(*writes));
 }
 
+ApiResponse put_checks(Request& request) {
+  auto writes = request.workloads();
+  if (!writes) return problem(writes.error());
+  request.subject = workloads_of(*writes);
+  if (const auto* workload = std::get_if<PutWorkload>(&writes->front()))
+    return problem(Error{Code::InvalidArgument,
+                         workload->spec.name + " is a workload: a check has `kind: Check`"});
+  return propose_each(request, std::move(*writes));
+}
+
+ApiResponse delete_check(Request& request) {
+  if (request.name.size() > kCheckNameBytesMax) return none_called("check", request.name);
+  return propose_only(request, DeleteCheck{request.name});
+}
+
+ApiResponse ping_check(Request& request) {
+  return propose_about("check", request, PingCheck{request.name});
+}
+
 ApiResponse stop_workload(Request& request) {
   if (!valid_name(request.name)) return none_called("workload", request.name);
-  return propose_each(request, {StopWorkload{request.name}});
+  return propose_each(request, {StopWorkload{request.name, request.query.has("keep")}});
 }
 
 ApiResponse restart_workload(Request& request) {

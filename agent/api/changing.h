@@ -20,6 +20,10 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse forget_node(Request& request);
 [[nodiscard]] ApiResponse revoke_node(Request& request);
 
+[[nodiscard]] ApiResponse put_checks(Request& request);
+[[nodiscard]] ApiResponse delete_check(Request& request);
+[[nodiscard]] ApiResponse ping_check(Request& request);
+
 [[nodiscard]] ApiResponse drain_node(Request& request);
 [[nodiscard]] ApiResponse cordon_node(Request& request);
 [[nodiscard]] ApiResponse uncordon_node(Request& request);

@@ -27,9 +27,14 @@ std::uint32_t version_of(const CommandBody& body) {
   const auto* put = std::get_if<PutSilence>(&body);
   const bool regex = put != nullptr && std::any_of(put->silence.matchers.begin(),
                                                    put->silence.matchers.end(), is_regex);
+  const auto* token = std::get_if<PutToken>(&body);
+  const auto* stop = std::get_if<StopWorkload>(&body);
+  if ((token != nullptr && token->token.kind == TokenKind::Ping) || (stop != nullptr && stop->keep))
+    return kChecksSince;
   const auto* workload = std::get_if<PutWorkload>(&body);
-  if (workload != nullptr && (workload->retry || !workload->comment.empty())) return kRolloutsSince;
   const std::uint32_t spec = workload != nullptr ? read_since(workload->spec) : 1;
+  if (workload != nullptr && (workload->retry || !workload->comment.empty()))
+    return std::max(kRolloutsSince, spec);
   return std::max(regex ? 4U : kind_of(body).since, spec);
 }
 

@@ -42,6 +42,7 @@ struct Credentials {
   std::string_view authorization;           // of the header of this name
   std::string address;                      // of the client, numeric, without a port
   std::optional<UserIdentity> certificate;  // that the client proved to have
+  std::string pinged{};  // the check that the request pings; empty: it does something else
 };
 
 struct WriteRequest {

@@ -70,7 +70,7 @@ struct Request {
   virtual ApiResponse follow(LiveTopics topics) = 0;
 
   // What needs a library:
-  // One PutWorkload for each document of the body. InvalidArgument: every problem of it.
+  // A PutWorkload or PutCheck for each document of the body. InvalidArgument: every problem of it.
   [[nodiscard]] virtual Result<std::vector<CommandBody>> workloads() const = 0;
   [[nodiscard]] virtual alerting::WholeMatch whole_match() const = 0;
   // All that the masters keep, as `muster snapshot` saves it. DataLoss: it could not be loaded

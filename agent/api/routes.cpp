@@ -8,6 +8,7 @@
 #include "agent/api/alerts.h"
 #include "agent/api/api.h"
 #include "agent/api/changing.h"
+#include "agent/api/checks.h"
 #include "agent/api/failovers.h"
 #include "agent/api/jobs.h"
 #include "agent/api/kv.h"
@@ -36,6 +37,8 @@ constexpr std::size_t kPosted = std::size_t{4} << 20;
 constexpr std::string_view kAmFilters = "filter,receiver,active,silenced,inhibited";
 constexpr std::string_view kListing = "stale,index,wait";
 constexpr std::string_view kOwnListing = "index,wait";
+
+constexpr std::string_view kPingPath = "/v1/checks/{name}/ping";
 
 constexpr auto kViewer = Role::Viewer;
 constexpr auto kOperator = Role::Operator;
@@ -92,7 +95,7 @@ constexpr std::array kRoutes{
           FromAgent{put_workloads}, kSpecs},
     Route{"GET", "/v1/workloads/{name}", Source::Cluster, kViewer, kListing,
           FromView{one_workload, Topic::Workloads}},
-    Route{"DELETE", "/v1/workloads/{name}", Source::Change, kOperator, "",
+    Route{"DELETE", "/v1/workloads/{name}", Source::Change, kOperator, "keep",
           FromAgent{stop_workload}},
     Route{"POST", "/v1/workloads/{name}/restart", Source::Change, kOperator, "",
           FromAgent{restart_workload}, kSmall},
@@ -112,6 +115,15 @@ constexpr std::array kRoutes{
           FromView{scale_status}},
     Route{"POST", "/v1/workloads/{name}/scale", Source::Change, kOperator, "",
           FromAgent{scale_workload}, kSmall},
+    Route{"GET", "/v1/checks", Source::Cluster, kViewer, kListing,
+          FromView{check_list, Topic::Checks}},
+    Route{"POST", "/v1/checks", Source::Change, kOperator, "", FromAgent{put_checks}, kSpecs},
+    Route{"GET", "/v1/checks/{name}", Source::Cluster, kViewer, kListing,
+          FromView{one_check, Topic::Checks}},
+    Route{"DELETE", "/v1/checks/{name}", Source::Change, kOperator, "", FromAgent{delete_check}},
+    Route{"POST", kPingPath, Source::Change, kOperator, "", FromAgent{ping_check}, kSmall},
+    Route{"GET", "/v1/why/check/{name}", Source::Cluster, kViewer, kListing,
+          FromView{why_check, Topic::Checks}},
     Route{"GET", "/v1/jobs", Source::Cluster, kViewer, kListing,
           FromView{job_list, Topic::Workloads}},
     Route{"GET", "/v1/jobs/{name}", Source::Cluster, kViewer, kListing,
@@ -312,6 +324,12 @@ std::string node_asked(std::string_view path) {
   if (!path.starts_with("/v1/nodes/")) return "";
   RouteMatch match = find_route("GET", path);
   return match.route != nullptr && match.route->source == Source::Node ? std::move(match.name) : "";
+}
+
+std::string check_pinged(std::string_view method, std::string_view path) {
+  if (!path.starts_with("/v1/checks/")) return "";
+  RouteMatch match = find_route(method, path);
+  return match.route != nullptr && match.route->path == kPingPath ? std::move(match.name) : "";
 }
 
 Source source_of(const Route& route, const Query& query) {

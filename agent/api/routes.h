@@ -33,9 +33,10 @@ enum class Topic {
   GossipKeys,
   Alerts,
   Services,
-  Config
+  Config,
+  Checks
 };
-inline constexpr std::size_t kTopics = 14;
+inline constexpr std::size_t kTopics = 15;
 
 // Where the answer comes from.
 enum class Source {
@@ -84,6 +85,9 @@ struct RouteMatch {
 
 // Who has to answer a read of this path, if its source is Node; else empty.
 [[nodiscard]] std::string node_asked(std::string_view path);
+
+// The check that this request pings; empty: it does something else.
+[[nodiscard]] std::string check_pinged(std::string_view method, std::string_view path);
 
 // Route::source; but of a service every agent knows by itself.
 [[nodiscard]] Source source_of(const Route& route, const Query& query);

@@ -16,7 +16,10 @@ std::string why_listed(const View& view, const ServiceTerms& terms, const Endpoi
   switch (view.services.state_of(endpoint)) {
     case EndpointState::Ready: break;
     case EndpointState::Starting: return "it is starting";
-    case EndpointState::NotReady: return "it runs, and is not ready";
+    case EndpointState::NotReady:
+      if (!endpoint.node.empty()) return "it runs, and is not ready";
+      return "its probe fails: see `muster why check " +
+             endpoint_check_name(endpoint.workload, endpoint.address) + "`";
     case EndpointState::Backoff: return "it has ended, and waits to be started again";
     case EndpointState::Stopping: return "it is being stopped; open connections go on";
     case EndpointState::Standby: return "it is not the active member of its group";
@@ -30,7 +33,7 @@ std::string why_listed(const View& view, const ServiceTerms& terms, const Endpoi
       ip && address && ip->six != address->six) {
     return "the service IP does not lead to it: only one of the two is of IPv6";
   }
-  if (endpoint.node.empty()) return "it is external: it is not probed";
+  if (endpoint.node.empty()) return "it is external, and no probe of it fails";
   if (!ip) {
     return "it is ready; DNS, load balancers and service IPs need a numeric node.address there";
   }

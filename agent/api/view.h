@@ -24,6 +24,7 @@
 #include "base/time.h"
 #include "discovery/service_list.h"
 #include "failover/autoscale/autoscaler.h"
+#include "health/checks/check_runner.h"
 #include "health/membership/member_history.h"
 #include "health/membership/swim_types.h"
 
@@ -70,6 +71,11 @@ struct Leaderless {    // a master that knows no leader
 // By workload that is not as wanted: what has to happen first, for people.
 using Waits = CowMap<std::string, std::string>;
 
+struct RuleWarnings {  // about rules of the alerting configuration that no node can evaluate
+  std::vector<std::string> texts{};
+  bool pending = false;  // some node has not evaluated the present rules yet
+};
+
 struct MasterView {  // only on masters
   raft::Role role = raft::Role::Follower;
   raft::Term term = 0;
@@ -91,6 +97,8 @@ struct MasterView {  // only on masters
   std::shared_ptr<const Waits> waits;                  // null: only the coordinator knows
   std::shared_ptr<const failover::Scalings> scalings;  // likewise
   std::map<NodeName, std::string> unreachable;         // and why; only the coordinator knows
+  CheckObservations checks;                            // likewise
+  RuleWarnings rule_warnings;                          // likewise
   alerting::WholeMatch whole_match{};                  // for silences; any thread
   std::string external_url{};                          // that its notifications name
   Brakes brakes{};                                     // as this master is set
@@ -149,6 +157,7 @@ struct View {
   std::uint64_t member_changes = 0;  // likewise: rises whenever something in `members` changes
   int health_score = 0;              // 0 (well) to health::kHealthScoreMax
   std::map<InstanceId, InstanceView> instances;
+  health::LastRuns checks;          // that run here
   bool settled = false;             // the coordinator has said what is wanted here
   std::vector<std::string> images;  // that it wants to be pulled ahead
   discovery::ServiceList services;

@@ -206,7 +206,7 @@ Result<CommandBody> release_of(const std::string& name, const std::string& holde
 }
 
 Result<TokenRecord> parse_token_request(std::string_view body, WallTime now) {
-  auto fields = Fields::parse(body, {"role", "join", "uses", "ttl", "description"});
+  auto fields = Fields::parse(body, {"role", "join", "uses", "ttl", "description", "check"});
   if (!fields) return tl::unexpected<Error>(fields.error());
   TokenRecord token;
   auto description = fields->text("description", false, kCommentBytesMax);
@@ -228,12 +228,19 @@ Result<TokenRecord> parse_token_request(std::string_view body, WallTime now) {
     if (!uses) return tl::unexpected<Error>(uses.error());
     if (*uses == 0) return wrong("uses", "at least 1");
     token.uses_left = static_cast<std::uint32_t>(*uses);
+  } else if (*word == kPingRole) {
+    token.kind = TokenKind::Ping;
+    token.check = fields->text("check", true, kIdBytesMax).value_or("");
+    if (!valid_name(token.check))
+      return wrong("check", "the name of the heartbeat check that it may ping");
   } else {
     const auto role = parse_role(*word);
     if (!role) return wrong("role", "viewer, operator or admin, found " + in_quotes(*word));
-    if (fields->has("uses")) return wrong("uses", "none: only join tokens are used up");
     token.role = *role;
   }
+  if (!join && fields->has("uses")) return wrong("uses", "none: only join tokens are used up");
+  if (token.check.empty() && fields->has("check"))
+    return wrong("check", "none: only the role ping has one");
   const auto ttl = fields->duration("ttl", join ? kJoinTtlUsual : Duration::zero(),
                                     join ? kJoinTtlMax : kTokenTtlMax);
   if (!ttl) return tl::unexpected<Error>(ttl.error());

@@ -1,6 +1,8 @@
 // muster alerts apply, check, document, routes: the document for alerts.
 #include <chrono>
 #include <cstdio>
+#include <set>
+#include <thread>
 #include <vector>
 
 #include <CLI/CLI.hpp>
@@ -17,6 +19,7 @@
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_alerts.h"
 #include "agent/net/posix_clock.h"
+#include "alerting/node/impossible_rules.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
 
@@ -60,6 +63,35 @@ Exit show_difference(const Target& target, const json& there, const alerting::Do
   return Exit::Done;
 }
 
+std::set<std::string> impossible_rules(const alerting::Document& document) {
+  std::set<std::string> warnings;
+  for (const alerting::NodeRule& rule : document.nodes.rules) {
+    if (const std::string why = alerting::why_impossible(rule); !why.empty())
+      warnings.insert(alerting::cannot_fire_text(rule, why));
+  }
+  return warnings;
+}
+
+// Nodes evaluate new rules at once. If one takes longer, `muster alerts` has the warnings later.
+std::set<std::string> idle_rules(const Target& target) {
+  constexpr std::chrono::milliseconds kPause{50};
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(3);
+  json body;
+  do {
+    if (!body.is_null()) std::this_thread::sleep_for(kPause);
+    body = read_json(AgentClient(target).get(kDocumentPath).value_or("{}"));
+  } while (yes(body, "warnings_pending") && std::chrono::steady_clock::now() < until);
+  std::set<std::string> warnings;
+  for (const json& one : field(body, "warnings")) {
+    if (one.is_string()) warnings.insert(shown(one.get<std::string>()));
+  }
+  return warnings;
+}
+
+void print_rule_warnings(const std::set<std::string>& warnings) {
+  for (const std::string& one : warnings) complain({Code::Conflict, "warning: " + one}, Exit::Done);
+}
+
 Exit apply(const Target& target, const DocumentArguments& from) {
   auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
@@ -76,8 +108,12 @@ Exit apply(const Target& target, const DocumentArguments& from) {
     return read_alert_document(file->text, {.file = input_name(from.file), .over_max = longest});
   });
   if (!fits) return complain(fits.error(), Exit::BadConfiguration);
+  std::set<std::string> warnings = impossible_rules(*file->document);
+  if (from.dry) print_rule_warnings(warnings);
   if (from.dry) return show_difference(target, field(there, "document"), *file->document);
   const auto put = AgentClient(target).put(kDocumentPath, std::move(file->text), {});
+  if (put && !file->document->nodes.rules.empty()) warnings.merge(idle_rules(target));
+  print_rule_warnings(warnings);
   const bool in_file = !put && put.error().code == Code::InvalidArgument;  // as a master reads it
   return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
 }
@@ -87,8 +123,11 @@ Exit check(const DocumentArguments& from) {
   if (!file) return complain(file.error(), Exit::BadConfiguration);
   const std::size_t receivers = file->document->receivers.size();
   const std::size_t rules = file->document->nodes.rules.size();
-  std::printf("%s is good: %zu receiver%s, %zu rule%s\n", shown(input_name(from.file)).c_str(),
-              receivers, receivers == 1 ? "" : "s", rules, rules == 1 ? "" : "s");
+  const std::set<std::string> warnings = impossible_rules(*file->document);
+  print_rule_warnings(warnings);
+  std::printf("%s is %s: %zu receiver%s, %zu rule%s\n", shown(input_name(from.file)).c_str(),
+              warnings.empty() ? "good" : "valid, with warnings", receivers,
+              receivers == 1 ? "" : "s", rules, rules == 1 ? "" : "s");
   return Exit::Done;
 }
 

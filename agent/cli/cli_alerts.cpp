@@ -45,6 +45,9 @@ std::string without_rules_text(const json& body) {
       out += " and " + std::to_string(nodes.size() - kNodesNamed) + " more";
     out += (nodes.size() == 1 ? " runs no rules: " : " run no rules: ") + why + "\n";
   }
+  for (const json& warning : field(body, "warnings")) {
+    if (warning.is_string()) out += "warning: " + shown(warning.get<std::string>()) + "\n";
+  }
   return out;
 }
 

@@ -1,4 +1,4 @@
-// muster apply: how an operator starts and changes workloads.
+// muster apply: how an operator starts and changes workloads and checks.
 #include <algorithm>
 #include <cstdio>
 #include <map>
@@ -13,6 +13,7 @@
 #include "agent/api/workloads.h"
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_checks.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
 #include "agent/cli/cli_wait.h"
@@ -20,6 +21,7 @@
 #include "agent/cli/text_difference.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
+#include "workloads/spec/probe_json.h"
 #include "workloads/spec/unit_name.h"
 #include "workloads/spec/yaml_workload.h"
 
@@ -43,6 +45,7 @@ struct Plan {
   std::vector<Difference> differences;
   bool restarts = false;
   std::string effect{};  // on what runs, for people
+  const char* kind = "workload";
 };
 
 void find_effect(Plan& plan, const json& there, const WorkloadSpec& spec) {
@@ -75,8 +78,21 @@ Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
   return plan;
 }
 
+Result<Plan> plan_for(const AgentClient& client, const CheckSpec& spec) {
+  const auto answer = client.get("/v1/checks/" + spec.name);
+  if (!answer && answer.error().code != Code::NotFound) return tl::unexpected(answer.error());
+  const json body = answer ? read_json(*answer) : json();
+  Plan plan{spec.name, "",
+            differences(write_json(field(body, "spec")), write_json(workloads::to_json(spec)))};
+  plan.kind = "check";
+  plan.what = !answer                     ? "would be created"
+              : !plan.differences.empty() ? "would change"
+                                          : "would stay as it is";
+  return plan;
+}
+
 void print_plan(const Plan& plan) {
-  std::printf("workload %s %s\n", plan.name.c_str(), plan.what.c_str());
+  std::printf("%s %s %s\n", plan.kind, plan.name.c_str(), plan.what.c_str());
   print_differences(plan.differences);
   if (!plan.effect.empty()) std::printf("  %s\n", plan.effect.c_str());
 }
@@ -88,20 +104,22 @@ json plan_json(const Plan& plan) {
           {"differences", differences_json(plan.differences)}};
 }
 
-Exit show_plans(const Target& target, const std::vector<WorkloadSpec>& specs) {
+Exit show_plans(const Target& target, const workloads::Manifest& manifest) {
   const AgentClient client(target);
-  json all = json::array();
-  for (const WorkloadSpec& spec : specs) {
-    const auto plan = plan_for(client, spec);
-    if (!plan) return complain(plan.error(), exit_of(plan.error().code));
-    if (target.json()) {
-      all.push_back(plan_json(*plan));
-    } else {
-      print_plan(*plan);
+  json all{{"workloads", json::array()}};
+  const auto show_each = [&](const auto& specs, const char* list) -> Status {
+    for (const auto& spec : specs) {
+      const auto plan = plan_for(client, spec);
+      if (!plan) return tl::unexpected(plan.error());
+      target.json() ? all[list].push_back(plan_json(*plan)) : print_plan(*plan);
     }
-  }
-  if (!target.json()) return Exit::Done;
-  return say_json(write_json(json{{"workloads", std::move(all)}}) + "\n");
+    return {};
+  };
+  const Status shown_all = show_each(manifest.workloads, "workloads").and_then([&] {
+    return show_each(manifest.checks, "checks");
+  });
+  if (!shown_all) return complain(shown_all.error(), exit_of(shown_all.error().code));
+  return target.json() ? say_json(write_json(all) + "\n") : Exit::Done;
 }
 
 // What was applied before and failed then stays as it is when the same is applied again.
@@ -159,30 +177,38 @@ Exit apply(const Target& target, const ApplyArguments& from) {
   }
   auto text = read_input(from.file);
   if (!text) return complain(text.error(), Exit::BadConfiguration);
-  const auto specs = workloads::parse_workloads(*text, input_name(from.file));
-  if (!specs) return complain(specs.error(), Exit::BadConfiguration);
-  warn_of_shell_syntax(*specs);
+  const auto manifest = workloads::parse_manifest(*text, input_name(from.file));
+  if (!manifest) return complain(manifest.error(), Exit::BadConfiguration);
+  const std::vector<WorkloadSpec>& specs = manifest->workloads;
+  warn_of_shell_syntax(specs);
   const AgentClient client(target);
   // Only the masters know whose a route is. Whom they do not tell, sees the differences alone.
   const auto serves = [](const WorkloadSpec& spec) { return spec.service.has_value(); };
-  if (from.dry && std::any_of(specs->begin(), specs->end(), serves)) {
+  if (from.dry && std::any_of(specs.begin(), specs.end(), serves)) {
     const auto tried = client.post("/v1/plan", *text);
     if (!tried && tried.error().code == Code::Conflict)
       return complain(tried.error(), Exit::Failed);
   }
-  if (from.dry) return show_plans(target, *specs);
+  if (from.dry) return show_plans(target, *manifest);
   const auto over = from.wait ? reverts_so_far(client) : std::map<std::string, std::int64_t>();
   std::string query = from.retry ? "?retry" : "";
   if (!from.comment.empty())
     query += (query.empty() ? "?comment=" : "&comment=") + percent_encoded(from.comment);
   const Exit done = say_results(target, client.post("/v1/workloads" + query, std::move(*text)));
   if (done != Exit::Done) return done;
-  warn_of_single_master(client, *specs);
+  warn_of_single_master(client, specs);
   std::vector<std::string> names;
-  for (const WorkloadSpec& spec : *specs) names.push_back(spec.name);
-  if (from.wait) return wait_for_workloads(target, names, *patience, over);
+  for (const WorkloadSpec& spec : specs) names.push_back(spec.name);
+  if (from.wait) {
+    const Exit ready =
+        names.empty() ? Exit::Done : wait_for_workloads(target, names, *patience, over);
+    return ready != Exit::Done || manifest->checks.empty()
+               ? ready
+               : wait_for_checks(target, manifest->checks, *patience);
+  }
+  if (names.empty()) return Exit::Done;
   std::vector<std::string> of_units;
-  for (const WorkloadSpec& spec : *specs) {
+  for (const WorkloadSpec& spec : specs) {
     if (spec.unit.empty() || spec.on_every_node || workloads::is_template(spec.unit)) continue;
     of_units.push_back(spec.name);
   }
@@ -195,14 +221,16 @@ Exit apply(const Target& target, const ApplyArguments& from) {
 
 void add_apply(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<ApplyArguments>();
-  CLI::App* made = add_word(app, chosen, "apply", "Create or update workloads from a file",
-                            [from](const Target& target) { return apply(target, *from); });
+  CLI::App* made =
+      add_word(app, chosen, "apply", "Create or update workloads and checks from a file",
+               [from](const Target& target) { return apply(target, *from); });
   made->add_option("-f,--file", from->file, "YAML or JSON; - is standard input")
       ->type_name("FILE")
       ->required();
   CLI::Option* dry = made->add_flag("--dry-run", from->dry, "only show what would change");
   made->add_flag("--wait", from->wait,
-                 "wait until all instances are ready; fail if the change is rolled back")
+                 "wait until all instances are ready and all checks have a result; fail on a "
+                 "rollback or a failing check")
       ->excludes(dry);
   made->add_option("--comment", from->comment, "reason, kept in the history")->type_name("TEXT");
   made->add_flag("--retry", from->retry, "apply a spec even if it has failed before");

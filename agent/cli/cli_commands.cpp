@@ -52,6 +52,7 @@ void add_commands(CLI::App& app, Chosen& chosen) {
   add_rollouts(app, chosen);
   add_scale(app, chosen);
   add_jobs(app, chosen);
+  add_checks(app, chosen);
   add_validate(app, chosen);
   add_reload(app, chosen);
   add_alerts(app, chosen);

@@ -136,6 +136,7 @@ std::vector<Candidate> names_at(Target target, const std::string& path, const ch
 std::vector<Candidate> values_of(const CLI::Option& option, const Target& target) {
   const std::string type = option.get_type_name();
   if (type.starts_with("FILE") || type.starts_with("DIR")) return {{":files", ""}};
+  if (type == kCheckName) return names_at(target, "/v1/checks", "checks");
   if (type == kWorkloadName) return names_at(target, "/v1/workloads", "workloads");
   if (type == kNodeName) return names_at(target, "/v1/members", "members");
   if (type == kKeyName) return names_at(target, "/v1/kv?keys_only&limit=1000", "keys");

@@ -49,11 +49,13 @@ void add_for_and_why(CLI::App& word, std::string& duration, std::string& comment
 // What stands there says what the shell completes: names of workloads, nodes or keys.
 inline constexpr const char* kWorkloadName = "WORKLOAD";
 inline constexpr const char* kNodeName = "NODE";
+inline constexpr const char* kCheckName = "CHECK";
 inline constexpr const char* kKeyName = "KEY";
 
 void add_agent(CLI::App& app, Chosen& chosen);
 void add_alerts(CLI::App& app, Chosen& chosen);
 void add_apply(CLI::App& app, Chosen& chosen);
+void add_checks(CLI::App& app, Chosen& chosen);  // after add_why()
 void add_completion(CLI::App& app, Chosen& chosen);
 void add_config(CLI::App& app, Chosen& chosen);
 void add_events(CLI::App& app, Chosen& chosen);

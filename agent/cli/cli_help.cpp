@@ -21,7 +21,7 @@ constexpr auto kCommandGroups = std::to_array<HelpPair>(
       "apply validate workloads logs restart scale stop rollout job run services dns group plan "
       "unmanage manage"},
      {"Node", "agent status nodes members node reload rebalance brake acknowledge discover"},
-     {"Monitoring", "alerts silence events why failovers top history page"},
+     {"Monitoring", "checks check alerts silence events why failovers top history page"},
      {"Configuration", "config secret kv lease"},
      {"Security", "init join token user revoke ca keyring"},
      {"Master", "masters snapshot recover"},
@@ -41,7 +41,8 @@ constexpr auto kCommandAliases = std::to_array<HelpPair>({{"backup", "snapshot s
                                                           {"uncordon", "node uncordon"}});
 
 // Commands that only read, and that may follow `get`.
-constexpr std::string_view kListings = "workloads nodes members services events failovers status";
+constexpr std::string_view kListings =
+    "workloads checks nodes members services events failovers status";
 
 // A command shows the first example that starts with its name.
 constexpr auto kCommandExamples = std::to_array<std::string_view>(
@@ -57,6 +58,11 @@ constexpr auto kCommandExamples = std::to_array<std::string_view>(
      "muster why alert NodeFailed",
      "muster why instance 17",
      "muster why service web",
+     "muster why check shop",
+     "muster checks shop",
+     "muster check try -f shop.yaml",
+     "muster check ping backup",
+     "muster check delete shop",
      "muster apply -f web.yaml --wait",
      "muster stop web",
      "muster restart web",

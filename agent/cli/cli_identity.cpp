@@ -33,7 +33,11 @@ std::optional<std::string> tokens_text(const std::string& text) {
   TextTable table({"ID", "FOR", "USES LEFT", "EXPIRES", "MADE BY", "DESCRIPTION"});
   for (const json& one : body["tokens"]) {
     const bool join = one.contains("join") && one["join"].is_string();
-    table.add({word(one, "id"), join ? "join as " + word(one, "join") : word(one, "role"),
+    const bool ping = word(one, "role") == "ping";
+    table.add({word(one, "id"),
+               join   ? "join as " + word(one, "join")
+               : ping ? "ping " + word(one, "check")
+                      : word(one, "role"),
                word(one, "uses_left"), moment(one, "expires"), word(one, "created_by"),
                word(one, "description")});
   }
@@ -74,6 +78,7 @@ std::optional<std::string> rotations_text(const std::string& text) {
 struct TokenArguments {
   std::string role;
   std::string ttl;
+  std::string check;
   unsigned uses = 0;
   std::string description;
   std::string id;
@@ -83,6 +88,7 @@ std::string token_body(const TokenArguments& from) {
   const bool join = from.role == "agent" || from.role == "master";
   json body{{join ? "join" : "role", from.role}};
   if (!from.ttl.empty()) body["ttl"] = from.ttl;
+  if (!from.check.empty()) body["check"] = from.check;
   if (from.uses > 0) body["uses"] = from.uses;
   if (!from.description.empty()) body["description"] = from.description;
   return write_ascii_json(body);
@@ -100,7 +106,9 @@ void add_tokens(CLI::App& app, Chosen& chosen) {
       ->add_option("--role", from->role,
                    "master or agent for a join token; the others for an API token")
       ->required()
-      ->check(CLI::IsMember({"master", "agent", "admin", "operator", "viewer"}));
+      ->check(CLI::IsMember({"master", "agent", "admin", "operator", "viewer", "ping"}));
+  create->add_option("--check", from->check,
+                     "with the role ping: the heartbeat check that it may ping");
   create->add_option("--ttl", from->ttl, "validity, such as 30m or 24h");
   create->add_option("--uses", from->uses, "how many nodes may join with it");
   create->add_option("--description", from->description, "free text, shown in the list");

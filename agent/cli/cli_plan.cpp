@@ -89,7 +89,7 @@ std::string forecast_text(const json& body) {
 Exit what_if_applied(const Target& target, const std::string& file) {
   auto yaml = read_input(file);
   if (!yaml) return complain(yaml.error(), Exit::BadConfiguration);
-  const auto specs = workloads::parse_workloads(*yaml, input_name(file));
+  const auto specs = workloads::parse_manifest(*yaml, input_name(file));
   if (!specs) return complain(specs.error(), Exit::BadConfiguration);
   const auto answer = AgentClient(target).post("/v1/plan", std::move(*yaml));
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));

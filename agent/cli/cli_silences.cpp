@@ -103,7 +103,7 @@ std::string alerts_there_are() {
   for (const std::string_view name : alerting::kAlertNames) text += " " + std::string(name);
   for (const std::string_view name : alerting::kAvailabilityAlertNames)
     text += " " + std::string(name);
-  text += "\nTheir labels:";
+  text += "\nTheir labels: check";
   for (const std::string_view label : alerting::kAlertLabels) text += " " + std::string(label);
   return text;
 }

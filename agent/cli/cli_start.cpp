@@ -188,11 +188,15 @@ Exit validate_file(const std::string& path) {
   const auto kind = kind_of_file(*text, name);
   if (!kind) return complain(kind.error(), Exit::BadConfiguration);
   if (*kind == FileKind::Workloads) {
-    const auto specs = workloads::parse_workloads(*text, name);
-    if (!specs) return complain(specs.error(), Exit::BadConfiguration);
-    const bool warned = warn_of_shell_syntax(*specs);
-    std::printf("%s: %zu workload%s, %s\n", name.c_str(), specs->size(),
-                specs->size() == 1 ? "" : "s", warned ? "valid, with warnings" : "nothing wrong");
+    const auto manifest = workloads::parse_manifest(*text, name);
+    if (!manifest) return complain(manifest.error(), Exit::BadConfiguration);
+    const bool warned = warn_of_shell_syntax(manifest->workloads);
+    const auto count = [](std::size_t n, const std::string& what) {
+      return n == 0 ? "" : std::to_string(n) + " " + what + (n == 1 ? ", " : "s, ");
+    };
+    std::printf("%s: %s%s%s\n", name.c_str(), count(manifest->workloads.size(), "workload").c_str(),
+                count(manifest->checks.size(), "check").c_str(),
+                warned ? "valid, with warnings" : "nothing wrong");
     return Exit::Done;
   }
   const auto config = parse_config(*text, name);

@@ -21,20 +21,20 @@ Exit no_workload(const std::string& name) {
 
 void add_writes(CLI::App& app, Chosen& chosen) {
   const auto name = std::make_shared<std::string>();
-  const auto on_workload = [&](const char* verb, const char* what,
-                               Result<std::string> (*ask)(const AgentClient&, const std::string&)) {
-    add_word(app, chosen, verb, what,
-             [name, ask](const Target& target) {
-               if (!valid_name(*name)) return no_workload(*name);
-               return say_results(target, ask(AgentClient(target), "/v1/workloads/" + *name));
-             })
-        ->add_option("name", *name, "the workload")
-        ->type_name(kWorkloadName)
-        ->required();
+  const auto on_workload = [&](const char* verb, const char* what, const auto& ask) {
+    CLI::App* word = add_word(app, chosen, verb, what, [name, ask](const Target& target) {
+      if (!valid_name(*name)) return no_workload(*name);
+      return say_results(target, ask(AgentClient(target), "/v1/workloads/" + *name));
+    });
+    word->add_option("name", *name, "the workload")->type_name(kWorkloadName)->required();
+    return word;
   };
-  on_workload(
-      "stop", "Stop a workload and delete it",
-      [](const AgentClient& client, const std::string& path) { return client.remove(path); });
+  const auto keep = std::make_shared<bool>();
+  on_workload("stop", "Stop a workload and delete it",
+              [keep](const AgentClient& client, const std::string& path) {
+                return client.remove(path + (*keep ? "?keep" : ""));
+              })
+      ->add_flag("--keep", *keep, "delete the workload, and leave its systemd unit running");
   on_workload("restart",
               "Restart a workload's instances one at a time, or run a finished job again",
               [](const AgentClient& client, const std::string& path) {

@@ -3,7 +3,9 @@
 #include <memory>
 #include <string_view>
 
-#include "agent/config/re2_pattern.h"
+#include <re2/re2.h>
+
+#include "base/io/re2_pattern.h"
 
 namespace muster::agent {
 namespace {

@@ -6,7 +6,9 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "agent/config/re2_pattern.h"
+#include <re2/re2.h>
+
+#include "base/io/re2_pattern.h"
 
 namespace muster::agent {
 namespace {

@@ -50,6 +50,7 @@ std::string unit_of(const Measure& measure) {
   if (measure.metric.ends_with("_seconds")) unit = "s";
   if (measure.metric.ends_with("_ratio")) unit = "ratio";
   if (measure.take != Take::Rate) return unit;
+  if (measure.metric.ends_with("_seconds_total")) return "";  // seconds per second: 80% of a core
   return unit == "bytes" ? "bytes/s" : unit.empty() ? "1/s" : "";
 }
 
@@ -93,8 +94,40 @@ std::optional<double> read_threshold(const YamlNode& from, const Measure& measur
   return std::nullopt;
 }
 
-void read_series(const YamlNode& from, Measure& out) {
-  if (!from.read(out.series) || collector::kind_of(out.series) != nullptr) return;
+// Takes the matchers off the end of out.series.
+Status take_series_matchers(const alerting::WholeMatch& whole_match, Measure& out) {
+  const std::size_t brace = out.series.find('{');
+  if (brace == std::string::npos || !out.series.ends_with('}')) return {};
+  const auto matchers =
+      alerting::read_matchers(std::string_view(out.series).substr(brace), whole_match);
+  if (!matchers) return tl::unexpected(matchers.error());
+  std::string series = out.series.substr(0, brace);
+  if (collector::kind_of(series) == nullptr && collector::kind_of(series + ":*") != nullptr)
+    series += ":*";
+  const bool is_of_mounts = series.starts_with("filesystem_") || series.starts_with("mount_");
+  const bool has_devices = series.find(':') != std::string::npos;
+  for (const Matcher& one : *matchers) {
+    if ((has_devices && one.label == "device") ||
+        (is_of_mounts && (one.label == "mountpoint" || one.label == "fstype")))
+      continue;
+    return fail(Code::InvalidArgument, "this series has no label " + in_quotes(one.label) +
+                                           ": it has " +
+                                           (is_of_mounts  ? "device, mountpoint and fstype"
+                                            : has_devices ? "device"
+                                                          : "none"));
+  }
+  out.series = std::move(series);
+  out.matchers = *matchers;
+  return {};
+}
+
+// `stored`: an earlier release took any matcher as a part of the device's name.
+void read_series(const YamlNode& from, const alerting::WholeMatch& whole_match, bool stored,
+                 Measure& out) {
+  if (!from.read(out.series)) return;
+  if (const Status taken = take_series_matchers(whole_match, out); !taken && !stored)
+    return from.wrong(taken.error().text);
+  if (collector::kind_of(out.series) != nullptr) return;
   if (collector::kind_of(out.series + ":*") != nullptr) {
     return from.wrong("there is one for each device: write " + in_quotes(out.series + ":*") +
                       ", or one in the place of *");
@@ -142,7 +175,7 @@ struct RuleReader {
   [[nodiscard]] Condition condition(const YamlNode& from) const {
     Condition out;
     from.foreign(kForeign);
-    read_series(from.key("series"), out.of);
+    read_series(from.key("series"), whole_match, reading.stored, out.of);
     read_metric(from.key("metric"), whole_match, out.of);
     if (from.key("series").present() == from.key("metric").present())
       from.wrong("expected either series or metric");
@@ -234,6 +267,13 @@ void read_node_rules(const YamlNode& root, const alerting::Reading& reading,
     out.nodes.rules.push_back(RuleReader{reading, whole_match}.rule(item));
   }
   root.key("builtin_rules").read(out.nodes.builtin);
+  if (reading.stored && root.key("node_labels").present()) {
+    alerting::Labels& labels = out.nodes.node_labels.emplace();
+    for (const auto& [name, node] : root.key("node_labels").entries(kYamlKeysMax)) {
+      std::string value;
+      if (node.read(value)) labels.set(name, value);
+    }
+  }
   for (const YamlNode& item : certificates.items(kPathsMax, "a list of paths")) {
     std::string& path = out.nodes.certificates.emplace_back();
     if (item.read(path) && (!path.starts_with('/') || !one_line_text(path)))

@@ -15,10 +15,10 @@ constexpr std::size_t kLargeBytes = std::size_t{64} << 10;
 
 // A large body takes many times its size while it is read. So one is read after the other, and what
 // it took goes back to the system: the threads of the HTTP server would each keep it for ever.
-Result<std::vector<WorkloadSpec>> parse_large(std::string_view body) {
+Result<workloads::Manifest> parse_large(std::string_view body) {
   static std::mutex turn;
   const std::lock_guard lock(turn);
-  auto specs = workloads::parse_workloads(body, "body");
+  auto specs = workloads::parse_manifest(body, "body");
   malloc_trim(0);
   return specs;
 }
@@ -27,11 +27,12 @@ Result<std::vector<WorkloadSpec>> parse_large(std::string_view body) {
 
 Result<std::vector<CommandBody>> parse_writes(std::string_view body) {
   auto specs =
-      body.size() > kLargeBytes ? parse_large(body) : workloads::parse_workloads(body, "body");
+      body.size() > kLargeBytes ? parse_large(body) : workloads::parse_manifest(body, "body");
   if (!specs) return tl::unexpected<Error>(specs.error());
   std::vector<CommandBody> writes;
-  writes.reserve(specs->size());
-  for (WorkloadSpec& spec : *specs) writes.emplace_back(PutWorkload{std::move(spec)});
+  writes.reserve(specs->workloads.size() + specs->checks.size());
+  for (WorkloadSpec& spec : specs->workloads) writes.emplace_back(PutWorkload{std::move(spec)});
+  for (CheckSpec& spec : specs->checks) writes.emplace_back(PutCheck{std::move(spec)});
   return writes;
 }
 
@@ -39,7 +40,7 @@ Result<FileKind> kind_of_file(std::string_view text, const std::string& file) {
   const auto yaml = YamlFile::parse(text, file);
   if (!yaml) return tl::unexpected<Error>(yaml.error());
   for (const YamlNode& document : yaml->documents()) {
-    for (const char* key : {"name", "command", "driver", "unit", "image"}) {
+    for (const char* key : {"name", "command", "driver", "unit", "image", "kind"}) {
       if (document.key(key).present()) return FileKind::Workloads;
     }
   }

@@ -12,8 +12,8 @@
 
 namespace muster::agent {
 
-// One PutWorkload for each document of a body, in its order. Fails with InvalidArgument, a line of
-// text for each problem, each `body:LINE:COLUMN: KEY: ...`.
+// A PutWorkload for each workload of a body, then a PutCheck for each check. Fails with
+// InvalidArgument, a line of text for each problem, each `body:LINE:COLUMN: KEY: ...`.
 [[nodiscard]] Result<std::vector<CommandBody>> parse_writes(std::string_view body);
 
 enum class FileKind { Configuration, Workloads };

@@ -45,7 +45,8 @@ bool joins(const ClusterState& state, const Sha256& sha256, std::string_view tex
 }
 
 Result<Actor> actor_of(const ClusterState& state, const Sha256& sha256,
-                       std::string_view authorization, Role role, WallTime now) {
+                       std::string_view authorization, Role role, WallTime now,
+                       std::string_view pinged) {
   if (authorization.empty()) {
     return fail(Code::PermissionDenied,
                 "no token: send Authorization: Bearer TOKEN, a token of "
@@ -58,9 +59,15 @@ Result<Actor> actor_of(const ClusterState& state, const Sha256& sha256,
                       "this token is not known here, or has expired: ask for another one"};
   if (!token || !sha256) return tl::unexpected(unknown);
   const auto record = state.tokens.find(token->id);
-  if (record == state.tokens.end() || record->second.kind != TokenKind::Api ||
+  if (record == state.tokens.end() || record->second.kind == TokenKind::Join ||
       expired(record->second, now) || !same(sha256(token->secret), record->second.sha256)) {
     return tl::unexpected(unknown);
+  }
+  if (record->second.kind == TokenKind::Ping) {
+    if (!pinged.empty() && pinged == record->second.check)
+      return Actor{token->id, std::string(kPingRole), {}};
+    return fail(Code::PermissionDenied,
+                "token " + token->id + " can only ping the check " + record->second.check);
   }
   if (record->second.role < role) {
     return fail(Code::PermissionDenied, "token " + token->id + " has the role " +

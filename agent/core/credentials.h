@@ -33,8 +33,10 @@ using Sha256 = std::function<std::string(std::string_view)>;
                          WallTime now);
 
 // Who shows `authorization`. Fails with PermissionDenied when it is none of the state's tokens, is
-// expired, or has less than `role`; the token itself is never in the text.
+// expired, or has less than `role`; the token itself is never in the text. `pinged`: the
+// check that the request pings, which a ping token of that check may do as if it had `role`.
 [[nodiscard]] Result<Actor> actor_of(const ClusterState& state, const Sha256& sha256,
-                                     std::string_view authorization, Role role, WallTime now);
+                                     std::string_view authorization, Role role, WallTime now,
+                                     std::string_view pinged = {});
 
 }  // namespace muster::agent

@@ -21,6 +21,7 @@
 #include "base/model/rpc.h"
 #include "configuration/trial.h"
 #include "failover/consensus/raft_effects.h"
+#include "health/checks/check_runner.h"
 #include "health/membership/swim_types.h"
 
 namespace muster::agent {
@@ -114,7 +115,8 @@ using Effect = CompiledOnce<std::variant<
     AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts, MakeCertificateRequest,
     StoreCertificate, RetireMaster, Notice, Measured, Halt, Guard, Unguard, HoldAddress,
     DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies, configuration::KeepTrial,
-    configuration::UseAgentsConfig, TakeSamples, BeginLeaving, WatchLinks, CheckStart>>;
+    configuration::UseAgentsConfig, TakeSamples, BeginLeaving, WatchLinks, CheckStart,
+    health::RunProbe, health::RunAction>>;
 
 }  // namespace muster::agent
 

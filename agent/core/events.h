@@ -26,6 +26,7 @@
 #include "configuration/copy_files.h"
 #include "discovery/announcements.h"
 #include "failover/leases/workload_lease.h"
+#include "health/checks/check_runner.h"
 #include "health/probes/probe.h"
 #include "health/probes/strain.h"
 
@@ -179,6 +180,7 @@ struct DeliveryEnded {
 };
 struct RulesEvaluated {
   std::vector<AlertRecord> firing;  // all, at most kAlertsOfNodeMax
+  rpc::IdleRules idle{};
 };
 struct WriteRequested {  // answered by one WriteDone
   std::uint64_t request = 0;
@@ -271,7 +273,8 @@ using Event = CompiledOnce<std::variant<
     MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested, WallRead,
     SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick, AddressChanged,
     FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed,
-    SamplesTaken, PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded>>;
+    SamplesTaken, PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded,
+    health::ProbeEnded, health::ActionEnded>>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

@@ -45,7 +45,7 @@ struct StartProcess {  // answered by ProcessStarted or ProcessNotStarted with t
   // Of a leased copy: later its program must not begin, and ProcessNotStarted has Code::Timeout.
   Instant not_after = kNever;
 };
-enum class Signal { Terminate, Kill };
+enum class Signal { Terminate, Kill, Release };  // Release: a unit runs on, and counts as ended
 // The spec comes with every order: it says which driver is meant, and what that has to know.
 // Without a pid, to one that is being started: its start may be broken off, and is answered as
 // ever.
@@ -68,7 +68,7 @@ struct RunCheck {  // answered by CheckEnded; an answer after give_up_at does no
   std::uint64_t id = 0;
   Duration timeout{};
   ProbeSpec probe;  // host and port filled in
-  // Exec only: user and working directory of the workload, and its variables.
+  // Only for exec, and with secrets: user and working directory of the workload, and its variables.
   WorkloadSpec spec;
   std::map<std::string, std::string> env;
 };

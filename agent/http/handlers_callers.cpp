@@ -83,8 +83,9 @@ bool Handlers::misdirected(const Exchange& exchange, const Route& route) {
 
 Result<Caller> Handlers::authenticate(const Exchange& exchange) {
   if (ports_.authenticate) {
-    return ports_.authenticate(
-        {exchange.header("Authorization"), exchange.address(), exchange.certificate()});
+    return ports_.authenticate({exchange.header("Authorization"), exchange.address(),
+                                exchange.certificate(),
+                                check_pinged(exchange.method(), exchange.path())});
   }
   Caller anybody;
   anybody.actor = {"local", std::string(to_text(Role::Admin)), exchange.address()};

@@ -32,7 +32,7 @@ constexpr int kReadsForOthersMax = 16;
 Result<NewSecret> new_secret(const ClusterState& state, const TokenRecord& token) {
   const std::string random =
       identity::random_bytes(identity::kTokenIdBytes + identity::kSecretBytes);
-  if (token.kind == TokenKind::Api) {
+  if (token.kind != TokenKind::Join) {
     const identity::ApiToken made = identity::api_token(random);
     return NewSecret{made.id, identity::text_of(made), identity::sha256(made.secret)};
   }
@@ -186,9 +186,11 @@ Result<Caller> AsioHttp::authenticate(const Credentials& shown) {
     return caller;
   }
   const std::string_view token = bearer_token(shown.authorization);
-  auto actor = actor_of(*state, identity::sha256, token, Role::Viewer, wall_now());
+  auto actor = actor_of(*state, identity::sha256, token, Role::Viewer, wall_now(), shown.pinged);
   if (!actor) return tl::unexpected<Error>(actor.error());
-  caller.role = parse_role(actor->role).value_or(Role::Viewer);
+  // A ping token has passed only if this request is its ping.
+  caller.role =
+      actor->role == kPingRole ? Role::Operator : parse_role(actor->role).value_or(Role::Viewer);
   caller.actor.name = std::move(actor->name);
   caller.actor.role = std::move(actor->role);
   caller.authorization = token;

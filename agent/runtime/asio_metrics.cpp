@@ -6,6 +6,7 @@
 
 #include <asio/post.hpp>
 
+#include "agent/api/check_metrics.h"
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/history_families.h"
 #include "agent/runtime/host/spdlog_journal.h"
@@ -69,7 +70,7 @@ std::shared_ptr<const AsioMetrics::Collecting> AsioMetrics::collecting(
       chosen(collector::all_collectors(completed(std::move(options))), metrics);
   std::vector<std::string> of_history = collectors_of_history(all, {});
   std::vector<std::string> of_builtin =
-      collectors_of_history(all, {"bonding", "mdadm", "textfile"});
+      collectors_of_history(all, {"bonding", "mdadm", "textfile", "time"});
   return std::make_shared<const Collecting>(
       Collecting{std::make_shared<collector::PosixGathering>(watched_host_, std::move(all),
                                                              relay_limits(metrics)),
@@ -125,7 +126,9 @@ Families AsioMetrics::measured() {
   measures_.measure(*views_.read(), traffic.streams);
   instruments_.set("muster_mounts_parked", {}, static_cast<double>(watched_host_->parked()));
   measures_.measure_traffic(traffic.received, traffic.sent);
-  return own_process_.measure().value_or(Families{});
+  Families families = own_process_.measure().value_or(Families{});
+  for (Family& family : check_families(*views_.read())) families.push_back(std::move(family));
+  return families;
 }
 
 // What fails is said once, whoever asked: here its series have a gap.
@@ -150,6 +153,7 @@ Families AsioMetrics::recorded(WallTime at) {
     }
   }
   if (all) add(scrapes_.own());
+  if (all) add(check_families(*views_.read()));
   const bool has_units = std::find(some.begin(), some.end(), "systemd") != some.end();
   if (const auto failed = has_units ? std::nullopt : failed_units_.count()) {
     families.push_back(
@@ -167,7 +171,7 @@ void AsioMetrics::evaluate(WallTime at, const collector::Measured& series,
   asio::post(io_, [this, found = std::move(*evaluated)]() mutable {
     if (!history_.is_kept()) return;
     if (found.due) history_.measure_within(*found.due);
-    happened_(RulesEvaluated{std::move(found.firing)});
+    happened_(RulesEvaluated{std::move(found.firing), std::move(found.idle)});
   });
   rules_.save(false);
 }

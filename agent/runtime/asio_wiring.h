@@ -33,6 +33,7 @@
 #include "agent/runtime/host/asio_notify.h"
 #include "agent/runtime/host/posix_reload_words.h"
 #include "agent/runtime/posix_samples.h"
+#include "agent/runtime/workloads/asio_checks.h"
 #include "agent/runtime/workloads/asio_workloads.h"
 #include "base/published.h"
 
@@ -97,6 +98,8 @@ class Runtime {
       storage_.act(effect);
     } else if constexpr (requires { workloads_.act(effect); }) {
       workloads_.act(effect);
+    } else if constexpr (requires { checks_.act(effect); }) {
+      checks_.act(effect);
     } else if constexpr (requires { identity_.act(effect); }) {
       identity_.act(effect);
     } else if constexpr (requires { metrics_.act(effect); }) {
@@ -134,6 +137,7 @@ class Runtime {
   AsioStrain strain_;
   AsioServices services_;
   AsioConfiguration configuration_;
+  AsioChecks checks_;
   AsioWorkloads workloads_;
   AsioNotifications notifications_;
   PosixSamples samples_;

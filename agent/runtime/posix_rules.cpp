@@ -77,16 +77,21 @@ bool PosixRules::take(const std::string& text) {
   }
   nodes_ = (*document)->nodes;
   if (!evaluator_) evaluator_.emplace(options_);
-  evaluator_->configure(alerting::all_rules(nodes_));
+  configure();
   certificates_due_ = save_due_ = {};
   return true;
+}
+
+void PosixRules::configure() {
+  evaluator_->set_node_labels(nodes_.node_labels.value_or(options_.node_labels));
+  evaluator_->configure(alerting::all_rules(nodes_), nodes_.rules.size());
 }
 
 void PosixRules::prepare() {
   const Duration interval = interval_;
   if (std::exchange(options_.interval, interval) != interval && evaluator_) {
     evaluator_.emplace(options_, alerting::Remembered(evaluator_->remembered()));
-    evaluator_->configure(alerting::all_rules(nodes_));
+    configure();
   }
   if (!std::exchange(loaded_, true)) load();
   std::unique_lock lock(mutex_);
@@ -142,6 +147,11 @@ std::optional<PosixRules::Evaluated> PosixRules::evaluate(WallTime at,
   if (evaluator_->evaluate(at, series, families)) save_due_ = {};
   std::size_t beyond = 0;
   Evaluated found{evaluator_->firing(&beyond), evaluator_->due()};
+  if (!nodes_.rules.empty()) found.idle.rules = fnv1a64(text_);
+  for (std::uint32_t i = 0; i < evaluator_->idle().size(); ++i) {
+    if (const std::string& why = evaluator_->idle()[i]; !why.empty())
+      found.idle.items.push_back({i, why});
+  }
   if (!std::exchange(too_many_, beyond > 0) && beyond > 0) {
     say(Level::Warning,
         std::to_string(beyond) + " alerts of this node's rules are left out: a node has " +

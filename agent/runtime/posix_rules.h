@@ -15,6 +15,7 @@
 
 #include "agent/config/config.h"
 #include "alerting/node/evaluator.h"
+#include "base/model/rpc.h"
 #include "collector/history/history.h"
 #include "collector/host_fs.h"
 
@@ -45,6 +46,7 @@ class PosixRules {
   struct Evaluated {
     std::vector<AlertRecord> firing;
     std::optional<Duration> due;  // alerting::Evaluator::due()
+    rpc::IdleRules idle{};
   };
   // Nothing: no coordinator has said yet which rules there are.
   [[nodiscard]] std::optional<Evaluated> evaluate(WallTime at, const collector::Measured& series,
@@ -55,6 +57,7 @@ class PosixRules {
  private:
   void load();
   bool take(const std::string& text);  // false: it cannot be read
+  void configure();
 
   std::string path_;
   const collector::HostFs& files_;

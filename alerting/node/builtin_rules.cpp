@@ -106,6 +106,11 @@ void add_filesystems(Rules& rules) {
   add(rules, "NodeFilesystemAlmostOutOfFiles", "critical", 15min, left(kFiles, 0.03),
       {"ratio", "{{mountpoint}} of {{node}} has {{value}} of its inodes left",
        "It is {{device}} ({{fstype}}); no file can be made without one."});
+  add(rules, "NodeFilesystemReadOnly", "critical", 1min,
+      {above(metric("node_filesystem_readonly"), 0),
+       below(metric("node_filesystem_readonly", Take::Min, 24h), 1)},
+      {"", "{{mountpoint}} of {{node}} has become read-only",
+       "It is {{device}} ({{fstype}}). The kernel does that after an error (`journalctl -k`)."});
   add(rules, "NodeFilesystemDeviceError", "warning", 15min,
       {above(metric("node_filesystem_device_error"), 0)},
       {"", "{{mountpoint}} of {{node}} does not answer",
@@ -150,6 +155,13 @@ void add_others(Rules& rules) {
       {"", "The clock of {{node}} is not synchronized",
        "Is a service that keeps the time (chrony, systemd-timesyncd) installed, and does it reach "
        "a server?"});
+  // The boot time also moves when the clock is set, so the uptime must be short too.
+  const Measure boot = metric("node_boot_time_seconds");
+  add(rules, "NodeRebooted", "warning", 0min,
+      {{.of = metric("node_time_seconds"), .below = 900, .less = boot},
+       exceeds(boot, metric("node_boot_time_seconds", Take::Min, 24h), 30)},
+      {"s", "{{node}} has rebooted",
+       "`journalctl -b -1 -e` shows how it went down. This alert ends 15 minutes after the boot."});
   add(rules, "NodeRAIDDegraded", "critical", 15min,
       {exceeds(metric("node_md_disks_required"), where(metric("node_md_disks"), "state", "active"),
                0)},

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "alerting/node/impossible_rules.h"
 #include "alerting/node/points.h"
 #include "base/ids.h"
 #include "base/problem.h"
@@ -41,18 +42,25 @@ Point absent(const Measure& measure) {
 Evaluator::Evaluator(EvaluatorOptions options, Remembered remembered)
     : options_(std::move(options)), remembered_(std::move(remembered)) {}
 
-void Evaluator::configure(const std::vector<NodeRule>& rules) {
+void Evaluator::configure(const std::vector<NodeRule>& rules, std::size_t own) {
   Labels node = options_.node_labels;
   for (const auto& [name, value] : options_.own) node.set(name, value);
   rules_.clear();
   std::set<std::uint64_t> keys;
-  for (const NodeRule& rule : rules) {
-    if (!matches(rule.nodes, node, options_.whole_match)) continue;
+  idle_.clear();
+  for (std::size_t i = 0; i < rules.size(); ++i) {
+    const NodeRule& rule = rules[i];
+    const bool selected = matches(rule.nodes, node, options_.whole_match);
+    const bool is_own = i + own >= rules.size();
+    if (is_own) idle_.push_back(why_impossible(rule));
+    if (is_own && !selected && idle_.back().empty()) idle_.back() = kNodeNotSelected;
+    if (!selected) continue;
     const Condition& first = rule.conditions.front();
     const std::string name = rule.alert + (first.above ? ">" : "<") + fingerprint(rule.labels);
     std::uint64_t key = fnv1a64(name + fingerprint(options_.own), digest_of(first.of));
     while (!keys.insert(key).second) ++key;
     rules_.push_back({key, rule});
+    if (is_own && idle_.back().empty()) rules_.back().own = idle_.size() - 1;
   }
   std::erase_if(remembered_.progress,
                 [&](const auto& entry) { return !keys.contains(entry.first); });
@@ -119,7 +127,7 @@ bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
   const NodeRule& rule = keyed.rule;
   const Condition& first = rule.conditions.front();
   const std::size_t filling = points.filling();
-  std::vector<Point> all = points.of(first);
+  std::vector<Point> all = points.subjects_of(first);
   std::vector<std::vector<std::optional<bool>>> others;
   for (std::size_t i = 1; i < rule.conditions.size(); ++i)
     others.push_back(points.holds(rule.conditions[i], all));
@@ -176,6 +184,9 @@ bool Evaluator::evaluate(WallTime at, const std::map<std::string, float>& series
                 series, families);
   bool changed = false;
   for (const Keyed& keyed : rules_) changed = evaluate(keyed, points, step) || changed;
+  for (const Keyed& keyed : rules_) {
+    if (keyed.own && watched_) idle_[*keyed.own] = points.why_idle(keyed.rule);
+  }
   points.forget_unused(kOutageMax);
   watched_ = true;
   return changed;

@@ -68,13 +68,17 @@ class Evaluator {
 
   // A rule is known by its name, its labels and what it measures: with other thresholds or times it
   // goes on where it was.
-  void configure(const std::vector<NodeRule>& rules);
+  // The last `own` of them are the user's, which idle() is about.
+  void configure(const std::vector<NodeRule>& rules, std::size_t own = 0);
+  void set_node_labels(Labels labels) { options_.node_labels = std::move(labels); }  // before that
   // `series`: as the history has them, but of every device. True: something has begun to hold, to
   // fire, or has ceased to.
   bool evaluate(WallTime at, const std::map<std::string, float>& series, const Families& families);
 
   // Each once; at most kAlertsOfNodeMax, and half as many of one rule. `beyond` counts the others.
   [[nodiscard]] std::vector<AlertRecord> firing(std::size_t* beyond = nullptr) const;
+  // For each of the user's rules, why the last measurement had nothing for it; empty: it had.
+  [[nodiscard]] const std::vector<std::string>& idle() const { return idle_; }
   // So long after the last measurement something that is pending would fire.
   [[nodiscard]] std::optional<Duration> due() const;
   [[nodiscard]] const Remembered& remembered() const { return remembered_; }
@@ -83,6 +87,7 @@ class Evaluator {
   struct Keyed {
     std::uint64_t key = 0;
     NodeRule rule;
+    std::optional<std::size_t> own{};  // its place in idle_, if a measurement decides about that
   };
   struct Seen {                 // of one rule for one device, now
     std::optional<bool> holds;  // nothing: a value is missing
@@ -96,6 +101,7 @@ class Evaluator {
 
   EvaluatorOptions options_;
   std::vector<Keyed> rules_;
+  std::vector<std::string> idle_;
   Remembered remembered_;
   // The last measurement was this object's. An agent's first one lacks what is a difference of two.
   bool watched_ = false;

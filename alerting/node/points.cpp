@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <tuple>
 
 #include "base/ids.h"
+#include "base/problem.h"
 
 namespace muster::alerting {
 namespace {
@@ -39,12 +41,15 @@ class Join {
       }
     }
     for (const Point& point : right) {
+      keys_.insert(key_of(point));
       if (point.value) values_.emplace(key_of(point), *point.value);
     }
   }
   [[nodiscard]] auto with_it(const Point& point) const {
     return values_.equal_range(key_of(point));
   }
+  [[nodiscard]] bool has_partner(const Point& point) const { return keys_.contains(key_of(point)); }
+  [[nodiscard]] const std::set<std::string>& shared() const { return shared_; }
 
  private:
   [[nodiscard]] std::uint64_t key_of(const Point& point) const {
@@ -53,6 +58,7 @@ class Join {
     return key;
   }
   std::set<std::string> shared_;
+  std::set<std::uint64_t> keys_;  // also of those without a value
   std::multimap<std::uint64_t, double> values_;
 };
 
@@ -85,6 +91,28 @@ Points::Points(const EvaluatorOptions& options, std::map<std::uint64_t, Window>&
   for (const Family& family : families) families_.emplace(family.name, &family);
 }
 
+const MountFacts* Points::mount_of(const Measure& measure, const Point& point) {
+  const bool is_series =
+      measure.series.starts_with("filesystem_") || measure.series.starts_with("mount_");
+  if (!is_series && !measure.metric.starts_with("node_filesystem_")) return nullptr;
+  if (!mounts_) mounts_ = mounts_in(families_);
+  const auto found = mounts_->find(value_in(point.labels, is_series ? "device" : "mountpoint"));
+  return found == mounts_->end() ? nullptr : &found->second;
+}
+
+// The line of a full file system is level, and would say that it never gets full.
+void Points::keep_trend_of_full_mount(const Measure& measure, Point& point) {
+  const MountFacts* mount = mount_of(measure, point);
+  if (mount == nullptr) return;
+  const std::string name = measure.metric + measure.series.substr(0, measure.series.find(':'));
+  const bool is_of_inodes =
+      name == "filesystem_inodes_used" || name == "node_filesystem_files_free";
+  if (!(is_of_inodes ? mount->is_out_of_inodes() : mount->is_out_of_space())) return;
+  if (name.ends_with("_used")) point.value = std::max(*point.value, 1.001);
+  if (name.find("avail") != name.npos || name.find("_free") != name.npos)
+    point.value = std::min(*point.value, -1.0);
+}
+
 void Points::add(const Measure& measure, Point point, const std::string& series, bool counter,
                  std::vector<Point>& out) {
   if (out.size() >= kPointsMax) return;
@@ -108,6 +136,7 @@ void Points::add(const Measure& measure, Point point, const std::string& series,
     window.add(measure, at_, *point.value, step_, counter);
     point.value = window.take(measure, at_);
     if (!point.value) ++filling_;
+    if (point.value && measure.take == Take::Trend) keep_trend_of_full_mount(measure, point);
   }
   out.push_back(std::move(point));
 }
@@ -121,7 +150,15 @@ void Points::add_series(const Measure& measure, std::vector<Point>& out) {
     if (!like(at->first, name)) continue;
     Point point{{}, at->second};
     if (colon != name.npos) point.labels.emplace_back("device", at->first.substr(colon + 1));
-    add(measure, std::move(point), at->first, false, out);
+    const auto fits = [&](const Matcher& matcher) {
+      const MountFacts* mount = matcher.label == "fstype" ? mount_of(measure, point) : nullptr;
+      const std::string_view value = matcher.label != "fstype" ? value_in(point.labels, "device")
+                                     : mount != nullptr        ? mount->fstype
+                                                               : "";
+      return matches(matcher, value, options_.whole_match);
+    };
+    if (std::ranges::all_of(measure.matchers, fits))
+      add(measure, std::move(point), at->first, false, out);
   }
 }
 
@@ -171,6 +208,65 @@ std::vector<Point> Points::of(const Condition& condition) {
     }
   }
   return points;
+}
+
+std::vector<Point> Points::subjects_of(const Condition& condition) {
+  std::vector<Point> points = of(condition);
+  const Measure& measure = condition.of;
+  const bool skips_read_only =
+      measure.series.starts_with("filesystem_") && measure.series.find('*') != std::string::npos;
+  const auto rank = [&](const Point& point) {
+    const std::string_view path =
+        value_in(point.labels, measure.series.empty() ? "mountpoint" : "device");
+    return std::tuple(mount_of(measure, point)->read_only, path.size(), path);
+  };
+  std::map<std::string_view, std::size_t> chosen;  // by device number
+  std::vector<bool> kept(points.size(), true);
+  for (std::size_t i = 0; i < points.size(); ++i) {
+    const MountFacts* mount = mount_of(measure, points[i]);
+    if (mount == nullptr) continue;
+    kept[i] = !(skips_read_only && mount->read_only);
+    // To be read-only is a property of each mount, and a writable one must not hide it.
+    if (!kept[i] || mount->device_number.empty() ||
+        (measure.metric == "node_filesystem_readonly" && !mount->read_only))
+      continue;
+    const auto [first, is_new] = chosen.try_emplace(mount->device_number, i);
+    if (!is_new)
+      kept[rank(points[i]) < rank(points[first->second]) ? std::exchange(first->second, i) : i] =
+          false;
+  }
+  std::vector<Point> subjects;
+  for (std::size_t i = 0; i < points.size(); ++i) {
+    if (kept[i]) subjects.push_back(std::move(points[i]));
+  }
+  return subjects;
+}
+
+std::string Points::why_idle(const NodeRule& rule) {
+  if (rule.missing == Missing::Fire) return "";
+  std::vector<Point> first;
+  for (const Condition& condition : rule.conditions) {
+    // Without a window nothing is changed by asking.
+    const Measure measure{condition.of.series, condition.of.metric, condition.of.matchers};
+    const std::string name = (measure.series.empty() ? "the metric " : "the series ") +
+                             in_quotes(measure.metric + measure.series);
+    std::vector<Point> points = of(measure);
+    if (points.empty() && of(Measure{measure.series, measure.metric}).empty())
+      return "no node has " + name;
+    if (points.empty())
+      return "no sample of " + name + " matches " + matchers_text(measure.matchers).substr(0, 200);
+    if (first.empty()) {
+      first = std::move(points);
+      continue;
+    }
+    const Join join(first, points);
+    if (std::ranges::any_of(first, [&](const Point& point) { return join.has_partner(point); }))
+      continue;
+    return "its conditions are joined by the label " + in_quotes(*join.shared().begin()) +
+           (join.shared().size() > 1 ? " and others" : "") + ", and " + name +
+           " has other values there";
+  }
+  return "";
 }
 
 std::vector<std::optional<bool>> Points::holds(const Condition& condition,

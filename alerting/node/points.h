@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "alerting/node/evaluator.h"
+#include "alerting/node/mounts.h"
 
 namespace muster::alerting {
 
@@ -34,6 +35,11 @@ class Points {
          Duration step, const std::map<std::string, float>& series, const Families& families);
 
   [[nodiscard]] std::vector<Point> of(const Condition& condition);
+  // The same for the first condition of a rule, whose points become alerts. A file system has one,
+  // for its shortest mount point; a read-only mount has no usage, unless it is named.
+  [[nodiscard]] std::vector<Point> subjects_of(const Condition& condition);
+  // Why the rule has nothing to evaluate in this measurement; empty: it has.
+  [[nodiscard]] std::string why_idle(const NodeRule& rule);
   // For each of `first`: whether `condition` holds for one of the points that go with it; nothing:
   // none of them has a value.
   [[nodiscard]] std::vector<std::optional<bool>> holds(const Condition& condition,
@@ -45,6 +51,9 @@ class Points {
 
  private:
   [[nodiscard]] std::vector<Point> of(const Measure& measure);
+  [[nodiscard]] const MountFacts* mount_of(const Measure& measure,
+                                           const Point& point);  // null: none
+  void keep_trend_of_full_mount(const Measure& measure, Point& point);
   void add_series(const Measure& measure, std::vector<Point>& out);
   void add_samples(const Measure& measure, std::vector<Point>& out);
   // `series`: its name in the history; empty: it has none.
@@ -57,6 +66,7 @@ class Points {
   Duration step_;
   const std::map<std::string, float>& series_;
   std::map<std::string_view, const Family*> families_;
+  std::optional<Mounts> mounts_;  // from the first use on
   std::size_t filling_ = 0;
 };
 

@@ -19,6 +19,7 @@ namespace muster {
 namespace {
 
 constexpr int kRedirectsMax = 10;
+constexpr long kCaCacheSeconds = 60;
 constexpr std::size_t kHeaderBytesMax = std::size_t{64} << 10;
 
 struct UrlDeleter {
@@ -123,20 +124,11 @@ bool CurlRequest::prepare() {
   set(CURLOPT_FORBID_REUSE, 1L);
   set(CURLOPT_TIMEOUT_MS, to_ms(request_.timeout));
   set(CURLOPT_CONNECTTIMEOUT_MS, to_ms(request_.timeout));
-  set(CURLOPT_SSL_VERIFYPEER, request_.verify_tls ? 1L : 0L);
-  set(CURLOPT_SSL_VERIFYHOST, request_.verify_tls ? 2L : 0L);
-  if (!request_.ca_file.empty()) {
-    set(CURLOPT_CAINFO, request_.ca_file.c_str());
-    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));  // else the machine's count as well
-  }
-  if (!request_.certificate_file.empty()) {
-    set(CURLOPT_SSLCERT, request_.certificate_file.c_str());
-    const std::string& key = request_.key_file;
-    set(CURLOPT_SSLKEY, key.empty() ? request_.certificate_file.c_str() : key.c_str());
-  }
-  if (request_.keep_certificate) {
-    set(CURLOPT_CERTINFO, 1L);
-    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);  // in a session that is resumed none is shown
+  set_tls();
+  if (!request_.cache_lookups) set(CURLOPT_DNS_CACHE_TIMEOUT, 0L);
+  if (!request_.connect_to.empty()) {
+    connect_to_.reset(curl_slist_append(nullptr, request_.connect_to.c_str()));
+    set(CURLOPT_CONNECT_TO, connect_to_.get());
   }
   set(CURLOPT_ERRORBUFFER, error_.data());
   set(CURLOPT_USERAGENT, "muster/" MUSTER_VERSION);
@@ -156,6 +148,27 @@ bool CurlRequest::prepare() {
   if (refused_ == CURLE_OK) return true;
   refuse(std::string("libcurl refused the request: ") + curl_easy_strerror(refused_));
   return false;
+}
+
+void CurlRequest::set_tls() {
+  set(CURLOPT_SSL_VERIFYPEER, request_.verify_tls ? 1L : 0L);
+  set(CURLOPT_SSL_VERIFYHOST, request_.verify_tls ? 2L : 0L);
+  if (!request_.ca_file.empty()) {
+    set(CURLOPT_CAINFO, request_.ca_file.c_str());
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));  // else the machine's count as well
+  }
+  if (!request_.certificate_file.empty()) {
+    set(CURLOPT_SSLCERT, request_.certificate_file.c_str());
+    const std::string& key = request_.key_file;
+    set(CURLOPT_SSLKEY, key.empty() ? request_.certificate_file.c_str() : key.c_str());
+  }
+  if (request_.keep_certificate) {
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);  // in a session that is resumed none is shown
+    // libcurl keeps the CA file in memory only without a directory; to read it takes 30 ms and
+    // more.
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    set(CURLOPT_CA_CACHE_TIMEOUT, kCaCacheSeconds);
+  }
 }
 
 void CurlRequest::set_method() {
@@ -207,6 +220,7 @@ std::size_t CurlRequest::on_header(char* bytes, std::size_t size, std::size_t co
   const bool last = size * count <= 2 && (*bytes == '\r' || *bytes == '\n');
   if (last && request.request_.status_is_enough && request.good()) request.enough_ = true;
   request.headers_ended_ = last;
+  if (request.header_bytes_ == 0 && request.request_.keep_certificate) request.note_certificates();
   request.header_bytes_ += size * count;
   if (request.header_bytes_ <= kHeaderBytesMax) return size * count;
   request.too_many_headers_ = true;
@@ -222,7 +236,10 @@ std::size_t CurlRequest::on_body(char* bytes, std::size_t size, std::size_t coun
   std::string& body = request.outcome_.body;
   const std::size_t room = request.request_.body_bytes_max - body.size();
   body.append(bytes, std::min(room, size * count));
-  if (size * count <= room) return size * count;
+  const HttpRequest& asked = request.request_;
+  request.outcome_.body_bytes += size * count;
+  if (request.outcome_.body_bytes <= asked.body_bytes_max + asked.drained_bytes_max)
+    return size * count;
   request.outcome_.truncated = true;
   return 0;  // ends the request with CURLE_WRITE_ERROR
 }
@@ -295,22 +312,37 @@ std::optional<HttpOutcome> CurlRequest::take_early_outcome() {
   return early;
 }
 
+// While the connection is there. Of several after redirects, what expires first counts.
 void CurlRequest::note_certificates() {
-  constexpr std::string_view kEnds = "Expire date:";
-  curl_certinfo* shown = nullptr;
-  if (curl_easy_getinfo(easy_.get(), CURLINFO_CERTINFO, &shown) != CURLE_OK || !shown) return;
-  for (int i = 0; i < shown->num_of_certs; ++i) {
-    for (const curl_slist* line = shown->certinfo[i]; line != nullptr; line = line->next) {
-      if (!std::string_view(line->data).starts_with(kEnds)) continue;
-      const WallTime ends{std::chrono::seconds(curl_getdate(line->data + kEnds.size(), nullptr))};
-      WallTime& first = outcome_.certificate_ends;
-      if (ends > WallTime{} && (first == WallTime{} || ends < first)) first = ends;
-    }
+  const curl_tlssessioninfo* session = nullptr;
+  if (curl_easy_getinfo(easy_.get(), CURLINFO_TLS_SSL_PTR, &session) != CURLE_OK ||
+      session->backend != CURLSSLBACKEND_OPENSSL || session->internals == nullptr) {
+    return;
   }
+  const ShownChain chain = chain_of(static_cast<const ssl_st*>(session->internals));
+  if (outcome_.chain.ends() == WallTime{} || chain.ends() < outcome_.chain.ends())
+    outcome_.chain = chain;
+}
+
+void CurlRequest::note_times() {
+  Duration before{0};
+  const auto add = [&](Duration& phase, CURLINFO until) {
+    curl_off_t us = 0;  // 0: it did not get so far
+    curl_easy_getinfo(easy_.get(), until, &us);
+    const Duration reached = std::max<Duration>(before, std::chrono::microseconds(us));
+    phase += reached - std::exchange(before, reached);
+  };
+  HttpTimes& times = outcome_.times;
+  add(times.resolve, CURLINFO_NAMELOOKUP_TIME_T);
+  add(times.connect, CURLINFO_CONNECT_TIME_T);
+  add(times.tls, CURLINFO_APPCONNECT_TIME_T);
+  add(times.processing, CURLINFO_STARTTRANSFER_TIME_T);
+  add(times.transfer, CURLINFO_TOTAL_TIME_T);
 }
 
 bool CurlRequest::finish(CURLcode code) {
-  if (request_.keep_certificate) note_certificates();
+  note_times();
+  outcome_.over_tls = has_scheme(request_.url, "https:");
   if (!request_.connect_only) note_status();
   if (code != CURLE_OK && !outcome_.truncated && !ended_by_closing(code)) {
     outcome_.body.clear();
@@ -321,7 +353,8 @@ bool CurlRequest::finish(CURLcode code) {
   // With the others, such as 300 and 304, a Location is no order to ask there: RFC 9110, 15.4.
   const int said = outcome_.status;
   const bool redirected = (said >= 301 && said <= 303) || said == 307 || said == 308;
-  return redirected && request_.follow_same_host_redirects && follow();
+  return redirected && (request_.follow_same_host_redirects || request_.follow_all_redirects) &&
+         follow();
 }
 
 // The same words for the same cause, whatever it took: libcurl's own hold milliseconds.
@@ -341,7 +374,8 @@ void CurlRequest::fail_with(CURLcode code) {
                        (has_scheme(request_.url, "http:") || has_scheme(request_.url, "https:"));
   if (strange) return fail("its answer is not HTTP");
   const bool bad_url = code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL;
-  outcome_.unasked = code == CURLE_COULDNT_RESOLVE_HOST || (late && unresolved) ||
+  outcome_.unresolved = code == CURLE_COULDNT_RESOLVE_HOST || (late && unresolved);
+  outcome_.unasked = outcome_.unresolved || code == CURLE_SSL_CACERT_BADFILE ||
                      code == CURLE_OUT_OF_MEMORY || (bad_url && redirects_ == 0) ||
                      (code == CURLE_COULDNT_CONNECT && no_room(static_cast<int>(error)));
   outcome_.unproved = code == CURLE_PEER_FAILED_VERIFICATION;
@@ -364,6 +398,25 @@ bool CurlRequest::may_follow(const std::string& target) const {
   return same_request && (has_scheme(target, "https:") || !has_scheme(request_.url, "https:"));
 }
 
+bool CurlRequest::follow_anywhere(const std::string& target) {
+  const bool trusted = host_of(target.c_str()) == host_of(request_.url.c_str()) &&
+                       (has_scheme(target, "https:") || !has_scheme(request_.url, "https:"));
+  const bool same_request = outcome_.status == 307 || outcome_.status == 308;
+  if (!trusted && same_request && !request_.body.empty()) return false;
+  if (!same_request && request_.method != "HEAD") {
+    request_.method = "GET";
+    request_.body.clear();
+    set(CURLOPT_CUSTOMREQUEST, static_cast<const char*>(nullptr));
+    set_method();
+  }
+  if (trusted) return true;
+  std::erase_if(request_.headers, [](const auto& header) {
+    return header.first != "User-Agent" && header.first != "Connection";
+  });
+  headers_.reset();
+  return set_headers();
+}
+
 bool CurlRequest::follow() {
   // CURLINFO_REDIRECT_URL is there only when all of the answer was read, and ended well.
   curl_header* location = nullptr;
@@ -372,7 +425,7 @@ bool CurlRequest::follow() {
     return false;
   }
   const std::string target = resolved(request_.url, location->value);
-  if (!may_follow(target)) {
+  if (request_.follow_all_redirects ? !follow_anywhere(target) : !may_follow(target)) {
     outcome_.redirect = target;
     return false;
   }
@@ -380,7 +433,11 @@ bool CurlRequest::follow() {
   curl_easy_getinfo(easy_.get(), CURLINFO_TOTAL_TIME_T, &spent_us);
   request_.timeout -= std::chrono::microseconds(spent_us);
   const bool again = ++redirects_ <= kRedirectsMax && request_.timeout > Duration{0};
-  outcome_ = {};
+  HttpOutcome next;
+  next.chain = outcome_.chain;
+  next.redirects = redirects_;
+  next.times = outcome_.times;
+  outcome_ = std::move(next);
   if (!again) {
     fail(redirects_ > kRedirectsMax ? "more than 10 redirects" : "no time left after a redirect");
     return false;

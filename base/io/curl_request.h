@@ -56,6 +56,7 @@ class CurlRequest {
   void set(CURLoption option, Value value);
   bool set_headers();
   void set_method();
+  void set_tls();
   bool follow();
   [[nodiscard]] bool may_follow(const std::string& target) const;
   void note_status();                // into outcome_, with what belongs to it
@@ -64,6 +65,8 @@ class CurlRequest {
   [[nodiscard]] bool good() const;              // the answer's status is 2xx
   [[nodiscard]] bool no_room(int error) const;  // on this machine, for a connection
   void note_certificates();
+  void note_times();
+  [[nodiscard]] bool follow_anywhere(const std::string& target);  // false: it may not
   void fail_with(CURLcode code);
 
   std::uint64_t id_;
@@ -71,6 +74,7 @@ class CurlRequest {
   HttpOutcome outcome_;
   std::array<char, CURL_ERROR_SIZE> error_{};
   std::unique_ptr<curl_slist, ListDeleter> headers_;
+  std::unique_ptr<curl_slist, ListDeleter> connect_to_;
   std::size_t header_bytes_ = 0;
   bool headers_ended_ = false;
   bool too_many_headers_ = false;

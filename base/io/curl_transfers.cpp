@@ -24,6 +24,7 @@ struct MultiDeleter {
 // What is above the mutex belongs to the thread; what is below it is shared.
 class CurlTransfers::Loop {
  public:
+  explicit Loop(std::size_t at_once) : at_once_(at_once) {}
   ~Loop();
   std::uint64_t start(HttpRequest request, Done done);
   void cancel(std::uint64_t id);
@@ -43,6 +44,7 @@ class CurlTransfers::Loop {
   void fail_all(const char* why);
   void end(std::map<std::uint64_t, std::unique_ptr<CurlRequest>>::iterator at, bool added);
 
+  const std::size_t at_once_;
   std::unique_ptr<CURLM, MultiDeleter> multi_;  // made before the thread, freed after it
   std::map<std::uint64_t, std::unique_ptr<CurlRequest>> running_;
 
@@ -83,8 +85,8 @@ std::uint64_t CurlTransfers::Loop::start(HttpRequest request, Done done) {
   std::unique_lock lock(mutex_);
   const std::uint64_t id = ++last_id_;
   std::string refusal;
-  if (waiting_.size() >= kTransfersMax) {
-    refusal = "too many requests at once: " + std::to_string(kTransfersMax) + " are running";
+  if (waiting_.size() >= at_once_) {
+    refusal = "too many requests at once: " + std::to_string(at_once_) + " are running";
   } else if (!thread_.joinable()) {
     refusal = begin();
   }
@@ -202,7 +204,7 @@ void CurlTransfers::Loop::tell(std::uint64_t id, HttpOutcome outcome) {
   done(std::move(outcome));
 }
 
-CurlTransfers::CurlTransfers() : loop_(std::make_unique<Loop>()) {}
+CurlTransfers::CurlTransfers(std::size_t at_once) : loop_(std::make_unique<Loop>(at_once)) {}
 CurlTransfers::~CurlTransfers() = default;
 
 std::uint64_t CurlTransfers::start(HttpRequest request, Done done) {

@@ -2,8 +2,8 @@
 //
 // A driver (libcurl). start() and cancel() may be called from any thread; `done` runs on the
 // driver's own thread, so callers post from there to their loop. It never uses a proxy
-// from the environment, cookies, or another scheme than http and https, and never follows a
-// redirect to another host.
+// from the environment, cookies, or another scheme than http and https, and follows a redirect to
+// another host only when told to.
 #pragma once
 
 #include <cstddef>
@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/io/openssl_chain.h"
 #include "base/time.h"
 
 namespace muster {
@@ -30,6 +31,11 @@ struct HttpRequest {
   Duration timeout = std::chrono::seconds(10);  // for everything, redirects included; >= 1 ms
   // Ten at most. A body follows only 307 and 308, and never from https to http.
   bool follow_same_host_redirects = false;
+  // As a browser does. `headers` are not sent to another host or from https to http, and a redirect
+  // that would send the body there is not followed.
+  bool follow_all_redirects = false;
+  std::string connect_to;        // CURLOPT_CONNECT_TO: where the URL's host is reached
+  bool cache_lookups = true;     // of names, for a minute
   bool verify_tls = true;        // the certificate's authority, and that it is for the URL's host
   std::string ca_file;           // PEM of whom to trust; empty: whom the machine trusts
   std::string certificate_file;  // PEM of who asks; empty: nobody in particular
@@ -37,14 +43,25 @@ struct HttpRequest {
   bool http2 = false;            // nothing else is spoken, also without TLS: gRPC
   bool connect_only = false;     // a TCP connection to the URL's host and port, nothing sent
   std::size_t body_bytes_max = std::size_t{1} << 20;  // of the answer; the rest is not read
-  bool keep_certificate = false;                      // HttpOutcome::certificate_ends
-  std::string keep_header;  // its value goes into HttpOutcome::header, also that of a trailer
+  // So much more of it is read and dropped, so that an answer that breaks off is noticed.
+  std::size_t drained_bytes_max = 0;
+  bool keep_certificate = false;  // HttpOutcome::chain
+  std::string keep_header;        // its value goes into HttpOutcome::header, also that of a trailer
   // Of a 2xx answer nothing else matters: it is handed over as soon as its headers are there. For
   // CurlTransfers; what follows is read and dropped while `timeout` lasts.
   bool status_is_enough = false;
   // Takes the body of a 2xx answer as it comes, in place of HttpOutcome::body; false ends the
   // request, which then was not reached.
   std::function<bool(std::string_view)> on_body;
+};
+
+struct HttpTimes {  // of a request and its redirects together
+  Duration resolve{};
+  Duration connect{};
+  Duration tls{};
+  Duration processing{};  // until the first byte of the answer
+  Duration transfer{};
+  [[nodiscard]] Duration total() const { return resolve + connect + tls + processing + transfer; }
 };
 
 struct HttpOutcome {
@@ -62,7 +79,12 @@ struct HttpOutcome {
   // Who answered did not prove to be the URL's host, to those in ca_file or whom the machine
   // trusts.
   bool unproved = false;
-  WallTime certificate_ends{};  // the first to end of those that the server showed; 0: none
+  bool unresolved = false;  // with `unasked`: the cause is the host's name
+  ShownChain chain{};
+  std::size_t body_bytes = 0;  // that were read
+  int redirects = 0;           // that were followed
+  bool over_tls = false;       // the last request
+  HttpTimes times{};
 };
 
 // Blocks the calling thread until the answer is there or the timeout has passed.
@@ -73,7 +95,8 @@ class CurlTransfers {
   using Done = std::function<void(HttpOutcome)>;
   static constexpr std::size_t kTransfersMax = 512;  // at once; more are refused with an error
 
-  CurlTransfers();  // cheap: thread and sockets come with the first start()
+  // Cheap: thread and sockets come with the first start().
+  explicit CurlTransfers(std::size_t at_once = kTransfersMax);
   // Drops what still runs without calling its `done`; waits for a `done` that is running now.
   // Must not be called from within one.
   ~CurlTransfers();

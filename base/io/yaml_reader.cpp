@@ -141,6 +141,14 @@ std::string YamlNode::child_path(std::string_view key) const {
   return muster::child_path(path_, key);
 }
 
+std::string YamlNode::peek(std::string_view name) const {
+  if (!present()) return {};
+  for (const YamlTree::Entry& entry : tree_->items[item_].entries) {
+    if (entry.key == name) return tree_->items[entry.item].text;
+  }
+  return {};
+}
+
 YamlNode YamlNode::key(std::string_view name) const {
   const std::string path = child_path(name);
   if (!present()) {

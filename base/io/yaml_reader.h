@@ -58,6 +58,8 @@ class YamlNode {
   // The value of a key of this mapping. Makes the key known: those never asked for are problems in
   // YamlFile::finish(). A key without a value is an empty mapping.
   [[nodiscard]] YamlNode key(std::string_view name) const;
+  // The text under a key of this mapping; empty: there is none. It does not make the key known.
+  [[nodiscard]] std::string peek(std::string_view name) const;
   // Says more of these keys than that they are unknown. `keys` is of static storage.
   void foreign(std::span<const ForeignKey> keys) const;
   // The items of this list, at most `max`; a key without a value is an empty list. `expected` ends

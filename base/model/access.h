@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -30,7 +31,8 @@ struct MasterRecord {
   bool operator==(const MasterRecord&) const = default;
 };
 
-enum class TokenKind { Api, Join };
+enum class TokenKind { Api, Join, Ping };              // Ping: since kChecksSince
+inline constexpr std::string_view kPingRole = "ping";  // Actor::role of a ping token
 struct TokenRecord {
   std::string id;  // public: names the token in lists and events
   TokenKind kind = TokenKind::Api;
@@ -42,6 +44,7 @@ struct TokenRecord {
   WallTime expires{};           // WallTime{}: never; Join tokens always expire
   std::uint32_t uses_left = 0;  // of Join
   std::string created_by;
+  std::string check{};  // of Ping: the heartbeat check that it may ping, and nothing else
   bool operator==(const TokenRecord&) const = default;
 };
 [[nodiscard]] inline bool expired(const TokenRecord& token, WallTime at) {

@@ -17,6 +17,7 @@
 #include "base/ids.h"
 #include "base/model/access.h"
 #include "base/model/alert_record.h"
+#include "base/model/check.h"
 #include "base/model/config_set.h"
 #include "base/model/event.h"
 #include "base/model/key_value.h"
@@ -35,7 +36,7 @@ namespace muster {
 // restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
 // kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
-// before kLimitsSince, kTypedEventsSince, kPausesSince and kConditionsSince.
+// before kLimitsSince, kTypedEventsSince, kPausesSince, kConditionsSince and kChecksSince.
 inline constexpr std::uint32_t kStateVersion = 11;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
@@ -250,6 +251,7 @@ struct Placement {
   // It runs only once, the state was restored, and its agent has not reported it since. If the
   // agent does not have it, it may have run already and must not be started.
   bool unconfirmed = false;
+  bool released = false;  // with Wanted::Stop: its unit is left running. Since kChecksSince
   // Restarts here, and moves: each was after one restart or more.
   [[nodiscard]] std::uint32_t setbacks() const {
     return status.restarts + static_cast<std::uint32_t>(given_up_on.size());
@@ -407,6 +409,7 @@ struct ClusterState {
   CowMap<std::string, FreedServiceIp> freed_service_ips;  // by service
   std::uint32_t highest_service_ip = 0;                   // ever given out; 0: not counted yet
   WallTime restored_at{};  // by the last restore or recovery: jobs may have run until then
+  CowMap<std::string, CheckRecord> checks;  // since kChecksSince
   InstanceIndex instance_index;
   WorkloadIndex workload_index;
   DecisionBytes decision_bytes;

@@ -14,6 +14,7 @@
 
 #include "base/compiled_once.h"
 #include "base/model/alert_commands.h"
+#include "base/model/check_commands.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command_kind.h"
 #include "base/model/config_commands.h"
@@ -62,6 +63,7 @@ struct PutWorkload {
 struct StopWorkload {
   static constexpr CommandKind kKind{.field = 14, .name = "stop-workload", .role = Role::Operator};
   std::string name;
+  bool keep = false;  // its units go on running; since kChecksSince
   bool operator==(const StopWorkload&) const = default;
 };
 struct PlaceInstance {  // of an exclusive workload, it has every other copy stopped
@@ -402,7 +404,7 @@ using CommandBody = CompiledOnce<std::variant<
     NoteTelling, AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal,
     GrantTurn, StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
     Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance, StepRebalance,
-    KeepMasters, SetConditions>>;
+    KeepMasters, SetConditions, PutCheck, DeleteCheck, PingCheck, ChangeChecks>>;
 extern template class CompiledOnce<CommandBody::Variant>;
 
 template <class... Bodies>

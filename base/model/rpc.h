@@ -170,6 +170,7 @@ struct Assignment {
   std::vector<LeasePeer> peers{};
   std::uint64_t active_token = 0;  // of the workload's active instance; 0: none is
   InstanceId newest_peer = 0;      // InstanceStatus::newest_peer, as the masters have it
+  bool released = false;           // Placement::released
   bool operator==(const Assignment&) const = default;
 };
 struct Assignments {  // always the whole list of the node
@@ -219,9 +220,10 @@ struct ChangeMasters {  // forwarded to the coordinator; answered by one WriteRe
 
 struct ApiToken {  // how an agent knows a client without asking
   std::string id;
-  std::string sha256;  // of the secret, in hex
-  std::string role;    // identity/role.h
-  WallTime expires{};  // WallTime{}: never
+  std::string sha256;   // of the secret, in hex
+  std::string role;     // identity/role.h
+  WallTime expires{};   // WallTime{}: never
+  std::string check{};  // TokenRecord::check
   bool operator==(const ApiToken&) const = default;
 };
 struct GossipSecret {
@@ -240,6 +242,7 @@ struct Facts {
   std::vector<ApiToken> tokens;
   std::uint64_t keys_revision = 0;        // of gossip_keys
   std::vector<GossipSecret> gossip_keys;  // the first one seals; empty: gossip is not driven
+  std::vector<ApiToken> ping_tokens{};    // apart: an older agent would take them for viewers
   bool operator==(const Facts&) const = default;
 };
 struct FactsInstalled {  // agent to coordinator: they are durable and in use
@@ -300,16 +303,29 @@ struct NodeAlerts {
   std::vector<std::string> ended{};  // fingerprints
   bool operator==(const NodeAlerts&) const = default;
 };
+struct IdleRule {  // a rule of the alerting configuration that has nothing to evaluate on a node
+  std::uint32_t index = 0;  // among its `rules`
+  std::string why;
+  bool operator==(const IdleRule&) const = default;
+};
+// Agent to a coordinator of kChecksSince, if there are rules: after a registration, and when it
+// changes.
+struct IdleRules {
+  std::uint64_t rules = 0;  // fnv1a64() of AlertRules::text; 0: there are none
+  std::vector<IdleRule> items{};
+  bool operator==(const IdleRules&) const = default;
+};
 struct Dismissal {  // coordinator to agents of kRolloutsSince: it is removed, and is to leave
   std::string why;
   bool operator==(const Dismissal&) const = default;
 };
 // Parting: agent to coordinator, and back when the masters know.
-using Frame = CompiledOnce<std::variant<
-    Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments, Write,
-    WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts, FactsInstalled, Join, Renew,
-    Rotate, CertifyUser, Parting, AlertRules, NodeAlerts, ServiceUpdate, ConfigUpdate, AgentsConfig,
-    AgentsReport, SamplesWanted, Readings, Dismissal, StartChecks>>;
+using Frame = CompiledOnce<
+    std::variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments,
+                 Write, WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts,
+                 FactsInstalled, Join, Renew, Rotate, CertifyUser, Parting, AlertRules, NodeAlerts,
+                 ServiceUpdate, ConfigUpdate, AgentsConfig, AgentsReport, SamplesWanted, Readings,
+                 Dismissal, StartChecks, CheckOrders, CheckReports, IdleRules>>;
 
 }  // namespace muster::rpc
 

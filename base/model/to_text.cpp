@@ -4,16 +4,6 @@
 
 namespace muster {
 
-std::string_view to_text(ProbeKind kind) {
-  switch (kind) {
-    case ProbeKind::Http: return "http";
-    case ProbeKind::Tcp: return "tcp";
-    case ProbeKind::Exec: return "exec";
-    case ProbeKind::Grpc: return "grpc";
-  }
-  return "tcp";
-}
-
 std::string_view to_text(RestartWhen when) {
   switch (when) {
     case RestartWhen::Always: return "always";

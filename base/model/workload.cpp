@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hosts.h"
+#include "base/ip_address.h"
 #include "base/model/config_set.h"
 
 namespace muster {
@@ -14,6 +15,17 @@ constexpr std::uint32_t kWithFailover = 6;
 
 bool is_new(const std::optional<ProbeSpec>& probe) {
   return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0});
+}
+
+bool needs_checks_version(const WorkloadSpec& spec) {
+  const auto is_extended = [](const std::optional<ProbeSpec>& probe) {
+    return probe && (probe->kind > ProbeKind::Grpc || probe->options ||
+                     (probe->kind == ProbeKind::Grpc && !probe->host.empty()));
+  };
+  return spec.driver == kNoDriver || is_extended(spec.startup) || is_extended(spec.liveness) ||
+         is_extended(spec.readiness) ||
+         std::any_of(spec.external.begin(), spec.external.end(),
+                     [](const Address& endpoint) { return !parse_ip(endpoint.host); });
 }
 
 // An older agent would leave such a port unpublished.
@@ -59,8 +71,7 @@ std::string_view why_not_scalable(const WorkloadSpec& spec) {
   if (spec.job) return "it is a job";
   if (spec.exclusive) return "it is exclusive";
   if (spec.group) return "group.standbys says how many members it has";
-  const bool runs = !spec.command.empty() || !spec.unit.empty() || !spec.image.empty();
-  return runs ? "" : "it runs nothing";
+  return has_instances(spec) ? "" : "it runs nothing";
 }
 
 std::string_view to_text(WithoutQuorum rule) {
@@ -97,6 +108,7 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses,
                files, secret_env, on_file_change, update, scale, job, tolerations, max_pause,
                never_pauses, more_addresses, without_quorum, on_acquire, on_release] = spec;
+  if (needs_checks_version(spec)) return kChecksSince;
   if (max_pause != Duration{0} || never_pauses || !more_addresses.empty() ||
       without_quorum != WithoutQuorum::Stay || !on_acquire.empty() || !on_release.empty()) {
     return kPausesSince;

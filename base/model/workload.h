@@ -13,33 +13,12 @@
 #include <utility>
 #include <vector>
 
+#include "base/model/probe.h"
 #include "base/model/service.h"
 #include "base/model/workload_rules.h"
 #include "base/time.h"
 
 namespace muster {
-
-enum class ProbeKind { Http, Tcp, Exec, Grpc };
-[[nodiscard]] std::string_view to_text(ProbeKind kind);  // "http", "tcp", "exec", "grpc"
-
-struct ProbeSpec {
-  ProbeKind kind = ProbeKind::Tcp;
-  std::string host;             // empty: the node's own address
-  std::uint16_t port = 0;       // 0: the workload's port
-  std::string path = "/";       // Http
-  std::string scheme = "http";  // Http: http or https (certificates are not verified)
-  std::vector<std::pair<std::string, std::string>> headers;  // Http
-  std::vector<std::string> command;                          // Exec: argv
-  std::string service;  // Grpc: of which grpc.health.v1 is asked; empty: the server as a whole
-  Duration initial_delay{0};
-  Duration period = std::chrono::seconds(10);  // between the starts of two checks
-  Duration timeout = std::chrono::seconds(1);  // no answer by then is a failure
-  int success_threshold = 1;                   // in a row; always 1 but for readiness
-  int failure_threshold = 3;                   // in a row
-  // SIGTERM to SIGKILL after this probe has failed; 0: the workload's stop_grace. Not of readiness.
-  Duration termination_grace{0};
-  bool operator==(const ProbeSpec&) const = default;
-};
 
 enum class RestartWhen { Always, OnFailure, Never };
 [[nodiscard]] std::string_view to_text(RestartWhen when);  // "always", "on-failure", "never"
@@ -137,11 +116,14 @@ enum class WithoutQuorum {
 };
 [[nodiscard]] std::string_view to_text(WithoutQuorum rule);  // "stay", "release", "takeover"
 
+// The driver of a workload that stands for a program which something else runs. It is only probed.
+inline constexpr std::string_view kNoDriver = "none";
+
 struct WorkloadSpec {
   std::string name;            // valid_name()
   std::uint32_t replicas = 1;  // ignored when on_every_node
   bool on_every_node = false;
-  std::string driver = "process";    // or "systemd", "podman"
+  std::string driver = "process";    // or "systemd", "podman", kNoDriver
   std::vector<std::string> command;  // argv; no shell. Empty: `unit` or `image` says what runs
   std::map<std::string, std::string> env;
   std::string user;         // empty: the agent's own
@@ -201,6 +183,12 @@ struct WorkloadSpec {
 };
 
 [[nodiscard]] const UpdateSpec& update_of(const WorkloadSpec& spec);
+
+// It is more than a list of external endpoints.
+[[nodiscard]] inline bool has_instances(const WorkloadSpec& spec) {
+  return !spec.command.empty() || !spec.unit.empty() || !spec.image.empty() ||
+         spec.driver == kNoDriver;
+}
 
 // No copy could tell the two apart: they differ only in how many there are, or in wishes for the
 // next.

@@ -11,7 +11,7 @@ namespace muster::protobuf {
 
 ENUMERATORS(Role, Viewer, Operator, Admin);
 ENUMERATORS(NodeRole, Agent, Master);
-ENUMERATORS(TokenKind, Api, Join);
+ENUMERATORS(TokenKind, Api, Join, Ping);
 
 MESSAGE(Actor,
         "actor",
@@ -46,7 +46,8 @@ MESSAGE(TokenRecord,
         field(7, "created_ms", &T::created),
         field(8, "expires_ms", &T::expires),
         field(9, "uses_left", &T::uses_left),
-        field(10, "created_by", &T::created_by, Text{kLabelBytesMax}));
+        field(10, "created_by", &T::created_by, Text{kLabelBytesMax}),
+        field(11, "check", &T::check, NameOrNone{}));
 
 MESSAGE(AuthorityRecord,
         "authority_record",

@@ -56,7 +56,10 @@ MESSAGE(PutWorkload,
         field(1, "spec", &T::spec, Required{}),
         field(2, "comment", &T::comment, Text{kLabelBytesMax}),
         field(3, "retry", &T::retry));
-MESSAGE(StopWorkload, "stop_workload", field(1, "name", &T::name, Name{}));
+MESSAGE(StopWorkload,
+        "stop_workload",
+        field(1, "name", &T::name, Name{}),
+        field(2, "keep", &T::keep));
 MESSAGE(RestartWorkload, "restart_workload", field(1, "name", &T::name, Name{}));
 MESSAGE(PlaceInstance,
         "place_instance",
@@ -119,6 +122,20 @@ MESSAGE(PutSilence,
         field(1, "id", &T::id, Text{kLabelBytesMax}),
         field(2, "silence", &T::silence, Required{}));
 MESSAGE(DeleteSilence, "delete_silence", field(1, "id", &T::id, Text{kLabelBytesMax}));
+
+// --- checks ---
+
+MESSAGE(PutCheck, "put_check", field(1, "spec", &T::spec, Required{}));
+MESSAGE(DeleteCheck, "delete_check", field(1, "name", &T::name, kCheckName));
+MESSAGE(PingCheck, "ping_check", field(1, "name", &T::name, Name{}));
+MESSAGE(CheckChange,
+        "check_change",
+        field(1, "name", &T::name, kCheckName),
+        field(2, "version", &T::version),
+        field(3, "state", &T::state),
+        field(4, "reason", &T::reason, kCheckMessage),
+        list(5, "votes", &T::votes, kCheckVotesMax));
+MESSAGE(ChangeChecks, "change_checks", list(1, "changes", &T::changes, kChecksAtOnceMax));
 
 // --- keys and leases ---
 

@@ -137,7 +137,8 @@ MESSAGE(rpc::Assignment,
         field(12, "spec_of", &T::spec_of),
         list(13, "peers", &T::peers, rpc::kLeasePeersMax),
         field(14, "active_token", &T::active_token),
-        field(15, "newest_peer", &T::newest_peer));
+        field(15, "newest_peer", &T::newest_peer),
+        field(16, "released", &T::released));
 
 struct StoredAssignment {};  // its key is the version of its format
 MESSAGE(StoredAssignment,
@@ -197,7 +198,8 @@ MESSAGE(rpc::ApiToken,
         field(1, "id", &T::id, Text{kLabelBytesMax}),
         field(2, "sha256", &T::sha256, Text{kLabelBytesMax}),
         field(3, "role", &T::role, Text{kLabelBytesMax}),
-        field(4, "expires_ms", &T::expires, Zigzag{}));
+        field(4, "expires_ms", &T::expires, Zigzag{}),
+        field(5, "check", &T::check, NameOrNone{}));
 
 MESSAGE(rpc::GossipSecret,
         "gossip_secret",
@@ -213,7 +215,8 @@ MESSAGE(rpc::Facts,
         list(5, "revoked", &T::revoked, kTextsMax, Text{kArgumentBytesMax}),
         list(6, "tokens", &T::tokens, kTextsMax),
         field(7, "keys_revision", &T::keys_revision),
-        list(8, "gossip_keys", &T::gossip_keys, kServersMax));
+        list(8, "gossip_keys", &T::gossip_keys, kServersMax),
+        list(9, "ping_tokens", &T::ping_tokens, kTextsMax));
 
 MESSAGE(rpc::FactsInstalled,
         "facts_installed",
@@ -261,6 +264,15 @@ MESSAGE(rpc::NodeAlerts,
         field(1, "whole", &T::whole),
         list(2, "firing", &T::firing, kAlertsOfNodeMax),
         list(3, "ended", &T::ended, kAlertsOfNodeMax, Text{kLabelBytesMax}));
+
+MESSAGE(rpc::IdleRule,
+        "idle_rule",
+        field(1, "index", &T::index),
+        field(2, "why", &T::why, Text{kLabelBytesMax}));
+MESSAGE(rpc::IdleRules,
+        "idle_rules",
+        field(1, "rules", &T::rules, Fixed{}),
+        list(2, "items", &T::items, kAlertsOfNodeMax));
 
 // --- services ---
 
@@ -336,7 +348,10 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<SamplesWanted>(27),
                                                  as<Readings>(28),
                                                  as<rpc::Dismissal>(29),
-                                                 as<rpc::StartChecks>(30));
+                                                 as<rpc::StartChecks>(30),
+                                                 as<CheckOrders>(31),
+                                                 as<CheckReports>(32),
+                                                 as<rpc::IdleRules>(33));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

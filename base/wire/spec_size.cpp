@@ -1,6 +1,6 @@
 #include "base/wire/spec_size.h"
 
-#include "base/wire/workload_fields.h"
+#include "base/wire/check_fields.h"
 
 namespace muster {
 namespace {
@@ -29,6 +29,12 @@ void add_size(const V& value, EncodedSize& size) {
 }  // namespace
 
 EncodedSize encoded_size(const WorkloadSpec& spec) {
+  EncodedSize size{.elements = 1};
+  add_size(spec, size);
+  return size;
+}
+
+EncodedSize encoded_size(const CheckSpec& spec) {
   EncodedSize size{.elements = 1};
   add_size(spec, size);
   return size;

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 
+#include "base/model/check.h"
 #include "base/model/config_set.h"
 #include "base/model/workload.h"
 
@@ -29,6 +30,7 @@ struct EncodedSize {
 };
 
 [[nodiscard]] EncodedSize encoded_size(const WorkloadSpec& spec);
+[[nodiscard]] EncodedSize encoded_size(const CheckSpec& spec);
 [[nodiscard]] EncodedSize encoded_size(const Pins& pins);
 
 }  // namespace muster

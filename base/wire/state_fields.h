@@ -4,6 +4,7 @@
 
 #include "base/model/cluster_state.h"
 #include "base/wire/access_fields.h"
+#include "base/wire/check_fields.h"
 #include "base/wire/config_fields.h"
 #include "base/wire/fields.h"
 #include "base/wire/rollout_fields.h"
@@ -179,7 +180,8 @@ MESSAGE(Placement,
         field(26, "scheduled_ms", &T::scheduled),
         field(27, "moves_to", &T::moves_to, NameOrNone{}),
         field(28, "spec_bytes", &T::spec_bytes),
-        field(29, "unconfirmed", &T::unconfirmed));
+        field(29, "unconfirmed", &T::unconfirmed),
+        field(30, "released", &T::released));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,
@@ -370,6 +372,7 @@ MESSAGE(ClusterState,
         entries(44, "freed_service_ips", &T::freed_service_ips, kAnyCount),
         field(45, "highest_service_ip", &T::highest_service_ip),
         field(46, "restored_at_ms", &T::restored_at),
+        entries(47, "checks", &T::checks, kAnyCount),
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::requests),

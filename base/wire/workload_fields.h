@@ -10,7 +10,8 @@ namespace muster::protobuf {
 inline constexpr Range kThreshold{1, 1'000'000};
 inline constexpr Range kWeight{1, kWeightMax};
 
-ENUMERATORS(ProbeKind, Http, Tcp, Exec, Grpc);
+ENUMERATORS(ProbeKind, Http, Tcp, Exec, Grpc, Tls, Icmp, Dns, Unit, Process, File, Heartbeat);
+ENUMERATORS(Switch, Default, On, Off);
 ENUMERATORS(RestartWhen, Always, OnFailure, Never);
 ENUMERATORS(OnReturn, KeepReplacement, KeepOriginal, BestScore, LongestRunning);
 ENUMERATORS(WithoutQuorum, Stay, Release, Takeover);
@@ -21,6 +22,36 @@ ENUMERATORS(FileSource, Config, Template, Secret);
 ENUMERATORS(Reaction, Restart, None, Signal);
 
 MESSAGE(Address, "address", field(1, "host", &T::host, Host{}), field(2, "port", &T::port));
+
+MESSAGE(ProbeOptions,
+        "probe_options",
+        field(1, "method", &T::method, Text{kLabelBytesMax}),
+        field(2, "payload", &T::payload, Text{kTextBytesMax}),
+        field(3, "payload_secret", &T::payload_secret, NameOrNone{}),
+        pairs(4, "secret_headers", &T::secret_headers, kLabelBytesMax),
+        list(5, "status", &T::status, kTextsMax, Text{kLabelBytesMax}),
+        field(6, "follow_redirects", &T::follow_redirects, Later{}),
+        field(7, "pattern", &T::pattern, Text{kTextBytesMax}),
+        field(8, "forbidden_pattern", &T::forbidden_pattern, Text{kTextBytesMax}),
+        field(9, "warn_time_ns", &T::warn_time),
+        field(10, "max_time_ns", &T::max_time),
+        field(11, "tls", &T::tls),
+        field(12, "starttls", &T::starttls, Text{kLabelBytesMax}),
+        field(13, "verify_certificate", &T::verify_certificate, Later{}),
+        field(14, "ca_file", &T::ca_file, Text{kTextBytesMax}),
+        field(15, "server_name", &T::server_name, Text{kHostBytesMax}),
+        field(16, "warn_days", &T::warn_days),
+        field(17, "fail_days", &T::fail_days),
+        field(18, "packets", &T::packets),
+        field(19, "min_replies_percent", &T::min_replies_percent),
+        field(20, "name", &T::name, Text{kLabelBytesMax}),
+        field(21, "record_type", &T::record_type, Text{kLabelBytesMax}),
+        field(22, "over_tcp", &T::over_tcp),
+        field(23, "file", &T::file, Text{kTextBytesMax}),
+        field(24, "max_cpu_percent", &T::max_cpu_percent),
+        field(25, "min_bytes", &T::min_bytes),
+        field(26, "max_bytes", &T::max_bytes),
+        field(27, "max_age_ns", &T::max_age));
 
 MESSAGE(ProbeSpec,
         "probe",
@@ -37,7 +68,8 @@ MESSAGE(ProbeSpec,
         field(11, "success_threshold", &T::success_threshold, kThreshold),
         field(12, "failure_threshold", &T::failure_threshold, kThreshold),
         field(13, "service", &T::service, Text{kTextBytesMax}),
-        field(14, "termination_grace_ns", &T::termination_grace));
+        field(14, "termination_grace_ns", &T::termination_grace),
+        field(15, "options", &T::options));
 
 MESSAGE(RestartSpec,
         "restart",

@@ -57,7 +57,8 @@ groups:
       - alert: NodeFilesystemSpaceFillingUp
         expr: |
           node_filesystem_avail_bytes{job="node", fstype!=""} / node_filesystem_size_bytes{job="node", fstype!=""} < 0.4
-            and predict_linear(node_filesystem_avail_bytes{job="node", fstype!=""}[6h], 24 * 3600) < 0
+            and (predict_linear(node_filesystem_avail_bytes{job="node", fstype!=""}[6h], 24 * 3600) < 0
+              or node_filesystem_avail_bytes{job="node"} < node_filesystem_size_bytes{job="node"} / 100)
             and node_filesystem_readonly{job="node", fstype!=""} == 0
         for: 1h
         labels: {severity: warning}
@@ -68,7 +69,8 @@ groups:
       - alert: NodeFilesystemSpaceFillingUp
         expr: |
           node_filesystem_avail_bytes{job="node", fstype!=""} / node_filesystem_size_bytes{job="node", fstype!=""} < 0.15
-            and predict_linear(node_filesystem_avail_bytes{job="node", fstype!=""}[6h], 4 * 3600) < 0
+            and (predict_linear(node_filesystem_avail_bytes{job="node", fstype!=""}[6h], 4 * 3600) < 0
+              or node_filesystem_avail_bytes{job="node"} < node_filesystem_size_bytes{job="node"} / 100)
             and node_filesystem_readonly{job="node", fstype!=""} == 0
         for: 15m
         labels: {severity: critical}
@@ -100,7 +102,8 @@ groups:
       - alert: NodeFilesystemFilesFillingUp
         expr: |
           node_filesystem_files_free{job="node", fstype!=""} / node_filesystem_files{job="node", fstype!=""} < 0.4
-            and predict_linear(node_filesystem_files_free{job="node", fstype!=""}[6h], 24 * 3600) < 0
+            and (predict_linear(node_filesystem_files_free{job="node", fstype!=""}[6h], 24 * 3600) < 0
+              or node_filesystem_files_free{job="node"} < node_filesystem_files{job="node"} / 100)
             and node_filesystem_readonly{job="node", fstype!=""} == 0
         for: 1h
         labels: {severity: warning}
@@ -119,6 +122,17 @@ groups:
             {{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free inodes
           description: >-
             The device is {{ $labels.device }} ({{ $labels.fstype }}). Files cannot be created without free inodes.
+      - alert: NodeFilesystemReadOnly
+        expr: |
+          node_filesystem_readonly{job="node", fstype!=""} > 0
+            and min_over_time(node_filesystem_readonly{job="node", fstype!=""}[24h]) < 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.mountpoint }} on {{ $labels.instance }} has become read-only"
+          description: >-
+            The device is {{ $labels.device }} ({{ $labels.fstype }}). The kernel does that after an error
+            (`journalctl -k`).
       - alert: NodeFilesystemDeviceError
         expr: node_filesystem_device_error{job="node", fstype!=""} == 1
         for: 15m
@@ -190,6 +204,14 @@ groups:
           summary: "The clock of {{ $labels.instance }} is not synchronized"
           description: >-
             Check that a time synchronization service (chrony, systemd-timesyncd) is installed and reaches a server.
+      - alert: NodeRebooted
+        expr: |
+          node_time_seconds{job="node"} - node_boot_time_seconds{job="node"} < 900
+            and node_boot_time_seconds{job="node"} - min_over_time(node_boot_time_seconds{job="node"}[24h]) > 30
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has rebooted"
+          description: "`journalctl -b -1 -e` shows how it went down. This alert ends 15 minutes after the boot."
       - alert: NodeRAIDDegraded
         expr: |
           node_md_disks_required{job="node"} - ignoring (state) node_md_disks{job="node", state="active"} > 0

@@ -173,6 +173,37 @@ tests:
             exp_annotations:
               summary: "/ on 10.0.0.1:7948 has 2% free inodes"
               description: "The device is /dev/vda (ext4). Files cannot be created without free inodes."
+  - name: "NodeFilesystemReadOnly"
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_readonly{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1", device="/dev/vda", fstype="ext4", mountpoint="/"}', values: '0x9 1x20'}
+      - {series: 'node_filesystem_readonly{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2", device="/dev/vda", fstype="ext4", mountpoint="/"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: NodeFilesystemReadOnly, eval_time: 10m, exp_alerts: []}
+      - alertname: NodeFilesystemReadOnly
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", device: "/dev/vda", fstype: "ext4", instance: "10.0.0.1:7948", job: "node", mountpoint: "/", node: "n1", severity: "critical"}
+            exp_annotations:
+              summary: "/ on 10.0.0.1:7948 has become read-only"
+              description: "The device is /dev/vda (ext4). The kernel does that after an error (`journalctl -k`)."
+  - name: "NodeRebooted"
+    interval: 1m
+    input_series:
+      - {series: 'node_time_seconds{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '0+60x60'}
+      - {series: 'node_time_seconds{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0+60x60'}
+      - {series: 'node_boot_time_seconds{cluster="prod", instance="10.0.0.1:7948", job="node", node="n1"}', values: '0x19 1190x40'}
+      - {series: 'node_boot_time_seconds{cluster="prod", instance="10.0.0.2:7948", job="node", node="n2"}', values: '0x19 60x40'} # its clock was set
+    alert_rule_test:
+      - {alertname: NodeRebooted, eval_time: 5m, exp_alerts: []}
+      - alertname: NodeRebooted
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {cluster: "prod", instance: "10.0.0.1:7948", job: "node", node: "n1", severity: "warning"}
+            exp_annotations:
+              summary: "10.0.0.1:7948 has rebooted"
+              description: "`journalctl -b -1 -e` shows how it went down. This alert ends 15 minutes after the boot."
+      - {alertname: NodeRebooted, eval_time: 36m, exp_alerts: []}
   - name: "NodeFilesystemDeviceError"
     interval: 1m
     input_series:

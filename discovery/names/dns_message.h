@@ -21,8 +21,8 @@ inline constexpr std::uint16_t kInternet = 1;          // the class
 inline constexpr std::uint32_t kDnssecOkBit = 0x8000;  // in the TTL of an OPT
 
 namespace record {  // types
-inline constexpr std::uint16_t kA = 1, kSoa = 6, kPtr = 12, kAaaa = 28, kSrv = 33, kOpt = 41,
-                               kIxfr = 251, kAxfr = 252;
+inline constexpr std::uint16_t kA = 1, kCname = 5, kSoa = 6, kPtr = 12, kAaaa = 28, kSrv = 33,
+                               kOpt = 41, kIxfr = 251, kAxfr = 252;
 }
 // "A", "AAAA", "SRV", "SOA", "PTR"; all others are "other".
 [[nodiscard]] std::string_view type_text(std::uint16_t type);

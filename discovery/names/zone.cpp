@@ -52,6 +52,22 @@ std::optional<IpAddress> address_in(std::string_view hex) {
   return ip;
 }
 
+// A name has one CNAME at most, and nothing beside it (RFC 1034, 3.6.2). The client's resolver
+// follows it.
+void add_named_endpoints(const std::vector<const Endpoint*>& endpoints, std::uint16_t type,
+                         std::uint32_t ttl, DnsReply& reply) {
+  for (const Endpoint* one : endpoints) {
+    const std::optional<std::string> target = labels_of(one->address.host);
+    if (!target) continue;
+    reply.authority.clear();
+    if (type != record::kSrv) return reply.answers.push_back({"", record::kCname, ttl, *target});
+    DnsRecord& srv = reply.answers.emplace_back(DnsRecord{"", type, ttl, ""});
+    for (const std::uint32_t number : {1U, one->weight, std::uint32_t{one->address.port}})
+      append_number(srv.data, number, 2);
+    srv.data += *target;
+  }
+}
+
 }  // namespace
 
 void Hosts::add(const NodeName& node, const IpAddress& ip) {
@@ -137,15 +153,21 @@ DnsReply Zone::of_service(std::string_view name, std::uint16_t type, Rng& rng) c
   if (address && tag.empty() && type != record::kSrv)
     return of_address(*address, type, options_.ttl);
   std::vector<Place> places;
-  bool of_its_kind = false;  // is an endpoint that may be ready in a moment
+  std::vector<const Endpoint*> named;  // external ones with a host name
+  bool of_its_kind = false;            // is an endpoint that may be ready in a moment
   for (const auto& [id, one] : service->endpoints) {
-    const auto ip = tag.empty() || tag == one.workload ? parse_ip(one.address.host) : std::nullopt;
-    if (!ip) continue;
-    of_its_kind = of_its_kind || type == type_of(*ip);
+    const auto ip = parse_ip(one.address.host);
+    if ((!tag.empty() && tag != one.workload) || (!ip && !one.node.empty())) continue;
+    of_its_kind = of_its_kind || !ip || type == type_of(*ip);
     if (list_.state_of(one) != EndpointState::Ready) continue;
-    places.push_back({one.node, *ip, one.address.port, one.weight});
+    ip ? places.push_back({one.node, *ip, one.address.port, one.weight}) : named.push_back(&one);
   }
+  const bool has_address = !places.empty();
   DnsReply reply = of_places(std::move(places), type, rng);
+  if (!named.empty() && (type == record::kSrv || !has_address)) {
+    rng.shuffle(named);
+    add_named_endpoints(named, type, options_.ttl, reply);
+  }
   return reply.answers.empty() && of_its_kind ? nothing(Rcode::NoError, options_.ttl) : reply;
 }
 

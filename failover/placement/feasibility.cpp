@@ -19,6 +19,9 @@ std::string_view label_of(const NodeInfo& node, const std::string& label) {
 
 // As far as can be told here: what number a name has is known on the node alone.
 bool runs_as_root(const WorkloadSpec& spec) {
+  const bool runs_program = (spec.readiness && spec.readiness->kind == ProbeKind::Exec) ||
+                            !spec.on_acquire.empty() || !spec.on_release.empty();
+  if (spec.driver == kNoDriver && !runs_program) return false;
   if (spec.driver == "systemd") return !spec.dynamic_user;
   return spec.user.empty() || spec.user == "root" || workloads::user_number(spec.user) == 0U;
 }
@@ -26,7 +29,7 @@ bool runs_as_root(const WorkloadSpec& spec) {
 // What its driver would need and is not there.
 std::optional<std::string> cannot_run(const NodeInfo& node, const WorkloadSpec& spec) {
   const std::vector<std::string>& drivers = node.drivers;
-  if (spec.driver != "process" &&
+  if (spec.driver != "process" && spec.driver != kNoDriver &&
       std::find(drivers.begin(), drivers.end(), spec.driver) == drivers.end()) {
     return "it does not have the driver " + spec.driver;
   }

@@ -97,6 +97,12 @@ class Applying {
   Said operator()(const NoteTelling& c);
   Said operator()(const AcknowledgeAlert& c);
 
+  // commands_checks.cpp
+  Said operator()(const PutCheck& c);
+  Said operator()(const DeleteCheck& c);
+  Said operator()(const PingCheck& c);
+  Said operator()(const ChangeChecks& c);
+
   // commands_silences.cpp
   Said operator()(const PutSilence& c);
   Said operator()(const DeleteSilence& c);
@@ -230,6 +236,7 @@ class Applying {
            std::vector<AlertRecord>& changed);
   void alert_events(std::string_view kind, const std::vector<AlertRecord>& alerts,
                     const std::string& receiver = {});
+  void change_check(CheckRecord& record, const CheckChange& change);  // commands_checks.cpp
   void key_changed(std::string key, bool prefix);
   void drop_key(const std::string& key);
   // The lease, when `holder` has it under this token.

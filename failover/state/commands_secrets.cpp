@@ -50,6 +50,9 @@ Applying::Said Applying::operator()(const DeleteSecret& c) {
     if (std::count(named.begin(), named.end(), c.name) != 0)
       used.emplace(0, "the document for alerts");
   }
+  for (const auto& [name, check] : state.checks) {
+    if (secrets_of(check.spec.probe).contains(c.name)) used.emplace(0, "check " + name);
+  }
   if (!used.empty()) {
     return fail(Code::Conflict, "secret " + c.name + " is used by " + used.begin()->second);
   }

@@ -22,6 +22,9 @@ Status check_token(const TokenRecord& token) {
   if (token.kind == TokenKind::Join && token.uses_left == 0) {
     return fail(Code::InvalidArgument, "a join token is for one use at least");
   }
+  if ((token.kind == TokenKind::Ping) == token.check.empty()) {
+    return fail(Code::InvalidArgument, "a ping token names a check, and no other token does");
+  }
   return check_comment("the description", token.description, kCommentBytesMax);
 }
 
@@ -56,6 +59,11 @@ Applying::Said Applying::operator()(const PutToken& c) {
   if (state_.tokens.contains(c.token.id)) {
     return fail(Code::Conflict, "there is a token " + c.token.id + " already: delete it first");
   }
+  if (c.token.kind == TokenKind::Ping) {
+    const auto check = state_.checks.find(c.token.check);
+    if (check == state_.checks.end() || check->second.spec.probe.kind != ProbeKind::Heartbeat)
+      return fail(Code::NotFound, "no heartbeat check is called " + quoted(c.token.check));
+  }
   if (state_.tokens.size() >= kTokensMax) purge_tokens();
   if (state_.tokens.size() >= kTokensMax) {
     return fail(Code::Exhausted, "there are " + std::to_string(kTokensMax) +
@@ -65,6 +73,10 @@ Applying::Said Applying::operator()(const PutToken& c) {
   token = c.token;
   token.created = at_;
   if (token.created_by.empty()) token.created_by = by_.name;
+  if (token.kind == TokenKind::Ping) {
+    events_.add("token-made.ping", {"token", token.id}, {{"check", token.check}});
+    return "token " + token.id + " for pings of check " + token.check + " is made";
+  }
   std::string text = token.kind == TokenKind::Api
                          ? "token " + token.id + " for a" +
                                (token.role == Role::Viewer ? " " : "n ") +

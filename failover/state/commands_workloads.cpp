@@ -35,6 +35,26 @@ std::string unless_unmanaged(const WorkloadRecord& record) {
   return "; it is not managed, so that waits for `muster manage " + record.spec.name + "`";
 }
 
+// Whether its units can be left running.
+Status check_releasable(const ClusterState& state, const WorkloadRecord& record) {
+  const auto refuse = [&](const std::string& why) {
+    return fail(Code::Conflict, "workload " + record.spec.name + " cannot be kept running: " + why);
+  };
+  if (record.spec.unit.empty()) return refuse("only a workload with `unit` can run without muster");
+  if (lease_of(record.spec) != Duration{0})
+    return refuse(
+        "it runs under a lease; apply it without exclusive, group and floatingAddress first");
+  for (const Placement* copy : placements_of(state, record.spec.name)) {
+    if (copy->wanted != Wanted::Run) continue;
+    const auto node = state.nodes.find(copy->node);
+    if (copy->lost || node == state.nodes.end()) return refuse("node " + copy->node + " is down");
+    if (copy->revision != record.revision) return refuse("its rollout is not finished");
+    if (node->second.info.state_version < kChecksSince)
+      return refuse("node " + copy->node + " runs an older muster");
+  }
+  return {};
+}
+
 }  // namespace
 
 tl::unexpected<Error> gone(InstanceId instance) {
@@ -107,14 +127,19 @@ Applying::Said Applying::operator()(const RestartWorkload& c) {
 Applying::Said Applying::operator()(const StopWorkload& c) {
   const auto record = std::as_const(state_).workloads.find(c.name);
   if (record == state_.workloads.end()) return no_workload(c.name);
+  if (Status ok = c.keep ? check_releasable(state_, record->second) : Status(); !ok)
+    return tl::unexpected(ok.error());
   release_service_ip(state_, record->second);
   state_.workloads.erase(c.name);
   state_.unplaceable.erase(c.name);
   state_.revisions.erase(c.name);
   state_.jobs.erase(c.name);
-  edit_placements(state_, placements_of(state_, c.name),
-                  [](Placement& placement) { placement.wanted = Wanted::Stop; });
-  events_.add("workload-stopped", {"workload", c.name});
+  edit_placements(state_, placements_of(state_, c.name), [&](Placement& placement) {
+    if (c.keep && placement.wanted == Wanted::Run) placement.released = true;
+    placement.wanted = Wanted::Stop;
+  });
+  events_.add(c.keep ? "workload-stopped.kept" : "workload-stopped", {"workload", c.name});
+  if (c.keep) return "workload " + c.name + " is deleted; its unit keeps running";
   return "workload " + c.name + " is being stopped";
 }
 

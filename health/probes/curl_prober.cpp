@@ -7,32 +7,25 @@
 #include "base/error.h"
 #include "base/hosts.h"
 #include "base/ids.h"
+#include "base/io/re2_pattern.h"
 #include "base/problem.h"
+#include "base/quantity.h"
 #include "base/version.h"
 #include "health/probes/protobuf_health_check.h"
 
 namespace muster::health {
 namespace {
 
-constexpr std::size_t kBodyBytesMax = std::size_t{10} << 10;  // the body of an answer is not used
-
-std::string target_of(const ProbeSpec& spec) {
-  return Address{plain_host(spec.host), spec.port}.text();
-}
-
-std::string url_of(const ProbeSpec& spec) {
-  const std::string at = target_of(spec);
-  if (spec.kind == ProbeKind::Tcp) return "http://" + at;  // the scheme is never spoken
-  if (spec.kind == ProbeKind::Grpc) return "http://" + at + std::string(kHealthCheckPath);
-  return spec.scheme + "://" + at + (spec.path.starts_with('/') ? "" : "/") + spec.path;
-}
+constexpr std::size_t kUnusedBodyBytesMax = std::size_t{10} << 10;  // of a workload's probe
+constexpr std::size_t kMatchedBodyBytesMax = std::size_t{1} << 20;
+constexpr std::size_t kDrainedBodyBytesMax = std::size_t{127} << 20;
 
 // `name`: in small letters.
-bool has_header(const ProbeSpec& spec, std::string_view name) {
-  return std::any_of(spec.headers.begin(), spec.headers.end(), [&](const auto& header) {
-    return std::equal(header.first.begin(), header.first.end(), name.begin(), name.end(),
-                      [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; });
-  });
+const std::string* header_of(const HttpRequest& request, std::string_view name) {
+  for (const auto& [key, value] : request.headers) {
+    if (lower_case(key) == name) return &value;
+  }
+  return nullptr;
 }
 
 // Of google.rpc.Code those that a server gives that was asked how it is.
@@ -43,76 +36,176 @@ std::string grpc_error(const std::string& code, const std::string& service) {
   return "gRPC status " + code.substr(0, 16);
 }
 
-std::pair<CheckResult, std::string> judge_grpc(const ProbeSpec& spec, const HttpOutcome& outcome) {
-  const std::string what = "grpc " + target_of(spec) + ": ";
-  if (outcome.unasked) return {CheckResult::NotMade, what + outcome.error};
-  if (!outcome.reached) return {CheckResult::Failed, what + outcome.error};
-  if (outcome.status != 200) {
-    return {CheckResult::Failed, what + "HTTP status " + std::to_string(outcome.status)};
-  }
-  if (outcome.header != "0") {
-    return {CheckResult::Failed, what + grpc_error(outcome.header, spec.service)};
-  }
+ProbeResult judge_grpc(const ProbeSpec& probe, const HttpOutcome& outcome) {
+  if (outcome.status != 200) return failed("HTTP status " + std::to_string(outcome.status));
+  if (outcome.header != "0") return failed(grpc_error(outcome.header, probe.service));
   const Status serving = check_serving(outcome.body);
-  if (!serving) return {CheckResult::Failed, what + serving.error().text};
-  return {CheckResult::Passed, {}};
+  return serving ? ProbeResult{CheckState::Passing, "SERVING"} : failed(serving.error().text);
 }
 
-std::pair<CheckResult, std::string> judge(const ProbeSpec& spec, const std::string& url,
-                                          const HttpOutcome& outcome) {
-  if (spec.kind == ProbeKind::Grpc) return judge_grpc(spec, outcome);
-  const bool tcp = spec.kind == ProbeKind::Tcp;
-  const bool good = tcp || (outcome.status >= 200 && outcome.status < 400);
-  if (outcome.reached && good && outcome.redirect.empty()) return {CheckResult::Passed, {}};
-  const std::string what = tcp ? "tcp " + target_of(spec) + ": " : "GET " + url + ": ";
-  if (outcome.unasked) return {CheckResult::NotMade, what + outcome.error};
-  if (!outcome.reached) return {CheckResult::Failed, what + outcome.error};
-  if (!outcome.redirect.empty()) {
-    return {CheckResult::Passed, what + "warning: redirected to another host, which was not asked"};
-  }
-  return {CheckResult::Failed, what + "status " + std::to_string(outcome.status)};
+bool is_good_status(const ProbeOrder& order, int status) {
+  const std::vector<std::string>& wanted = options_of(order.probe).status;
+  if (wanted.empty()) return status >= 200 && status < (order.for_check ? 300 : 400);
+  return std::ranges::any_of(wanted, [&](const std::string& one) {
+    const auto [first, last] = status_range(one);
+    return status >= first && status <= last;
+  });
 }
 
-void ask_grpc(const ProbeSpec& spec, HttpRequest& request) {
+// The body is never quoted: it may hold anything.
+void judge_body(const ProbeOptions& options, const HttpOutcome& outcome, ProbeResult& result) {
+  bool mismatch = false;
+  const auto judge = [&](const std::string& text, bool wanted) {
+    if (text.empty()) return;
+    const Result<Pattern> pattern = compile(text);
+    if (!pattern) return result.worsen(CheckState::Unknown, pattern.error().text);
+    if (is_found(*pattern, outcome.body) == wanted) return;
+    mismatch = true;
+    const std::string part = outcome.body_bytes > outcome.body.size()
+                                 ? "the first " + size_text(outcome.body.size()) + " of the body"
+                                 : "the body";
+    result.worsen(CheckState::Failing,
+                  part + (wanted ? " does not match " : " matches ") + in_quotes(text));
+  };
+  judge(options.pattern, true);
+  judge(options.forbidden_pattern, false);
+  result.figures.emplace_back(Figure::FailedByPattern, mismatch ? 1 : 0);
+}
+
+ProbeResult judge_http(const ProbeOrder& order, const HttpOutcome& outcome) {
+  const ProbeOptions& options = options_of(order.probe);
+  const std::string status = "status " + std::to_string(outcome.status);
+  if (!outcome.redirect.empty() && is_on(options.follow_redirects, order.for_check))
+    return failed(status + " would send the request's body to another host");
+  if (!is_good_status(order, outcome.status)) return failed(status);
+  if (order.for_check && outcome.truncated)
+    return failed("the body is longer than " +
+                  size_text(kMatchedBodyBytesMax + kDrainedBodyBytesMax));
+  ProbeResult result{CheckState::Passing, status};
+  if (!outcome.redirect.empty())
+    result.worsen(CheckState::Warning, "redirected to another host, which was not asked");
+  judge_body(options, outcome, result);
+  return result;
+}
+
+void add_http_figures(const HttpOutcome& outcome, ProbeResult& result) {
+  const HttpTimes& times = outcome.times;
+  result.figures.insert(result.figures.end(),
+                        {{Figure::HttpStatus, outcome.status},
+                         {Figure::HttpRedirects, outcome.redirects},
+                         {Figure::HttpOverTls, outcome.over_tls && outcome.status != 0 ? 1 : 0},
+                         {Figure::HttpBodyBytes, static_cast<double>(outcome.body_bytes)},
+                         {Figure::HttpResolve, seconds(times.resolve)},
+                         {Figure::HttpConnect, seconds(times.connect)},
+                         {Figure::HttpTls, seconds(times.tls)},
+                         {Figure::HttpProcessing, seconds(times.processing)},
+                         {Figure::HttpTransfer, seconds(times.transfer)}});
+}
+
+ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
+  const ProbeSpec& probe = order.probe;
+  ProbeResult result = outcome.unresolved              ? lookup_failed(order, outcome.error)
+                       : outcome.unasked               ? not_made(outcome.error)
+                       : !outcome.reached              ? failed(outcome.error)
+                       : probe.kind == ProbeKind::Grpc ? judge_grpc(probe, outcome)
+                       : probe.kind == ProbeKind::Http
+                           ? judge_http(order, outcome)
+                           : ProbeResult{CheckState::Passing, "connected"};
+  result.took = outcome.times.total();
+  if (order.for_check && probe.kind == ProbeKind::Http) add_http_figures(outcome, result);
+  if (order.for_check && probe.kind != ProbeKind::Http)
+    result.figures.emplace_back(Figure::LookupSeconds, seconds(outcome.times.resolve));
+  if (outcome.reached) judge_response_time(probe, result.took, result);
+  const auto now = std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now());
+  judge_certificate(probe, outcome.chain.earliest, outcome.chain.verified, now, result);
+  return result;
+}
+
+void ask_grpc(const ProbeSpec& probe, HttpRequest& request) {
   request.method = "POST";
   request.http2 = true;
-  request.body = health_check_request(spec.service);
+  request.body = health_check_request(probe.service);
   request.headers = {{"Content-Type", "application/grpc"}, {"TE", "trailers"}};
   request.keep_header = "grpc-status";
 }
 
+void ask_http(const ProbeOrder& order, HttpRequest& request) {
+  const ProbeOptions& options = options_of(order.probe);
+  request.body = payload_of(order);
+  request.method = !options.method.empty() ? options.method : request.body.empty() ? "GET" : "POST";
+  request.headers = order.probe.headers;
+  for (const auto& [name, secret] : options.secret_headers) {
+    const std::string& value = order.secrets.at(secret);  // a file ends with a line break
+    request.headers.emplace_back(name, value.substr(0, value.find_last_not_of("\r\n") + 1));
+  }
+  if (header_of(request, "user-agent") == nullptr)
+    request.headers.emplace_back("User-Agent", "muster-probe/" MUSTER_VERSION);
+  // As the kubelet says: the server need not wait for another request.
+  if (header_of(request, "connection") == nullptr)
+    request.headers.emplace_back("Connection", "close");
+  request.follow_all_redirects = is_on(options.follow_redirects, order.for_check);
+  request.follow_same_host_redirects = options.follow_redirects == Switch::Default;
+  const bool matches = !options.pattern.empty() || !options.forbidden_pattern.empty();
+  if (matches) request.body_bytes_max = kMatchedBodyBytesMax;
+  if (!order.for_check) return;
+  if (!matches) request.body_bytes_max = 0;
+  request.drained_bytes_max = kMatchedBodyBytesMax + kDrainedBodyBytesMax - request.body_bytes_max;
+}
+
+// The name that the certificate is to have; empty: the host's.
+std::string server_name_of(const ProbeOrder& order, const HttpRequest& request) {
+  const std::string& given = options_of(order.probe).server_name;
+  const std::string* host = header_of(request, "host");
+  if (!given.empty() || host == nullptr || !request.verify_tls || order.probe.scheme != "https")
+    return given;
+  const auto address = parse_address(*host, 443);
+  return address ? address->host : "";
+}
+
+HttpRequest request_of(const ProbeOrder& order) {
+  const ProbeSpec& probe = order.probe;
+  const ProbeOptions& options = options_of(probe);
+  HttpRequest request;
+  request.timeout = probe.timeout;
+  request.body_bytes_max = kUnusedBodyBytesMax;
+  request.cache_lookups = !order.for_check;
+  request.verify_tls = verifies_certificate(order);
+  request.ca_file = options.ca_file;
+  request.connect_only = probe.kind == ProbeKind::Tcp;
+  request.keep_certificate = !request.connect_only;
+  std::string scheme = options.tls ? "https" : "http";  // of TCP it is never spoken
+  std::string path;
+  if (probe.kind == ProbeKind::Grpc) {
+    ask_grpc(probe, request);
+    path = kHealthCheckPath;
+  } else if (probe.kind == ProbeKind::Http) {
+    ask_http(order, request);
+    scheme = probe.scheme;
+    path = (probe.path.starts_with('/') ? "" : "/") + probe.path;
+  }
+  std::string authority = Address{plain_host(probe.host), probe.port}.text();
+  if (const std::string name = server_name_of(order, request); !name.empty()) {
+    const std::string named = Address{name, probe.port}.text();
+    request.connect_to = named + ":" + std::exchange(authority, named);
+  }
+  request.url = scheme + "://" + authority + path;
+  return request;
+}
+
 }  // namespace
 
-std::uint64_t CurlProber::check(ProbeSpec spec, Done done, std::function<void(WallTime)> shown) {
-  CHECK(spec.kind != ProbeKind::Exec);
-  HttpRequest request;
-  request.url = url_of(spec);
-  request.timeout = spec.timeout;
-  request.body_bytes_max = kBodyBytesMax;
-  if (spec.kind == ProbeKind::Tcp) {
-    request.connect_only = true;
-  } else if (spec.kind == ProbeKind::Grpc) {
-    ask_grpc(spec, request);
-  } else {
-    request.headers = spec.headers;
-    if (!has_header(spec, "user-agent")) {
-      request.headers.emplace_back("User-Agent", "muster-probe/" MUSTER_VERSION);
-    }
-    // As the kubelet says: the server need not wait for another request.
-    if (!has_header(spec, "connection")) request.headers.emplace_back("Connection", "close");
-    request.follow_same_host_redirects = true;
-    request.verify_tls = false;  // a probe asks whether it answers, not who it is
-  }
-  request.keep_certificate = shown && request.url.starts_with("https:");
-  std::string url = request.url;
-  return transfers_.start(std::move(request),
-                          [spec = std::move(spec), url = std::move(url), done = std::move(done),
-                           shown = std::move(shown)](HttpOutcome outcome) {
-                            if (outcome.certificate_ends != WallTime{})
-                              shown(outcome.certificate_ends);
-                            auto [result, text] = judge(spec, url, outcome);
-                            done(result, std::move(text));
-                          });
+bool CurlProber::takes(const ProbeSpec& probe) {
+  return probe.kind == ProbeKind::Http || probe.kind == ProbeKind::Grpc ||
+         (probe.kind == ProbeKind::Tcp && !probe.options);
+}
+
+void CurlProber::run(ProbeOrder order, Done done) {
+  CHECK(takes(order.probe));
+  HttpRequest request = request_of(order);
+  transfers_.start(std::move(request),
+                   [order = std::move(order), done = std::move(done)](const HttpOutcome& outcome) {
+                     done(judge(order, outcome));
+                   });
 }
 
 }  // namespace muster::health

@@ -1,33 +1,26 @@
-// Does a service answer? Runs one HTTP or TCP check.
+// Runs the probes that libcurl can make: HTTP, gRPC, and TCP that only connects.
 //
-// A driver (libcurl, through base/io/curl_transfers). `done` runs on the transfers' thread: callers
-// post from there to their loop. It keeps no counters; health/probes/probe.h does.
+// A driver (base/io/curl_transfers). `done` runs on the transfers' thread: callers post from there
+// to their loop.
 #pragma once
 
-#include <cstdint>
 #include <functional>
-#include <string>
 
 #include "base/io/curl_transfers.h"
-#include "base/model/workload.h"
-#include "health/probes/probe.h"
+#include "health/probes/probe_result.h"
 
 namespace muster::health {
 
 class CurlProber {
  public:
-  // `text` is for people: why it failed or was not made, or a warning about a pass; empty when
-  // there is nothing to say. The same words for the same cause.
-  using Done = std::function<void(CheckResult, std::string text)>;
+  using Done = std::function<void(ProbeResult)>;
 
   // `transfers` outlives this.
   explicit CurlProber(CurlTransfers& transfers) : transfers_(transfers) {}
 
-  // Pre: spec.kind is Http, Tcp or Grpc, host and port are filled in. `done` is called exactly once
-  // unless cancelled, at the latest soon after spec.timeout. Returns the id for cancel().
-  // `shown` is called just before it, when the server has shown a certificate: with its end.
-  std::uint64_t check(ProbeSpec spec, Done done, std::function<void(WallTime)> shown = {});
-  void cancel(std::uint64_t id) { transfers_.cancel(id); }
+  [[nodiscard]] static bool takes(const ProbeSpec& probe);
+  // Pre: takes() it. `done` is called exactly once, at the latest soon after the probe's timeout.
+  void run(ProbeOrder order, Done done);
 
  private:
   CurlTransfers& transfers_;

@@ -149,8 +149,10 @@ class Probing {
     for (const InstanceEffect& effect : supervisor_.take_effects()) {
       const auto* check = std::get_if<RunCheck>(&effect);
       if (check == nullptr) continue;
-      prober_.check(check->probe, [this, instance = check->instance, role = check->role,
-                                   id = check->id](health::CheckResult result, std::string text) {
+      prober_.run({check->probe}, [this, instance = check->instance, role = check->role,
+                                   probe = check->probe,
+                                   id = check->id](const health::ProbeResult& found) {
+        auto [result, text] = health::for_workload(probe, found);
         asio::post(io_, [this, event = CheckEnded{instance, role, id, result, std::move(text)}] {
           ++results_[std::string(to_text(event.result))];
           supervisor_.on(event, control_now());

@@ -46,6 +46,7 @@ RandomCommands::RandomCommands(std::uint64_t seed)
                                        {&R::change_files, 4, true},
                                        {&R::change_identity, 2, true},
                                        {&R::change_alerts, 1, true},
+                                       {&R::change_checks, 1, true},
                                        {&R::any_kind, 6, true}}) {
     if (!optional || rng_.chance(55))
       actions_.insert(actions_.end(), weight * (1 + below(2)), action);
@@ -274,6 +275,21 @@ CommandBody RandomCommands::change_alerts() {
                        .files = {file_of("alerts.yaml", "route: " + node())},
                        .secrets = {secret()}};
   }
+}
+
+CommandBody RandomCommands::change_checks() {
+  const std::string name = "c" + std::to_string(below(2));
+  const auto known = state_->checks.find(name);
+  if (known == state_->checks.end() || rng_.chance(15)) {
+    CheckSpec spec{.name = name, .on_every_node = rng_.chance(50)};
+    spec.probe.kind = rng_.chance(50) ? ProbeKind::Heartbeat : ProbeKind::File;
+    return PutCheck{std::move(spec)};
+  }
+  if (rng_.chance(15)) return DeleteCheck{name};
+  if (rng_.chance(30)) return PingCheck{name};
+  const auto state = static_cast<CheckState>(below(4));
+  return ChangeChecks{
+      {{name, known->second.version, state, "why", {{node(), state, "seen", "done"}}}}};
 }
 
 CommandBody RandomCommands::any_kind() {

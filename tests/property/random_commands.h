@@ -40,6 +40,7 @@ class RandomCommands {
   CommandBody change_files();
   CommandBody change_identity();
   CommandBody change_alerts();
+  CommandBody change_checks();
   CommandBody any_kind();
 
   [[nodiscard]] WorkloadSpec spec_named(const std::string& name);

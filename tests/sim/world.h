@@ -286,6 +286,8 @@ class World {
   void act(HostId id, Host& host, agent::BeginLeaving& effect);
   void act(HostId id, Host& host, agent::WatchLinks& effect);
   void act(HostId id, Host& host, agent::CheckStart& effect);
+  void act(HostId id, Host& host, health::RunProbe& effect);
+  void act(HostId id, Host& host, health::RunAction& effect);
   void act(HostId id, Host& host, agent::WriteFiles& effect);
   void act(HostId id, Host& host, agent::NudgeProcess& effect);
   void act(HostId id, Host& host, agent::KeepSupplies& effect);

@@ -41,4 +41,16 @@ void World::act(HostId id, Host& host, agent::CheckStart& effect) {
        agent::StartCheckEnded{{spec.name, effect.check.revision, failure}});
 }
 
+// The targets of checks are outside the world, and well.
+void World::act(HostId id, Host& host, health::RunProbe& effect) {
+  post(id, host.life, options_.exec,
+       health::ProbeEnded{effect.order->spec.name,
+                          effect.run,
+                          {host.link_up ? CheckState::Passing : CheckState::Failing}});
+}
+
+void World::act(HostId id, Host& host, health::RunAction& effect) {
+  post(id, host.life, options_.exec, health::ActionEnded{effect.order->spec.name, effect.run, ""});
+}
+
 }  // namespace muster::sim

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <filesystem>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <system_error>
 #include <thread>
@@ -27,37 +28,49 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kKeptBytes = 4096;  // of what it wrote: enough for a line
+constexpr std::size_t kHeadBytes = 8192;  // as much as Nagios reads of a plugin
 constexpr int kReadsMax = 64;             // in a row, when there is no end of it
 // What is killed leaves its control group a moment later, unless it hangs in the kernel.
 constexpr int kRemovalsMax = 100;
 constexpr auto kRemovalInterval = std::chrono::milliseconds(10);
 constexpr Duration kDying = kRemovalsMax * kRemovalInterval;
 
-struct Pipe {
-  Descriptor out;  // read end, does not block
+struct Output {
+  Descriptor out;  // read end, does not block; none: there is nothing more to come
   Descriptor in;
+  std::string head;
+  std::string tail;
 };
+using Outputs = std::array<Output, 2>;  // standard output and standard error
 
-Result<Pipe> open_pipe(const ProcessStart& start) {
-  int ends[2] = {-1, -1};
-  if (::pipe2(ends, O_CLOEXEC) != 0 || ::fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0) {
-    return fail(Code::Exhausted, "cannot open a pipe for " + start.command.front() + ": " +
-                                     std::error_code(errno, std::generic_category()).message());
-  }
-  return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
+Status open_outputs(const ProcessStart& start, CommandKind kind, Outputs& outputs) {
+  const auto open_pipe = [](Output& output) {
+    int ends[2] = {-1, -1};
+    if (::pipe2(ends, O_CLOEXEC) != 0) return false;
+    output.out = Descriptor(ends[0]);
+    output.in = Descriptor(ends[1]);
+    return ::fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0;
+  };
+  if (kind == CommandKind::Action)
+    outputs[0].in = Descriptor(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+  const bool opened = kind == CommandKind::Action ? outputs[0].in.good() : open_pipe(outputs[0]);
+  if (opened && (kind != CommandKind::Plugin || open_pipe(outputs[1]))) return {};
+  return fail(Code::Exhausted, "cannot open a pipe for " + start.command.front() + ": " +
+                                   std::error_code(errno, std::generic_category()).message());
 }
 
-// False: there is nothing more to come.
-bool read_tail(int from, std::string& tail) {
+void read_output(Output& output) {
+  auto& [from, in, head, tail] = output;
   char buffer[16384];
-  for (int i = 0; i < kReadsMax; ++i) {
-    const ssize_t got = ::read(from, buffer, sizeof buffer);
+  for (int i = 0; i < kReadsMax && from.good(); ++i) {
+    const ssize_t got = ::read(from.get(), buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) return got < 0 && errno == EAGAIN;
+    if (got < 0 && errno == EAGAIN) return;
+    if (got <= 0) return from.reset();
+    head.append(buffer, std::min(static_cast<std::size_t>(got), kHeadBytes - head.size()));
     tail.append(buffer, static_cast<std::size_t>(got));
     if (tail.size() > kKeptBytes) tail.erase(0, tail.size() - kKeptBytes);
   }
-  return true;
 }
 
 struct Child {
@@ -66,7 +79,7 @@ struct Child {
 };
 
 // For the child's end, which `all` begins with, for the others in it, and at most so long.
-void await_any(const Child& child, std::array<pollfd, 3>& all, std::int64_t milliseconds) {
+void await_any(const Child& child, std::span<pollfd> all, std::int64_t milliseconds) {
   constexpr std::int64_t kLookEvery = 20;
   const std::int64_t most = child.end.good() ? 60'000 : kLookEvery;
   all[0] = {child.end.get(), POLLIN, 0};
@@ -81,16 +94,19 @@ void await_any(const Child& child, std::array<pollfd, 3>& all, std::int64_t mill
 }
 
 // Whether it ended by itself within `timeout`. Reads its output meanwhile, or it would wait for us.
-bool await_end(const Child& child, int output, int stop, Duration timeout, std::string& tail) {
+bool await_end(const Child& child, int stop, Duration timeout, Outputs& outputs) {
   const Clock::time_point up = Clock::now() + timeout;
   for (;;) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(up - Clock::now()).count();
     if (left <= 0) return false;
-    std::array<pollfd, 3> all{{{}, {output, POLLIN, 0}, {stop, POLLIN, 0}}};
+    std::array<pollfd, 4> all{{{},
+                               {stop, POLLIN, 0},
+                               {outputs[0].out.get(), POLLIN, 0},
+                               {outputs[1].out.get(), POLLIN, 0}}};
     await_any(child, all, left);
-    if (all[2].revents != 0) return false;
+    if (all[1].revents != 0) return false;
     if (all[0].revents != 0) return true;
-    if (all[1].revents != 0 && !read_tail(output, tail)) output = -1;
+    for (Output& output : outputs) read_output(output);
   }
 }
 
@@ -105,6 +121,18 @@ void remove_when_empty(const std::string& group) {
 void remove_groups(const ProcessStart& start) {
   if (!start.control_group.empty()) remove_when_empty(start.control_group);
   for (const std::string& group : start.limiting_groups) remove_when_empty(group);
+}
+
+// This group and those of earlier actions, which differ in the number at the end, unless a daemon
+// still runs there.
+void remove_empty_siblings(const std::string& group) {
+  const std::string prefix = group.substr(0, group.rfind('-') + 1);
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(std::filesystem::path(group).parent_path(), error),
+       end;
+       !error && at != end; at.increment(error)) {
+    if (at->path().native().starts_with(prefix)) remove_control_group(at->path());
+  }
 }
 
 // The leader is not reaped yet, so its id is nobody else's. `inside`: it was let into `group`, so
@@ -125,37 +153,41 @@ void kill_what_is_left(const Process& leader, const std::string& group, bool ins
 }  // namespace
 
 Result<CommandEnd> run_command(ProcessStart start, Duration timeout, int stop,
-                               const std::map<std::string, std::string>& marks) {
+                               const std::map<std::string, std::string>& marks, CommandKind kind) {
   if (start.command.empty()) return fail(Code::InvalidArgument, "the command is empty");
-  Result<Pipe> pipe = open_pipe(start);
-  if (!pipe) return tl::unexpected(pipe.error());
-  start.output = pipe->in.get();
+  Outputs outputs;
+  if (Status ok = open_outputs(start, kind, outputs); !ok) return tl::unexpected(ok.error());
+  start.output = outputs[0].in.get();
+  start.errors = outputs[1].in.get();
   const Result<Process> process = start_process(start);
   const std::string& group = start.control_group;
   if (!process) {
     remove_groups(start);  // they were made first
     return tl::unexpected(process.error());
   }
-  pipe->in.reset();
+  for (Output& output : outputs) output.in.reset();
   const std::string name = std::filesystem::path(group).filename();
   const bool inside = !group.empty() && !control_groups_of(process->pid, name).empty();
   const Child child{process->pid,
                     Descriptor(open_pidfd(process->pid, process->start_time).value_or(-1))};
-  std::string tail;
   CommandEnd end;
-  end.in_time = await_end(child, pipe->out.get(), stop, timeout, tail);
-  kill_what_is_left(*process, group, inside, marks);
-  read_tail(pipe->out.get(), tail);
+  end.in_time = await_end(child, stop, timeout, outputs);
+  const bool spared = kind == CommandKind::Action && end.in_time;
+  if (!spared) kill_what_is_left(*process, group, inside, marks);
+  for (Output& output : outputs) read_output(output);
   // What sits in the kernel dies when that lets it go.
   std::array<pollfd, 3> last{{{}, {-1, 0, 0}, {stop, POLLIN, 0}}};
   while (last[0].revents == 0 && last[2].revents == 0) await_any(child, last, 60'000);
   // Also when nobody wants to know: it would stay a zombie.
-  if (last[0].revents == 0) await_end(child, -1, -1, kDying, tail);
+  if (last[0].revents == 0) await_end(child, -1, kDying, outputs);
   const std::optional<Exit> exit = reap(process->pid);
-  remove_groups(start);
+  if (!spared) remove_groups(start);
+  if (spared && !group.empty()) remove_empty_siblings(group);
   if (exit) end.exit = *exit;
   if (!exit && end.in_time) return fail(Code::Internal, "the kernel does not say how it ended");
-  end.last_line = last_line(tail);
+  Output& written = outputs[outputs[0].head.empty() ? 1 : 0];
+  end.last_line = last_line(written.tail);
+  end.head = std::move(written.head);
   return end;
 }
 

@@ -16,7 +16,8 @@ Result<Launched> launch_child(const ControlGroups& here, Launch launch, int stop
     start.limiting_groups = std::move(*limiting);
   }
   if (!copy) {
-    Result<CommandEnd> end = run_command(std::move(start), launch.timeout, stop, launch.marks);
+    Result<CommandEnd> end =
+        run_command(std::move(start), launch.timeout, stop, launch.marks, launch.kind);
     if (!end) return tl::unexpected(end.error());
     return Launched{{}, {}, std::move(*end)};
   }

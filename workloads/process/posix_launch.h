@@ -26,6 +26,7 @@ struct Launch {
   std::string workload;
   Duration timeout{};  // a command: for its run; an instance: for its end, when systemd stops it
   std::map<std::string, std::string> marks;  // of a command, as run_command() takes them
+  CommandKind kind = CommandKind::Probe;     // likewise
 };
 
 struct Launched {

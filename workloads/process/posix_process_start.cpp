@@ -53,6 +53,7 @@ struct Plan {
   bool as_root = true;
   int input = -1;  // the three are 3 or more, so that no dup2 hits another
   int output = -1;
+  int errors = -1;
   int report = -1;
   rlim_t descriptors_max = 0;
   Duration not_after{0};
@@ -169,16 +170,18 @@ Descriptor make_group(const std::string& directory) {
 }
 
 // Of a pipe, as of a file, /dev/stderr can be opened by its owner only.
-Result<Descriptor> share_output(const ProcessStart& start, const User& identity) {
-  Descriptor output(::fcntl(start.output, F_DUPFD_CLOEXEC, 3));
-  const bool given = output.good() &&
-                     (!identity.change || ::fchown(output.get(), identity.uid, identity.gid) == 0);
+Result<Descriptor> share_output(const ProcessStart& start, int given_output, const User& identity) {
+  Descriptor output(::fcntl(given_output, F_DUPFD_CLOEXEC, 3));
+  struct stat info {};
+  const bool given = output.good() && ::fstat(output.get(), &info) == 0 &&
+                     (!identity.change || S_ISCHR(info.st_mode) ||  // /dev/null is everybody's
+                      ::fchown(output.get(), identity.uid, identity.gid) == 0);
   if (!given) return start_error(start, "cannot hand on what it writes to", errno);
   return output;
 }
 
 Result<Descriptor> open_output(const ProcessStart& start, const User& identity) {
-  if (start.output >= 0) return share_output(start, identity);
+  if (start.output >= 0) return share_output(start, start.output, identity);
   Descriptor output = raised(
       ::open(start.output_path.c_str(),
              O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_NONBLOCK | O_CLOEXEC, 0640));
@@ -277,7 +280,7 @@ bool too_late(const Plan& plan) {
   reset_signals();
   if (::setsid() < 0) give_up(plan, Step::Session, errno);
   ::umask(022);
-  if (::dup2(plan.input, 0) < 0 || ::dup2(plan.output, 1) < 0 || ::dup2(plan.output, 2) < 0) {
+  if (::dup2(plan.input, 0) < 0 || ::dup2(plan.output, 1) < 0 || ::dup2(plan.errors, 2) < 0) {
     give_up(plan, Step::Output, errno);
   }
   close_others(plan);
@@ -426,6 +429,9 @@ Result<Process> start_process(const ProcessStart& start) {
   }
   const Result<Descriptor> output = open_output(start, *identity);
   if (!output) return tl::unexpected(output.error());
+  const auto errors =
+      start.errors < 0 ? Descriptor() : share_output(start, start.errors, *identity);
+  if (!errors) return tl::unexpected(errors.error());
   const Descriptor input = raised(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   int ends[2] = {-1, -1};
   if (input.get() < 0 || ::pipe2(ends, O_CLOEXEC) != 0) {
@@ -463,6 +469,7 @@ Result<Process> start_process(const ProcessStart& start) {
   plan.not_after = start.not_after;
   plan.input = input.get();
   plan.output = output->get();
+  plan.errors = errors->good() ? errors->get() : plan.output;
   plan.report = report.get();
   plan.descriptors_max = std::min<rlim_t>(descriptors.rlim_cur, 1 << 16);
 

@@ -40,6 +40,7 @@ struct ProcessStart {
   MountIsolation seclusion;  // what it does not see, as far as the agent may keep it from it
   bool as_root = true;       // false: nothing of it becomes root, and it must be secluded
   Duration not_after{0};     // on CLOCK_BOOTTIME: later the program does not begin; 0: whenever
+  int errors = -1;           // as `output`, for its standard error alone
 };
 
 // Its value is the id of the process that it was made for: what that starts inherits it.

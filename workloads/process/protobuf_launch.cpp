@@ -15,6 +15,8 @@ constexpr Text kAnyText{kArgumentBytesMax};
 constexpr Range kAnyInt{0, std::numeric_limits<int>::max()};
 
 // clang-format off
+ENUMERATORS(workloads::CommandKind, Probe, Plugin, Action);
+
 MESSAGE(workloads::Shortcomings, "shortcomings",
         pairs(1, "unkept", &T::unkept),
         field(2, "unsecluded", &T::unsecluded));
@@ -34,7 +36,8 @@ MESSAGE(workloads::ProcessStart, "start",
         field(7, "seclusion", &T::seclusion),
         field(8, "as_root", &T::as_root),
         field(9, "not_after_ns", &T::not_after),
-        no_field(&T::output), no_field(&T::control_group), no_field(&T::limiting_groups));
+        no_field(&T::output), no_field(&T::errors),
+        no_field(&T::control_group), no_field(&T::limiting_groups));
 
 MESSAGE(workloads::Launch, "launch",
         field(1, "start", &T::start, Required{}),
@@ -42,7 +45,8 @@ MESSAGE(workloads::Launch, "launch",
         field(3, "limits", &T::limits),
         field(4, "workload", &T::workload, NameOrNone{}),
         field(5, "timeout_ns", &T::timeout),
-        pairs(6, "marks", &T::marks));
+        pairs(6, "marks", &T::marks),
+        field(7, "kind", &T::kind));
 
 MESSAGE(workloads::Process, "process",
         field(1, "pid", &T::pid, kAnyInt),
@@ -55,7 +59,8 @@ MESSAGE(workloads::Exit, "exit",
 MESSAGE(workloads::CommandEnd, "end",
         field(1, "in_time", &T::in_time),
         field(2, "exit", &T::exit),
-        field(3, "last_line", &T::last_line, kAnyText));
+        field(3, "last_line", &T::last_line, kAnyText),
+        field(4, "head", &T::head, kAnyText));
 
 MESSAGE(workloads::Launched, "launched",
         field(1, "process", &T::process),

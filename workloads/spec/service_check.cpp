@@ -19,6 +19,18 @@ std::string item_path(const char* key, std::size_t at) {
   return key + ("[" + std::to_string(at) + "]");
 }
 
+// 10.0.0 and 10.0.0.256 are mistyped addresses.
+bool is_dns_name(const std::string& host) {
+  constexpr std::size_t kLabelMax = 63;
+  std::size_t label = 0;
+  for (std::size_t dot = 0; dot != host.npos; label = dot == host.npos ? label : dot + 1) {
+    dot = host.find('.', label);
+    if (dot == label || std::min(dot, host.size()) - label > kLabelMax) return false;
+  }
+  return valid_host(host) && !is_ipv6(host) &&
+         host.find_first_not_of("0123456789", label) != host.npos;
+}
+
 void check_external(const WorkloadSpec& spec, std::vector<Problem>& out) {
   if (spec.external.size() > kExternalMax) {
     return out.push_back({"external", "more than " + std::to_string(kExternalMax)});
@@ -30,9 +42,14 @@ void check_external(const WorkloadSpec& spec, std::vector<Problem>& out) {
     };
     const auto earlier = spec.external.begin() + static_cast<std::ptrdiff_t>(i);
     const auto ip = parse_ip(one.host);
-    if (!ip || is_everywhere(one.host) || one.port == 0) {
-      add("is not a numeric address with a port, such as 10.0.0.50:5432");
-    } else if (!ip->six && ip->bytes[0] >= 224) {  // RFC 5771; IPv6's are refused as they are read
+    const bool needs_address =
+        spec.service && (spec.service->address || !spec.service->routes.empty());
+    if ((!ip && !is_dns_name(one.host)) || is_everywhere(one.host) || one.port == 0) {
+      add("is not a host name or numeric address with a port, such as 10.0.0.50:5432");
+    } else if (!ip && needs_address) {
+      add("is a host name, and a service IP or a route needs a numeric address");
+    } else if (ip && !ip->six &&
+               ip->bytes[0] >= 224) {  // RFC 5771; IPv6's are refused as they are read
       add("is a multicast or reserved address: write that of one machine");
     } else if (std::find(spec.external.begin(), earlier, one) != earlier) {
       add("is there twice");
@@ -85,7 +102,7 @@ void check_service(const WorkloadSpec& spec, const ServiceSpec& service,
 }  // namespace
 
 bool runs_nothing(const WorkloadSpec& spec) {
-  return !spec.external.empty() && spec.command.empty() && spec.unit.empty() && spec.image.empty();
+  return !spec.external.empty() && !has_instances(spec);
 }
 
 std::string why_no_route(const HttpRoute& route) {

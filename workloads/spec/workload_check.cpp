@@ -13,6 +13,7 @@
 #include "workloads/spec/container.h"
 #include "workloads/spec/failover_check.h"
 #include "workloads/spec/files_check.h"
+#include "workloads/spec/probe_check.h"
 #include "workloads/spec/rules_check.h"
 #include "workloads/spec/service_check.h"
 #include "workloads/spec/unit_check.h"
@@ -28,12 +29,10 @@ constexpr std::size_t kUserBytesMax = 32;
 constexpr std::size_t kEnvNameBytesMax = 128;
 constexpr std::size_t kHeaderBytesMax = 4096;
 constexpr std::size_t kHostBytesMax = 253;
-constexpr std::size_t kServiceBytesMax = 1024;
 constexpr std::size_t kLabelKeyBytesMax = 63;
 constexpr std::size_t kLabelValueBytesMax = 256;
 constexpr std::uint32_t kCpuMillisMax = 1'000'000'000;             // parse_cpu()'s own
 constexpr std::uint64_t kMemoryBytesMax = std::uint64_t{1} << 50;  // 1 PiB
-constexpr int kThresholdMax = 1000;
 constexpr std::uint32_t kLimitCpuMillisMin = 10;  // the kernel gives out 1 ms of each 100 or more
 constexpr std::uint64_t kLimitMemoryBytesMin = std::uint64_t{1} << 20;
 constexpr std::uint32_t kPidsMax = 1 << 22;  // of a whole machine: PID_MAX_LIMIT of Linux
@@ -106,6 +105,9 @@ class Check {
   void add(std::string path, std::string what) {
     problems_.push_back({std::move(path), std::move(what)});
   }
+  void add_all(std::vector<Problem> more) {
+    for (Problem& problem : more) problems_.push_back(std::move(problem));
+  }
   void within(std::string path, Duration value, Duration min, Duration max) {
     if (value >= min && value <= max) return;
     add(std::move(path), duration_text(value) + " is not between " + duration_text(min) + " and " +
@@ -123,7 +125,9 @@ class Check {
       add("replicas",
           std::to_string(spec_.replicas) + " is not between 0 and " + std::to_string(kReplicasMax));
     }
-    if (spec_.driver != "process" && spec_.driver != "systemd" && spec_.driver != "podman") {
+    if (spec_.driver == kNoDriver) {
+      stand_in();
+    } else if (spec_.driver != "process" && spec_.driver != "systemd" && spec_.driver != "podman") {
       add("driver", in_quotes(spec_.driver) + " is not known: write process, systemd or podman");
     }
     for (Problem& problem : unit_problems(spec_)) problems_.push_back(std::move(problem));
@@ -144,23 +148,12 @@ class Check {
   }
 
   void arguments(const std::string& path, const std::vector<std::string>& command) {
-    if (command.empty() || command.front().empty()) {
-      add(path, "is missing: write a list, such as [\"/usr/bin/web\", \"--port\", \"8080\"]");
-    }
-    if (command.size() > kArgumentsMax) {
-      add(path, "has more than " + std::to_string(kArgumentsMax) + " arguments");
-      return;
-    }
-    for (std::size_t i = 0; i < command.size(); ++i) {
-      if (valid_argument(command[i])) continue;
-      add(path + "[" + std::to_string(i) + "]",
-          "an argument is UTF-8 without zero bytes, at most " + std::to_string(kArgumentBytesMax) +
-              " bytes");
-    }
+    add_all(command_problems(path, command));
   }
 
   void process() {
-    if (spec_.unit.empty() && spec_.image.empty() && !runs_nothing(spec_)) {
+    if (spec_.unit.empty() && spec_.image.empty() && !runs_nothing(spec_) &&
+        spec_.driver != kNoDriver) {
       arguments("command", spec_.command);
     }
     if (!spec_.post_start.empty()) arguments("postStart", spec_.post_start);
@@ -173,10 +166,7 @@ class Check {
       if (!group->check.empty()) arguments("group.check", group->check);
     }
     const std::string& user = spec_.user;
-    const bool named = user.empty() || user_number(user) ||
-                       (user.size() <= kUserBytesMax && only(user, "_.-") &&
-                        (letter(user.front()) || user.front() == '_'));
-    if (!named) {
+    if (!valid_user(user)) {
       add("user", in_quotes(user) + " is not a user's name or number" +
                       (user.find(':') == std::string::npos ? "" : ": groups are the user's own"));
     }
@@ -307,61 +297,38 @@ class Check {
   }
 
   void probe(const std::string& path, const ProbeSpec& spec) {
-    switch (spec.kind) {
-      case ProbeKind::Http: http_probe(path + ".httpGet", spec); break;
-      case ProbeKind::Tcp: target(path + ".tcpSocket", spec); break;
-      case ProbeKind::Exec: arguments(path + ".exec.command", spec.command); break;
-      case ProbeKind::Grpc: grpc_probe(path + ".grpc", spec); break;
+    const bool has_port = spec_.port != 0 || spec_.auto_port || runs_nothing(spec_);
+    add_all(probe_problems(path + ".", spec,
+                           has_port ? ProbeOwner::WorkloadWithPort : ProbeOwner::Workload));
+    if (runs_nothing(spec_)) {
+      if (!is_local(spec.kind) || spec.kind == ProbeKind::Exec) return;
+      return add(path,
+                 "examines a node, and an external endpoint has none: write a check for that");
     }
-    within(path + ".initialDelaySeconds", spec.initial_delay, Duration{0}, hours(24));
-    within(path + ".periodSeconds", spec.period, milliseconds(50), hours(24));
-    within(path + ".timeoutSeconds", spec.timeout, milliseconds(10), hours(1));
-    within(path + ".terminationGracePeriodSeconds", spec.termination_grace, Duration{0}, hours(1));
-    for (const auto& [key, value] : {std::pair{".successThreshold", spec.success_threshold},
-                                     std::pair{".failureThreshold", spec.failure_threshold}}) {
-      if (value >= 1 && value <= kThresholdMax) continue;
-      add(path + key,
-          std::to_string(value) + " is not between 1 and " + std::to_string(kThresholdMax));
+    // An instance gets the secrets that its spec names for itself.
+    for (const std::string& secret : secrets_of(spec)) {
+      const auto is_it = [&](const auto& variable) { return variable.second == secret; };
+      if (std::ranges::none_of(spec_.secret_env, is_it))
+        add(path, "uses the secret " + in_quotes(secret) + ": name it in env too");
     }
   }
 
-  void target(const std::string& path, const ProbeSpec& spec) {
-    if (spec.port == 0 && spec_.port == 0 && !spec_.auto_port) {
-      add(path + ".port", "is missing, and the workload has no port either: set one of them");
-    }
-    if (const std::string why = ipv6_problem(spec.host); !why.empty()) {
-      add(path + ".host", in_quotes(spec.host) + " " + why);
-    } else if (!spec.host.empty() && !valid_host(spec.host)) {
-      add(path + ".host", in_quotes(spec.host) + " is not a host name or numeric address");
-    }
-  }
-
-  void grpc_probe(const std::string& path, const ProbeSpec& spec) {
-    target(path, spec);
-    if (spec.service.size() > kServiceBytesMax || !one_line_text(spec.service)) {
-      add(path + ".service", in_quotes(spec.service) + " is not the name of a service");
-    }
-  }
-
-  void http_probe(const std::string& path, const ProbeSpec& spec) {
-    target(path, spec);
-    if (spec.scheme != "http" && spec.scheme != "https") {
-      add(path + ".scheme", in_quotes(spec.scheme) + " is not known: write http or https");
-    }
-    const bool sendable = spec.path.starts_with('/') && spec.path.size() <= kPathBytesMax &&
-                          one_line_text(spec.path) && spec.path.find(' ') == std::string::npos;
-    if (!sendable) {
-      add(path + ".path", in_quotes(spec.path) + " is not a path: begin it with /, without blanks");
-    }
-    if (spec.headers.size() > kHeadersMax) {
-      add(path + ".httpHeaders", "more than " + std::to_string(kHeadersMax));
-      return;
-    }
-    for (std::size_t i = 0; i < spec.headers.size(); ++i) {
-      const auto& [name, value] = spec.headers[i];
-      if (valid_header(name, value)) continue;
-      add(path + ".httpHeaders[" + std::to_string(i) + "]",
-          in_quotes(name) + " is not a header that HTTP can carry");
+  // Its program is run by something else.
+  void stand_in() {
+    if (!spec_.readiness) add("readiness", "is missing: a workload without a command needs it");
+    for (const auto& [key, is_set] : {std::pair{"command", !spec_.command.empty()},
+                                      {"liveness", spec_.liveness.has_value()},
+                                      {"startup", spec_.startup.has_value()},
+                                      {"exclusive", spec_.exclusive},
+                                      {"group", spec_.group.has_value()},
+                                      {"job", spec_.job.has_value()},
+                                      {"scale", spec_.scale.has_value()},
+                                      {"port", spec_.auto_port},
+                                      {"postStart", !spec_.post_start.empty()},
+                                      {"preStop", !spec_.pre_stop.empty()},
+                                      {"limits", spec_.limits != Limits{}},
+                                      {"files", !spec_.files.empty()}}) {
+      if (is_set) add(key, "needs a program that muster runs, and this workload is only probed");
     }
   }
 
@@ -372,6 +339,26 @@ class Check {
 }  // namespace
 
 std::vector<Problem> problems(const WorkloadSpec& spec) { return Check(spec).take(); }
+
+std::vector<Problem> command_problems(const std::string& path,
+                                      const std::vector<std::string>& command) {
+  std::vector<Problem> out;
+  if (command.empty() || command.front().empty()) {
+    out.push_back(
+        {path, "is missing: write a list, such as [\"/usr/bin/web\", \"--port\", \"8080\"]"});
+  }
+  if (command.size() > kArgumentsMax) {
+    out.push_back({path, "has more than " + std::to_string(kArgumentsMax) + " arguments"});
+    return out;
+  }
+  for (std::size_t i = 0; i < command.size(); ++i) {
+    if (valid_argument(command[i])) continue;
+    out.push_back(
+        {path + "[" + std::to_string(i) + "]", "an argument is UTF-8 without zero bytes, at most " +
+                                                   std::to_string(kArgumentBytesMax) + " bytes"});
+  }
+  return out;
+}
 
 std::vector<Error> check(const WorkloadSpec& spec) {
   std::vector<Error> errors;
@@ -406,6 +393,12 @@ std::optional<std::uint32_t> user_number(std::string_view user) {
   // The greatest one stands for "no change" in setuid(2) and its like.
   if (!whole || number == std::numeric_limits<std::uint32_t>::max()) return std::nullopt;
   return number;
+}
+
+bool valid_user(std::string_view user) {
+  return user.empty() || user_number(user) ||
+         (user.size() <= kUserBytesMax && only(user, "_.-") &&
+          (letter(user.front()) || user.front() == '_'));
 }
 
 bool valid_label_key(std::string_view key) {

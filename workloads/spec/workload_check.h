@@ -29,6 +29,10 @@ inline constexpr std::size_t kHeadersMax = 32;
 // The same as Errors, "path: what".
 [[nodiscard]] std::vector<Error> check(const WorkloadSpec& spec);
 
+// Of a program with its arguments, at `path`.
+[[nodiscard]] std::vector<Problem> command_problems(const std::string& path,
+                                                    const std::vector<std::string>& command);
+
 // "label == value" or "label != value", blanks around the operator optional. Fails with
 // InvalidArgument; label and value are left to problems().
 [[nodiscard]] Result<Constraint> parse_constraint(std::string_view text);
@@ -36,6 +40,8 @@ inline constexpr std::size_t kHeadersMax = 32;
 // The number that WorkloadSpec::user is, decimal and without zeros in front; nothing: it is a name.
 [[nodiscard]] std::optional<std::uint32_t> user_number(std::string_view user);
 
+// A name, a number, or empty.
+[[nodiscard]] bool valid_user(std::string_view user);
 // 1..63 of [A-Za-z0-9._/-], first and last alphanumeric.
 [[nodiscard]] bool valid_label_key(std::string_view key);
 // 1..256 bytes of text on one line, no blank at either end.

@@ -10,6 +10,7 @@
 #include "base/quantity.h"
 #include "base/time.h"
 #include "workloads/spec/files_check.h"
+#include "workloads/spec/probe_json.h"
 #include "workloads/spec/workload_keys.h"
 
 namespace muster::workloads {
@@ -57,7 +58,6 @@ struct JsonKeys {
       if (!one.host.empty()) route["host"] = one.host;
     }
   }
-  void count(const char* key, int value) { out[key] = value; }
   void count(const char* key, std::uint32_t value) { out[key] = value; }
   void optional_number(const char* key, std::uint32_t value) { optional_count(key, value); }
   template <class Enum>
@@ -148,10 +148,6 @@ struct JsonKeys {
   void optional_constraints(const char* key, const std::vector<Constraint>& value) {
     if (!value.empty()) constraints(key, value);
   }
-  void headers(const char* key, const std::vector<std::pair<std::string, std::string>>& value) {
-    out[key] = json::array();
-    for (const auto& [field, text] : value) out[key].push_back({{"name", field}, {"value", text}});
-  }
 
   void copies(std::uint32_t replicas, bool on_every_node) {
     if (on_every_node) {
@@ -191,18 +187,7 @@ struct JsonKeys {
     out[key].update(in.out);
   }
   void probe(const char* key, const std::optional<ProbeSpec>& value) {
-    if (!value) return;
-    JsonKeys in;
-    probe_kinds(*value, in);
-    probe_keys(*value, in);
-    out[key] = std::move(in.out);
-  }
-  template <class Members>
-  void kind(const char* key, ProbeKind its, const ProbeSpec& value, Members members) {
-    if (value.kind != its) return;
-    JsonKeys in;
-    members(value, in);
-    out[key] = std::move(in.out);
+    if (value) out[key] = to_json(*value);
   }
 };
 

@@ -163,37 +163,6 @@ void reschedule_keys(RestartSpec& part, Keys& keys) {
   keys.optional_count("max", part.moves);
 }
 
-// One of these says what kind of probe it is.
-template <class Probe, class Keys>
-void probe_kinds(Probe& probe, Keys& keys) {
-  keys.kind("httpGet", ProbeKind::Http, probe, [](auto& http, auto& in) {
-    in.text("path", http.path);
-    in.word("scheme", http.scheme);
-    in.headers("httpHeaders", http.headers);
-    in.port("port", http.port);
-    in.text("host", http.host);
-  });
-  keys.kind("tcpSocket", ProbeKind::Tcp, probe, [](auto& tcp, auto& in) {
-    in.port("port", tcp.port);
-    in.text("host", tcp.host);
-  });
-  keys.kind("exec", ProbeKind::Exec, probe,
-            [](auto& exec, auto& in) { in.command("command", exec.command); });
-  keys.kind("grpc", ProbeKind::Grpc, probe, [](auto& grpc, auto& in) {
-    in.port("port", grpc.port);
-    in.text("service", grpc.service);
-  });
-}
-
-template <class Probe, class Keys>
-void probe_keys(Probe& probe, Keys& keys) {
-  keys.seconds("initialDelaySeconds", probe.initial_delay);
-  keys.seconds("periodSeconds", probe.period);
-  keys.seconds("timeoutSeconds", probe.timeout);
-  keys.count("successThreshold", probe.success_threshold);
-  keys.count("failureThreshold", probe.failure_threshold);
-}
-
 // Of those probes whose failure ends an instance.
 template <class Probe, class Keys>
 void deadly_probe_keys(Probe& probe, Keys& keys) {

@@ -2,26 +2,26 @@
 
 #include <algorithm>
 #include <array>
-#include <limits>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "base/io/yaml_reader.h"
+#include "workloads/spec/check_rules.h"
 #include "workloads/spec/container.h"
 #include "workloads/spec/service_check.h"
 #include "workloads/spec/unit_name.h"
 #include "workloads/spec/workload_check.h"
 #include "workloads/spec/workload_keys.h"
+#include "workloads/spec/yaml_check.h"
 #include "workloads/spec/yaml_files.h"
 #include "workloads/spec/yaml_leases.h"
+#include "workloads/spec/yaml_probe.h"
 #include "workloads/spec/yaml_rules.h"
 
 namespace muster::workloads {
 namespace {
 
-constexpr std::uint16_t kPortMin = 1;
-constexpr std::uint16_t kPortMax = std::numeric_limits<std::uint16_t>::max();
 constexpr std::uint32_t kCountMax = 1'000'000;
 constexpr std::uint32_t kRescheduleMoves = 5;  // without reschedule.max
 
@@ -93,8 +93,11 @@ constexpr std::array kForeign{
     ForeignKey{"apiVersion",
                "this is a file for Kubernetes: a workload begins with name and command"},
     ForeignKey{"kind",
-               "this is a file for Kubernetes: a workload begins with name and command; for a "
-               "ConfigMap there is `muster config put`, for a Secret `muster secret put`"},
+               "the only kind is Check; if this is a file for Kubernetes: a workload begins with "
+               "name and command; for a ConfigMap there is `muster config put`, for a Secret "
+               "`muster secret put`"},
+    ForeignKey{"httpGet", "write kind: Check beside it, or put it below readiness"},
+    ForeignKey{"tcpSocket", "write kind: Check beside it, or put it below readiness"},
     ForeignKey{"metadata", "write name and labels"},
     ForeignKey{"spec", "write what is in it without it"},
     ForeignKey{"services", "this is a file for Compose: write one document for each service"},
@@ -132,6 +135,7 @@ constexpr std::array kForeignService{
 constexpr std::array kForeignProbe{
     ForeignKey{"http", "write httpGet"},
     ForeignKey{"tcp", "write tcpSocket"},
+    ForeignKey{"heartbeat", "only a check has it: write kind: Check"},
     ForeignKey{"test", "write exec: {command: [...]}"},
     ForeignKey{"interval", "write periodSeconds, a number"},
     ForeignKey{"timeout", "write timeoutSeconds, a number"},
@@ -141,36 +145,8 @@ constexpr std::array kForeignProbe{
                "no instance ends because it is not ready: remove it"},
 };
 
-void read_items(const YamlNode& from, std::string_view expected, std::vector<std::string>& out) {
-  if (!from.present()) return;
-  for (const YamlNode& item : from.items(kArgumentsMax, expected)) item.read(out.emplace_back());
-}
-
-void read_command(const YamlNode& from, std::vector<std::string>& out) {
-  constexpr std::string_view kExpected =
-      "a list, such as [\"/usr/bin/web\", \"--port\", \"8080\"] (no shell splits it)";
-  if (!from.present()) {
-    from.wrong("is missing: expected " + std::string(kExpected));
-    return;
-  }
-  read_items(from, kExpected, out);
-}
-
 void read_texts(const YamlNode& from, std::size_t max, std::map<std::string, std::string>& out) {
   for (const auto& [name, value] : from.entries(max)) value.read(out[name]);
-}
-
-void read_port(const YamlNode& from, std::uint16_t& out) {
-  std::string text;
-  if (from.is_text() && from.read(text)) {
-    const bool named = !text.empty() && text.find_first_not_of("0123456789-") != std::string::npos;
-    if (named && text.find('/') != std::string::npos) {
-      return from.wrong("every port is of TCP: write the number alone, found " + in_quotes(text));
-    }
-    if (named)
-      return from.wrong("ports have no names here: write the number, found " + in_quotes(text));
-  }
-  from.read_number(out, kPortMin, kPortMax);
 }
 
 void read_copies(const YamlNode& document, std::uint32_t& out, bool& on_every_node) {
@@ -204,14 +180,6 @@ void read_policy(const YamlNode& from, RestartWhen& out) {
   const std::optional<RestartWhen> known = policy_of(when);
   if (known) out = *known;
   if (!known) from.wrong("expected always, on-failure or never, found " + in_quotes(when));
-}
-
-void read_headers(const YamlNode& from, std::vector<std::pair<std::string, std::string>>& out) {
-  for (const YamlNode& item : from.items(kHeadersMax, "a list of {name, value}")) {
-    auto& [name, value] = out.emplace_back();
-    item.key("name").read(name);
-    item.key("value").read(value);
-  }
 }
 
 // What workloads/spec/workload_keys.h asks for, read from one mapping.
@@ -261,7 +229,6 @@ class YamlKeys {
       if (path.size() > 2 && path.ends_with('/')) path.pop_back();
     }
   }
-  void count(const char* key, int& out) { from_.key(key).read_number(out, 1, 1000); }
   void optional_count(const char* key, std::uint32_t& out) {
     from_.key(key).read_number<std::uint32_t>(out, 1, kCountMax);
   }
@@ -295,7 +262,6 @@ class YamlKeys {
                 std::vector<FloatingAddress>& more) {
     read_floating_addresses(from_.key(key), first, more);
   }
-  void seconds(const char* key, Duration& out) { from_.key(key).read_seconds(out); }
   void grace(const char* key, Duration& out) {
     const YamlNode at = from_.key(key);
     if (at.read_seconds(out) && out == Duration::zero()) at.wrong("is 0: write 1 or more");
@@ -343,9 +309,6 @@ class YamlKeys {
   void optional_constraints(const char* key, std::vector<Constraint>& out) {
     constraints(key, out);
   }
-  void headers(const char* key, std::vector<std::pair<std::string, std::string>>& out) {
-    read_headers(from_.key(key), out);
-  }
 
   void copies(std::uint32_t& replicas, bool& on_every_node) {
     read_copies(from_, replicas, on_every_node);
@@ -384,30 +347,12 @@ class YamlKeys {
     const YamlNode at = from_.key(key);
     if (!at.present()) return;
     at.foreign(kForeignProbe);
-    YamlKeys in(at);
     ProbeSpec spec;
-    probe_kinds(spec, in);
-    const bool known = in.kinds_ == 1;
-    if (!known) {
-      at.wrong(std::string(in.kinds_ == 0 ? "has no check" : "has more than one check") +
-               ": write one of httpGet, tcpSocket, exec and grpc");
-    }
-    probe_keys(spec, in);
-    if (known) out = std::move(spec);
-  }
-  template <class Members>
-  void kind(const char* key, ProbeKind its, ProbeSpec& out, Members members) {
-    const YamlNode at = from_.key(key);
-    if (!at.present()) return;
-    ++kinds_;
-    out.kind = its;
-    YamlKeys in(at);
-    members(out, in);
+    if (read_probe(at, ProbeKind::File, spec)) out = std::move(spec);
   }
 
  private:
   YamlNode from_;
-  int kinds_ = 0;  // of a probe, that are there
 };
 
 void read_reschedule(const YamlNode& from, RestartSpec& out) {
@@ -446,8 +391,11 @@ WorkloadSpec read_workload(const YamlNode& document) {
     spec.service->protocol = HttpVersion::Http2;
   }
   if (runs_nothing(spec) && !document.key("replicas").present()) spec.replicas = 0;
-  const bool runs = spec.driver == "podman" || document.key("command").present() ||
-                    !spec.unit.empty() || !spec.image.empty() || document.key("external").present();
+  const bool names_program = document.key("command").present() || !spec.unit.empty() ||
+                             !spec.image.empty() || document.key("external").present();
+  const bool is_probed = document.key("readiness").present() || document.key("liveness").present();
+  if (!names_program && is_probed && !document.key("driver").present()) spec.driver = kNoDriver;
+  const bool runs = names_program || spec.driver == "podman" || spec.driver == kNoDriver;
   if (!runs) read_command(document.key("command"), spec.command);  // says that it is missing
   return spec;
 }
@@ -467,28 +415,40 @@ void read_constraints(const YamlNode& from, std::vector<Constraint>& out) {
   }
 }
 
-Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text, const std::string& file) {
+Result<Manifest> parse_manifest(std::string_view text, const std::string& file) {
   auto yaml = YamlFile::parse(text, file);
   if (!yaml) return tl::unexpected<Error>(yaml.error());
   const std::vector<YamlNode> documents = yaml->documents();
   if (documents.empty())
     yaml->document().wrong("no workload in it: write at least name and command");
   if (documents.size() > kDocumentsMax) {
-    documents[kDocumentsMax].wrong("more than " + std::to_string(kDocumentsMax) + " workloads");
+    documents[kDocumentsMax].wrong("more than " + std::to_string(kDocumentsMax) +
+                                   " workloads and checks");
   }
-  std::vector<WorkloadSpec> specs;
-  std::set<std::string> names;
+  Manifest manifest;
+  std::set<std::pair<bool, std::string>> names;
   for (const YamlNode& document : documents) {
     const std::size_t before = yaml->problem_count();
-    specs.push_back(read_workload(document));
-    if (yaml->problem_count() == before) yaml->add(document, problems(specs.back()));
-    if (yaml->problem_count() == before && !names.insert(specs.back().name).second) {
-      yaml->add(document, {{"name", in_quotes(specs.back().name) + " is in this file twice"}});
-    }
+    const bool is_check = is_check_document(document);
+    const auto validate = [&](const auto& spec) {
+      if (yaml->problem_count() == before) yaml->add(document, problems(spec));
+      if (yaml->problem_count() == before && !names.emplace(is_check, spec.name).second)
+        yaml->add(document, {{"name", in_quotes(spec.name) + " is in this file twice"}});
+    };
+    is_check ? validate(manifest.checks.emplace_back(read_check(document)))
+             : validate(manifest.workloads.emplace_back(read_workload(document)));
   }
   const std::vector<Error> errors = yaml->finish();
   if (!errors.empty()) return tl::unexpected<Error>(joined(errors));
-  return specs;
+  return manifest;
+}
+
+Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text, const std::string& file) {
+  auto manifest = parse_manifest(text, file);
+  if (!manifest) return tl::unexpected<Error>(manifest.error());
+  if (manifest->checks.empty()) return std::move(manifest->workloads);
+  return fail(Code::InvalidArgument, file + ": " + manifest->checks.front().name +
+                                         " is a check, and this takes only workloads");
 }
 
 Result<std::vector<WorkloadSpec>> load_workloads(const std::string& path) {

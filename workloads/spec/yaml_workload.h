@@ -11,15 +11,23 @@
 
 #include "base/error.h"
 #include "base/io/yaml_reader.h"
+#include "base/model/check.h"
 #include "base/model/workload.h"
 
 namespace muster::workloads {
 
-inline constexpr std::size_t kDocumentsMax = 1000;  // workloads in one file
+inline constexpr std::size_t kDocumentsMax = 1000;  // workloads and checks in one file
 
-// One workload a document, at least one. Fails with InvalidArgument, a line of text for each
-// problem of all documents, each `FILE:LINE:COLUMN: KEY: ...`. On success problems() of each is
-// empty.
+struct Manifest {
+  std::vector<WorkloadSpec> workloads;
+  std::vector<CheckSpec> checks;  // the documents with `kind: Check`
+};
+
+// One workload or check a document, at least one. Fails with InvalidArgument, a line of text for
+// each problem of all documents, each `FILE:LINE:COLUMN: KEY: ...`. On success problems() of each
+// is empty.
+[[nodiscard]] Result<Manifest> parse_manifest(std::string_view text, const std::string& file);
+// The same for a file without checks.
 [[nodiscard]] Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text,
                                                                 const std::string& file);
 // The same for the file at `path`; fails also as read_yaml_text() does.

@@ -38,6 +38,8 @@ struct AgentSession {
   rpc::Heartbeat beat;               // the last one
   Instant beat_at = Instant::min();  // when it came
   AgentsReport config;
+  std::uint64_t rules_sent = 0;  // fnv1a64() of their text; 0: it runs none
+  rpc::IdleRules idle_rules;
   std::optional<Parting> parting;  // that it has announced
   bool parting_known = false;      // to the masters, and it was notified of that
   bool registered = false;
@@ -71,6 +73,8 @@ class AgentSessions {
   [[nodiscard]] std::uint64_t term() const { return term_; }
   void set_facts(rpc::Facts facts);
   void set_alert_rules(const std::string& text);
+  // Rules select nodes by labels, and an agent does not know those of `muster node label`.
+  void follow_labels(const ClusterState& state);
 
   // --- what agents say ---
   void on_agent(StreamId stream, const NodeName& node, Instant now);
@@ -124,7 +128,7 @@ class AgentSessions {
   [[nodiscard]] bool may_be_the_one_seen(const NodeName& node, const Address& rpc) const;
   [[nodiscard]] rpc::HelloReply reply() const;
   void reply_all();
-  void send_rules(StreamId stream, const AgentSession& agent);
+  void send_rules(StreamId stream, AgentSession& agent);
   void cut_silent(Instant now);
   // What an agent says of its instances, the last word on each; false: of more than there can be.
   [[nodiscard]] static bool hear(std::map<InstanceId, InstanceStatus>& said,
@@ -149,6 +153,7 @@ class AgentSessions {
   Instant workers_heard_ = Instant::min();
   rpc::Facts facts_;
   rpc::AlertRules rules_;
+  CowMap<NodeName, NodeRecord> nodes_;  // as follow_labels() has last seen them
 };
 
 }  // namespace muster::agent

@@ -32,6 +32,7 @@ Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
                             const rpc::Register& registration, Instant now) {
                        if (term_->granting) term_->granting->on_heard(node, now);
                        term_->updates.on_registered(stream, registration);
+                       term_->checks.on_registered();
                        dirty_ = true;
                      },
                  .on_closed =
@@ -87,6 +88,15 @@ void Coordinator::on_readings(StreamId stream, const Readings& readings, Instant
   if (agent == nullptr) return;
   term_->sampling.on_readings(agent->node, readings, now);
   term_->updates.on_readings(stream);
+}
+
+void Coordinator::on_check_reports(StreamId stream, const CheckReports& reports) {
+  const AgentSession* agent = sessions_.registered(stream);
+  if (agent != nullptr) term_->checks.on_reports(stream, agent->node, reports);
+}
+
+void Coordinator::on_idle_rules(StreamId stream, const rpc::IdleRules& idle) {
+  if (AgentSession* agent = sessions_.registered(stream)) agent->idle_rules = idle;
 }
 
 void Coordinator::on_parting(StreamId stream, const Parting& parting) {
@@ -160,6 +170,7 @@ void Coordinator::on_state(const ClusterState& state) {
   if (!term_) return;
   dirty_ = true;
   term_->sampling.on_change();
+  sessions_.follow_labels(state);
   push_assignments(state);
   sessions_.confirm_partings(state);
   if (term_->granting) term_->granting->on_state(state);
@@ -184,6 +195,7 @@ void Coordinator::on_batch_done(std::uint64_t batch) {
     return;
   }
   term_->fitness.on_batch_failed();
+  term_->checks.on_batch_failed();
   notes_.insert(notes_.begin(), done.notes.begin(), done.notes.end());
   not_before_ = done.at + options_.retry;
   dirty_ = true;
@@ -327,6 +339,8 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
   if (written_for_ >= kConditionsSince) batch.add_all(term_->fitness.take_changes(batch.scratch()));
   sessions_.add_reports(batch);
   batch.add_all(notes_);
+  if (has_check_changes()) batch.add_all(term_->checks.take_changes(batch.scratch(), wall));
+  dirty_ = has_check_changes();
   if (planner_suspended_) return batch.take();
   if (auto next = next_settings_step(batch.scratch(), sessions_, options_.read_layers, self_, wall))
     batch.add(std::move(*next));
@@ -343,6 +357,8 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   grant_leases(state, now);
   term.updates.push_services(state, now);
   term.updates.push_supplies(state, wall, now);
+  term.checks.step(state, wall, now);
+  dirty_ = dirty_ || has_check_changes();
   heed_clock(wall, now);
   sample(state, now);
   if (term.commit && term.commit->last == 0)
@@ -379,9 +395,10 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
 
 Instant Coordinator::deadline() const {
   if (!term_) return kNever;
-  const Instant checks = std::min({sessions_.deadline(), verdicts_.deadline(), plan_check_,
-                                   term_->granting ? term_->granting->deadline() : kNever,
-                                   term_->updates.deadline(), term_->sampling.deadline()});
+  const Instant checks =
+      std::min({sessions_.deadline(), verdicts_.deadline(), plan_check_,
+                term_->granting ? term_->granting->deadline() : kNever, term_->updates.deadline(),
+                term_->sampling.deadline(), term_->checks.deadline()});
   return dirty_ && !term_->proposed ? std::min(std::max(not_before_, pacer_.deadline()), checks)
                                     : checks;
 }

@@ -17,6 +17,7 @@
 #include "agent/api/view.h"
 #include "agent/core/coordinator/agent_sessions.h"
 #include "agent/core/coordinator/agent_updates.h"
+#include "agent/core/coordinator/check_dispatch.h"
 #include "agent/core/coordinator/cluster_clock.h"
 #include "agent/core/coordinator/coordinator_options.h"
 #include "agent/core/coordinator/failure_verdicts.h"
@@ -51,6 +52,8 @@ class Coordinator {
 
   void on_config(StreamId stream, const AgentsReport& report);
   void on_readings(StreamId stream, const Readings& readings, Instant now);
+  void on_check_reports(StreamId stream, const CheckReports& reports);
+  void on_idle_rules(StreamId stream, const rpc::IdleRules& idle);
   // It is told so, too, when the masters know.
   void on_parting(StreamId stream, const Parting& parting);
 
@@ -110,6 +113,9 @@ class Coordinator {
   [[nodiscard]] std::shared_ptr<const failover::Scalings> scalings() const {
     return term_ ? term_->sampling.scalings() : nullptr;
   }
+  [[nodiscard]] CheckObservations check_observations() const {
+    return term_ ? term_->checks.observations() : CheckObservations();
+  }
   // Registered agents that are set up as masters, and can read what the masters keep.
   [[nodiscard]] std::map<NodeName, Candidate> candidates() const {
     return sessions_.candidates(state_version_);
@@ -128,11 +134,15 @@ class Coordinator {
   struct Term {
     Term(const CoordinatorOptions& options, AgentSessions& sessions, const Sightings& sightings,
          CoordinatorEffects& effects, Instant now)
-        : updates(options, sessions, sampling, effects), fitness(sessions, sightings), began(now) {}
+        : updates(options, sessions, sampling, effects),
+          fitness(sessions, sightings),
+          checks(options, sessions, effects),
+          began(now) {}
     failover::Planner planner;
     failover::Sampling sampling;
     AgentUpdates updates;
     NodeFitness fitness;
+    CheckDispatch checks;
     ClusterClock clock;
     Instant began;
     std::optional<failover::LeaseGrantor> granting;  // from the first step(), and the next two
@@ -152,6 +162,9 @@ class Coordinator {
   [[nodiscard]] std::vector<Command> decide(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] failover::Plan timed_plan(const ClusterState& state, WallTime wall, bool doubted);
   void add_plan(CommandBatch& batch, Instant now);
+  [[nodiscard]] bool has_check_changes() const {
+    return written_for_ >= kChecksSince && term_->checks.may_have_changes();
+  }
   void push_assignments(const ClusterState& state);
 
   CoordinatorOptions options_;

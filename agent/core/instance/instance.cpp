@@ -270,6 +270,7 @@ bool Instance::runs() const {
 }
 
 void Instance::signal(Signal signal) {
+  if (assignment_.released) signal = Signal::Release;
   context_.effects.emplace_back(
       SignalProcess{status_.instance, status_.pid, start_time_, signal, assignment_.spec});
 }

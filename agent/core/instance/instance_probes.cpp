@@ -44,8 +44,10 @@ std::optional<InstanceProbes::Check>& InstanceProbes::check_of(ProbeRole role) {
 // Pre: it has such a probe.
 void InstanceProbes::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, bool spread) {
   ProbeSpec resolved = spec;
-  if (resolved.port == 0) resolved.port = assignment_.spec.port;
-  if (resolved.host.empty()) {
+  const bool asks_own_resolver = spec.kind == ProbeKind::Dns && assignment_.spec.port == 0;
+  const bool asks_other_server = spec.kind == ProbeKind::Dns && !spec.host.empty();
+  if (resolved.port == 0 && !asks_other_server) resolved.port = assignment_.spec.port;
+  if (resolved.host.empty() && !asks_own_resolver) {
     resolved.host = workloads::served_at(assignment_.spec, resolved.port, context_.address);
   }
   check_of(role).emplace(
@@ -95,7 +97,7 @@ bool InstanceProbes::on(const CheckEnded& event, bool late, Instant now) {
   if (!check || check->asked != event.id) return false;
   const CheckResult result = late ? CheckResult::NotMade : event.result;
   if (!late) {
-    const bool may_warn = check->resolved.kind == ProbeKind::Http;
+    const bool may_warn = check->resolved.kind != ProbeKind::Exec;
     check->answer = result != CheckResult::Passed || may_warn ? event.text : "";
     check->result = result;
   }

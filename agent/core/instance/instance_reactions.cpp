@@ -38,7 +38,7 @@ void Instance::carry_out(std::vector<InstanceProbes::Action> actions, Instant no
       on_verdict(std::get<InstanceProbes::Verdict>(action), now);
       continue;
     }
-    if (order->probe.kind == ProbeKind::Exec) {
+    if (order->probe.kind == ProbeKind::Exec || !secrets_of(order->probe).empty()) {
       order->spec = spec();
       order->env = environment();
     }
@@ -108,6 +108,7 @@ void Instance::note_listed(Instant now) {
 }
 
 void Instance::terminate(Instant kill_at, Instant now) {
+  if (assignment_.released) return signal(Signal::Release);
   if (hooks_.is(Hook::PreStop)) return;  // SIGTERM follows it
   if (hooks_.is(Hook::Demote)) return;   // likewise
   hooks_.drop();

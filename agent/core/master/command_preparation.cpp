@@ -6,7 +6,9 @@
 #include "base/model/floating_ip.h"
 #include "base/problem.h"
 #include "base/quantity.h"
+#include "base/wire/spec_size.h"
 #include "configuration/template_scan.h"
+#include "workloads/spec/check_rules.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::agent {
@@ -31,6 +33,43 @@ Status check_needs(const ClusterState& state, const std::string& file,
   return {};
 }
 
+// Agents validate what they are given; whoever speaks their protocol need not have.
+Status check_check_command(const CommandBody& body) {
+  const auto* erase = std::get_if<DeleteCheck>(&body);
+  if (const std::size_t at = erase != nullptr ? erase->name.find('@') : std::string::npos;
+      at != std::string::npos) {
+    return fail(Code::Conflict, "check " + in_quotes(erase->name) +
+                                    " probes an external endpoint: change workload " +
+                                    in_quotes(erase->name.substr(0, at)) + " instead");
+  }
+  const auto* put = std::get_if<PutCheck>(&body);
+  if (put == nullptr) return {};
+  if (encoded_size(put->spec).stored_bytes() > kCheckSpecBytesMax)
+    return fail(Code::InvalidArgument, "a check has at most " + size_text(kCheckSpecBytesMax));
+  const std::vector<Problem> wrong = workloads::problems(put->spec);
+  return wrong.empty() ? Status() : tl::unexpected(to_error(wrong.front()));
+}
+
+using SharedDocument = std::shared_ptr<const alerting::Document>;
+
+// An older agent or master would refuse the whole document.
+Result<SharedDocument> readable_by_all(const ClusterState& state, SharedDocument document) {
+  NodeName old;
+  for (const auto& [name, node] : state.nodes) {
+    if (node.info.state_version < kChecksSince) old = name;
+  }
+  const auto has_series_matchers = [](const alerting::Condition& condition) {
+    return !condition.of.series.empty() && !condition.of.matchers.empty();
+  };
+  for (const alerting::NodeRule& rule : document->nodes.rules) {
+    if (old.empty() || std::ranges::none_of(rule.conditions, has_series_matchers)) continue;
+    return fail(Code::Conflict, "rule " + rule.alert +
+                                    " has matchers in `series`, for which node " + old +
+                                    " is too old: upgrade it first");
+  }
+  return document;
+}
+
 }  // namespace
 
 PutConfig alerts_as_set(const ClusterState& state, const std::string& text) {
@@ -45,6 +84,7 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
                                    WallTime now) const {
   const auto* workload = std::get_if<PutWorkload>(&command.body);
   if (Status ok = workload != nullptr ? check_workload(workload->spec) : Status(); !ok) return ok;
+  if (Status ok = check_check_command(command.body); !ok) return ok;
   const auto* revoke = std::get_if<RevokeNode>(&command.body);
   if (revoke != nullptr && context_.electorate.contains(revoke->node)) {
     return fail(Code::Conflict,
@@ -139,7 +179,9 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
     return fail(Code::Internal, "this master cannot read an alerting configuration");
   return context_.options
       .read_document(put.files.front().bytes, alerting::reading_for(context_.state))
-      .map([&](const std::shared_ptr<const alerting::Document>& document) {
+      .and_then(
+          [&](SharedDocument read) { return readable_by_all(context_.state, std::move(read)); })
+      .map([&](const SharedDocument& document) {
         put.shown = document->shown;
         put.secrets = document->secrets;
       });
@@ -189,8 +231,10 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
   if (put == nullptr || put->text.empty()) return {};
   if (!context_.options.read_document)
     return fail(Code::Internal, "this master cannot read an alerting configuration");
-  const auto read =
-      context_.options.read_document(put->text, alerting::reading_for(context_.state));
+  const auto read = context_.options.read_document(put->text, alerting::reading_for(context_.state))
+                        .and_then([&](SharedDocument one) {
+                          return readable_by_all(context_.state, std::move(one));
+                        });
   if (!read) return tl::unexpected(read.error());
   if ((*read)->secrets.empty()) return {};
   return fail(Code::Conflict, "it names secrets, for which a master is too old: upgrade it first");

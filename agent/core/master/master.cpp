@@ -92,6 +92,11 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     coordinator_.on_config(stream, *config);
   } else if (const auto* readings = std::get_if<Readings>(&frame)) {
     coordinator_.on_readings(stream, *readings, now);
+  } else if (const auto* checks = std::get_if<CheckReports>(&frame)) {
+    coordinator_.on_check_reports(stream, *checks);
+  } else if (const auto* idle = std::get_if<rpc::IdleRules>(&frame)) {
+    coordinator_.on_idle_rules(stream, *idle);
+    look_for_idle_rules();
   } else if (const auto* alerts = std::get_if<rpc::NodeAlerts>(&frame)) {
     const NodeName node = coordinator_.sessions().registered_on(stream);
     if (!node.empty()) alerts_.on_node_alerts(node, *alerts);
@@ -263,6 +268,8 @@ MasterView Master::view() const {
   view.waits = coordinator_.waits();
   if (const NodeFitness* fitness = coordinator_.fitness()) view.unreachable = fitness->lasting();
   view.scalings = coordinator_.scalings();
+  view.checks = coordinator_.check_observations();
+  if (active()) view.rule_warnings = rule_warnings_;
   view.brakes = coordinator_.brakes();
   view.rotations = rotation_.views();
   view.state = replica_.share();

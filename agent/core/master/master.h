@@ -148,6 +148,7 @@ class Master {
   bool drain_links(Instant now);
   bool drain_coordinator(Instant now);
   void follow_alerting();
+  void look_for_idle_rules();
   void evaluate_alerts(Instant now);
   [[nodiscard]] std::uint32_t alerts_version() const;
   bool step_alerts(Instant now);  // false: nothing was proposed
@@ -167,7 +168,8 @@ class Master {
   // master_requests.cpp
   // Who shows this token. Nothing: the peer is believed, and shows none.
   [[nodiscard]] Result<std::optional<Actor>> authorize(std::string_view authorization, bool vouched,
-                                                       Role role, Instant now) const;
+                                                       Role role, Instant now,
+                                                       std::string_view pinged = {}) const;
   void write_from(StreamId stream, const rpc::Write& write, bool vouched, Instant now);
   void read_from(StreamId stream, const rpc::Read& read, bool vouched, Instant now);
   void change_from(StreamId stream, const rpc::ChangeMasters& change, bool vouched, Instant now);
@@ -242,6 +244,7 @@ class Master {
   KeyRotation rotation_;
   SecretUpkeep upkeep_;
   MasterAlerts alerts_;
+  RuleWarnings rule_warnings_;
   bool facts_due_ = false;
 };
 

@@ -113,6 +113,7 @@ void MasterAlerts::evaluate_cluster(const ClusterState& state, const Brakes& bra
   rules.brakes = brakes;
   std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);
   role_->availability.evaluate(state, wall, rules.cluster, around, alerts);
+  role_->checks.evaluate(state, rules.cluster, alerts);
   not_before_ = now + std::chrono::milliseconds(alerts.size() / kAlertsPerPause);
   if (aborts != nullptr) {
     alerts.push_back(alerting::planner_suspended(rules.cluster, aborts->workload,

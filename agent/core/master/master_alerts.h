@@ -14,6 +14,7 @@
 #include "agent/core/events.h"
 #include "agent/core/master/master_options.h"
 #include "alerting/availability_rules.h"
+#include "alerting/check_alerts.h"
 #include "alerting/dispatcher.h"
 #include "alerting/lone_alert.h"
 #include "alerting/rules.h"
@@ -80,6 +81,7 @@ class MasterAlerts {
     std::optional<bool> confirmed{};  // the answer to its question
     alerting::Notables notables{};
     alerting::AvailabilityRules availability{};
+    alerting::CheckAlerts checks{};
   };
 
   const MasterOptions& options_;

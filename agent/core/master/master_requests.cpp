@@ -15,9 +15,10 @@ namespace muster::agent {
 // A token is looked at even if the peer is believed: it may not have heard that the token was
 // deleted.
 Result<std::optional<Actor>> Master::authorize(std::string_view authorization, bool vouched,
-                                               Role role, Instant now) const {
+                                               Role role, Instant now,
+                                               std::string_view pinged) const {
   if (vouched && authorization.empty()) return std::optional<Actor>();
-  return actor_of(state(), options_.sha256, authorization, role, wall_.wall_at(now))
+  return actor_of(state(), options_.sha256, authorization, role, wall_.wall_at(now), pinged)
       .map([](Actor actor) { return std::optional(std::move(actor)); });
 }
 
@@ -33,7 +34,9 @@ void Master::write_from(StreamId stream, const rpc::Write& write, bool vouched, 
   const auto role = required_role(write.command.body);
   if (!role)
     return finish(origin, fail(Code::PermissionDenied, "agents may not propose this command"));
-  const auto actor = authorize(write.authorization, vouched, *role, now);
+  const auto* ping = std::get_if<PingCheck>(&write.command.body);
+  const auto actor =
+      authorize(write.authorization, vouched, *role, now, ping != nullptr ? ping->name : "");
   if (!actor) return finish(origin, tl::unexpected(actor.error()));
   Command command = write.command;
   if (*actor) attribute(command, **actor);

@@ -5,6 +5,7 @@
 
 #include "agent/api/command_kinds.h"
 #include "agent/core/common_version.h"
+#include "agent/core/coordinator/rule_warnings.h"
 #include "agent/core/master/master.h"
 #include "base/overloaded.h"
 #include "failover/consensus/state_check.h"
@@ -69,8 +70,14 @@ void Master::submit_own_commands(Instant now) {
 }
 
 void Master::follow_alerting() {
-  if (alerts_.follow_configuration(state()))
-    coordinator_.set_alert_rules(alerts_.in_force().document->for_nodes);
+  if (!alerts_.follow_configuration(state())) return;
+  coordinator_.set_alert_rules(alerts_.in_force().document->for_nodes);
+  look_for_idle_rules();
+}
+
+void Master::look_for_idle_rules() {
+  rule_warnings_ =
+      find_idle_rules(coordinator_.sessions(), alerts_.in_force().document->nodes.rules);
 }
 
 // Once a second at least, which also paces whatever else is looked at again.
@@ -84,6 +91,7 @@ void Master::evaluate_alerts(Instant now) {
   if (!coordinating_) return;
   rotation_.watch_clocks(now);
   yield_lead(now);
+  look_for_idle_rules();
   NodeFitness& fitness = *coordinator_.fitness();
   for (Notice& notice : fitness.look_for_blocked(state(), wall, now)) emit(std::move(notice));
   alerting::Surroundings around{.waits = coordinator_.waits().get(),

@@ -80,6 +80,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
     master_->start(now);
   }
   supervisor_.set_busy_percent(options_.busy_percent);
+  checks_.set_rights({options_.info.takes_workloads, options_.info.takes_root_workloads});
   session_.set_wall(wall_);
   session_.on_masters(masters_);
   swim_.belong_to(gossip::cluster_number(cluster_id()), now);
@@ -167,6 +168,7 @@ void Node::on(const SettingsChanged& event, Instant now) {
   if (master_) master_->on(event, now);
   const NodeInfo before = options_.info;
   options_.info.takes_workloads = event.takes_workloads;
+  checks_.set_rights({options_.info.takes_workloads, options_.info.takes_root_workloads});
   options_.info.history_keep = event.history_keep.value_or(before.history_keep);
   if (options_.info == before) return;
   if (options_.info.history_keep == Duration{0}) alerts_.on_evaluated({});  // no rule runs
@@ -202,6 +204,7 @@ void Node::on(const SamplesTaken& event, Instant /*now*/) {
 
 void Node::on(const RulesEvaluated& event, Instant now) {
   alerts_.on_evaluated(event.firing);
+  if (std::exchange(idle_rules_, event.idle) != event.idle) idle_rules_sent_ = false;
   send_alerts();
   if (master_) master_->on_own_rules_evaluated(now);
 }
@@ -218,6 +221,7 @@ void Node::on(const Tick& /*event*/, Instant now) {
   if (master_) session_.set_vitals(master_->applied(), master_->disk_failing());
   session_.tick(now);
   supervisor_.tick(now);
+  checks_.tick(now);
   directory_.tick(wall_.wall_at(now), now);
   trial_.tick(now);
   if (master_) master_->tick(now);
@@ -242,7 +246,7 @@ Instant Node::deadline() const {
   if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
   next = std::min({next, questions_.deadline(), hand_overs_.deadline(), conditions_.deadline(),
-                   start_checks_.deadline()});
+                   start_checks_.deadline(), checks_.deadline(can_report_checks())});
   if (going_) next = std::min({next, going_->by, going_->alone_by, going_->lead_by});
   if (own_address_) next = std::min(next, own_address_->deadline());
   if (!strangers_.empty()) next = std::min(next, strangers_.begin()->first);
@@ -310,6 +314,7 @@ std::shared_ptr<const View> Node::view(Instant now) const {
                      instance.shown_files()});
   }
   view->settled = supervisor_.heard();
+  view->checks = checks_.last_runs();
   view->images = images_;
   view->services = directory_.list();
   view->services_stale_since = directory_.stale_since();

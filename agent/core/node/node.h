@@ -190,6 +190,13 @@ class Node {
   void on(const LinkChanged& event, Instant now) { conditions_.on(event, now); }
   void on(const StartCheckEnded& event, Instant now) { start_checks_.on_ended(event.result, now); }
   void report_health(Instant now);
+  void on(const health::ProbeEnded& event, Instant now) { checks_.on(event, now); }
+  void on(const health::ActionEnded& event, Instant now) { checks_.on(event, now); }
+  void drain_checks(Instant now);
+  // An older coordinator would cut the stream.
+  [[nodiscard]] bool can_report_checks() const {
+    return session_.registered() && session_.peer_reads() >= kChecksSince;
+  }
 
   // node_services.cpp
   void on(const MastersAnnounced& event, Instant now);
@@ -252,6 +259,7 @@ class Node {
   Supervisor supervisor_;
   OwnConditions conditions_;
   StartChecks start_checks_;
+  health::CheckRunner checks_{wall_};
   BlockedPorts blocked_;
   discovery::Directory directory_;
   configuration::Trial trial_;
@@ -270,6 +278,8 @@ class Node {
   };
   std::map<NodeName, Refusal> refusals_;  // of peers, as the log has them
   OwnAlerts alerts_{options_.info.history_keep > Duration{0}};
+  rpc::IdleRules idle_rules_;
+  bool idle_rules_sent_ = false;
   Questions questions_;
   HandOvers hand_overs_;
   std::map<InstanceId, InstanceStatus> reports_;  // changed, not sent yet

@@ -38,4 +38,11 @@ void Node::report_health(Instant now) {
   session_.set_health(std::move(health), now);
 }
 
+void Node::drain_checks(Instant now) {
+  for (health::CheckEffect& effect : checks_.take_effects())
+    std::visit([&](auto& order) { emit(std::move(order)); }, effect);
+  if (!can_report_checks()) return;
+  for (CheckReports& reports : checks_.take_reports(now)) session_.send(std::move(reports));
+}
+
 }  // namespace muster::agent

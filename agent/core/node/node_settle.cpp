@@ -32,6 +32,7 @@ void Node::settle(Instant now) {
   }
   send_reports();
   report_health(now);
+  drain_checks(now);
   const bool clock_was_off = clock_off_;
   watch_clock();
   if (clock_was_off && !clock_off_) {  // what was refused for it is asked for again
@@ -145,6 +146,7 @@ bool Node::drain_session(Instant now) {
                      supervisor_.on_registering(now);
                      conditions_.on_registered(now);
                      start_checks_.on_asked({}, now);
+                     checks_.on_registered(now);
                      drain_supervisor(now);
                      reports_.clear();  // the registration says everything
                      send_register();
@@ -200,6 +202,7 @@ void Node::send_register() {
                               list.known() ? discovery::digest_of(list.services) : 0,
                               std::move(held), trial_.report()});
   alerts_.on_registered();
+  idle_rules_sent_ = false;
   send_alerts();
 }
 
@@ -207,6 +210,8 @@ void Node::send_register() {
 void Node::send_alerts() {
   if (!session_.registered() || session_.peer_reads() < kAlertingSince) return;
   if (auto news = alerts_.take_news()) session_.send(std::move(*news));
+  if (idle_rules_.rules != 0 && can_report_checks() && !std::exchange(idle_rules_sent_, true))
+    session_.send(idle_rules_);
 }
 
 // What changed goes up as one report; while nobody is there to hear it, the next registration

@@ -295,6 +295,8 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     conditions_.follow(supervisor_.instances(), now);
   } else if (const auto* checks = std::get_if<rpc::StartChecks>(&frame)) {
     start_checks_.on_asked(*checks, now);
+  } else if (const auto* orders = std::get_if<CheckOrders>(&frame)) {
+    checks_.on_orders(*orders, now);
   } else if (const auto* parting = std::get_if<Parting>(&frame)) {
     on_parting_known(*parting, now);
   } else if (const auto* facts = std::get_if<rpc::Facts>(&frame)) {

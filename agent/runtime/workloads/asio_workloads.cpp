@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <set>
 #include <system_error>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -112,23 +113,31 @@ AsioWorkloads::EndProgram AsioWorkloads::run_beside(const RunCheck& order, Posix
 }
 
 void AsioWorkloads::act(RunCheck& effect) {
-  const auto ends = std::make_shared<WallTime>();  // of a certificate
-  const auto tell = [this, instance = effect.instance, role = effect.role, id = effect.id, ends](
-                        health::CheckResult result, std::string text) {
-    asio::post(io_, [this, event = CheckEnded{instance, role, id, result, std::move(text), *ends}] {
-      happened_(event);
-    });
-  };
+  const CheckEnded asked{effect.instance, effect.role, effect.id, {}, {}};
   if (effect.probe.kind == ProbeKind::Exec) {
-    const auto tell_all = [tell](health::CheckResult result, const std::string& text) {
-      tell(result, (result == health::CheckResult::NotMade ? "not asked: " : "") + text);
-    };
     add_volumes(effect.spec, effect.env);
-    run_beside(effect, exec_prober_, container_probes_, tell_all);
+    run_beside(effect, exec_prober_, container_probes_,
+               [this, asked](health::CheckResult result, const std::string& text) {
+                 CheckEnded event = asked;
+                 event.result = result;
+                 event.text = (result == health::CheckResult::NotMade ? "not asked: " : "") + text;
+                 asio::post(io_, [this, event = std::move(event)] { happened_(event); });
+               });
     return;
   }
-  effect.probe.timeout = effect.timeout;
-  prober_.check(std::move(effect.probe), tell, [at = ends.get()](WallTime shown) { *at = shown; });
+  health::ProbeOrder order{effect.probe};
+  order.probe.timeout = effect.timeout;
+  for (const auto& [variable, secret] : effect.spec.secret_env) {
+    if (const auto value = effect.env.find(variable); value != effect.env.end())
+      order.secrets[secret] = value->second;
+  }
+  prober_.run(std::move(order),
+              [this, asked, probe = std::move(effect.probe)](const health::ProbeResult& result) {
+                CheckEnded event = asked;
+                std::tie(event.result, event.text) = health::for_workload(probe, result);
+                event.certificate_ends = result.certificate_ends();
+                happened_(event);
+              });
 }
 
 void AsioWorkloads::act(RunHook& effect) {

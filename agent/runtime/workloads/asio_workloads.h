@@ -20,12 +20,12 @@
 #include "agent/runtime/workloads/asio_fencers.h"
 #include "agent/runtime/workloads/asio_fitness.h"
 #include "agent/runtime/workloads/asio_processes.h"
+#include "agent/runtime/workloads/asio_stand_ins.h"
 #include "agent/runtime/workloads/asio_units.h"
 #include "agent/runtime/workloads/instance_driver.h"
 #include "agent/runtime/workloads/posix_exec_prober.h"
 #include "agent/runtime/workloads/posix_surroundings.h"
-#include "base/io/curl_transfers.h"
-#include "health/probes/curl_prober.h"
+#include "health/probes/asio_prober.h"
 
 namespace muster::agent {
 
@@ -69,14 +69,15 @@ class AsioWorkloads {
 
   asio::io_context& io_;
   Happened happened_;
-  CurlTransfers probes_;  // apart from the others, so that no receiver of alerts delays them
-  health::CurlProber prober_{probes_};
+  // Its own, so that no check and no receiver of alerts delays these probes.
+  health::AsioProber prober_{io_, CurlTransfers::kTransfersMax};
   PosixExecProber exec_prober_;
   PosixExecProber hooks_;  // apart: one may take minutes, and many instances may end at once
   std::map<std::pair<InstanceId, std::uint64_t>, EndProgram> running_hooks_;
   AsioProcesses processes_;
   AsioUnits units_;
   AsioContainers containers_;
+  AsioStandIns stand_ins_{io_, happened_};
   AsioFencers fencers_;
   AsioAddresses addresses_;
   AsioFitness fitness_;
@@ -85,8 +86,10 @@ class AsioWorkloads {
   const std::map<std::string, std::string> volumes_;
   const std::string podman_;  // its socket; empty: it is not used
   int without_podman_ = 0;    // looks in a row that did not find it
-  const std::map<std::string, InstanceDriver*> drivers_{
-      {"process", &processes_}, {"systemd", &units_}, {"podman", &containers_}};
+  const std::map<std::string, InstanceDriver*> drivers_{{"process", &processes_},
+                                                        {"systemd", &units_},
+                                                        {"podman", &containers_},
+                                                        {std::string(kNoDriver), &stand_ins_}};
 };
 
 }  // namespace muster::agent

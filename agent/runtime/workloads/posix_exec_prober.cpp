@@ -36,7 +36,8 @@ std::atomic<std::uint64_t> last_id = 0;  // of all probers: control groups are n
 
 // A probe gets what an instance gets, beside it: one that is out of memory does not end the
 // instance.
-workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surroundings& around) {
+workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surroundings& around,
+                            workloads::CommandKind kind) {
   ProcessStart start;
   start.command = order.probe.command;
   start.env = order.env;
@@ -48,8 +49,18 @@ workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surro
   start.env.insert(around.env.begin(), around.env.end());
   start.seclusion = seclusion_for(around, order.env);
   start.as_root = around.as_root;
-  return {std::move(start), group_of(id, around), order.spec.limits, "",
-          order.timeout,    marks_of(around)};
+  workloads::Launch launch{std::move(start),
+                           group_of(id, around),
+                           order.spec.limits,
+                           "",
+                           order.timeout,
+                           marks_of(around),
+                           kind};
+  if (kind == workloads::CommandKind::Action) {  // so that end_left_probes() does not find it
+    launch.group = "muster-action-" + launch.group.substr(launch.group.find(around.agent_id));
+    launch.start.env["MUSTER_PROBE"] = launch.marks["MUSTER_PROBE"] = "action";
+  }
+  return launch;
 }
 
 }  // namespace
@@ -77,14 +88,24 @@ PosixExecProber::~PosixExecProber() {
 
 std::uint64_t PosixExecProber::check(const RunCheck& order, const Done& done,
                                      const BeforeStart& before) {
+  const auto judge = [done, probe = order.probe](const Result<CommandEnd>& end) {
+    if (!end) return done(CheckResult::NotMade, end.error().text);
+    const bool passed = end->in_time && end->exit == workloads::Exit{};
+    done(passed ? CheckResult::Passed : CheckResult::Failed, text_of(*end, probe));
+  };
+  return run(order, workloads::CommandKind::Probe, judge, before);
+}
+
+std::uint64_t PosixExecProber::run(const RunCheck& order, workloads::CommandKind kind,
+                                   const Ended& ended, const BeforeStart& before) {
   const std::uint64_t id = ++last_id;
   if (before) before(group_of(id, around_));
-  const Status begun = begin(id, order, done);
-  if (!begun) done(CheckResult::NotMade, begun.error().text);
+  const Status begun = begin(id, launch_of(id, order, around_, kind), ended);
+  if (!begun) ended(tl::unexpected(begun.error()));
   return id;
 }
 
-Status PosixExecProber::begin(std::uint64_t id, const RunCheck& order, const Done& done) {
+Status PosixExecProber::begin(std::uint64_t id, workloads::Launch launch, const Ended& ended) {
   const std::lock_guard lock(mutex_);
   if (wanted_.size() >= at_once_) {
     return fail(Code::Exhausted,
@@ -94,11 +115,17 @@ Status PosixExecProber::begin(std::uint64_t id, const RunCheck& order, const Don
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Code::Exhausted, "no descriptor is free");
   auto stop = std::make_shared<Descriptor>(ends[0]);
   Descriptor wanted(ends[1]);
-  Status begun = workers_.run([this, id, order, done, stop = std::move(stop)] {
-    run(id, order, done, stop->get());
-    const std::lock_guard ending(mutex_);
-    wanted_.erase(id);
-  });
+  Status begun =
+      workers_.run([this, id, launch = std::move(launch), ended, stop = std::move(stop)] {
+        auto ran = around_.launcher->launch(launch, stop->get());
+        std::unique_lock ending(mutex_);
+        if (wanted_.at(id).good()) {
+          ending.unlock();
+          ended(ran.map([](workloads::Launched& one) { return std::move(one.end); }));
+          ending.lock();
+        }
+        wanted_.erase(id);
+      });
   if (begun) wanted_.emplace(id, std::move(wanted));
   return begun;
 }
@@ -107,17 +134,6 @@ void PosixExecProber::cancel(std::uint64_t check) {
   const std::lock_guard lock(mutex_);
   const auto found = wanted_.find(check);
   if (found != wanted_.end()) found->second.reset();
-}
-
-void PosixExecProber::run(std::uint64_t id, const RunCheck& order, const Done& done, int stop) {
-  const auto ran = around_.launcher->launch(launch_of(id, order, around_), stop);
-  {
-    const std::lock_guard lock(mutex_);
-    if (!wanted_.at(id).good()) return;
-  }
-  if (!ran) return done(CheckResult::NotMade, ran.error().text);
-  const bool passed = ran->end.in_time && ran->end.exit == workloads::Exit{};
-  done(passed ? CheckResult::Passed : CheckResult::Failed, text_of(ran->end, order.probe));
 }
 
 void end_left_probes(const Surroundings& around) {

@@ -39,12 +39,15 @@ class PosixExecProber {
   // NotMade: it could not be started, or there was no room for it, which is said within check().
   // Returns what cancel() takes.
   std::uint64_t check(const RunCheck& order, const Done& done, const BeforeStart& before = {});
+  // The same for who wants all of how it ended. An error: it could not be started.
+  using Ended = std::function<void(const Result<workloads::CommandEnd>&)>;
+  std::uint64_t run(const RunCheck& order, workloads::CommandKind kind, const Ended& ended,
+                    const BeforeStart& before = {});
   // Nobody wants to know any more: kills the program, and waits for nothing. `done` may have begun.
   void cancel(std::uint64_t check);
 
  private:
-  [[nodiscard]] Status begin(std::uint64_t id, const RunCheck& order, const Done& done);
-  void run(std::uint64_t id, const RunCheck& order, const Done& done, int stop);
+  [[nodiscard]] Status begin(std::uint64_t id, workloads::Launch launch, const Ended& ended);
 
   const Surroundings around_;
   const std::size_t at_once_;

@@ -131,6 +131,13 @@ void UnitInstances::signal(const SignalProcess& order) {
     events_.emplace_back(ProcessExited{order.instance, order.pid, true, {}});
     return;
   }
+  if (order.signal == Signal::Release) {
+    const std::optional<StartProcess>& start = at->second.order;
+    start ? events_.emplace_back(ProcessNotStarted{start->instance, start->attempt, unwanted()})
+          : events_.emplace_back(
+                ProcessExited{order.instance, order.pid, false, "its unit keeps running"});
+    return forget(at);
+  }
   at->second.stopping = true;
   // The unit may be none that an instance may have. Of one that has started, the agent asks it
   // again.

@@ -27,6 +27,10 @@ struct Line {  // begin + step x minute
   Pairs labels;
   double begin = 0;
   double step = 0;
+  double jump = 0;  // and so much more from minute 30 on
+  [[nodiscard]] double at(int minute) const {
+    return begin + step * minute + (minute >= 30 ? jump : 0);
+  }
 };
 struct Case {
   std::vector<Line> lines;
@@ -51,45 +55,50 @@ std::vector<Case> cases(double by) {
   const char* size = "node_filesystem_size_bytes";
   const Pairs eth{{"device", "eth0"}};
   const double bad = by > 1 ? 1 : 0;
-  return {{{cpu("user", 0.9 * by),
-            cpu("idle", (1 - 0.9 * by) / 2),
-            cpu("steal", (1 - 0.9 * by) / 2),
-            {"node_load1", {}, 2 * by}}},
-          {{{"node_memory_MemTotal_bytes", {}, 1000},
-            {"node_memory_MemAvailable_bytes", {}, 1000 - 900 * by},
-            {"node_vmstat_pgmajfault", {}, 0, 500 * 60 * by},
-            {"node_pressure_memory_stalled_seconds_total", {}, 0, 6 * by},
-            {"node_vmstat_oom_kill", {}, 3, bad},
-            {"node_disk_io_time_weighted_seconds_total", {{"device", "sda"}}, 0, 600 * by},
-            {"node_filefd_allocated", {}, 800 * by},
-            {"node_filefd_maximum", {}, 1000}}},
-          disk(space, size, 50 / by, 0),
-          disk(space, size, 30 / by, 0),
-          disk(space, size, 10, 0, 1),
-          disk(space, size, 700, -1.01 * bad),
-          disk(space, size, 520, -1.01 * by),
-          disk(space, size, 390, -0.2 * by),
-          disk("node_filesystem_files_free", "node_filesystem_files", 30 / by, 0),
-          disk("node_filesystem_files_free", "node_filesystem_files", 700, -1.01 * bad),
-          {{{"node_filesystem_device_error", kRoot, bad},
-            {"node_textfile_scrape_error", {}, bad},
-            {"node_network_receive_errs_total", eth, 0, 10 * by},
-            {"node_network_receive_packets_total", eth, 0, 1000},
-            {"node_network_transmit_errs_total", eth, 0, 10 * by},
-            {"node_network_transmit_packets_total", eth, 0, 1000},
-            {"node_bonding_slaves", {{"master", "b0"}}, 2},
-            {"node_bonding_active", {{"master", "b0"}}, 2 - bad},
-            {"node_nf_conntrack_entries", {}, 750 * by},
-            {"node_nf_conntrack_entries_limit", {}, 1000}}},
-          {{{"node_timex_offset_seconds", {}, 0.05 * by},
-            {"node_timex_sync_status", {}, 0},
-            {"node_timex_maxerror_seconds", {}, 15 + bad}}},
-          {{{"node_timex_offset_seconds", {}, -0.5, (1 - by) / 100}}},
-          {{{"node_md_disks_required", {{"device", "md0"}}, 2},
-            {"node_md_disks", {{"device", "md0"}, {"state", "active"}}, 2 - bad},
-            {"node_md_disks", {{"device", "md0"}, {"state", "failed"}}, bad},
-            {"node_systemd_unit_state", {{"name", "a.service"}, {"state", "failed"}}, bad},
-            {"node_systemd_service_restart_total", {{"name", "a.service"}}, 0, by * 2 / 15}}}};
+  return {
+      {{cpu("user", 0.9 * by),
+        cpu("idle", (1 - 0.9 * by) / 2),
+        cpu("steal", (1 - 0.9 * by) / 2),
+        {"node_load1", {}, 2 * by}}},
+      {{{"node_memory_MemTotal_bytes", {}, 1000},
+        {"node_memory_MemAvailable_bytes", {}, 1000 - 900 * by},
+        {"node_vmstat_pgmajfault", {}, 0, 500 * 60 * by},
+        {"node_pressure_memory_stalled_seconds_total", {}, 0, 6 * by},
+        {"node_vmstat_oom_kill", {}, 3, bad},
+        {"node_disk_io_time_weighted_seconds_total", {{"device", "sda"}}, 0, 600 * by},
+        {"node_filefd_allocated", {}, 800 * by},
+        {"node_filefd_maximum", {}, 1000}}},
+      disk(space, size, 50 / by, 0),
+      disk(space, size, 30 / by, 0),
+      disk(space, size, 10, 0, 1),
+      disk(space, size, 700, -1.01 * bad),
+      disk(space, size, 520, -1.01 * by),
+      disk(space, size, 390, -0.2 * by),
+      disk("node_filesystem_files_free", "node_filesystem_files", 30 / by, 0),
+      disk("node_filesystem_files_free", "node_filesystem_files", 700, -1.01 * bad),
+      {{{"node_filesystem_device_error", kRoot, bad},
+        {"node_textfile_scrape_error", {}, bad},
+        {"node_network_receive_errs_total", eth, 0, 10 * by},
+        {"node_network_receive_packets_total", eth, 0, 1000},
+        {"node_network_transmit_errs_total", eth, 0, 10 * by},
+        {"node_network_transmit_packets_total", eth, 0, 1000},
+        {"node_bonding_slaves", {{"master", "b0"}}, 2},
+        {"node_bonding_active", {{"master", "b0"}}, 2 - bad},
+        {"node_nf_conntrack_entries", {}, 750 * by},
+        {"node_nf_conntrack_entries_limit", {}, 1000}}},
+      {{{"node_timex_offset_seconds", {}, 0.05 * by},
+        {"node_timex_sync_status", {}, 0},
+        {"node_timex_maxerror_seconds", {}, 15 + bad}}},
+      {{{"node_filesystem_readonly", kRoot, 0, 0, bad},
+        {"node_boot_time_seconds", {}, 1000, 0, 1800 * bad},
+        {"node_time_seconds", {}, 1010, 60}}},
+      {{{space, kRoot, 10 / by}, {size, kRoot, 1000}, {"node_filesystem_readonly", kRoot, 0}}, 400},
+      {{{"node_timex_offset_seconds", {}, -0.5, (1 - by) / 100}}},
+      {{{"node_md_disks_required", {{"device", "md0"}}, 2},
+        {"node_md_disks", {{"device", "md0"}, {"state", "active"}}, 2 - bad},
+        {"node_md_disks", {{"device", "md0"}, {"state", "failed"}}, bad},
+        {"node_systemd_unit_state", {{"name", "a.service"}, {"state", "failed"}}, bad},
+        {"node_systemd_service_restart_total", {{"name", "a.service"}}, 0, by * 2 / 15}}}};
 }
 
 json input_of(const Case& one) {
@@ -100,7 +109,7 @@ json input_of(const Case& one) {
       series.append(",").append(name).append("=\"").append(value).append("\"");
     std::string values;
     for (int minute = 0; minute <= one.minutes; ++minute)
-      values += write_json(line.begin + line.step * minute) + " ";
+      values += write_json(line.at(minute)) + " ";
     values.pop_back();
     all.push_back({{"series", series + "}"}, {"values", values}});
   }
@@ -114,7 +123,7 @@ Families families_at(const Case& one, int minute) {
       families.push_back({line.name, "", MetricType::Untyped, {}});
     if (line.step < 0 || line.name == "node_timex_offset_seconds")
       families.back().type = MetricType::Gauge;
-    families.back().samples.push_back({line.labels, line.begin + line.step * minute});
+    families.back().samples.push_back({line.labels, line.at(minute)});
   }
   return families;
 }

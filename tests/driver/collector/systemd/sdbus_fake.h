@@ -191,6 +191,13 @@ class FakeSystemd {
       return sd_bus_reply_method_return(message, "");
     }
     if (member == "Get") return answer_get(message);
+    if (member == "ResetFailedUnit") return sd_bus_reply_method_return(message, "");
+    if (member == "RestartUnit") {
+      const char* name = nullptr;
+      sd_bus_message_read(message, "s", &name);
+      units_[name].active = "active";
+      return sd_bus_reply_method_return(message, "o", "/x");
+    }
     std::vector<std::string> names;
     if (member == "ListUnitsByNames") {
       sd_bus_message_enter_container(message, 'a', "s");
@@ -233,6 +240,8 @@ class FakeSystemd {
     if (name == "Version") return text("252.39-1");
     if (name == "SystemState") return text("running");
     if (name == "Virtualization") return text("");
+    if (name == "ActiveState") return text(unit.active.c_str());
+    if (name == "LoadState") return text(unit.load.c_str());
     if (name == "Type") return text(unit.type.c_str());
     if (name == "NRestarts") return sd_bus_reply_method_return(message, "v", "u", unit.restarts);
     if (name == "ActiveEnterTimestamp" || name == "LastTriggerUSec") {

@@ -45,6 +45,7 @@ class Examples {
     for (CommandBody& body : limit_examples()) add(std::move(body), {}, ann_, 0, 11);
     pauses();
     conditions();
+    checks();
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -304,6 +305,27 @@ class Examples {
     add(SetConditions{"n20", {{ConditionKind::Interface, "the link of eth1 is down", "eth1"}}}, {},
         {}, 0, kConditionsSince);
     add(SetConditions{"n20", {}}, {}, {}, 0, kConditionsSince);
+  }
+
+  void checks() {
+    CheckSpec shop{.name = "shop", .count = 3, .quorum = 2, .labels = {{"team", "web"}}};
+    shop.probe.kind = ProbeKind::Http;
+    shop.probe.host = "shop.example";
+    shop.probe.port = 443;
+    shop.probe.options = ProbeOptions{.status = {"200"}, .pattern = "ok", .warn_days = 7};
+    add(PutCheck{shop}, {}, ann_, 0, kChecksSince);
+    const CheckChange failing{"shop",
+                              all_.size(),
+                              CheckState::Failing,
+                              "n1: status 502",
+                              {{"n1", CheckState::Failing, "status 502"}}};
+    add(ChangeChecks{{failing}}, {}, {}, 0, kChecksSince);
+    add(ChangeChecks{{{"shop", failing.version, CheckState::Passing}}}, {}, {}, 0, kChecksSince);
+    CheckSpec backup{.name = "backup"};
+    backup.probe.kind = ProbeKind::Heartbeat;
+    add(PutCheck{backup}, {}, ann_, 0, kChecksSince);
+    add(PingCheck{"backup"}, {}, ann_, 0, kChecksSince);
+    add(DeleteCheck{"backup"}, {}, ann_, 0, kChecksSince);
   }
 
   static constexpr std::uint64_t kRenewedAt = 1174;

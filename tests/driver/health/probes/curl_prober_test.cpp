@@ -27,7 +27,8 @@ struct CurlProberTest : testing::Test {
   Verdict check(const ProbeSpec& spec) {
     auto promise = std::make_shared<std::promise<Verdict>>();
     auto verdict = promise->get_future();
-    prober.check(spec, [promise](CheckResult result, std::string text) {
+    prober.run({spec}, [promise, spec](const ProbeResult& found) {
+      auto [result, text] = for_workload(spec, found);
       promise->set_value({result, std::move(text)});
     });
     if (verdict.wait_for(seconds(20)) != std::future_status::ready) {

@@ -225,7 +225,8 @@ TEST(YamlWorkload, BadInputIsRefusedWithItsPlaceAndPath) {
       {"restart:\n  maxDelay: 1s",
        "w.yaml:4:13: restart.maxDelay: 1s is less than restart.initialDelay, 10s"},
       {"liveness:\n  periodSeconds: 1",
-       "w.yaml:4:3: liveness: has no check: write one of httpGet, tcpSocket, exec and grpc"},
+       "w.yaml:4:3: liveness: has no check: write one of httpGet, tcpSocket, exec, grpc, tls, "
+       "icmp, dns, unit, process and file"},
       {"readiness: {tcpSocket: {port: 1}, terminationGracePeriodSeconds: 3}",
        "w.yaml:3:35: readiness.terminationGracePeriodSeconds: unknown key: no instance ends "
        "because it "
@@ -234,8 +235,8 @@ TEST(YamlWorkload, BadInputIsRefusedWithItsPlaceAndPath) {
       {"startup: {tcpSocket: {port: 1}, terminationGracePeriodSeconds: 0}",
        "w.yaml:3:64: startup.terminationGracePeriodSeconds: is 0: write 1 or more"},
       {"liveness:\n  httpGet: {port: 1}\n  tcpSocket: {port: 1}",
-       "w.yaml:4:3: liveness: has more than one check: write one of httpGet, tcpSocket, exec and "
-       "grpc"},
+       "w.yaml:4:3: liveness: has more than one check: write one of httpGet, tcpSocket, exec, "
+       "grpc, tls, icmp, dns, unit, process and file"},
       {"liveness:\n  httpGet: {path: /}",
        "w.yaml:4:12: liveness.httpGet.port: is missing, and the workload has no port either: set "
        "one "

@@ -9,6 +9,11 @@ TEST(CommandKinds, WhatOlderMastersCannotReadHasAHigherVersion) {
   EXPECT_EQ(version_of(PutKey{}), kCommandVersion);
   EXPECT_EQ(version_of(RevokeUserCertificates{}), 3U);
   EXPECT_EQ(version_of(NodeCutOff{}), 4U);
+  PutWorkload commented;
+  commented.comment = "why";
+  EXPECT_EQ(version_of(commented), kRolloutsSince);
+  commented.spec.readiness.emplace().kind = ProbeKind::Dns;
+  EXPECT_EQ(version_of(commented), kChecksSince);
   PutSilence silence;
   silence.silence.matchers = {{"node", MatchKind::Like, "w*"}};
   EXPECT_EQ(version_of(silence), kCommandVersion);

@@ -1,17 +1,19 @@
-#include "agent/config/re2_pattern.h"
+#include "base/io/re2_pattern.h"
 
 #include <cstdint>
 
+#include <re2/re2.h>
+
 #include "base/problem.h"
 
-namespace muster::agent {
+namespace muster {
 namespace {
 
 constexpr std::int64_t kMemoryMax = 8 << 20;  // of one pattern
 
 }  // namespace
 
-Result<std::shared_ptr<const RE2>> compile(const std::string& pattern) {
+Result<Pattern> compile(const std::string& pattern) {
   RE2::Options options(RE2::Quiet);
   options.set_max_mem(kMemoryMax);
   auto compiled = std::make_shared<const RE2>(pattern, options);
@@ -20,4 +22,12 @@ Result<std::shared_ptr<const RE2>> compile(const std::string& pattern) {
                                          in_quotes(compiled->error()));
 }
 
-}  // namespace muster::agent
+bool is_found(const Pattern& pattern, std::string_view text) {
+  return RE2::PartialMatch({text.data(), text.size()}, *pattern);
+}
+
+bool matches_whole(const Pattern& pattern, std::string_view text) {
+  return RE2::FullMatch({text.data(), text.size()}, *pattern);
+}
+
+}  // namespace muster

@@ -1,0 +1,142 @@
+#include "agent/api/checks.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "agent/api/changing.h"
+#include "agent/api/json.h"
+#include "failover/state/decisions.h"
+#include "workloads/spec/probe_json.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kCheckEventsShownMax = 100;
+
+json number_or_null(std::optional<double> value) { return value ? json(*value) : json(); }
+
+json check_summary(const CheckRecord& record, const MasterView& master, WallTime now) {
+  const CheckSpec& spec = record.spec;
+  std::vector<double> latencies;
+  std::size_t nodes = 0;
+  std::size_t passing = 0;
+  std::string message = record.has_result() ? record.reason : "";
+  each_observation(master.checks, spec.name,
+                   [&](const NodeName& node, const CheckObservation& seen) {
+                     const CheckReport& report = seen.report;
+                     ++nodes;
+                     if (report.ran_at == WallTime{}) return;
+                     latencies.push_back(seconds(report.took));
+                     passing += report.decided && report.state == CheckState::Passing;
+                     if (message.empty() && report.state != CheckState::Passing)
+                       message = node + ": " + report.message;
+                   });
+  if (message.empty() && !record.has_result())
+    message = spec.probe.kind == ProbeKind::Heartbeat ? "waiting for the first ping"
+                                                      : "waiting for the first results";
+  std::ranges::sort(latencies);
+  const Uptime uptime = uptime_of(record, now);
+  return {{"name", spec.name},
+          {"kind", to_text(spec.probe.kind)},
+          {"target", target_of(spec.probe)},
+          {"state", to_text(record.state)},
+          {"has_result", record.has_result()},
+          {"since", time_json(record.since)},
+          {"since_ms", record.since.time_since_epoch().count()},
+          {"message", message},
+          {"severity", spec.severity},
+          {"labels", spec.labels},
+          {"workload", spec.workload},
+          {"per_node", is_per_node(spec)},
+          {"nodes_total", nodes},
+          {"nodes_passing", passing},
+          {"latency_seconds", latencies.empty() ? json() : json(latencies[latencies.size() / 2])},
+          {"uptime_24h", number_or_null(uptime.day)},
+          {"uptime_30d", number_or_null(uptime.month)},
+          {"pinged_at", time_json(record.pinged_at)}};
+}
+
+json check_nodes(const CheckRecord& record, const MasterView& master) {
+  json nodes = json::array();
+  const auto add = [&](const NodeName& node, const CheckReport& report) {
+    nodes.push_back(
+        {{"node", node},
+         {"state", to_text(report.decided ? report.state : CheckState::Unknown)},
+         {"has_result", report.decided},
+         {"message", report.message},
+         {"action", report.action},
+         {"latency_seconds", report.ran_at == WallTime{} ? json() : json(seconds(report.took))},
+         {"ran_at", time_json(report.ran_at)},
+         {"ran_at_ms", report.ran_at.time_since_epoch().count()}});
+  };
+  each_observation(
+      master.checks, record.spec.name, [&](const NodeName& node, const CheckObservation& seen) {
+        add(node, seen.absent ? CheckReport{.decided = true, .message = "the node is down"}
+                              : seen.report);
+      });
+  if (master.coordinating) return nodes;
+  for (const CheckVote& vote : record.votes)
+    add(vote.node,
+        {.decided = true, .state = vote.state, .message = vote.message, .action = vote.action});
+  return nodes;
+}
+
+json check_details(const CheckRecord& record, const ViewRead& read) {
+  const MasterView& master = read.master();
+  json out = check_summary(record, master, read.view.now);
+  out["spec"] = workloads::to_json(record.spec);
+  out["nodes"] = check_nodes(record, master);
+  const std::size_t checkers = out["nodes_total"];
+  out["quorum"] =
+      is_per_node(record.spec) || checkers == 0 ? json() : json(quorum_of(record.spec, checkers));
+  out["ping_due"] =
+      record.spec.probe.kind == ProbeKind::Heartbeat ? time_json(ping_deadline(record)) : json();
+  json& days = out["days"] = json::array();
+  for (const auto& [day, uptime] : daily_uptime(record, read.view.now))
+    days.push_back({{"day", rfc3339(day).substr(0, 10)}, {"uptime", number_or_null(uptime)}});
+  out["stale"] = !master.has_leader;
+  out["index"] = master.state->index;
+  return out;
+}
+
+}  // namespace
+
+ApiResponse check_list(const ViewRead& read) {
+  json list = json::array();
+  for (const auto& [name, record] : read.state().checks)
+    list.push_back(check_summary(record, read.master(), read.view.now));
+  return listing("checks", std::move(list), read.master());
+}
+
+ApiResponse one_check(const ViewRead& read) {
+  const auto record = read.state().checks.find(read.name);
+  if (record == read.state().checks.end()) return none_called("check", read.name);
+  return indexed(ok_json(check_details(record->second, read)), read.state());
+}
+
+ApiResponse why_check(const ViewRead& read) {
+  const ClusterState& state = read.state();
+  const std::vector<Decision> decisions = failover::decisions_about(
+      state,
+      [subject = "check/" + read.name](const EventRecord& event, const std::string& /*workload*/) {
+        return event.subject == subject;
+      });
+  const auto record = state.checks.find(read.name);
+  if (record == state.checks.end() && decisions.empty()) return none_called("check", read.name);
+  json events = json::array();
+  for (std::size_t i = decisions.size() - std::min(decisions.size(), kCheckEventsShownMax);
+       i < decisions.size(); ++i)
+    events.emplace_back(event_json(decisions[i].event))["grounds"] = decisions[i].grounds;
+  return indexed(
+      ok_json(
+          {{"check", record == state.checks.end() ? json() : check_details(record->second, read)},
+           {"events", std::move(events)},
+           {"stale", !read.master().has_leader},
+           {"index", state.index}}),
+      state);
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,15 @@
+// What the JSON API says about checks.
+//
+// Pure functions, for agent/api/routes.cpp.
+#pragma once
+
+#include "agent/api/request.h"
+
+namespace muster::agent {
+
+[[nodiscard]] ApiResponse check_list(const ViewRead& read);
+[[nodiscard]] ApiResponse one_check(const ViewRead& read);
+// The check, and its events of the last week with what each node saw.
+[[nodiscard]] ApiResponse why_check(const ViewRead& read);
+
+}  // namespace muster::agent

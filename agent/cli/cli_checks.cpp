@@ -1,0 +1,192 @@
+// muster checks, muster check, muster why check.
+#include "agent/cli/cli_checks.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdio>
+#include <memory>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "agent/api/query.h"
+#include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_output.h"
+#include "agent/cli/cli_wait.h"
+#include "agent/cli/text_table.h"
+#include "base/quantity.h"
+#include "base/value_text.h"
+
+namespace muster::agent {
+namespace {
+
+using nlohmann::json;
+
+struct CheckArguments {
+  std::string name;
+  std::string file;
+  std::vector<std::string> secrets;
+  [[nodiscard]] std::string path() const { return "/v1/checks/" + percent_encoded(name); }
+};
+
+std::string latency_text(const json& from) {
+  const json& latency = field(from, "latency_seconds");
+  return latency.is_number() ? value_text(latency.get<double>(), "s") : "-";
+}
+
+// Rounded down: 100% means that it never failed.
+std::string uptime_text(const json& check, const char* key) {
+  const json& share = field(check, key);
+  if (!share.is_number()) return "-";
+  char text[16];
+  std::snprintf(text, sizeof text, "%.2f%%", std::floor(share.get<double>() * 10'000) / 100);
+  return text;
+}
+
+std::string checks_text(const json& body) {
+  const std::vector<json> checks = objects(body, "checks");
+  if (checks.empty())
+    return stale_line(body) + "no checks: `muster apply` takes a file with `kind: Check`\n";
+  TextTable table({"NAME", "KIND", "STATE", "FOR", "NODES", "LATENCY", "24H", "30D", "MESSAGE"});
+  for (const json& check : checks) {
+    const std::string nodes =
+        number(check, "nodes_total") == 0
+            ? "-"
+            : digits(check, "nodes_passing") + "/" + digits(check, "nodes_total");
+    table.add({text(check, "name"), text(check, "kind"), text(check, "state"),
+               age(check, "since_ms"), nodes, latency_text(check), uptime_text(check, "uptime_24h"),
+               uptime_text(check, "uptime_30d"), text(check, "message")});
+  }
+  return stale_line(body) + table.text();
+}
+
+std::string check_headline(const json& check) {
+  const std::string message = text(check, "message");
+  return "check " + text(check, "name") + ": " + text(check, "state") +
+         (message.empty() ? "" : ": " + message) + "\n";
+}
+
+std::string check_text(const json& check) {
+  std::string out = check_headline(check);
+  const auto line = [&](const char* label, const std::string& value) {
+    out += label + value + "\n";
+  };
+  line("Since:   ", moment(check, "since") + " (" + age(check, "since_ms") + ")");
+  if (!text(check, "target").empty())
+    line("Target:  ", text(check, "kind") + " " + text(check, "target"));
+  line("Uptime:  ", uptime_text(check, "uptime_24h") + " in 24 hours, " +
+                        uptime_text(check, "uptime_30d") + " in 30 days");
+  if (field(check, "quorum").is_number())
+    line("Quorum:  ", digits(check, "quorum") + " of " + digits(check, "nodes_total") + " nodes");
+  if (field(check, "ping_due").is_string())
+    line("Pinged:  ",
+         moment(check, "pinged_at") + ", the next is due by " + moment(check, "ping_due"));
+  const std::vector<json> nodes = objects(check, "nodes");
+  if (nodes.empty()) return out;
+  TextTable table({"NODE", "STATE", "LATENCY", "LAST RUN", "ACTION", "MESSAGE"});
+  for (const json& node : nodes) {
+    table.add({text(node, "node"), yes(node, "has_result") ? text(node, "state") : "pending",
+               latency_text(node), age(node, "ran_at_ms"),
+               text(node, "action").empty() ? "-" : text(node, "action"), text(node, "message")});
+  }
+  table.drop_unused({"ACTION"});
+  return out + "\n" + table.text();
+}
+
+std::string why_check_text(const json& body) {
+  const json& check = field(body, "check");
+  std::string out = stale_line(body) + (check.is_object() ? check_text(check) + "\n" : "");
+  for (const json& event : objects(body, "events")) {
+    out += moment(event, "at") + "  " + text(event, "text") + "\n";
+    for (const json& ground : field(event, "grounds")) {
+      if (ground.is_string()) out += "    " + shown(ground.get<std::string>()) + "\n";
+    }
+  }
+  return out;
+}
+
+Exit list_checks(const Target& target, const CheckArguments& typed) {
+  if (typed.name.empty()) return show(target, "/v1/checks", checks_text);
+  return show(target, typed.path(),
+              [](const json& check) { return stale_line(check) + check_text(check); });
+}
+
+// The state of a check that was changed is the old one until its nodes have run it.
+bool is_settled(const json& check) {
+  const std::vector<json> nodes = objects(check, "nodes");
+  const auto has_result = [](const json& node) { return yes(node, "has_result"); };
+  const auto agrees = [&](const json& node) { return text(node, "state") == text(check, "state"); };
+  return yes(check, "has_result") && std::ranges::all_of(nodes, has_result) &&
+         (nodes.empty() || text(check, "state") == "unknown" || std::ranges::any_of(nodes, agrees));
+}
+
+}  // namespace
+
+Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks,
+                     Duration patience) {
+  const auto until = std::chrono::steady_clock::now() + patience;
+  Exit worst = Exit::Done;
+  for (const CheckSpec& spec : checks) {
+    if (spec.probe.kind == ProbeKind::Heartbeat) continue;
+    const Exit exit = wait_until(
+        target, "/v1/checks/" + spec.name, [&](const json& check) -> std::optional<Exit> {
+          if (!is_settled(check)) {
+            if (std::chrono::steady_clock::now() < until) return std::nullopt;
+            return complain({Code::Timeout, "check " + spec.name + " has no result after " +
+                                                duration_text(patience)},
+                            Exit::Failed);
+          }
+          if (!target.json()) std::fputs(check_headline(check).c_str(), stdout);
+          return text(check, "state") == "passing" || text(check, "state") == "warning"
+                     ? Exit::Done
+                     : Exit::Failed;
+        });
+    if (exit != Exit::Done && exit != Exit::Failed) return exit;
+    worst = std::max(worst, exit);
+  }
+  return worst;
+}
+
+void add_checks(CLI::App& app, Chosen& chosen) {
+  const auto typed = std::make_shared<CheckArguments>();
+  const auto named = [&](CLI::App* word) {
+    return word->add_option("name", typed->name, "the check")->type_name(kCheckName);
+  };
+  CLI::App* list = add_word(app, chosen, "checks",
+                            "List health checks with state, latency and uptime, or show one", typed,
+                            list_checks);
+  named(list);
+  add_watch(*list, chosen);
+  CLI::App* group = add_group(app, "check", "Try, ping and delete health checks");
+  CLI::App* attempt = add_word_alone(
+      *group, chosen, "try", "Run the checks of a file once on this machine, without a cluster",
+      [typed](const Target& target) { return try_checks(target, typed->file, typed->secrets); });
+  attempt->add_option("-f,--file", typed->file, "YAML or JSON; - is standard input")
+      ->type_name("FILE")
+      ->required();
+  attempt
+      ->add_option("--secret", typed->secrets, "file with the value of a secret; can be repeated")
+      ->type_name("NAME=FILE");
+  named(add_word(*group, chosen, "ping", "Report that the job of a heartbeat check has run",
+                 [typed](const Target& target) {
+                   return say_field(target, AgentClient(target).post(typed->path() + "/ping", ""),
+                                    "result");
+                 }))
+      ->required();
+  named(add_word(*group, chosen, "delete", "Delete a check and its uptime record",
+                 [typed](const Target& target) {
+                   return say_field(target, AgentClient(target).remove(typed->path()), "result");
+                 }))
+      ->required();
+  named(add_word(*app.get_subcommand("why"), chosen, "check",
+                 "Explain the state of a check, with what each node saw",
+                 [typed](const Target& target) {
+                   return show(target, "/v1/why/check/" + percent_encoded(typed->name),
+                               why_check_text);
+                 }))
+      ->required();
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,22 @@
+// What other commands need of those about checks.
+//
+// A driver (stdout, an agent's API).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/cli/cli_client.h"
+#include "base/model/check.h"
+
+namespace muster::agent {
+
+// Prints the state of each check once its nodes have run it; heartbeat checks are not waited for.
+// Failed: one is failing or unknown, or `patience` is over.
+Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks, Duration patience);
+
+// `muster check try`. `secrets`: NAME=FILE each.
+Exit try_checks(const Target& target, const std::string& file,
+                const std::vector<std::string>& secrets);
+
+}  // namespace muster::agent

@@ -1,0 +1,229 @@
+#include "agent/core/coordinator/check_dispatch.h"
+
+#include <algorithm>
+
+#include "health/checks/verdict.h"
+
+namespace muster::agent {
+namespace {
+
+// Of one step: pairs of a check and a node that are weighed, some milliseconds of work.
+constexpr std::size_t kPairsAtOnce = 50'000;
+constexpr std::size_t kPairsPerCheck = 50;  // what a check costs beside its nodes
+constexpr std::size_t kJudgedAtOnce = 4 * kChecksAtOnceMax;
+constexpr std::size_t kVotesAtOnce = 5'000;
+constexpr std::size_t kSecretBytesMax = std::size_t{64} << 10;
+
+template <class Entry>
+auto* record_in(const Entry* entry) {
+  return entry == nullptr ? nullptr : &entry->second;
+}
+
+bool is_heartbeat(const CheckRecord* record) {
+  return record != nullptr && record->spec.probe.kind == ProbeKind::Heartbeat;
+}
+
+// 0: none. After a downgrade, the node's record says the newer version for a moment.
+StreamId checker_stream(const AgentSessions& sessions, const NodeName& node) {
+  const StreamId stream = sessions.stream_of(node);
+  return stream != 0 && sessions.all().at(stream).info.state_version >= kChecksSince ? stream : 0;
+}
+
+}  // namespace
+
+void CheckDispatch::follow_check(const CheckRecord* was, const CheckRecord* is) {
+  const CheckSpec& spec = (is != nullptr ? is : was)->spec;
+  if (is_heartbeat(was)) ping_deadlines_.erase({ping_deadline(*was), spec.name});
+  if (is_heartbeat(is)) ping_deadlines_.emplace(ping_deadline(*is), spec.name);
+  if (was != nullptr && is != nullptr && was->spec == is->spec)
+    return void(to_judge_.insert(spec.name));
+  to_assign_.insert(spec.name);
+  if (!spec.workload.empty()) workloads_to_sync_.insert(spec.workload);
+}
+
+void CheckDispatch::follow(const ClusterState& state) {
+  if (std::exchange(followed_, state.index) == state.index) return;
+  state.checks.changes_since(checks_, [&](const auto* was, const auto* is) {
+    follow_check(record_in(was), record_in(is));
+  });
+  checks_ = state.checks;
+  // Most clusters have no checks, and their nodes need no second copy.
+  bool changed = !checks_.empty() && choice_.follow(state);
+  state.secrets.changes_since(secrets_,
+                              [&](const auto* /*was*/, const auto* /*is*/) { changed = true; });
+  secrets_ = state.secrets;
+  if (changed) revisit_all();
+  state.workloads.changes_since(workloads_, [&](const auto* was, const auto* is) {
+    for (const WorkloadRecord* record : {record_in(was), record_in(is)}) {
+      if (record != nullptr && !record->spec.external.empty())
+        workloads_to_sync_.insert(record->spec.name);
+    }
+  });
+  workloads_ = state.workloads;
+}
+
+std::uint64_t CheckDispatch::stamp_of(const CheckSpec& spec) const {
+  const CheckRecord& record = checks_.at(spec.name);
+  std::uint64_t stamp = record.version;
+  for (const std::string& name : secrets_of(spec.probe)) {
+    const auto secret = secrets_.find(name);
+    if (secret != secrets_.end())
+      stamp = fnv1a64(std::to_string(secret->second.versions.back().version), stamp);
+  }
+  return stamp;
+}
+
+CheckOrder CheckDispatch::order_of(const CheckSpec& spec) const {
+  CheckOrder order{spec, stamp_of(spec)};
+  for (const std::string& name : secrets_of(spec.probe)) {
+    const auto secret = secrets_.find(name);
+    if (secret == secrets_.end() || !options_.sends_secrets) continue;
+    // One that is left out makes the check unknown, with a message that names it.
+    const Blob value =
+        options_.vault.secret(name, secret->second.versions.back()).value_or(nullptr);
+    if (value && value->size() <= kSecretBytesMax) order.secrets.emplace(name, *value);
+  }
+  return order;
+}
+
+CheckOrders& CheckDispatch::outbox_of(StreamId stream) {
+  CheckOrders& orders = outbox_[stream];
+  // An order may have 2,000 list elements and 2 MiB of secrets; a frame takes 200,000 and 64 MiB.
+  constexpr std::size_t kOrdersAtOnce = 24;
+  if (orders.run.size() == kOrdersAtOnce || orders.stop.size() == kChecksAtOnceMax)
+    effects_.emplace_back(SendFrame{stream, std::exchange(orders, {})});
+  return orders;
+}
+
+void CheckDispatch::assign(const std::string& name) {
+  const auto record = checks_.find(name);
+  const bool exists = record != checks_.end();
+  const std::vector<health::Checker> chosen =
+      exists ? choice_.choose(record->second.spec) : std::vector<health::Checker>();
+  std::vector<NodeName> dropped;
+  each_observation(observations_, name, [&](NodeName node, const CheckObservation& /*seen*/) {
+    if (!std::ranges::binary_search(chosen, node, {}, &health::Checker::node))
+      dropped.push_back(std::move(node));
+  });
+  for (const NodeName& node : dropped) {
+    observations_.erase(observation_key(name, node));
+    if (const StreamId stream = checker_stream(sessions_, node))
+      outbox_of(stream).stop.push_back(name);
+  }
+  if (!exists) return;
+  const CheckSpec& spec = record->second.spec;
+  const std::uint64_t stamp = stamp_of(spec);
+  bool changed = !dropped.empty() || chosen.empty();
+  for (const auto& [node, absent] : chosen) {
+    const std::string key = observation_key(name, node);
+    const auto known = observations_.find(key);
+    const bool is_current = known != observations_.end() && known->second.report.stamp == stamp &&
+                            known->second.absent == absent;
+    if (!is_current) observations_.put(key, {.report = {.stamp = stamp}, .absent = absent});
+    changed = changed || !is_current;
+    const StreamId stream = absent ? 0 : checker_stream(sessions_, node);
+    if (stream == 0 || observations_.at(key).ordered_on == stream) continue;
+    observations_.edit(key)->ordered_on = stream;
+    outbox_of(stream).run.push_back(order_of(spec));
+  }
+  if (changed) to_judge_.insert(name);
+}
+
+void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const CheckReports& reports) {
+  for (const CheckReport& report : reports.items) {
+    // A new coordinator may hear of a check before it has come to it. It asks again then.
+    if (followed_ == 0 || to_assign_.contains(report.name)) continue;
+    CheckObservation* seen = observations_.edit(observation_key(report.name, node));
+    if (seen == nullptr) outbox_of(stream).stop.push_back(report.name);
+    if (seen == nullptr || seen->absent || seen->report.stamp != report.stamp) continue;
+    const CheckReport before = std::exchange(seen->report, report);
+    seen->report.name = std::string();
+    if (before.decided != report.decided || before.state != report.state ||
+        before.action != report.action)
+      to_judge_.insert(report.name);
+  }
+}
+
+void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) {
+  follow(state);
+  if ((!to_assign_.empty() || to_revisit_ != 0) && pacer_.is_due(now)) {
+    std::size_t budget =
+        std::max<std::size_t>(kPairsAtOnce / (choice_.nodes() + kPairsPerCheck), 1);
+    for (; budget != 0 && !to_assign_.empty(); --budget)
+      assign(to_assign_.extract(to_assign_.begin()).value());
+    if (checks_.empty()) to_revisit_ = 0;
+    for (; budget != 0 && to_revisit_ != 0; --budget, --to_revisit_) {
+      const auto next = checks_.lower_bound(revisit_from_);
+      const std::string& name = (next != checks_.end() ? next : checks_.begin())->first;
+      revisit_from_ = name + '\0';
+      assign(name);
+    }
+    if (budget == 0) pacer_.on_work(now, std::chrono::milliseconds(1));
+  }
+  for (auto& [stream, orders] : std::exchange(outbox_, {}))
+    effects_.emplace_back(SendFrame{stream, std::move(orders)});
+  while (!ping_deadlines_.empty() && ping_deadlines_.begin()->first <= wall)
+    to_judge_.insert(ping_deadlines_.extract(ping_deadlines_.begin()).value().second);
+  // The wall clock may be set meanwhile.
+  next_ping_deadline_ = ping_deadlines_.empty() ? kNever
+                                                : now + std::min<WallTime::duration>(
+                                                            ping_deadlines_.begin()->first - wall,
+                                                            std::chrono::minutes(1));
+}
+
+void CheckDispatch::add_endpoint_checks(const ClusterState& state, const std::string& workload,
+                                        std::vector<CommandBody>& out) const {
+  const auto record = state.workloads.find(workload);
+  const std::vector<CheckSpec> wanted = record == state.workloads.end()
+                                            ? std::vector<CheckSpec>()
+                                            : endpoint_checks(record->second.spec);
+  const std::string prefix = workload + "@";
+  for (auto at = checks_.lower_bound(prefix); at != checks_.end() && at->first.starts_with(prefix);
+       ++at) {
+    if (std::ranges::count(wanted, at->first, &CheckSpec::name) == 0)
+      out.emplace_back(DeleteCheck{at->first});
+  }
+  for (const CheckSpec& spec : wanted) {
+    const auto known = checks_.find(spec.name);
+    if (known == checks_.end() || known->second.spec != spec) out.emplace_back(PutCheck{spec});
+  }
+}
+
+std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, WallTime wall) {
+  std::vector<CommandBody> commands;
+  workloads_synced_.clear();
+  while (!workloads_to_sync_.empty() && commands.size() < kChecksAtOnceMax) {
+    add_endpoint_checks(state,
+                        workloads_synced_.emplace_back(
+                            workloads_to_sync_.extract(workloads_to_sync_.begin()).value()),
+                        commands);
+  }
+  ChangeChecks changes;
+  std::size_t votes = 0;
+  for (std::size_t judged = 0; !to_judge_.empty() && judged < kJudgedAtOnce && votes < kVotesAtOnce;
+       ++judged) {
+    const auto record = checks_.find(to_judge_.extract(to_judge_.begin()).value());
+    // One that is not assigned yet has no observations, and is judged when it has.
+    if (record == checks_.end() || to_assign_.contains(record->first)) continue;
+    std::optional<CheckChange> change = health::judge_check(record->second, observations_, wall);
+    if (!change) continue;
+    votes += change->votes.size();
+    changes.changes.push_back(std::move(*change));
+    if (changes.changes.size() == kChecksAtOnceMax)
+      commands.emplace_back(std::exchange(changes, {}));
+  }
+  if (!changes.changes.empty()) commands.emplace_back(std::move(changes));
+  return commands;
+}
+
+void CheckDispatch::on_batch_failed() {
+  workloads_to_sync_.insert(workloads_synced_.begin(), workloads_synced_.end());
+  for (const auto& [name, record] : checks_) to_judge_.insert(name);
+}
+
+Instant CheckDispatch::deadline() const {
+  const bool has_work = !to_assign_.empty() || to_revisit_ != 0;
+  return std::min(has_work ? pacer_.deadline() : kNever, next_ping_deadline_);
+}
+
+}  // namespace muster::agent

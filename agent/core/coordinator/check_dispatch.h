@@ -1,0 +1,78 @@
+// The coordinator's part of checks: it gives each to its nodes, keeps what they report, and writes
+// the changes of state.
+//
+// A core; owned by Coordinator for one term. Nothing of it is replicated: after an election the
+// agents report again. With many checks or nodes its work is spread over several steps.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/core/coordinator/agent_sessions.h"
+#include "base/pacer.h"
+#include "health/checks/checkers.h"
+
+namespace muster::agent {
+
+class CheckDispatch {
+ public:
+  // Pre: the references outlive it.
+  CheckDispatch(const CoordinatorOptions& options, const AgentSessions& sessions,
+                CoordinatorEffects& effects)
+      : options_(options), sessions_(sessions), effects_(effects) {}
+
+  void on_registered() { revisit_all(); }
+  void on_reports(StreamId stream, const NodeName& node, const CheckReports& reports);
+  void on_batch_failed();
+
+  // Follows the applied state and sends orders.
+  void step(const ClusterState& state, WallTime wall, Instant now);
+  [[nodiscard]] bool may_have_changes() const {
+    return !to_judge_.empty() || !workloads_to_sync_.empty();
+  }
+  // `state` has what was decided before in the same batch.
+  [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state, WallTime wall);
+  [[nodiscard]] Instant deadline() const;
+  [[nodiscard]] const CheckObservations& observations() const { return observations_; }
+
+ private:
+  void follow(const ClusterState& state);
+  void follow_check(const CheckRecord* was, const CheckRecord* is);
+  void revisit_all() { to_revisit_ = checks_.size(); }
+  void assign(
+      const std::string& name);  // to the nodes that should run it now; to none if it is gone
+  [[nodiscard]] std::uint64_t stamp_of(const CheckSpec& spec) const;
+  [[nodiscard]] CheckOrder order_of(const CheckSpec& spec) const;
+  CheckOrders& outbox_of(StreamId stream);
+  void add_endpoint_checks(const ClusterState& state, const std::string& workload,
+                           std::vector<CommandBody>& out) const;
+
+  const CoordinatorOptions& options_;
+  const AgentSessions& sessions_;
+  CoordinatorEffects& effects_;
+  // Of the state that was last followed.
+  CowMap<std::string, CheckRecord> checks_;
+  CowMap<std::string, SecretRecord> secrets_;
+  CowMap<std::string, WorkloadRecord> workloads_;
+  std::uint64_t followed_ = 0;  // its index
+  health::CheckerChoice choice_;
+
+  CheckObservations observations_;
+  std::set<std::string> to_assign_;
+  // So many more are assigned in turn, from this name on and around the end.
+  std::size_t to_revisit_ = 0;
+  std::string revisit_from_;
+  std::set<std::string> to_judge_;
+  std::set<std::string> workloads_to_sync_;    // their endpoint checks may be out of date
+  std::vector<std::string> workloads_synced_;  // by the last batch
+  std::set<std::pair<WallTime, std::string>> ping_deadlines_;
+  Instant next_ping_deadline_ = kNever;
+  std::map<StreamId, CheckOrders> outbox_;
+  Pacer pacer_;
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,15 @@
+// Finds the rules of the alerting configuration that no node can evaluate.
+//
+// Pure; for the coordinator, from what each agent has said of its own rules.
+#pragma once
+
+#include "agent/api/view.h"
+#include "agent/core/coordinator/agent_sessions.h"
+#include "alerting/node_rule.h"
+
+namespace muster::agent {
+
+[[nodiscard]] RuleWarnings find_idle_rules(const AgentSessions& sessions,
+                                           const std::vector<alerting::NodeRule>& rules);
+
+}  // namespace muster::agent

@@ -1,0 +1,135 @@
+#include "agent/runtime/workloads/asio_checks.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <asio/executor_work_guard.hpp>
+#include <asio/post.hpp>
+
+#include "agent/net/posix_clock.h"
+#include "health/probes/nagios.h"
+#include "health/probes/posix_blocking_probes.h"
+
+namespace muster::agent {
+namespace {
+
+using health::ProbeResult;
+
+constexpr std::size_t kCheckProbesMax = 4096;  // at once
+constexpr std::size_t kPluginsMax = 256;
+constexpr Duration kActionTimeout = std::chrono::minutes(1);
+
+// Targets that hang must leave descriptors for the rest of the agent. A probe holds three at most,
+// and the limit counts three times.
+std::size_t probes_at_once() { return std::min(kCheckProbesMax, health::descriptor_limit() / 16); }
+
+ProbeResult plugin_result(const Result<workloads::CommandEnd>& end, const ProbeSpec& probe) {
+  if (!end) return health::not_made(end.error().text);
+  if (!end->in_time || end->exit.signal != 0) return health::failed(text_of(*end, probe));
+  return health::read_plugin_result(end->exit.code, end->head);
+}
+
+}  // namespace
+
+AsioChecks::AsioChecks(asio::io_context& io, const Surroundings& around, Happened happened)
+    : io_(io),
+      happened_(std::move(happened)),
+      cluster_(around.cluster),
+      node_(around.node),
+      prober_(io, probes_at_once()),
+      plugins_(around, kPluginsMax),
+      actions_(around) {}
+
+void AsioChecks::post(Event event) {
+  asio::post(io_, [this, event = std::move(event)] { happened_(event); });
+}
+
+RunCheck AsioChecks::program_of(const CheckSpec& spec, const std::vector<std::string>& command,
+                                Duration timeout) const {
+  RunCheck order;
+  order.timeout = order.probe.timeout = timeout;
+  order.probe.command = command;
+  order.spec.user = spec.user;
+  order.env = {{"MUSTER_CLUSTER", cluster_}, {"MUSTER_NODE", node_}, {"MUSTER_CHECK", spec.name}};
+  if (spec.workload.empty()) return order;
+  order.env["MUSTER_ADDRESS"] = spec.probe.host;
+  order.env["MUSTER_PORT"] = std::to_string(spec.probe.port);
+  return order;
+}
+
+void AsioChecks::run_plugin(const health::RunProbe& effect) {
+  const CheckSpec& spec = effect.order->spec;
+  plugins_.run(program_of(spec, spec.probe.command, spec.probe.timeout),
+               workloads::CommandKind::Plugin,
+               [this, effect, began = control_now()](const Result<workloads::CommandEnd>& end) {
+                 ProbeResult result = plugin_result(end, effect.order->spec.probe);
+                 result.took = control_now() - began;
+                 post(health::ProbeEnded{effect.order->spec.name, effect.run, std::move(result)});
+               });
+}
+
+void AsioChecks::act(health::RunProbe& effect) {
+  const CheckOrder& order = *effect.order;
+  if (order.spec.probe.kind == ProbeKind::Exec) return run_plugin(effect);
+  // The probe of an external endpoint is a workload's, with its defaults.
+  const bool is_own = order.spec.workload.empty();
+  prober_.run(
+      {order.spec.probe, is_own, order.secrets}, [this, effect, is_own](ProbeResult result) {
+        if (!is_own && result.state == CheckState::Warning && !effect.order->spec.probe.options)
+          result.state = CheckState::Passing;
+        happened_(health::ProbeEnded{effect.order->spec.name, effect.run, std::move(result)});
+      });
+}
+
+void AsioChecks::act(health::RunAction& effect) {
+  const CheckSpec& spec = effect.order->spec;
+  const auto ended = [this, name = spec.name, run = effect.run](std::string failure) {
+    post(health::ActionEnded{name, run, std::move(failure)});
+  };
+  if (const std::string& unit = spec.on_failure->restart_unit; !unit.empty()) {
+    const auto restart = [unit](const health::ProbeDeadline& deadline) {
+      const Status done = health::restart_unit(unit, deadline);
+      return done ? ProbeResult{CheckState::Passing} : health::failed(done.error().text);
+    };
+    return prober_.run_blocking("restart " + unit, kActionTimeout, restart,
+                                health::failed("systemd does not answer"),
+                                [ended](const ProbeResult& result) { ended(result.message); });
+  }
+  RunCheck order = program_of(spec, spec.on_failure->run, kActionTimeout);
+  order.env["MUSTER_CHECK_MESSAGE"] = effect.message;
+  actions_.run(order, workloads::CommandKind::Action,
+               [ended, probe = order.probe](const Result<workloads::CommandEnd>& end) {
+                 ended(!end                                             ? end.error().text
+                       : end->in_time && end->exit == workloads::Exit{} ? ""
+                                                                        : text_of(*end, probe));
+               });
+}
+
+std::vector<health::ProbeResult> run_checks_once(
+    const std::vector<CheckSpec>& checks, const std::map<std::string, std::string>& secrets) {
+  constexpr std::size_t kTriedAtOnce = 16;
+  std::vector<health::ProbeResult> results(checks.size());
+  asio::io_context io;
+  const auto work = asio::make_work_guard(io);
+  std::size_t ended = 0;
+  Surroundings around;
+  around.agent_id = "try";
+  AsioChecks runner(io, around, [&](const Event& event) {
+    const auto& probe = std::get<health::ProbeEnded>(event);
+    results[probe.run] = probe.result;
+    ++ended;
+  });
+  for (std::size_t begun = 0; ended < checks.size();) {
+    if (begun == checks.size() || begun - ended == kTriedAtOnce) {
+      io.run_one();
+      continue;
+    }
+    health::RunProbe order{
+        std::make_shared<const CheckOrder>(CheckOrder{checks[begun], 0, secrets}), begun};
+    runner.act(order);
+    ++begun;
+  }
+  return results;
+}
+
+}  // namespace muster::agent

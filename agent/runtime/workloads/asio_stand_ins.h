@@ -1,0 +1,36 @@
+// The driver of instances that stand for a program which something else runs (kNoDriver).
+//
+// It starts and ends nothing, and says that it has.
+#pragma once
+
+#include <utility>
+
+#include <asio/io_context.hpp>
+#include <asio/post.hpp>
+
+#include "agent/runtime/workloads/instance_driver.h"
+
+namespace muster::agent {
+
+class AsioStandIns : public InstanceDriver {
+ public:
+  AsioStandIns(asio::io_context& io, Happened happened) : io_(io), happened_(std::move(happened)) {}
+
+  void start(const StartProcess& order) override {
+    post(ProcessStarted{order.instance, order.attempt, 0, 1});
+  }
+  void watch(const WatchProcess& /*order*/) override {}
+  void signal(const SignalProcess& order) override {
+    post(ProcessExited{order.instance, order.pid, false, "it is not probed any more"});
+  }
+
+ private:
+  void post(Event event) {
+    asio::post(io_, [this, event = std::move(event)] { happened_(event); });
+  }
+
+  asio::io_context& io_;
+  Happened happened_;
+};
+
+}  // namespace muster::agent

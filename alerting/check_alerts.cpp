@@ -1,0 +1,97 @@
+#include "alerting/check_alerts.h"
+
+#include <map>
+
+#include "alerting/rules.h"
+
+namespace muster::alerting {
+namespace {
+
+Alert check_alert_of(CheckState state, const std::string& cluster, const std::string& severity,
+                     WallTime since) {
+  Alert alert;
+  const char* name = state == CheckState::Failing   ? "CheckFailed"
+                     : state == CheckState::Warning ? "CheckWarning"
+                                                    : "CheckUnknown";
+  const bool is_own = state == CheckState::Failing || severity == "info";
+  alert.labels = {
+      {"alertname", name}, {"severity", is_own ? severity : "warning"}, {"cluster", cluster}};
+  alert.starts_at = since;
+  return alert;
+}
+
+std::string vote_text(const CheckVote& vote) {
+  return vote.node + ": " + std::string(to_text(vote.state)) +
+         (vote.message.empty() ? "" : ": " + vote.message) +
+         (vote.action.empty() ? "" : " (" + vote.action + ")");
+}
+
+// `vote`: null for the check as a whole.
+Alert alert_of_check(const ClusterState& state, const std::string& cluster,
+                     const CheckRecord& record, const CheckVote* vote) {
+  const CheckSpec& spec = record.spec;
+  const CheckState level = vote != nullptr ? vote->state : record.state;
+  Alert alert = check_alert_of(level, cluster, spec.severity, record.since);
+  for (const auto& [name, value] : spec.labels) alert.labels.set(name, value);
+  alert.labels.set("check", spec.name);
+  if (!spec.workload.empty()) alert.labels.set("workload", spec.workload);
+  std::string summary = "check " + spec.name +
+                        (level == CheckState::Failing   ? " is failing"
+                         : level == CheckState::Warning ? " has a warning"
+                                                        : " cannot be made");
+  std::string description;
+  if (vote != nullptr) {
+    alert.labels.set("node", vote->node);
+    const auto node = state.nodes.find(vote->node);
+    if (node != state.nodes.end() && !node->second.info.zone.empty())
+      alert.labels.set("zone", node->second.info.zone);
+    summary += " on " + vote->node;
+    description = vote_text(*vote);
+  }
+  for (std::size_t i = 0;
+       vote == nullptr && i < std::min<std::size_t>(record.votes.size(), kCheckersMax); ++i)
+    description += (i == 0 ? "" : "; ") + vote_text(record.votes[i]);
+  alert.annotations = {{"summary", summary},
+                       {"description", description.empty() ? record.reason : description}};
+  if (const std::string target = target_of(spec.probe);
+      !target.empty() && target.size() <= kCheckMessageBytesMax)
+    alert.annotations.set("target", target);
+  alert.muted = !muted_by(state, alert.labels).empty();
+  return alert;
+}
+
+}  // namespace
+
+void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster,
+                           std::vector<Alert>& alerts) {
+  state.checks.changes_since(checks_, [&](const auto* was, const auto* is) {
+    if (was != nullptr) not_passing_.erase(was->first);
+    if (is != nullptr && is->second.has_result() && is->second.state != CheckState::Passing)
+      not_passing_.insert(is->first);
+  });
+  checks_ = state.checks;
+  std::map<CheckState, std::size_t> counts;
+  for (const std::string& name : not_passing_) {
+    const CheckRecord& record = checks_.at(name);
+    const auto add = [&](const CheckVote* vote) {
+      const CheckState level = vote != nullptr ? vote->state : record.state;
+      const std::size_t before = counts[level]++;
+      if (before < kAlertsOfRuleMax) alerts.push_back(alert_of_check(state, cluster, record, vote));
+      if (before != kAlertsOfRuleMax) return;
+      alerts.emplace_back(check_alert_of(level, cluster, "critical", record.since)).annotations = {
+          {"summary",
+           "more checks are " +
+               std::string(level == CheckState::Warning ? "in warning" : to_text(level))},
+          {"description", "`muster checks` lists them"}};
+    };
+    if (!is_per_node(record.spec) || record.votes.empty()) {
+      add(nullptr);
+      continue;
+    }
+    for (const CheckVote& vote : record.votes) {
+      if (!vote.absent && vote.state != CheckState::Passing) add(&vote);
+    }
+  }
+}
+
+}  // namespace muster::alerting

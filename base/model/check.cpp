@@ -1,0 +1,156 @@
+#include "base/model/check.h"
+
+#include <algorithm>
+#include <array>
+
+namespace muster {
+namespace {
+
+using Millis = WallTime::duration;
+
+constexpr Millis kHour = std::chrono::hours(1);
+constexpr Millis kDay = std::chrono::hours(24);
+constexpr Millis kMonth = 30 * kDay;
+
+WallTime start_of(WallTime at, Millis bucket) { return at - at.time_since_epoch() % bucket; }
+
+// Adds the time from `record.since` to `until`, and drops what is older than `kept`.
+void add_downtime(std::vector<Downtime>& buckets, Millis bucket, Millis kept,
+                  const CheckRecord& record, WallTime until) {
+  const WallTime oldest = start_of(until - kept, bucket);
+  // After `until`: the clock was set back.
+  std::erase_if(buckets,
+                [&](const Downtime& one) { return one.from < oldest || one.from > until; });
+  if (!record.has_result() || record.state < CheckState::Unknown) return;
+  for (WallTime at = std::max(record.since, oldest); at < until;) {
+    const WallTime from = start_of(at, bucket);
+    const WallTime to = std::min(from + bucket, until);
+    auto entry = std::ranges::lower_bound(buckets, from, {}, &Downtime::from);
+    if (entry == buckets.end() || entry->from != from) entry = buckets.insert(entry, {from});
+    std::uint32_t& sum =
+        record.state == CheckState::Failing ? entry->failing_ms : entry->unknown_ms;
+    sum = static_cast<std::uint32_t>(std::min(bucket, Millis(sum) + (to - at)).count());
+    at = to;
+  }
+}
+
+std::optional<double> share_up(const CheckRecord& record, const std::vector<Downtime>& buckets,
+                               WallTime from, WallTime to) {
+  if (!record.has_result()) return std::nullopt;
+  auto known = static_cast<double>((to - std::max(from, record.first_result_at)).count());
+  double failing = 0;
+  for (const Downtime& one : buckets) {
+    if (one.from < from || one.from >= to) continue;
+    known -= one.unknown_ms;
+    failing += one.failing_ms;
+  }
+  if (known <= 0) return std::nullopt;
+  return std::max(0.0, 1 - failing / known);
+}
+
+std::string_view why_forbidden(bool as_root, ProgramRights rights) {
+  if (!rights.programs) return "the node runs no programs (node.allow_workloads)";
+  if (as_root && !rights.as_root)
+    return "the node runs nothing as root (node.allow_root_workloads)";
+  return {};
+}
+
+bool is_root(const std::string& user) { return user.empty() || user == "root" || user == "0"; }
+
+}  // namespace
+
+std::string_view to_text(CheckState state) {
+  constexpr std::array<std::string_view, 4> kNames{"passing", "warning", "unknown", "failing"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+bool is_per_node(const CheckSpec& spec) {
+  const bool is_unix_socket = spec.probe.kind == ProbeKind::Tcp && !needs_port(spec.probe);
+  const bool votes = spec.count != 0 || spec.quorum != 0 || !spec.workload.empty();
+  return spec.on_every_node || ((is_local(spec.probe.kind) || is_unix_socket) && !votes);
+}
+
+std::optional<std::uint32_t> checkers_wanted(const CheckSpec& spec) {
+  if (spec.probe.kind == ProbeKind::Heartbeat) return 0;
+  if (spec.count != 0) return spec.count;
+  return is_per_node(spec) ? std::nullopt : std::optional(kDefaultCheckers);
+}
+
+std::size_t quorum_of(const CheckSpec& spec, std::size_t checkers) {
+  return std::min<std::size_t>(spec.quorum != 0 ? spec.quorum : checkers / 2 + 1, checkers);
+}
+
+std::string_view why_check_forbidden(const CheckSpec& spec, ProgramRights rights) {
+  if (spec.probe.kind == ProbeKind::Exec) return why_forbidden(is_root(spec.user), rights);
+  // A socket such as podman's does for root whatever it is sent.
+  const ProbeOptions& options = options_of(spec.probe);
+  const bool writes_to_socket = spec.probe.kind == ProbeKind::Tcp && !options.file.empty() &&
+                                !(options.payload.empty() && options.payload_secret.empty());
+  return writes_to_socket ? why_forbidden(true, rights) : std::string_view();
+}
+
+std::string_view why_action_forbidden(const CheckSpec& spec, ProgramRights rights) {
+  return why_forbidden(spec.on_failure->run.empty() || is_root(spec.user), rights);
+}
+
+std::string endpoint_check_name(const std::string& workload, const Address& endpoint) {
+  return workload + "@" + endpoint.text();
+}
+
+std::vector<CheckSpec> endpoint_checks(const WorkloadSpec& workload) {
+  const bool has_own = has_instances(workload);
+  const std::optional<ProbeSpec>& probe = workload.readiness || has_own ? workload.readiness
+                                          : workload.liveness           ? workload.liveness
+                                                                        : workload.startup;
+  if (!probe || (has_own && !needs_port(*probe))) return {};
+  std::vector<CheckSpec> checks;
+  for (const Address& endpoint : workload.external) {
+    CheckSpec& check =
+        checks.emplace_back(CheckSpec{.name = endpoint_check_name(workload.name, endpoint),
+                                      .probe = *probe,
+                                      .constraints = workload.constraints,
+                                      .user = workload.user,
+                                      .workload = workload.name});
+    if (has_own || probe->host.empty()) check.probe.host = endpoint.host;
+    if (probe->port == 0) check.probe.port = endpoint.port;
+  }
+  return checks;
+}
+
+void change_state(CheckRecord& record, CheckState state, WallTime at) {
+  if (record.has_result() && record.state == state) return;
+  add_downtime(record.hours, kHour, kDay, record, at);
+  add_downtime(record.days, kDay, kMonth, record, at);
+  if (!record.has_result()) record.first_result_at = at;
+  record.state = state;
+  record.since = at;
+}
+
+WallTime ping_deadline(const CheckRecord& record) {
+  const ProbeSpec& probe = record.spec.probe;
+  const bool pinged = record.pinged_at != WallTime{};
+  const WallTime from = pinged ? record.pinged_at
+                               : record.applied_at + std::chrono::ceil<Millis>(probe.initial_delay);
+  return from + std::chrono::ceil<Millis>(probe.period) * probe.failure_threshold +
+         std::chrono::ceil<Millis>(probe.timeout);
+}
+
+Uptime uptime_of(const CheckRecord& record, WallTime now) {
+  const auto over = [&](std::vector<Downtime> buckets, Millis bucket, Millis period) {
+    add_downtime(buckets, bucket, period, record, now);
+    return share_up(record, buckets, start_of(now - period, bucket), now);
+  };
+  return {over(record.hours, kHour, kDay), over(record.days, kDay, kMonth)};
+}
+
+std::vector<std::pair<WallTime, std::optional<double>>> daily_uptime(const CheckRecord& record,
+                                                                     WallTime now) {
+  std::vector<Downtime> buckets = record.days;
+  add_downtime(buckets, kDay, kMonth, record, now);
+  std::vector<std::pair<WallTime, std::optional<double>>> days;
+  for (WallTime day = start_of(now - kMonth, kDay); day <= now; day += kDay)
+    days.emplace_back(day, share_up(record, buckets, day, std::min(day + kDay, now)));
+  return days;
+}
+
+}  // namespace muster

@@ -1,0 +1,176 @@
+// Health checks of what muster does not run: their specs, their replicated state, and what agents
+// and the coordinator tell each other about them.
+//
+// Plain values and pure functions. All of it exists since kChecksSince.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/cow_map.h"
+#include "base/ids.h"
+#include "base/model/workload.h"
+
+namespace muster {
+
+inline constexpr std::size_t kClusterChecksMax = 20'000;
+inline constexpr std::uint64_t kCheckSpecBytesMax = 16 << 10;  // EncodedSize::stored_bytes()
+inline constexpr std::size_t kCheckNameBytesMax = 400;         // of "workload@host:port"
+inline constexpr std::size_t kCheckMessageBytesMax = 512;
+inline constexpr std::uint32_t kDefaultCheckers = 3;
+inline constexpr std::uint32_t kCheckersMax = 15;
+inline constexpr std::size_t kCheckVotesMax = 1000;   // that are stored of one check
+inline constexpr std::size_t kChecksAtOnceMax = 256;  // in one frame or command
+
+// From best to worst.
+enum class CheckState { Passing, Warning, Unknown, Failing };
+[[nodiscard]] std::string_view to_text(CheckState state);  // "passing", "warning", ...
+
+// What a node does when its check fails.
+struct CheckAction {
+  std::vector<std::string> run{};  // argv; one of these two
+  std::string restart_unit{};
+  std::uint32_t attempts = 3;  // at most, within `interval`
+  Duration interval = std::chrono::hours(1);
+  bool operator==(const CheckAction&) const = default;
+};
+
+struct CheckSpec {
+  std::string name;
+  ProbeSpec probe{};
+  std::uint32_t count = 0;   // of nodes that run it; 0: the default of its kind
+  std::uint32_t quorum = 0;  // 0: a majority of them
+  bool on_every_node = false;
+  std::vector<Constraint> constraints{};
+  std::string severity = "critical";
+  std::map<std::string, std::string> labels{};
+  std::string user{};  // of its programs; empty: the agent's own
+  SharedOptional<CheckAction> on_failure{};
+  // It probes an external endpoint of this workload, and the coordinator maintains it.
+  std::string workload{};
+  bool operator==(const CheckSpec&) const = default;
+};
+
+// Each node has a state of its own. Otherwise the nodes vote.
+[[nodiscard]] bool is_per_node(const CheckSpec& spec);
+// On how many nodes it runs if there are enough; nothing: on all that meet its constraints.
+[[nodiscard]] std::optional<std::uint32_t> checkers_wanted(const CheckSpec& spec);
+// How many of so many checkers must agree.
+[[nodiscard]] std::size_t quorum_of(const CheckSpec& spec, std::size_t checkers);
+// Why a node with these settings does not run the check, or its action; empty: it does.
+struct ProgramRights {
+  bool programs = true;  // node.allow_workloads
+  bool as_root = true;   // node.allow_root_workloads
+};
+[[nodiscard]] std::string_view why_check_forbidden(const CheckSpec& spec, ProgramRights rights);
+[[nodiscard]] std::string_view why_action_forbidden(const CheckSpec& spec, ProgramRights rights);
+
+[[nodiscard]] std::string endpoint_check_name(const std::string& workload, const Address& endpoint);
+// One for each of its external endpoints, if it has a probe that applies to them.
+[[nodiscard]] std::vector<CheckSpec> endpoint_checks(const WorkloadSpec& workload);
+
+// --- the replicated state ---
+
+struct CheckVote {  // what one node saw
+  NodeName node;
+  CheckState state = CheckState::Unknown;
+  std::string message{};
+  std::string action{};  // what its CheckAction has done, for people
+  bool absent = false;   // the node is down, which has its own alert
+  bool operator==(const CheckVote&) const = default;
+};
+
+struct Downtime {  // within one hour or one day
+  WallTime from{};
+  std::uint32_t failing_ms = 0;
+  std::uint32_t unknown_ms = 0;
+  bool operator==(const Downtime&) const = default;
+};
+
+struct CheckRecord {
+  CheckSpec spec;
+  std::uint64_t version = 0;  // index of the command that last changed the spec, or pinged it
+  WallTime applied_at{};
+  WallTime first_result_at{};  // 0: there has been none, and no alert fires
+  CheckState state = CheckState::Unknown;
+  WallTime since{};
+  std::string reason{};
+  // By node. With a state for each node: those that do not pass. Else all, unless the check passes.
+  std::vector<CheckVote> votes{};
+  // Before `since`, oldest first; hours and days without any are left out.
+  std::vector<Downtime> hours{};
+  std::vector<Downtime> days{};
+  WallTime pinged_at{};
+  [[nodiscard]] bool has_result() const { return first_result_at != WallTime{}; }
+  bool operator==(const CheckRecord&) const = default;
+};
+
+// Accounts for the time in its present state, and enters another one.
+void change_state(CheckRecord& record, CheckState state, WallTime at);
+// When a heartbeat check fails unless it is pinged.
+[[nodiscard]] WallTime ping_deadline(const CheckRecord& record);
+
+// The share of the time with a known state in which it was not failing; nothing: there was no such
+// time. Periods begin at a full hour or day (UTC).
+struct Uptime {
+  std::optional<double> day;
+  std::optional<double> month;  // 30 days
+};
+[[nodiscard]] Uptime uptime_of(const CheckRecord& record, WallTime now);
+// One for each of the last 30 days and today, oldest first.
+[[nodiscard]] std::vector<std::pair<WallTime, std::optional<double>>> daily_uptime(
+    const CheckRecord& record, WallTime now);
+
+// --- between the coordinator and agents ---
+
+struct CheckOrder {
+  CheckSpec spec;
+  std::uint64_t stamp = 0;                       // changes with the spec and with its secrets
+  std::map<std::string, std::string> secrets{};  // in the clear; one that is missing is unavailable
+  bool operator==(const CheckOrder&) const = default;
+};
+struct CheckOrders {  // coordinator to agent: what changes; after a registration all again
+  std::vector<CheckOrder> run{};
+  std::vector<std::string> stop{};
+  bool operator==(const CheckOrders&) const = default;
+};
+
+struct CheckReport {
+  std::string name{};
+  std::uint64_t stamp = 0;
+  bool decided = false;  // enough runs in a row agree for `state` to count
+  CheckState state = CheckState::Unknown;
+  std::string message{};
+  std::string action{};
+  Duration took{};    // of the last run
+  WallTime ran_at{};  // 0: it has not run yet
+  bool operator==(const CheckReport&) const = default;
+};
+struct CheckReports {  // agent to coordinator: a new state at once, the rest every few seconds
+  std::vector<CheckReport> items{};
+  bool operator==(const CheckReports&) const = default;
+};
+
+// What the coordinator knows of one check on one node. It is not replicated.
+struct CheckObservation {
+  CheckReport report{};  // without its name
+  StreamId ordered_on = 0;
+  bool absent = false;
+};
+using CheckObservations = CowMap<std::string, CheckObservation>;  // by "CHECK NODE"
+[[nodiscard]] inline std::string observation_key(const std::string& check, const NodeName& node) {
+  return check + " " + node;
+}
+// Calls visit(node, observation) for each checker, by name.
+template <class Visit>
+void each_observation(const CheckObservations& all, const std::string& check, const Visit& visit) {
+  const std::string prefix = observation_key(check, "");
+  for (auto at = all.lower_bound(prefix); at != all.end() && at->first.starts_with(prefix); ++at)
+    visit(at->first.substr(prefix.size()), at->second);
+}
+
+}  // namespace muster

@@ -1,0 +1,90 @@
+// The encoding of checks: their messages in base/wire/wire.proto, as lists (base/wire/fields.h).
+#pragma once
+
+#include "base/model/check.h"
+#include "base/wire/fields.h"
+#include "base/wire/workload_fields.h"
+
+namespace muster::protobuf {
+
+inline constexpr Text kCheckName{kCheckNameBytesMax};
+inline constexpr Text kCheckMessage{kTextBytesMax};
+inline constexpr std::uint32_t kDowntimesMax = 1000;  // what a later version may keep
+
+ENUMERATORS(CheckState, Passing, Warning, Unknown, Failing);
+
+MESSAGE(CheckAction,
+        "check_action",
+        list(1, "run", &T::run, kTextsMax, Text{kArgumentBytesMax}),
+        field(2, "restart_unit", &T::restart_unit, Text{kLabelBytesMax}),
+        field(3, "attempts", &T::attempts),
+        field(4, "interval_ns", &T::interval));
+
+MESSAGE(CheckSpec,
+        "check_spec",
+        field(1, "name", &T::name, kCheckName),
+        field(2, "probe", &T::probe, Required{}),
+        field(3, "count", &T::count),
+        field(4, "quorum", &T::quorum),
+        field(5, "on_every_node", &T::on_every_node),
+        list(6, "constraints", &T::constraints, kTextsMax),
+        field(7, "severity", &T::severity, Text{kLabelBytesMax}),
+        pairs(8, "labels", &T::labels),
+        field(9, "user", &T::user, Text{kLabelBytesMax}),
+        field(10, "on_failure", &T::on_failure),
+        field(11, "workload", &T::workload, NameOrNone{}));
+
+MESSAGE(CheckVote,
+        "check_vote",
+        field(1, "node", &T::node, Name{}),
+        field(2, "state", &T::state),
+        field(3, "message", &T::message, kCheckMessage),
+        field(4, "action", &T::action, kCheckMessage),
+        field(5, "absent", &T::absent));
+
+MESSAGE(Downtime,
+        "downtime",
+        field(1, "from_ms", &T::from),
+        field(2, "failing_ms", &T::failing_ms),
+        field(3, "unknown_ms", &T::unknown_ms));
+
+MESSAGE(CheckRecord,
+        "check_record",
+        field(1, "key", kKey, kCheckName),
+        field(2, "spec", &T::spec, Required{}),
+        field(3, "version", &T::version),
+        field(4, "applied_at_ms", &T::applied_at),
+        field(5, "first_result_at_ms", &T::first_result_at),
+        field(6, "state", &T::state),
+        field(7, "since_ms", &T::since),
+        field(8, "reason", &T::reason, kCheckMessage),
+        list(9, "votes", &T::votes, kTextsMax),
+        list(10, "hours", &T::hours, kDowntimesMax),
+        list(11, "days", &T::days, kDowntimesMax),
+        field(12, "pinged_at_ms", &T::pinged_at));
+
+MESSAGE(CheckOrder,
+        "check_order",
+        field(1, "spec", &T::spec, Required{}),
+        field(2, "stamp", &T::stamp, Fixed{}),
+        pairs(3, "secrets", &T::secrets));
+
+MESSAGE(CheckOrders,
+        "check_orders",
+        list(1, "run", &T::run, kChecksAtOnceMax),
+        list(2, "stop", &T::stop, kChecksAtOnceMax, kCheckName));
+
+MESSAGE(CheckReport,
+        "check_report",
+        field(1, "name", &T::name, kCheckName),
+        field(2, "stamp", &T::stamp, Fixed{}),
+        field(3, "decided", &T::decided),
+        field(4, "state", &T::state),
+        field(5, "message", &T::message, Text{kCheckMessageBytesMax}),
+        field(6, "action", &T::action, Text{kCheckMessageBytesMax}),
+        field(7, "took_ns", &T::took),
+        field(8, "ran_at_ms", &T::ran_at));
+
+MESSAGE(CheckReports, "check_reports", list(1, "items", &T::items, kChecksAtOnceMax));
+
+}  // namespace muster::protobuf

@@ -1,0 +1,118 @@
+// What the commands about checks do.
+#include <algorithm>
+#include <utility>
+
+#include "failover/state/applying.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr std::size_t kNodeEventsMax = 10;  // of one change
+
+tl::unexpected<Error> no_check(const std::string& name) {
+  return fail(Code::NotFound,
+              "no check is called " + in_quotes(name) + ": `muster checks` lists them");
+}
+
+const CheckVote* vote_of(const std::vector<CheckVote>& votes, const NodeName& node) {
+  const auto found = std::ranges::lower_bound(votes, node, {}, &CheckVote::node);
+  return found != votes.end() && found->node == node ? &*found : nullptr;
+}
+
+std::string event_kind(CheckState state) { return "check-" + std::string(to_text(state)); }
+
+}  // namespace
+
+Applying::Said Applying::operator()(const PutCheck& c) {
+  const CheckSpec& spec = c.spec;
+  const auto known = state_.checks.find(spec.name);
+  const bool is_new = known == state_.checks.end();
+  if (!is_new && known->second.spec == spec) return "check " + spec.name + " is unchanged";
+  if (is_new && state_.checks.size() >= kClusterChecksMax) {
+    return fail(Code::Exhausted, "there are " + std::to_string(kClusterChecksMax) +
+                                     " checks, which is the limit: delete one first");
+  }
+  for (const std::string& secret : secrets_of(spec.probe)) {
+    if (state_.secrets.contains(secret)) continue;
+    return fail(Code::Conflict, "check " + spec.name + " uses the secret " + secret +
+                                    ", which does not exist: create it with `muster secret put`");
+  }
+  CheckRecord& record = state_.checks[spec.name];
+  if (is_new) record.since = at_;
+  if (spec.probe.kind != ProbeKind::Heartbeat) record.pinged_at = {};
+  // Otherwise each change would postpone the failure of a heartbeat check that was never pinged.
+  if (is_new || spec.probe.kind != ProbeKind::Heartbeat ||
+      record.spec.probe.kind != spec.probe.kind)
+    record.applied_at = at_;
+  record.spec = spec;
+  record.version = index_;
+  if (spec.workload.empty())
+    events_.add(is_new ? "check-applied" : "check-applied.changed", {"check", spec.name});
+  return "check " + spec.name + (is_new ? " is created" : " is updated");
+}
+
+Applying::Said Applying::operator()(const DeleteCheck& c) {
+  const auto record = state_.checks.find(c.name);
+  if (record == state_.checks.end()) return no_check(c.name);
+  if (record->second.spec.workload.empty()) events_.add("check-deleted", {"check", c.name});
+  state_.checks.erase(c.name);
+  return "check " + c.name + " is deleted";
+}
+
+Applying::Said Applying::operator()(const PingCheck& c) {
+  const auto known = state_.checks.find(c.name);
+  if (known == state_.checks.end()) return no_check(c.name);
+  if (known->second.spec.probe.kind != ProbeKind::Heartbeat)
+    return fail(Code::Conflict, "check " + c.name + " is not a heartbeat check");
+  CheckRecord& record = state_.checks[c.name];
+  record.pinged_at = at_;
+  record.version = index_;
+  change_check(record, {c.name, index_, CheckState::Passing, "pinged in time"});
+  return "check " + c.name + " is pinged";
+}
+
+Applying::Said Applying::operator()(const ChangeChecks& c) {
+  for (const CheckChange& change : c.changes) {
+    const auto known = state_.checks.find(change.name);
+    if (known != state_.checks.end() && known->second.version == change.version)
+      change_check(state_.checks[change.name], change);
+  }
+  return "noted";
+}
+
+void Applying::change_check(CheckRecord& record, const CheckChange& change) {
+  const EventSubject subject{"check", change.name};
+  // That a new check passes is no news: thousands may be applied at once.
+  const CheckState before = record.has_result() ? record.state : CheckState::Passing;
+  const bool per_node = is_per_node(record.spec);
+  if (change.state != before) {
+    std::vector<std::string> grounds;
+    for (const CheckVote& vote : change.votes) {
+      if (grounds.size() == kCheckersMax) break;
+      grounds.push_back(vote.node + ": " + std::string(to_text(vote.state)) + ": " + vote.message);
+    }
+    events_.add(event_kind(change.state), subject, {{"reason", change.reason}}, std::move(grounds));
+  }
+  std::size_t events = 0;
+  const auto add = [&](const std::string& key, const NodeName& node, const std::string& reason) {
+    if (per_node && ++events <= kNodeEventsMax)
+      events_.add(key, subject, {{"node", node}, {"reason", reason}});
+  };
+  const bool only_nodes = change.state == before;
+  for (const CheckVote& vote : change.votes) {
+    const CheckVote* old = vote_of(record.votes, vote.node);
+    if (only_nodes && !vote.absent && (old == nullptr || old->state != vote.state))
+      add(event_kind(vote.state) + ".node", vote.node, vote.message);
+    if (!vote.action.empty() && (old == nullptr || old->action != vote.action))
+      add("check-action", vote.node, vote.action);
+  }
+  for (const CheckVote& old : record.votes) {
+    if (only_nodes && !old.absent && vote_of(change.votes, old.node) == nullptr)
+      add("check-passing.node", old.node, "");
+  }
+  change_state(record, change.state, at_);
+  record.reason = change.reason;
+  record.votes = change.votes;
+}
+
+}  // namespace muster::failover

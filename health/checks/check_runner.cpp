@@ -1,0 +1,227 @@
+#include "health/checks/check_runner.h"
+
+#include <algorithm>
+
+#include "base/problem.h"
+#include "base/quantity.h"
+
+namespace muster::health {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr Duration kBetweenFirstRuns = milliseconds(2);  // so that many new checks are spread out
+// Waking a thread costs about as much as a probe, so checks with a long period start together.
+constexpr Duration kStartGrid = milliseconds(100);
+constexpr Duration kRefreshAfter = std::chrono::seconds(5);  // of latency and message
+constexpr Duration kGatherNews = milliseconds(20);
+constexpr Duration kLostAfter = std::chrono::seconds(2);  // the timeout
+constexpr std::uint32_t kOverlappingRunsMax = 8;
+
+std::size_t rank_of(CheckState state) { return static_cast<std::size_t>(state); }
+
+// A timeout that is longer than the period must not slow a network check down.
+std::uint32_t runs_at_once(const ProbeSpec& probe) {
+  return is_local(probe.kind) ? 1 : kOverlappingRunsMax;
+}
+
+std::string action_name(const CheckAction& action) {
+  return action.run.empty() ? "restart of " + action.restart_unit : action.run.front();
+}
+
+}  // namespace
+
+std::string check_message(std::string_view text) {
+  text = text.substr(0, kCheckMessageBytesMax);
+  std::string line;
+  while (!text.empty()) {
+    const std::size_t good = utf8_length(text);
+    line.append(text.substr(0, good)).append(good < text.size() ? "?" : "");
+    text.remove_prefix(std::min(good + 1, text.size()));
+  }
+  for (char& c : line) {
+    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = c == '\t' ? ' ' : '?';
+  }
+  return line;
+}
+
+void CheckRunner::on_orders(const CheckOrders& orders, Instant now) {
+  for (const std::string& name : orders.stop) {
+    const auto found = checks_.find(name);
+    if (found == checks_.end()) continue;
+    agenda_.erase({found->second.due, name});
+    checks_.erase(found);
+    last_runs_.erase(name);
+  }
+  for (const CheckOrder& order : orders.run) put(order, now);
+}
+
+void CheckRunner::put(const CheckOrder& order, Instant now) {
+  const ProbeSpec& probe = order.spec.probe;
+  if (probe.period <= Duration{0}) return;  // no master accepts that
+  Check& check = checks_[order.spec.name];
+  // The coordinator may have lost what it was told.
+  if (check.order && *check.order == order) return report(check, now + kGatherNews);
+  if (check.order) agenda_.erase({check.due, order.spec.name});
+  Check fresh{.order = std::make_shared<const CheckOrder>(order),
+              .first_run = last_run_ + 1,
+              .unreported = check.unreported,
+              .report = {.name = {}, .stamp = order.stamp},
+              .attempts = std::move(check.attempts)};
+  check = std::move(fresh);
+  last_runs_.erase(order.spec.name);
+  next_first_run_ = std::max(next_first_run_ + kBetweenFirstRuns, now);
+  schedule(check, now + probe.initial_delay + (next_first_run_ - now) % probe.period);
+}
+
+void CheckRunner::schedule(Check& check, Instant due) {
+  const Duration period = check.order->spec.probe.period;
+  const bool on_grid = period >= 50 * kStartGrid && period % kStartGrid == Duration{0};
+  check.due = on_grid ? due - due.time_since_epoch() % kStartGrid : due;
+  agenda_.emplace(check.due, check.order->spec.name);
+}
+
+void CheckRunner::on_registered(Instant now) {
+  for (auto& [name, check] : checks_) report(check, now);
+}
+
+void CheckRunner::tick(Instant now) {
+  while (!agenda_.empty() && agenda_.begin()->first <= now) {
+    Check& check = checks_.at(std::string(agenda_.begin()->second));
+    agenda_.erase(agenda_.begin());
+    const ProbeSpec& probe = check.order->spec.probe;
+    // It keeps its place in the period, however late this is.
+    schedule(check, now + probe.period - (now - check.due) % probe.period);
+    if (const std::string_view why = why_check_forbidden(check.order->spec, rights_);
+        !why.empty()) {
+      count(check, not_made(std::string(why)), now);
+    } else if (check.running < runs_at_once(probe)) {
+      start(check, now);
+    } else {
+      check.is_late = true;
+      if (now > check.started_at + probe.timeout + kLostAfter)
+        count(check, not_made("the last run has not ended, although it was killed"), now);
+    }
+  }
+}
+
+void CheckRunner::start(Check& check, Instant now) {
+  ++check.running;
+  check.started_at = now;
+  check.is_late = false;
+  effects_.emplace_back(RunProbe{check.order, ++last_run_});
+}
+
+void CheckRunner::on(const ProbeEnded& event, Instant now) {
+  const auto found = checks_.find(event.check);
+  if (found == checks_.end() || event.run < found->second.first_run) return;
+  Check& check = found->second;
+  --check.running;
+  if (event.run > check.counted_run) {
+    check.counted_run = event.run;
+    count(check, event.result, now);
+  }
+  if (check.is_late) start(check, now);
+}
+
+void CheckRunner::count(Check& check, ProbeResult result, Instant now) {
+  CheckReport& told = check.report;
+  const bool is_first = told.ran_at == WallTime{};
+  result.message = check_message(result.message);
+  const bool changed = advance_state(check, result.state);
+  // A single run that differs from the state is no explanation of it.
+  if (changed || !told.decided || result.state == told.state) told.message = result.message;
+  told.took = result.took;
+  told.ran_at = wall_.wall_at(now);
+  if (changed) told.action.clear();
+  const bool fails =
+      told.decided && told.state == CheckState::Failing && result.state == told.state;
+  if (fails && check.order->spec.on_failure) act(check, now);
+  report(check, now + (changed || is_first ? kGatherNews : kRefreshAfter));
+  last_runs_.put(check.order->spec.name, {check.order, std::move(result)});
+}
+
+bool CheckRunner::advance_state(Check& check, CheckState seen) {
+  const CheckSpec& spec = check.order->spec;
+  CheckReport& told = check.report;
+  // An endpoint gets traffic until its check fails, so its first result counts at once.
+  const bool at_once = !told.decided && !spec.workload.empty();
+  const int failures = at_once ? 1 : spec.probe.failure_threshold;
+  const int successes = at_once ? 1 : spec.probe.success_threshold;
+  std::optional<CheckState> next;
+  for (const CheckState level : {CheckState::Warning, CheckState::Unknown, CheckState::Failing}) {
+    int& in_row = check.bad_in_row[rank_of(level)];
+    in_row = seen >= level ? std::min(in_row + 1, spec.probe.failure_threshold) : 0;
+    if (in_row >= failures && (!told.decided || level > told.state)) next = level;
+  }
+  const bool is_better = told.decided ? seen < told.state : seen == CheckState::Passing;
+  check.better_in_row = is_better ? check.better_in_row + 1 : 0;
+  if (check.better_in_row >= (seen == CheckState::Unknown ? failures : successes)) next = seen;
+  if (!next) return false;
+  check.better_in_row = 0;
+  told.decided = true;
+  told.state = *next;
+  return true;
+}
+
+// At once when the check begins to fail, and again after failureThreshold further failures.
+void CheckRunner::act(Check& check, Instant now) {
+  const CheckSpec& spec = check.order->spec;
+  const CheckAction& action = *spec.on_failure;
+  std::string& told = check.report.action;
+  if (check.action_run != 0) return;
+  if (!told.empty() && ++check.failures_since_action < spec.probe.failure_threshold) return;
+  check.failures_since_action = 0;
+  std::erase_if(check.attempts, [&](Instant at) { return now - at >= action.interval; });
+  std::string text = action_name(action);
+  if (const std::string_view why = why_action_forbidden(spec, rights_); !why.empty()) {
+    text += " is refused: " + std::string(why);
+  } else if (check.attempts.size() >= action.attempts) {
+    text += " is given up after " + std::to_string(action.attempts) +
+            (action.attempts == 1 ? " attempt" : " attempts") + " within " +
+            duration_text(action.interval);
+  } else {
+    check.attempts.push_back(now);
+    check.action_run = ++last_run_;
+    effects_.emplace_back(RunAction{check.order, check.action_run, check.report.message});
+    text += ", attempt " + std::to_string(check.attempts.size()) + " of " +
+            std::to_string(action.attempts);
+  }
+  if (std::exchange(told, check_message(text)) != check_message(text))
+    report(check, now + kGatherNews);
+}
+
+void CheckRunner::on(const ActionEnded& event, Instant now) {
+  const auto found = checks_.find(event.check);
+  if (found == checks_.end() || found->second.action_run != event.run) return;
+  Check& check = found->second;
+  check.action_run = 0;
+  if (event.failure.empty() || check.report.action.empty()) return;
+  check.report.action = check_message(check.report.action + ", failed: " + event.failure);
+  report(check, now + kGatherNews);
+}
+
+void CheckRunner::report(Check& check, Instant by) {
+  if (!std::exchange(check.unreported, true)) unreported_.push_back(check.order->spec.name);
+  report_at_ = std::min(report_at_, by);
+}
+
+std::vector<CheckReports> CheckRunner::take_reports(Instant now) {
+  if (now < report_at_) return {};
+  report_at_ = kNever;
+  std::vector<CheckReports> frames;
+  for (std::string& name : std::exchange(unreported_, {})) {
+    const auto found = checks_.find(name);
+    if (found == checks_.end() || !std::exchange(found->second.unreported, false)) continue;
+    if (frames.empty() || frames.back().items.size() == kChecksAtOnceMax) frames.emplace_back();
+    frames.back().items.emplace_back(found->second.report).name = std::move(name);
+  }
+  return frames;
+}
+
+Instant CheckRunner::deadline(bool connected) const {
+  return std::min(agenda_.empty() ? kNever : agenda_.begin()->first,
+                  connected ? report_at_ : kNever);
+}
+
+}  // namespace muster::health

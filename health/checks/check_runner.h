@@ -1,0 +1,114 @@
+// Runs the checks that this node was given: when each is due, which state its results add up to,
+// when its action runs, and what the coordinator is told.
+//
+// A core; owned by Node. It goes on without a coordinator.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/cow_map.h"
+#include "base/model/check.h"
+#include "health/probes/probe_result.h"
+
+namespace muster::health {
+
+using SharedOrder = std::shared_ptr<const CheckOrder>;  // never null
+
+struct RunProbe {  // answered by one ProbeEnded
+  SharedOrder order;
+  std::uint64_t run = 0;
+};
+struct RunAction {  // answered by one ActionEnded
+  SharedOrder order;
+  std::uint64_t run = 0;
+  std::string message;  // of the failure
+};
+using CheckEffect = std::variant<RunProbe, RunAction>;
+
+struct ProbeEnded {
+  std::string check;
+  std::uint64_t run = 0;
+  ProbeResult result;
+};
+struct ActionEnded {
+  std::string check;
+  std::uint64_t run = 0;
+  std::string failure;  // empty: it has succeeded
+};
+
+struct LastRun {
+  SharedOrder order;
+  ProbeResult result;
+};
+using LastRuns = CowMap<std::string, LastRun>;  // by check
+
+// Outside text as one line of at most kCheckMessageBytesMax bytes of UTF-8.
+[[nodiscard]] std::string check_message(std::string_view text);
+
+class CheckRunner {
+ public:
+  // Pre: `wall` outlives it.
+  explicit CheckRunner(const WallAnchor& wall) : wall_(wall) {}
+
+  void set_rights(ProgramRights rights) { rights_ = rights; }
+  void on_orders(const CheckOrders& orders, Instant now);
+  void on_registered(Instant now);  // a coordinator knows nothing of them
+  void on(const ProbeEnded& event, Instant now);
+  void on(const ActionEnded& event, Instant now);
+  void tick(Instant now);
+
+  // `connected`: reports can be sent.
+  [[nodiscard]] Instant deadline(bool connected) const;
+  [[nodiscard]] std::vector<CheckEffect> take_effects() { return std::exchange(effects_, {}); }
+  [[nodiscard]] std::vector<CheckReports> take_reports(Instant now);
+  [[nodiscard]] const LastRuns& last_runs() const { return last_runs_; }
+
+ private:
+  struct Check {
+    SharedOrder order;
+    Instant due{};
+    std::uint64_t first_run = 0;    // results of earlier runs are about another spec
+    std::uint64_t counted_run = 0;  // the newest that has ended
+    std::uint32_t running = 0;
+    Instant started_at{};     // of the newest run
+    bool is_late = false;     // a run was due while too many were running
+    bool unreported = false;  // it is in unreported_
+    // By CheckState: how many results in a row were that bad or worse.
+    std::array<int, 4> bad_in_row{};
+    int better_in_row = 0;         // than its state
+    CheckReport report{};          // without its name
+    std::uint64_t action_run = 0;  // 0: none is under way
+    int failures_since_action = 0;
+    std::vector<Instant> attempts{};  // within the action's interval
+  };
+  using Checks = std::map<std::string, Check>;
+
+  void put(const CheckOrder& order, Instant now);
+  void schedule(Check& check, Instant due);
+  void start(Check& check, Instant now);
+  void count(Check& check, ProbeResult result, Instant now);
+  [[nodiscard]] static bool advance_state(Check& check, CheckState seen);  // true: it has changed
+  void act(Check& check, Instant now);
+  void report(Check& check, Instant by);
+
+  const WallAnchor& wall_;
+  ProgramRights rights_;
+  Checks checks_;
+  std::set<std::pair<Instant, std::string_view>> agenda_;  // the names lie in the orders
+  Instant next_first_run_{};
+  std::uint64_t last_run_ = 0;
+  std::vector<std::string> unreported_;
+  Instant report_at_ = kNever;
+  LastRuns last_runs_;
+  std::vector<CheckEffect> effects_;
+};
+
+}  // namespace muster::health

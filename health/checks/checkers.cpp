@@ -1,0 +1,86 @@
+#include "health/checks/checkers.h"
+
+#include <algorithm>
+#include <set>
+
+namespace muster::health {
+namespace {
+
+// The finalizer of SplitMix64: FNV alone orders similar names alike.
+std::uint64_t mixed(std::uint64_t bits) {
+  bits = (bits ^ bits >> 30) * 0xbf58476d1ce4e5b9U;
+  bits = (bits ^ bits >> 27) * 0x94d049bb133111ebU;
+  return bits ^ bits >> 31;
+}
+
+}  // namespace
+
+bool CheckerChoice::follow(const ClusterState& state) {
+  bool changed = false;
+  state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
+    if (is == nullptr || is->second.info.state_version < kChecksSince) {
+      changed = candidates_.erase((is != nullptr ? is : was)->first) != 0 || changed;
+      return;
+    }
+    const NodeRecord& node = is->second;
+    Candidate now{mixed(fnv1a64(is->first)),
+                  node.info.zone,
+                  node.info.labels,
+                  node.info.takes_workloads,
+                  node.info.takes_root_workloads,
+                  node.state == NodeState::Alive && !node.cut_off && !node.leaves()};
+    Candidate& known = candidates_[is->first];
+    changed = changed || known != now;
+    known = std::move(now);
+  });
+  nodes_ = state.nodes;
+  return changed;
+}
+
+bool CheckerChoice::suits(const NodeName& name, const Candidate& node, const CheckSpec& spec) {
+  const auto is_met = [&](const Constraint& one) {
+    const auto label = node.labels.find(one.label);
+    const std::string_view value = one.label == "node"          ? std::string_view(name)
+                                   : one.label == "zone"        ? std::string_view(node.zone)
+                                   : label != node.labels.end() ? std::string_view(label->second)
+                                                                : "";
+    return (value == one.value) == one.equal;
+  };
+  return std::ranges::all_of(spec.constraints, is_met) &&
+         why_check_forbidden(spec, {node.programs, node.as_root}).empty();
+}
+
+std::vector<Checker> CheckerChoice::choose(const CheckSpec& spec) const {
+  const std::optional<std::uint32_t> wanted = checkers_wanted(spec);
+  std::vector<Checker> chosen;
+  if (wanted == 0U) return chosen;
+  const std::uint64_t seed = fnv1a64(spec.name);
+  std::vector<std::pair<std::uint64_t, const std::pair<const NodeName, Candidate>*>> ranked;
+  for (const auto& entry : candidates_) {
+    const auto& [name, node] = entry;
+    if (!suits(name, node, spec)) continue;
+    if (!wanted) chosen.push_back({name, !node.present});
+    if (wanted && node.present) ranked.emplace_back(mixed(seed ^ node.hash), &entry);
+  }
+  // Round by round, the best one of each zone.
+  std::set<std::string_view> zones;
+  while (!ranked.empty() && chosen.size() < *wanted) {
+    auto best = ranked.end();
+    for (auto one = ranked.begin(); one != ranked.end(); ++one) {
+      if ((best == ranked.end() || one->first > best->first) &&
+          !zones.contains(one->second->second.zone))
+        best = one;
+    }
+    if (best == ranked.end()) {
+      zones.clear();
+      continue;
+    }
+    zones.insert(best->second->second.zone);
+    chosen.push_back({best->second->first});
+    ranked.erase(best);
+  }
+  std::ranges::sort(chosen, {}, &Checker::node);
+  return chosen;
+}
+
+}  // namespace muster::health

@@ -1,0 +1,129 @@
+#include "health/checks/verdict.h"
+
+#include <algorithm>
+
+#include "base/quantity.h"
+
+namespace muster::health {
+namespace {
+
+struct Poll {
+  std::vector<CheckVote> votes;   // by node
+  std::vector<NodeName> pending;  // they have no result yet
+  [[nodiscard]] std::size_t size() const { return votes.size() + pending.size(); }
+};
+
+Poll poll_of(const CheckRecord& record, const CheckObservations& observations) {
+  Poll poll;
+  each_observation(
+      observations, record.spec.name, [&](NodeName node, const CheckObservation& seen) {
+        const CheckReport& report = seen.report;
+        if (seen.absent) {
+          poll.votes.push_back(
+              {std::move(node), CheckState::Unknown, "the node is down", "", true});
+        } else if (report.decided) {
+          poll.votes.push_back({std::move(node), report.state, report.message, report.action});
+        } else {
+          poll.pending.push_back(std::move(node));
+        }
+      });
+  return poll;
+}
+
+// The worst state that a quorum has reached or exceeded, if those without a result say `assumed`.
+CheckState tally(const Poll& poll, std::size_t quorum, CheckState assumed) {
+  const auto count = [&](auto... states) {
+    const auto is_one = [&](CheckState state) { return ((state == states) || ...); };
+    return static_cast<std::size_t>(std::ranges::count_if(poll.votes, is_one, &CheckVote::state)) +
+           (is_one(assumed) ? poll.pending.size() : 0);
+  };
+  if (count(CheckState::Failing) >= quorum) return CheckState::Failing;
+  if (count(CheckState::Failing, CheckState::Warning) >= quorum) return CheckState::Warning;
+  const bool doubted =
+      count(CheckState::Failing, CheckState::Warning, CheckState::Unknown) >= quorum;
+  return doubted ? CheckState::Unknown : CheckState::Passing;
+}
+
+// "2 of 3 nodes: status 502"
+std::string reason_of(const std::vector<CheckVote>& votes, std::size_t nodes, CheckState state) {
+  const auto first = std::ranges::find(votes, state, &CheckVote::state);
+  if (state == CheckState::Passing || first == votes.end()) return "";
+  const auto count = static_cast<std::size_t>(std::ranges::count(votes, state, &CheckVote::state));
+  return (count == 1 ? first->node
+                     : std::to_string(count) + " of " + std::to_string(nodes) + " nodes") +
+         ": " + first->message;
+}
+
+std::optional<CheckChange> by_quorum(const CheckRecord& record, Poll poll, CheckChange change) {
+  const std::size_t quorum = quorum_of(record.spec, poll.size());
+  change.state = tally(poll, quorum, CheckState::Passing);
+  const bool is_open = change.state != tally(poll, quorum, CheckState::Failing);
+  if (is_open && !record.has_result()) return std::nullopt;
+  const bool may_stay = record.has_result() && tally(poll, quorum, record.state) == record.state;
+  if (may_stay) change.state = record.state;
+  if (may_stay && is_open) return std::nullopt;
+  // That a node is still to report does not make a check pass.
+  if (is_open && change.state == CheckState::Passing) return std::nullopt;
+  change.reason = reason_of(poll.votes, poll.size(), change.state);
+  if (change.state != CheckState::Passing) change.votes = std::move(poll.votes);
+  return change;
+}
+
+std::optional<CheckChange> by_node(const CheckRecord& record, Poll poll, CheckChange change) {
+  const std::size_t nodes = poll.size();
+  const bool is_complete = poll.pending.empty();
+  change.votes = std::move(poll.votes);
+  for (const CheckVote& old : record.votes) {
+    if (std::ranges::binary_search(poll.pending, old.node)) change.votes.push_back(old);
+  }
+  std::erase_if(change.votes,
+                [](const CheckVote& vote) { return vote.state == CheckState::Passing; });
+  // Nor does a change of the nodes: one without a result may be all that is left.
+  const bool was_passing = record.has_result() && record.state == CheckState::Passing;
+  if (change.votes.empty() && !was_passing && !is_complete && poll.pending.size() == nodes)
+    return std::nullopt;
+  std::ranges::stable_sort(change.votes, std::greater(), &CheckVote::state);
+  change.state = change.votes.empty() ? CheckState::Passing : change.votes.front().state;
+  change.reason = reason_of(change.votes, nodes, change.state);
+  change.votes.resize(std::min(change.votes.size(), kCheckVotesMax));
+  std::ranges::sort(change.votes, {}, &CheckVote::node);
+  if (!record.has_result() && change.votes.empty() && !is_complete) return std::nullopt;
+  return change;
+}
+
+std::optional<CheckChange> by_pings(const CheckRecord& record, WallTime now, CheckChange change) {
+  const bool pinged = record.pinged_at != WallTime{};
+  const bool overdue = now >= ping_deadline(record);
+  if (!overdue && !pinged) return std::nullopt;
+  change.state = overdue ? CheckState::Failing : CheckState::Passing;
+  if (overdue)
+    change.reason = pinged ? "no ping since " + utc_text(record.pinged_at) : "it was never pinged";
+  return change;
+}
+
+bool is_news(const CheckRecord& record, const CheckChange& change) {
+  const auto same = [](const CheckVote& a, const CheckVote& b) {
+    return a.node == b.node && a.state == b.state && a.action == b.action && a.absent == b.absent;
+  };
+  return !record.has_result() || record.state != change.state ||
+         !std::ranges::equal(record.votes, change.votes, same);
+}
+
+}  // namespace
+
+std::optional<CheckChange> judge_check(const CheckRecord& record,
+                                       const CheckObservations& observations, WallTime now) {
+  Poll poll = poll_of(record, observations);
+  std::optional<CheckChange> change = CheckChange{record.spec.name, record.version};
+  if (record.spec.probe.kind == ProbeKind::Heartbeat) {
+    change = by_pings(record, now, *change);
+  } else if (poll.size() == 0) {
+    change->reason =
+        "no node can run it: none that is up meets its constraints and allows what it does";
+  } else {
+    change = (is_per_node(record.spec) ? by_node : by_quorum)(record, std::move(poll), *change);
+  }
+  return change && is_news(record, *change) ? change : std::nullopt;
+}
+
+}  // namespace muster::health

@@ -1,0 +1,19 @@
+// Decides the state of a check from what its nodes have reported.
+//
+// Pure; for the coordinator.
+#pragma once
+
+#include <optional>
+
+#include "base/model/check_commands.h"
+
+namespace muster::health {
+
+// What is to be written; nothing: the record is up to date. Only a change of a state or of an
+// action is a reason to write, not one of a message. A node that has no result yet never causes a
+// change.
+[[nodiscard]] std::optional<CheckChange> judge_check(const CheckRecord& record,
+                                                     const CheckObservations& observations,
+                                                     WallTime now);
+
+}  // namespace muster::health

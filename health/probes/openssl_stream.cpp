@@ -1,0 +1,148 @@
+#include "health/probes/openssl_stream.h"
+
+#include <array>
+#include <map>
+#include <mutex>
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include "base/hosts.h"
+
+namespace muster::health {
+namespace {
+
+using Context = std::shared_ptr<SSL_CTX>;
+
+constexpr std::chrono::minutes kContextKeptFor{1};  // then the CA files are read again
+
+std::string openssl_reason(const char* otherwise) {
+  const unsigned long code = ERR_get_error();
+  const char* reason = ERR_reason_error_string(code);
+  ERR_clear_error();
+  if (ERR_SYSTEM_ERROR(code)) return errno_text(ERR_GET_REASON(code));
+  return reason != nullptr ? reason : otherwise;
+}
+
+Result<Context> make_context(const std::string& ca_file) {
+  const Context context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  if (!context) return fail(Code::Exhausted, "cannot set up TLS: " + openssl_reason("no memory"));
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
+  // As libcurl: a trusted certificate need not be a root.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
+  const int loaded = ca_file.empty() ? SSL_CTX_set_default_verify_paths(context.get())
+                                     : SSL_CTX_load_verify_file(context.get(), ca_file.c_str());
+  if (loaded == 1) return context;
+  return fail(Code::InvalidArgument, "cannot read the CA file " + ca_file + ": " +
+                                         openssl_reason("it has no certificate"));
+}
+
+// To read the machine's CAs takes much longer than a handshake.
+Result<Context> context_for(const std::string& ca_file) {
+  static std::mutex mutex;
+  static std::map<std::string, std::pair<ProbeDeadline::Clock::time_point, Context>> kept;
+  const auto now = ProbeDeadline::Clock::now();
+  {
+    const std::lock_guard lock(mutex);
+    if (const auto found = kept.find(ca_file); found != kept.end()) {
+      if (now < found->second.first) return found->second.second;
+      found->second.first = now + kContextKeptFor;  // others go on with it meanwhile
+    }
+  }
+  Result<Context> made = make_context(ca_file);
+  const std::lock_guard lock(mutex);
+  std::erase_if(kept, [&](const auto& one) {
+    return one.first == ca_file || one.second.first + kContextKeptFor < now;
+  });
+  if (made) kept[ca_file] = {now + kContextKeptFor, *made};
+  return made;
+}
+
+class TlsStream : public ByteStream {
+ public:
+  TlsStream(SSL_CTX* context, int socket, const ProbeDeadline& deadline)
+      : ssl_(SSL_new(context), SSL_free), socket_(socket), deadline_(deadline) {}
+  ~TlsStream() override {
+    if (is_open_) SSL_shutdown(ssl_.get());  // so that the server logs no error
+    ERR_clear_error();
+  }
+
+  Result<ShownChain> handshake(const std::string& name, bool verifies) {
+    SSL* const ssl = ssl_.get();
+    if (ssl == nullptr || SSL_set_fd(ssl, socket_) != 1 || !expect_name(name))
+      return fail(Code::Exhausted, "cannot set up TLS: " + openssl_reason("no memory"));
+    SSL_set_verify(ssl, verifies ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+    const Status done = retry("in the TLS handshake", [&] { return SSL_connect(ssl); });
+    if (done) return chain_of(ssl);
+    const long verdict = SSL_get_verify_result(ssl);
+    if (!verifies || verdict == X509_V_OK) return tl::unexpected(done.error());
+    return fail(Code::Unavailable, std::string("the certificate is not valid: ") +
+                                       X509_verify_cert_error_string(verdict));
+  }
+
+  Status write(std::string_view bytes) override {
+    std::size_t sent = 0;
+    return retry("sending",
+                 [&] { return SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &sent); });
+  }
+
+  Status read(std::string& into) override {
+    std::array<char, 4096> buffer{};
+    std::size_t got = 0;
+    return retry("waiting for the answer",
+                 [&] { return SSL_read_ex(ssl_.get(), buffer.data(), buffer.size(), &got); })
+        .map([&] { into.append(buffer.data(), got); });
+  }
+
+ private:
+  bool expect_name(const std::string& name) {
+    SSL* const ssl = ssl_.get();
+    if (parse_ip(name))
+      return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), name.c_str()) == 1;
+    SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+    return SSL_set_tlsext_host_name(ssl, name.c_str()) == 1 &&
+           SSL_set1_host(ssl, name.c_str()) == 1;
+  }
+
+  template <class Step>
+  Status retry(const char* doing, const Step& step) {
+    for (;;) {
+      ERR_clear_error();
+      const int status = step();
+      is_open_ = status == 1;
+      if (is_open_) return {};
+      const int error = SSL_get_error(ssl_.get(), status);
+      if (error == SSL_ERROR_ZERO_RETURN)
+        return fail(Code::Unavailable, "the connection was closed");
+      if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE)
+        return fail(Code::Unavailable,
+                    "TLS failed: " + openssl_reason("the connection was closed"));
+      if (!deadline_.wait(socket_, error == SSL_ERROR_WANT_READ ? Ready::ToRead : Ready::ToWrite))
+        return deadline_.timed_out(doing);
+    }
+  }
+
+  std::unique_ptr<SSL, void (*)(SSL*)> ssl_;
+  int socket_;
+  const ProbeDeadline& deadline_;
+  bool is_open_ = false;
+};
+
+}  // namespace
+
+Result<TlsConnection> start_tls(int socket, const ProbeOrder& order,
+                                const ProbeDeadline& deadline) {
+  const ProbeOptions& options = options_of(order.probe);
+  const Result<Context> context = context_for(options.ca_file);
+  if (!context) return tl::unexpected(context.error());
+  auto stream = std::make_unique<TlsStream>(context->get(), socket, deadline);
+  const std::string name =
+      plain_host(options.server_name.empty() ? order.probe.host : options.server_name);
+  const Result<ShownChain> chain = stream->handshake(name, verifies_certificate(order));
+  if (!chain) return tl::unexpected(chain.error());
+  return TlsConnection{std::move(stream), *chain};
+}
+
+}  // namespace muster::health

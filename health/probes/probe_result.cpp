@@ -1,0 +1,105 @@
+#include "health/probes/probe_result.h"
+
+#include "base/hosts.h"
+#include "base/quantity.h"
+
+namespace muster::health {
+namespace {
+
+constexpr std::uint32_t kDefaultWarnDays = 14;  // of the kind Tls
+
+double unix_seconds(WallTime at) {
+  return std::chrono::duration<double>(at.time_since_epoch()).count();
+}
+
+std::string subject_of(const ProbeSpec& probe) {
+  if (probe.kind != ProbeKind::Http)
+    return std::string(to_text(probe.kind)) + " " + target_of(probe);
+  const std::string& method = options_of(probe).method;
+  return (method.empty() ? "GET" : method) + " " + probe.scheme + "://" +
+         Address{plain_host(probe.host), probe.port}.text() +
+         (probe.path.starts_with('/') ? "" : "/") + probe.path;
+}
+
+}  // namespace
+
+void ProbeResult::worsen(CheckState to, std::string why) {
+  if (to <= state) return;
+  state = to;
+  message = std::move(why);
+}
+
+std::optional<double> ProbeResult::figure(Figure which) const {
+  for (const auto& [kind, value] : figures) {
+    if (kind == which) return value;
+  }
+  return std::nullopt;
+}
+
+WallTime ProbeResult::certificate_ends() const {
+  const double ends =
+      figure(Figure::ChainExpiry).value_or(figure(Figure::EarliestExpiry).value_or(0));
+  return WallTime(std::chrono::seconds(static_cast<std::int64_t>(ends)));
+}
+
+ProbeResult failed(std::string why) { return {CheckState::Failing, std::move(why)}; }
+ProbeResult not_made(std::string why) { return {CheckState::Unknown, std::move(why)}; }
+
+ProbeResult lookup_failed(const ProbeOrder& order, std::string why) {
+  return order.for_check ? failed(std::move(why)) : not_made(std::move(why));
+}
+
+const std::string& payload_of(const ProbeOrder& order) {
+  const ProbeOptions& options = options_of(order.probe);
+  return options.payload_secret.empty() ? options.payload
+                                        : order.secrets.at(options.payload_secret);
+}
+
+bool verifies_certificate(const ProbeOrder& order) {
+  const ProbeOptions& options = options_of(order.probe);
+  const bool is_new_kind = order.probe.kind != ProbeKind::Http;
+  return is_on(options.verify_certificate,
+               order.for_check || is_new_kind || !options.ca_file.empty());
+}
+
+// The messages name the limit and not the time, so that one cause has one message.
+void judge_response_time(const ProbeSpec& probe, Duration took, ProbeResult& result) {
+  const ProbeOptions& options = options_of(probe);
+  for (const auto& [state, limit] : {std::pair{CheckState::Warning, options.warn_time},
+                                     std::pair{CheckState::Failing, options.max_time}}) {
+    if (limit != Duration{0} && took > limit)
+      result.worsen(state, "slower than " + duration_text(limit));
+  }
+}
+
+void judge_certificate(const ProbeSpec& probe, WallTime earliest, WallTime verified, WallTime now,
+                       ProbeResult& result) {
+  if (earliest == WallTime{}) return;
+  result.figures.emplace_back(Figure::EarliestExpiry, unix_seconds(earliest));
+  if (verified != WallTime{})
+    result.figures.emplace_back(Figure::ChainExpiry, unix_seconds(verified));
+  const ProbeOptions& options = options_of(probe);
+  const bool is_about_it = probe.kind == ProbeKind::Tls;
+  const WallTime ends = verified != WallTime{} ? verified : earliest;
+  const std::string text =
+      (ends > now ? "the certificate expires at " : "the certificate expired at ") + utc_text(ends);
+  if (is_about_it && result.state == CheckState::Passing) result.message = text;
+  const std::uint32_t warn_days =
+      is_about_it && options.warn_days == 0 ? kDefaultWarnDays : options.warn_days;
+  if (warn_days != 0 && ends <= now + std::chrono::days(warn_days))
+    result.worsen(CheckState::Warning, text);
+  if ((options.fail_days != 0 || is_about_it) && ends <= now + std::chrono::days(options.fail_days))
+    result.worsen(CheckState::Failing, text);
+}
+
+std::pair<CheckResult, std::string> for_workload(const ProbeSpec& probe,
+                                                 const ProbeResult& result) {
+  if (result.state == CheckState::Passing) return {CheckResult::Passed, {}};
+  const std::string subject = subject_of(probe) + ": ";
+  if (result.state == CheckState::Warning)
+    return {CheckResult::Passed, subject + "warning: " + result.message};
+  return {result.state == CheckState::Failing ? CheckResult::Failed : CheckResult::NotMade,
+          subject + result.message};
+}
+
+}  // namespace muster::health

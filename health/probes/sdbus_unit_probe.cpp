@@ -1,0 +1,83 @@
+// The probe unit, and the restart of a unit: calls to systemd on a connection of their own.
+#include <algorithm>
+#include <cstdlib>
+#include <memory>
+
+#include <systemd/sd-bus.h>
+
+#include "base/io/sdbus_systemd.h"
+#include "health/probes/posix_blocking_probes.h"
+
+namespace muster::health {
+namespace {
+
+using Bus = std::unique_ptr<sd_bus, sd_bus* (*)(sd_bus*)>;
+
+constexpr const char* kSystemdName = "org.freedesktop.systemd1";
+
+class BusError {
+ public:
+  BusError() = default;
+  BusError(const BusError&) = delete;
+  BusError& operator=(const BusError&) = delete;
+  ~BusError() { sd_bus_error_free(&error_); }
+  sd_bus_error* get() { return &error_; }
+  [[nodiscard]] std::string text(int status) const {
+    return error_.message != nullptr ? error_.message : errno_text(-status);
+  }
+
+ private:
+  sd_bus_error error_{};
+};
+
+Result<Bus> open_bus(const ProbeDeadline& deadline) {
+  sd_bus* opened = nullptr;
+  const int status = sd_bus_open_system(&opened);
+  if (status < 0) return fail(Code::Internal, "cannot ask systemd: " + errno_text(-status));
+  const auto us = std::chrono::duration_cast<std::chrono::microseconds>(deadline.left()).count();
+  sd_bus_set_method_call_timeout(opened, static_cast<std::uint64_t>(std::max<std::int64_t>(us, 1)));
+  return Bus(opened, sd_bus_close_unref);
+}
+
+Result<std::string> unit_property(const Bus& bus, const std::string& unit, const char* name) {
+  BusError error;
+  char* value = nullptr;
+  const int status =
+      sd_bus_get_property_string(bus.get(), kSystemdName, unit_path(unit).c_str(),
+                                 "org.freedesktop.systemd1.Unit", name, error.get(), &value);
+  if (status < 0) return fail(Code::Internal, "cannot ask systemd: " + error.text(status));
+  const std::unique_ptr<char, void (*)(void*)> owner(value, std::free);
+  return std::string(value);
+}
+
+}  // namespace
+
+ProbeResult probe_unit(const ProbeOrder& order, const ProbeDeadline& deadline) {
+  const std::string& unit = options_of(order.probe).name;
+  const Result<Bus> bus = open_bus(deadline);
+  if (!bus) return not_made(bus.error().text);
+  const Result<std::string> active = unit_property(*bus, unit, "ActiveState");
+  if (!active) return not_made(active.error().text);
+  if (*active == "active" || *active == "reloading" || *active == "refreshing")
+    return {CheckState::Passing, "it is active"};
+  const Result<std::string> load = unit_property(*bus, unit, "LoadState");
+  if (!load) return not_made(load.error().text);
+  if (*load == "not-found") return failed("there is no such unit");
+  return failed("it is " + *active + (*load == "loaded" ? "" : " (" + *load + ")"));
+}
+
+Status restart_unit(const std::string& unit, const ProbeDeadline& deadline) {
+  const Result<Bus> bus = open_bus(deadline);
+  if (!bus) return tl::unexpected(bus.error());
+  // It fails for a unit that is not loaded, which has no failure to forget.
+  sd_bus_call_method(bus->get(), kSystemdName, kSystemdManagerPath, kSystemdManager,
+                     "ResetFailedUnit", nullptr, nullptr, "s", unit.c_str());
+  BusError error;
+  const int status =
+      sd_bus_call_method(bus->get(), kSystemdName, kSystemdManagerPath, kSystemdManager,
+                         "RestartUnit", error.get(), nullptr, "ss", unit.c_str(), "replace");
+  if (status < 0) return fail(Code::Internal, error.text(status));
+  return {};
+}
+
+}  // namespace muster::health

@@ -1,0 +1,173 @@
+#include "health/checks/check_runner.h"
+
+#include <gtest/gtest.h>
+
+namespace muster::health {
+namespace {
+
+using namespace std::chrono_literals;
+using enum CheckState;
+
+struct CheckRunnerTest : testing::Test {
+  CheckRunnerTest() {
+    spec.probe.period = 1s;
+    spec.probe.timeout = 500ms;
+  }
+  void order(std::uint64_t stamp = 1) { runner.on_orders({.run = {{spec, stamp}}}, now); }
+  // The probes that start by then.
+  std::vector<RunProbe> pass(Duration time) {
+    std::vector<RunProbe> probes;
+    const Instant until = now + time;
+    for (; runner.deadline(false) <= until; take(probes))
+      runner.tick(now = std::max(now, runner.deadline(false)));
+    now = until;
+    return probes;
+  }
+  void take(std::vector<RunProbe>& probes) {
+    for (CheckEffect& effect : runner.take_effects()) {
+      if (auto* probe = std::get_if<RunProbe>(&effect)) probes.push_back(*probe);
+      if (auto* action = std::get_if<RunAction>(&effect)) actions.push_back(*action);
+    }
+  }
+  // One run for each result; returns what the coordinator knows then.
+  CheckReport run(std::initializer_list<CheckState> results) {
+    for (const CheckState result : results) {
+      std::vector<RunProbe> probes = pass(1s);
+      runner.on(
+          ProbeEnded{
+              spec.name, probes.at(probes.size() - 1).run, {result, std::string(to_text(result))}},
+          now);
+      for (std::size_t i = 0; i + 1 < probes.size(); ++i)
+        runner.on(ProbeEnded{spec.name, probes[i].run, {}}, now);
+      take(probes);
+    }
+    runner.on_registered(now);
+    return runner.take_reports(now).at(0).items.at(0);
+  }
+
+  WallAnchor wall{{}, WallTime(1000h)};
+  Instant now{1h};
+  CheckRunner runner{wall};
+  CheckSpec spec{.name = "shop"};
+  std::vector<RunAction> actions;
+};
+
+TEST_F(CheckRunnerTest, HasNoStateBeforeAThresholdIsReached) {
+  order();
+  EXPECT_FALSE(run({Failing, Failing}).decided);
+  const CheckReport report = run({Failing});
+  EXPECT_TRUE(report.decided);
+  EXPECT_EQ(report.state, Failing);
+}
+
+TEST_F(CheckRunnerTest, FailsOnlyByFailuresInARowAlsoFromAWarning) {
+  order();
+  EXPECT_EQ(run({Passing, Failing, Failing, Passing, Failing, Failing}).state, Passing);
+  EXPECT_EQ(run({Warning}).state, Warning);
+  const CheckReport warned = run({Failing, Failing});
+  EXPECT_EQ(warned.state, Warning);
+  EXPECT_EQ(warned.message, "warning");
+  EXPECT_EQ(run({Failing}).state, Failing);
+}
+
+TEST_F(CheckRunnerTest, ACheckThatCannotBeMadeStopsPassingAndOneSuchRunEndsNoFailure) {
+  order();
+  EXPECT_EQ(run({Passing, Unknown, Failing, Unknown}).state, Unknown);
+  EXPECT_EQ(run({Failing, Failing, Failing, Unknown, Unknown}).state, Failing);
+  EXPECT_EQ(run({Unknown}).state, Unknown);
+}
+
+TEST_F(CheckRunnerTest, RecoversBySuccessThreshold) {
+  spec.probe.success_threshold = 2;
+  order();
+  EXPECT_EQ(run({Failing, Failing, Failing, Passing, Failing, Passing}).state, Failing);
+  EXPECT_EQ(run({Passing}).state, Passing);
+}
+
+TEST_F(CheckRunnerTest, TheSameOrderFromANewCoordinatorKeepsTheCount) {
+  order();
+  run({Passing, Failing, Failing});
+  order();
+  EXPECT_EQ(run({Failing}).state, Failing);
+  order(2);
+  EXPECT_FALSE(run({}).decided);
+}
+
+TEST_F(CheckRunnerTest, ASlowTargetDoesNotStretchThePeriodAndRunsAreBounded) {
+  spec.probe.timeout = 1min;
+  order();
+  EXPECT_EQ(pass(4500ms).size(), 5U);
+  EXPECT_EQ(pass(30s).size(), 3U);
+}
+
+TEST_F(CheckRunnerTest, APluginThatNeverEndsMakesItUnknown) {
+  spec.probe.kind = ProbeKind::Exec;
+  order();
+  runner.on(ProbeEnded{spec.name, pass(10ms).at(0).run, {Passing}}, now);
+  EXPECT_EQ(pass(10s).size(), 1U);
+  EXPECT_EQ(run({}).state, Unknown);
+}
+
+TEST_F(CheckRunnerTest, AResultOfAnEarlierSpecIsIgnored) {
+  spec.probe.failure_threshold = 1;
+  order();
+  const RunProbe old = pass(10ms).at(0);
+  order(2);
+  runner.on(ProbeEnded{spec.name, old.run, {Failing}}, now);
+  EXPECT_FALSE(run({}).decided);
+}
+
+TEST_F(CheckRunnerTest, ManyNewChecksAreSpreadOverTheirPeriod) {
+  spec.probe.period = 30s;
+  for (int i = 0; i < 10'000; ++i) {
+    spec.name = "c" + std::to_string(i);
+    order();
+  }
+  std::size_t started = 0;
+  for (int second = 0; second < 29; ++second) {
+    const std::size_t more = pass(1s).size();
+    EXPECT_LE(more, 600U);
+    started += more;
+  }
+  EXPECT_EQ(started, 10'000U);
+}
+
+TEST_F(CheckRunnerTest, AnActionIsRepeatedUpToItsAttemptsAndAgainAfterItsInterval) {
+  spec.probe.failure_threshold = 2;
+  spec.on_failure = CheckAction{.restart_unit = "web.service", .attempts = 2, .interval = 10s};
+  order();
+  EXPECT_EQ(run({Failing, Failing}).action, "restart of web.service, attempt 1 of 2");
+  run({Failing, Failing});
+  ASSERT_EQ(actions.size(), 1U) << "the first one has not ended";
+  runner.on(ActionEnded{spec.name, actions[0].run, "no such unit"}, now);
+  EXPECT_EQ(run({Failing}).action, "restart of web.service, attempt 1 of 2, failed: no such unit");
+  run({Failing});
+  runner.on(ActionEnded{spec.name, actions.at(1).run, ""}, now);
+  EXPECT_EQ(run({Failing, Failing}).action,
+            "restart of web.service is given up after 2 attempts within 10s");
+  EXPECT_EQ(actions.size(), 2U);
+  run({Failing, Failing, Failing, Failing});
+  EXPECT_EQ(actions.size(), 3U);
+}
+
+TEST_F(CheckRunnerTest, TheNodeRefusesProgramsWhateverItIsOrdered) {
+  runner.set_rights({.programs = true, .as_root = false});
+  spec.on_failure = CheckAction{.run = {"/bin/fix"}};
+  order();
+  EXPECT_NE(run({Failing, Failing, Failing}).action.find("allow_root_workloads"),
+            std::string::npos);
+  EXPECT_TRUE(actions.empty());
+  spec.probe.kind = ProbeKind::Exec;
+  order(2);
+  EXPECT_TRUE(pass(5s).empty());
+  const CheckReport report = run({});
+  EXPECT_TRUE(report.decided && report.state == Unknown);
+}
+
+TEST(CheckMessage, IsOneBoundedLineOfUtf8) {
+  EXPECT_EQ(check_message("a\x1b[2J\tb\n\xff\xc3\xa4"), "a?[2J b??\xc3\xa4");
+  EXPECT_EQ(check_message(std::string(9000, 'x')).size(), kCheckMessageBytesMax);
+}
+
+}  // namespace
+}  // namespace muster::health

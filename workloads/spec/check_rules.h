@@ -1,0 +1,16 @@
+// Validates a check.
+//
+// Pure, for specs from YAML and from other agents alike. Paths are the YAML keys.
+#pragma once
+
+#include <vector>
+
+#include "base/model/check.h"
+#include "base/problem.h"
+
+namespace muster::workloads {
+
+// Everything about `spec` that cannot work.
+[[nodiscard]] std::vector<Problem> problems(const CheckSpec& spec);
+
+}  // namespace muster::workloads

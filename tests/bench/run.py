@@ -6,7 +6,7 @@ minutes; membership against serf, in 45; masters against etcd, in 25; metrics ag
 probes, restarts, units and an upgrade, in 10; alerts against Alertmanager, in 15; discovery against
 unbound, dnsmasq, nginx and HAProxy, as root, in 10; config against etcd, in 5; rollouts, with scaling and jobs,
 against cron, as root, in 20; page against netdata, as root, in 15 and an hour; availability against keepalived and
-Patroni, as root, in two hours.
+Patroni, as root, in two hours; checks against blackbox_exporter, in 4 minutes.
 """
 import argparse
 import importlib
@@ -18,6 +18,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "e2e")]
 
 import alerts  # noqa: E402
 import availability  # noqa: E402
+import checks  # noqa: E402
 import cluster as harness  # noqa: E402
 import config  # noqa: E402
 import discovery  # noqa: E402
@@ -34,7 +35,7 @@ from figures import Figures  # noqa: E402
 NAMES = ("failover", "coordinator", "idle", "adoption")
 MODES = {"failover": failover.MODES, "health": health.MODES, "membership": membership.MODES, "masters": masters.MODES,
          "metrics": metrics.MODES, "alerts": alerts.MODES, "discovery": discovery.MODES, "config": config.MODES,
-         "rollouts": rollouts.MODES, "page": page.MODES, "availability": availability.MODES}
+         "rollouts": rollouts.MODES, "page": page.MODES, "availability": availability.MODES, "checks": checks.MODES}
 
 
 def say(text):
@@ -101,7 +102,7 @@ def measure(options):
     trials = options.trials or {"failover": 50, "rollouts": 50, "page": None}.get(options.name, 20)
     if options.name == "page":
         private_net.enter(say)
-    if options.name in ("failover", "health", "alerts", "discovery", "config", "rollouts", "page", "availability"):
+    if options.name in MODES:
         modes = modes_of(options)
         parts = [modes[mode] for mode in options.only or modes]
     else:

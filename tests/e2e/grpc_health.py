@@ -1,4 +1,4 @@
-"""A real gRPC server that says how it is: python3 -I grpc_health.py STATES
+"""A real gRPC server that says how it is: python3 -I grpc_health.py STATES [KEY CERTIFICATE]
 
 Listens at MUSTER_ADDRESS:MUSTER_PORT. STATES is a directory with a file for each service (`all`: the server as
 a whole), which holds the number of its ServingStatus; what has no file is not known. -I: beside this file lie
@@ -25,6 +25,10 @@ def check(asked, context):
 server = grpc.server(futures.ThreadPoolExecutor(2))
 server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler(
     "grpc.health.v1.Health", {"Check": grpc.unary_unary_rpc_method_handler(check)})])
-server.add_insecure_port(f"{os.environ['MUSTER_ADDRESS']}:{os.environ['MUSTER_PORT']}")
+PLACE = f"{os.environ['MUSTER_ADDRESS']}:{os.environ['MUSTER_PORT']}"
+if pair := tuple(pathlib.Path(file).read_bytes() for file in sys.argv[2:]):
+    server.add_secure_port(PLACE, grpc.ssl_server_credentials([pair]))
+else:
+    server.add_insecure_port(PLACE)
 server.start()
 server.wait_for_termination()

@@ -89,6 +89,30 @@ class Rules(RuleCase):
                          ["/"])
         self.assertEqual(self.listed("Never") + self.listed("TooYoung"), [])
 
+    def test_rules_that_cannot_fire_are_named_with_the_cause(self):
+        self.show('level{disk="a"} 5\nlimit{disk="b"} 5')
+        causes = {"NoMetric": ({"metric": "no_such_metric"}, "no node has the metric"),
+                  "NoSample": ({"metric": 'level{disk="c"}'}, "no sample of"),
+                  "NoDevice": ({"series": 'filesystem_available{fstype="nofs"}'}, "no sample of"),
+                  "NoPartner": ({"metric": "level", "and": {"metric": "limit", "above": 0}}, "joined by the label"),
+                  "NoNode": ({"metric": "level", "nodes": ['rack="r1"']}, "nodes"),
+                  "NoValue": ({"metric": "level", "and": {"metric": "level", "below": 0}}, "both above and below")}
+        self.apply(rules=[{"alert": name, "above": 1, **keys} for name, (keys, _) in causes.items()] +
+                   [{"alert": "Root", "series": 'filesystem_available{mountpoint="/"}', "below": "900TiB"}])
+        self.assertRegex(self.muster("alerts", "check", self.files / "alerts.yaml"), "warning: .*NoValue")
+        self.assertEqual(self.told("Root", node="n2")["labels"]["device"], "/")
+
+        def warnings():
+            return self.cluster.get("/v1/alerts", self.cluster.coordinator())["warnings"]
+        self.wait(lambda: len(warnings()) == len(causes) and not any("no node has" in one for one in warnings()[1:]),
+                  "a warning for each")
+        for name, (_, cause) in causes.items():
+            self.assertRegex(self.muster("alerts"), f"{name}.*{cause}")
+        self.muster("node", "label", "n2", "rack=r1")
+        self.addCleanup(self.muster, "node", "label", "n2", "rack-")
+        self.told("NoNode", node="n2")
+        self.wait(lambda: len(warnings()) == len(causes) - 1, "that warning to go")
+
     def test_certificates_in_files_and_what_a_probe_is_shown(self):
         for number in range(20):  # more than the history keeps
             pem, key = certificate(self.files, f"site{number:02}", 5 if number == 19 else 50)

@@ -142,6 +142,7 @@ class SecuredApi(Described, SecuredCase):
         self.workloads()
         self.rollouts()
         self.jobs()
+        self.checks()
         self.maintenance()
         self.marks()
         self.keys_and_leases()
@@ -220,6 +221,31 @@ class SecuredApi(Described, SecuredCase):
         self.assertEqual(len(self.body("GET", "/v1/jobs/{name}", name="yearly")["runs"]), 1)
         self.check("GET", "/v1/jobs")
         self.check("DELETE", "/v1/workloads/{name}", name="yearly")
+
+    def checks(self):
+        beat = "kind: Check\nname: {}\nheartbeat: {{}}\nperiodSeconds: 600\n"
+        self.check("POST", "/v1/checks", beat.format("backup") + "---\n" + beat.format("other"))
+        self.check("POST", "/v1/checks", "kind: Check\nname: root\nfile: {path: /}\n")
+        self.check("POST", "/v1/tokens", {"role": "ping", "check": "none"}, 404)
+        made = self.body("POST", "/v1/tokens", {"role": "ping", "check": "backup"})
+        self.ask("token", "create", "--role", "ping", "--check", "other", status=0)
+
+        def status(method, path, node="n4"):
+            return self.answer_to(method, path, node=node, token=made["token"]).status
+        self.wait(lambda: status("POST", "/v1/checks/backup/ping") == 200, "the ping token to be accepted")
+        self.assertEqual([status("POST", "/v1/checks/other/ping"), status("GET", "/v1/checks/backup"),
+                          status("DELETE", "/v1/checks/backup"), status("GET", "/v1/status", "n1"),
+                          status("GET", "/metrics"), status("POST", "/v1/checks/backup/ping", "n1")],
+                         [403, 403, 403, 403, 403, 200])
+        self.check("POST", "/v1/checks/{name}/ping", name="other", node="n4")
+        self.wait(lambda: {one["state"] for one in self.body("GET", "/v1/checks")["checks"]} == {"passing"},
+                  "the checks to pass")
+        for name in ("backup", "other", "root"):
+            self.check("GET", "/v1/checks/{name}", name=name)
+            self.check("GET", "/v1/why/check/{name}", name=name)
+            self.check("DELETE", "/v1/checks/{name}", name=name)
+        self.assertIsNone(self.body("GET", "/v1/why/check/{name}", name="root")["check"])
+        self.check("DELETE", "/v1/tokens/{id}", id=made["id"])
 
     def marks(self):
         for part, changes in (("labels", ("disk=ssd", "disk-")), ("taints", ("gpu:NoSchedule", "gpu-"))):

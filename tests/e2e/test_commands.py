@@ -220,7 +220,7 @@ class Commands(ClusterCase):
     def test_every_listing_can_be_watched(self):
         for words in ("members", "nodes", "alerts", "lease list", "token list", "user list",
                       "ca status", "masters", "silence list", "services", "config list", "secret list",
-                      "failovers"):
+                      "failovers", "checks"):
             with self.subTest(words):
                 process, lines = self.following(*words.split(), "-w")
                 self.wait(lambda: lines, "what there is")  # pylint: disable=cell-var-from-loop

@@ -10,7 +10,10 @@ import types
 import yaml
 
 import cluster as harness
+from alerting import certificate, serving
+from checking import documents
 from prometheus import Prometheus
+from receiver import Receiver
 from shared import ClusterCase
 from test_secured import SecuredCase as Secured
 
@@ -56,6 +59,7 @@ class Dashboards(ClusterCase):
         """A copy is restarted, then the coordinator and a worker die at once, and come back."""
         self.run_web(replicas=3)
         self.steer()
+        self.add_checks()
         self.seen("five agents", "count(up == 1) == 5")
         restarted = self.cluster.processes("web")[0]
         os.killpg(restarted.group, signal.SIGKILL)
@@ -81,6 +85,16 @@ class Dashboards(ClusterCase):
             self.cluster.wait_for(lambda: self.cluster.settled("scaled"), "its copy to be ready", 20, 0.02)
         self.cluster.apply(json.dumps({"name": "yearly", "command": ["/bin/true"], "job": {"schedule": "@yearly"}}))
         self.cluster.muster("job", "start", "yearly").check_returncode()
+
+    def add_checks(self):
+        pem, key = certificate(self.cluster.directory, "site")
+        site = self.enterContext(Receiver(tls=serving(pem, key)))
+        file = self.cluster.directory / "checks.yaml"
+        file.write_text(documents({"site": {"httpGet": {"url": site.root, "caFile": str(pem)}},
+                                   "plugin": {"exec": {"command": ["/bin/echo", "OK | users=3"]}}}))
+        self.cluster.muster("apply", "-f", file).check_returncode()
+        for name in ("site", "plugin"):
+            self.addCleanup(self.cluster.muster, "check", "delete", name)
 
     def seen(self, what, expression):
         """Waits until it is so in two scrapes."""

@@ -6,6 +6,7 @@ import used
 
 CONFIGURATION = {"node": {"name": "n1"}, "masters": [{"name": "n1", "rpc": "127.0.0.1:7947"}]}
 WORKLOAD = {"name": "web", "command": ["/bin/true"]}
+CHECK = {"kind": "Check", "name": "root", "file": {"path": "/"}}
 
 
 class EverythingIsUsed(unittest.TestCase):
@@ -29,6 +30,9 @@ class EverythingIsUsed(unittest.TestCase):
 
     def test_every_key_of_a_workload_is_in_one_that_is_placed(self):
         self.nothing_left(used.keys(WORKLOAD), used.keys_used("apply", used.specs), 30)
+
+    def test_every_key_of_a_check_is_in_one_that_is_applied(self):
+        self.nothing_left(used.keys(CHECK), used.keys_used("apply"), 80)
 
     def test_every_key_of_the_document_for_alerts_is_in_one_that_is_applied(self):
         def plain(paths):  # each kind of receiver reads these with the same code, as each route does its own

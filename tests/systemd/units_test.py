@@ -173,6 +173,26 @@ class Units(bed.Bed):
         self.assertEqual((again["restarts"], again["instance"]), (1, copy["instance"]))
         self.assertEqual(self.show(copy["node"], f"worker@{copy['instance']}", "NRestarts"), {"NRestarts": "1"})
 
+    def test_stop_with_keep_leaves_a_unit_running_and_a_check_restarts_it(self):
+        def main_pid():
+            return int(self.show("n2", "plain", "MainPID")["MainPID"])
+        self.unit("kept", "plain.service", constraints=ON_N2)
+        copy, = self.ready("kept")
+        self.addCleanup(self.n2, "systemctl stop plain")
+        self.muster("stop", "--keep", "kept")
+        self.wait_for("the workload to be deleted", lambda: "kept" not in self.workloads())
+        self.assertEqual(main_pid(), copy["pid"])
+        checks = {"unit": {"unit": {"name": "plain"}, "onFailure": {"restartUnit": "plain"}},
+                  "process": {"process": {"pattern": "^/usr/bin/sleep infinity$"}},
+                  "ping": {"icmp": {"host": "127.0.0.1"}},
+                  "plugin": {"exec": {"command": ["/bin/sh", "-c", "test $(id -un) = nobody"]}, "user": "nobody"}}
+        for name, keys in checks.items():  # each must work within the restrictions of muster.service
+            self.addCleanup(self.muster, "check", "delete", name)
+            self.apply(json.dumps({"kind": "Check", "name": name, "constraints": ON_N2, "periodSeconds": 0.5,
+                                   "timeoutSeconds": 5, **keys}), "--wait")
+        self.kill("n2", copy["pid"])
+        self.wait_for("the restart", lambda: main_pid() not in (0, copy["pid"]))
+
     def test_readiness_is_what_the_unit_says(self):
         self.unit("slow", "slow.service", constraints=["node == n2"])
         copy = self.wait_for("it to start", lambda: [

@@ -4,6 +4,7 @@ import json
 import pathlib
 import sys
 
+import checks
 import cluster
 import failover
 import node
@@ -15,7 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 def main():
     changed = []
     for name, module in (("cluster", cluster), ("node", node), ("workload", workload),
-                         ("failover", failover)):
+                         ("failover", failover), ("checks", checks)):
         path = HERE.parent / f"{name}.json"
         text = json.dumps(module.board().json(), indent=1, ensure_ascii=False) + "\n"
         if not path.exists() or path.read_text() != text:

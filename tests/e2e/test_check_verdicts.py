@@ -1,0 +1,211 @@
+"""When several nodes run a check: which state it gets, who is notified and when, and what is stored."""
+import threading
+import time
+import unittest
+from concurrent import futures
+
+import cluster as harness
+import lan
+from check_targets import Targets
+from checking import Checking, documents, fake_systemd
+from receiver import Receiver
+
+TARGET = f"{lan.NETWORK}200"
+PERIOD, THRESHOLD, TIMEOUT = 1, 3, 1
+SETTINGS = f"""alerts: {{builtin_rules: false, receivers: [{{name: hook, url: "http://{lan.OWN}:9093/alerts"}}]}}
+failover: {{flaps: 0, brake_percent: 100}}
+"""
+
+
+@unittest.skipUnless(lan.possible(), "network namespaces take root")
+class Verdicts(Checking, unittest.TestCase):
+    """Three masters and n4, which allows no programs as root. Notifications have their default delays."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(lan.Lan(masters=3, workers=1, settings=SETTINGS, label="verdicts"))
+        with open(cls.cluster.nodes["n4"].config, "a", encoding="utf-8") as config:
+            config.write("allow_root_workloads: false\n")
+        cls.cluster.switch.ip(f"address add {TARGET}/24 dev {lan.BRIDGE}")
+        cls.enterClassContext(fake_systemd(cls.cluster))
+        cls.receiver = cls.enterClassContext(Receiver(lan.OWN, 9093))
+
+    def setUp(self):
+        self.prepare()
+        self.cluster.restore()
+        self.since = self.cluster.last_event()
+        self.addCleanup(self.delete_checks)
+        self.addCleanup(self.cluster.restore)
+
+    def watch_target(self, name):
+        """A passing check of a server that hangs while self.up is not set."""
+        self.up = threading.Event()
+        self.up.set()
+        server = self.enterContext(Receiver(TARGET))
+        self.addCleanup(self.up.set)
+        server.answers["/"] = lambda _: not self.up.wait()
+        self.apply_checks({name: {"httpGet": {"url": server.root}, "from": {"count": 3, "quorum": 2},
+                                  "periodSeconds": PERIOD, "failureThreshold": THRESHOLD,
+                                  "timeoutSeconds": TIMEOUT * harness.SCALE,
+                                  "severity": "page", "labels": {"team": "web"}}}, "--wait")
+
+    def told(self, alert, name, status="firing", **labels):
+        return self.wait(lambda: self.receiver.alerts(alert, status, check=name, **labels),
+                         f"{alert} of {name} to be {status}", 30)[0]
+
+    def changes(self, name):
+        return [one["kind"] for one in self.cluster.events(self.since) if one["subject"] == f"check/{name}"][1:]
+
+    def cut_off(self, node):
+        self.cluster.hosts[node].ip(f"route add {TARGET} dev lo")
+        self.addCleanup(self.cluster.hosts[node].ip, f"route delete {TARGET} dev lo")
+
+    def test_one_checker_that_is_cut_off_is_outvoted_and_two_are_not(self):
+        self.watch_target("cut")
+        checkers = sorted(self.votes("cut"))
+        self.assertEqual(sorted(self.cluster.nodes[name].zone for name in checkers), ["a", "b", "c"])
+        self.cut_off(checkers[0])
+        self.wait(lambda: self.votes("cut")[checkers[0]] == "failing", "its vote")
+        self.assertRegex(self.muster("checks"), rf"\ncut +http +passing .* 2/3 .* {checkers[0]}: ")
+        second = time.time()
+        self.cut_off(checkers[1])
+        at, alert = self.told("CheckFailed", "cut")
+        self.assertGreater(at - second, PERIOD * (THRESHOLD - 1), "the first alert needs the second vote")
+        self.assertEqual(self.changes("cut"), ["check-failing"])
+        self.assertEqual(alert["labels"], {"alertname": "CheckFailed", "check": "cut", "cluster": self.cluster.name,
+                                           "severity": "page", "team": "web"})
+        seen = rf"(?s){checkers[0]}: failing.*{checkers[1]}: failing.*{checkers[2]}: passing"
+        self.assertRegex(alert["annotations"]["description"], seen)
+        self.assertRegex(self.muster("why", "check", "cut"), seen)
+
+    def goes_down(self, name, coordinator_dies_after=None):
+        self.watch_target(name)
+        coordinator, began = self.cluster.coordinator(), time.time()
+        self.up.clear()
+        if coordinator_dies_after is not None:
+            harness.pause(coordinator_dies_after)
+            self.cluster.kill_node(coordinator)
+        at, _ = self.told("CheckFailed", name)
+        self.assertLess(at - began, (PERIOD * THRESHOLD + TIMEOUT + 2) * harness.SCALE)
+        self.up.set()
+        self.told("CheckFailed", name, "resolved")
+        self.assertEqual([(one["labels"]["alertname"], one["status"]) for _, one in self.receiver.alerts(check=name)],
+                         [("CheckFailed", "firing"), ("CheckFailed", "resolved")])
+
+    def test_a_target_that_goes_down_gives_one_alert_in_time(self):
+        self.goes_down("down")
+
+    def test_also_when_the_coordinator_dies_with_the_target(self):
+        self.goes_down("together", 0)
+
+    def test_also_when_the_coordinator_dies_while_the_failures_are_counted(self):
+        self.goes_down("meanwhile", PERIOD * (THRESHOLD - 1))
+
+    def test_a_checker_that_dies_is_replaced_without_an_alert(self):
+        self.watch_target("replaced")
+        victim = next(name for name in self.votes("replaced") if name != self.cluster.coordinator())
+        self.cluster.kill_node(victim)
+        self.wait(lambda: self.votes("replaced") == {name: "passing" for name in self.cluster.nodes if name != victim},
+                  "three other checkers", 10)
+        self.assertEqual(self.changes("replaced"), [])
+
+    def test_uptime_survives_an_election_and_a_restart_of_all_nodes(self):
+        flag = self.write("flag", "")
+        self.apply_checks({"kept": {"file": {"path": str(flag)}, "periodSeconds": 0.1, "timeoutSeconds": 10}}, "--wait")
+        flag.unlink()
+        self.wait(lambda: self.check("kept")["uptime_24h"] < 0.5, "more downtime than uptime")
+        flag.touch()
+        before = self.wait_state("kept", "passing")
+        for victims in ([self.cluster.coordinator()], list(self.cluster.nodes)):
+            self.cluster.kill_node(*victims)
+            self.cluster.restore()
+            self.wait(lambda: len(self.votes("kept")) == 4, "every node to report")
+            after = self.wait_state("kept", "passing")
+            for window in ("uptime_24h", "uptime_30d"):
+                self.assertTrue(before[window] < after[window] < 1, (before, after))
+        self.assertRegex(self.muster("checks", "kept"), r"Uptime: +\d\d?\.\d\d% in 24 hours")
+
+    def test_each_node_has_its_own_state_and_warnings_and_unknown_states_are_told(self):
+        for node, code in (("n1", 0), ("n2", 1), ("n3", 3)):
+            self.write(node, str(code))
+        self.apply_checks({"each": {"exec": {"command": ["/bin/sh", "-c", f"exit $(cat {self.here}/$MUSTER_NODE)"]},
+                                    "periodSeconds": 0.2, "timeoutSeconds": 10, "constraints": ["role == master"]},
+                           "nowhere": {"icmp": {"host": TARGET}, "constraints": ["role == none"]}})
+        self.told("CheckWarning", "each", node="n2")
+        self.told("CheckUnknown", "each", node="n3")
+        self.assertEqual(self.votes("each"), {"n1": "passing", "n2": "warning", "n3": "unknown"})
+        self.assertIn("no node can run it", self.told("CheckUnknown", "nowhere")[1]["annotations"]["description"])
+        self.assertIn("deleted", self.muster("check", "delete", "each"))
+        self.told("CheckWarning", "each", "resolved")
+        self.wait(lambda: self.check_metric("n2", "probe_success", "each") is None, "n2 to drop the check")
+
+    def test_a_plugin_with_a_count_votes_and_a_unix_socket_does_not(self):
+        self.apply_checks({"plugin": {"exec": {"command": ["/bin/true"]}, "from": {"count": 3}},
+                           "socket": {"tcpSocket": {"socket": "/no/socket"}}})
+        self.assertEqual({name: one["per_node"] for name, one in self.checks().items()},
+                         {"plugin": False, "socket": True})
+
+    def test_actions_repair_on_the_node_concerned_and_give_up(self):
+        def script(text):
+            return ["/bin/sh", "-c", text]
+        flag = self.here / "flag"
+        self.apply_checks({
+            "repaired": {"file": {"path": str(flag)}, "onFailure": {"attempts": 1, "run": script(
+                f"(while kill -0 $$; do sleep 0.1; done; sleep 0.3; echo a daemon writes; touch {flag}) &")}},
+            "restarted": {"unit": {"name": "dead"}, "onFailure": {"restartUnit": "dead"}},
+            "hopeless": {"file": {"path": "/no/file"}, "onFailure": {
+                "run": script(f'echo "$MUSTER_NODE $MUSTER_CHECK $MUSTER_CHECK_MESSAGE" >> {self.notes}'),
+                "attempts": 2, "interval": "1d"}}},
+            periodSeconds=0.1, timeoutSeconds=10, on="every node", constraints=["node == n2"])
+        self.wait_state("repaired", "passing")
+        self.wait_state("restarted", "passing")
+        self.cluster.wait_event("check-action", self.since, "check/hopeless", "given up after 2 attempts")
+        self.assertEqual(self.notes.read_text(), 2 * "n2 hopeless it does not exist\n")
+
+    def test_a_node_that_forbids_programs_as_root_runs_none(self):
+        note = ["/bin/sh", "-c", f"id -un >> {self.notes}"]
+        self.apply_checks({"root": {"exec": {"command": note}},
+                           "action": {"file": {"path": "/no/file"}, "onFailure": {"run": note}},
+                           "nobody": {"exec": {"command": note}, "user": "nobody"}},
+                          periodSeconds=0.2, timeoutSeconds=10, constraints=["node == n4"])
+        self.wait_state("root", "unknown", "allow")
+        self.wait_state("nobody", "passing")
+        self.cluster.wait_event("check-action", self.since, "check/action", "allow_root_workloads")
+        self.assertEqual(set(self.notes.read_text().split()), {"nobody"})
+
+    def test_a_heartbeat_fails_without_pings_and_passes_with_one(self):
+        self.apply_checks({"backup": {"heartbeat": {}, "periodSeconds": 1, "timeoutSeconds": 0.5}})
+        self.assertIn("never pinged", self.told("CheckFailed", "backup")[1]["annotations"]["description"])
+        self.apply_checks({"backup": {"heartbeat": {}, "periodSeconds": 3, "timeoutSeconds": 1}})
+        pinged = time.time()
+        self.muster("check", "ping", "backup", node="n4")
+        self.cluster.wait_event("check-passing", self.since, "check/backup")
+        self.assertGreater(self.wait_state("backup", "failing", "no ping since")["since_ms"] / 1000, pinged + 3.9)
+        self.assertIn("no check", self.muster("check", "ping", "other", status=3))
+
+
+class Steady(Checking, unittest.TestCase):
+    def test_ten_thousand_steady_checks_cause_no_writes(self):
+        self.prepare()
+        self.cluster = self.enterContext(harness.Cluster(masters=3, workers=0, label="steady")).start()
+        targets = self.enterContext(Targets(self.cluster.network + "200"))
+        self.cluster.wait_whole()
+        keys = {"httpGet": {"url": targets.url("/ok")}, "from": {"count": 1}, "periodSeconds": 5 * harness.SCALE,
+                "timeoutSeconds": 30}
+
+        def post(first):
+            text = documents({f"c{i}": keys for i in range(first, first + 250)})
+            self.wait(lambda: harness.request(self.cluster.nodes[self.cluster.coordinator()].address, "POST",
+                                              "/v1/checks", text, timeout=60).status == 200, "checks to be stored", 120)
+        with futures.ThreadPoolExecutor(20) as pool:
+            list(pool.map(post, range(0, 10_000, 250)))
+        self.assertEqual([one["state"] for one in self.results(60).values()], 10_000 * ["passing"])
+        before, served = self.check("c0"), targets.requests()
+        self.cluster.wait_for(lambda: targets.requests() > served + 20_000, "two more runs of each", 60, 0.2)
+        after = self.check("c0")
+        self.assertEqual(after["index"], before["index"])
+        self.assertGreater(after["nodes"][0]["ran_at_ms"], before["nodes"][0]["ran_at_ms"])
+
+
+if __name__ == "__main__":
+    unittest.main()

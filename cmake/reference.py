@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import itertools
 import json
 import pathlib
 import re
@@ -31,6 +32,8 @@ GENERATED = re.compile(f"{re.escape(BEGIN)}.*?{re.escape(END)}", re.S)
 
 SMALLEST_SETTINGS = {"node": {"name": "n1"}, "masters": [{"name": "n1", "rpc": "127.0.0.1:7947"}]}
 SMALLEST_WORKLOAD = {"name": "web", "command": ["/bin/true"]}
+SMALLEST_CHECK = {"kind": "Check", "name": "root", "file": {"path": "/"}}
+CHECK_EXAMPLE = "systemd/examples/check.yaml"
 NO_KEY = "no-such-key-anywhere"
 LITERAL = r'"(?:\\.|[^"\\])*"'
 
@@ -144,7 +147,18 @@ def metrics() -> str:
         rows.append((code(name), kind.lower(), names, markdown(json.loads(description))))
     if len(rows) != text.count('"muster_'):
         raise Incomplete("collector/exposition/declarations.cpp has rows that cmake/reference.py cannot read")
-    return table(("metric", "type", "labels", "description"), sorted(rows))
+    return table(("metric", "type", "labels", "description"), sorted(rows)) + check_metrics()
+
+
+def check_metrics() -> str:
+    text = source("agent/api/check_metrics.cpp")
+    rows = {(code(name), markdown(json.loads(description)))
+            for name, description in re.findall(rf'{{\s*"((?:muster|probe)_\w+)",\s*({LITERAL})', text)}
+    if {name for name, _ in rows} != set(map(code, re.findall(r'"((?:muster|probe)_\w+)"', text))):
+        raise Incomplete("agent/api/check_metrics.cpp has rows that cmake/reference.py cannot read")
+    return "## Metrics of checks\n\n" + paragraph(
+        "Each has the labels `check` and `target`. A node reports the checks that it runs. The `probe_*` metrics have "
+        "the names of blackbox_exporter.") + table(("metric", "description"), sorted(rows))
 
 
 # --- Keys ----------------------------------------------------------------------------------------
@@ -174,9 +188,14 @@ def known_keys(smallest: dict[str, Any], check: Callable[[pathlib.Path], str]) -
         file = pathlib.Path(directory, "asked.yaml")
         while level:
             below = []
-            for value in ({NO_KEY: 1}, [{NO_KEY: 1}]):  # a mapping, or a list of them
+            # Each probe of a workload has a file to itself, because muster shows only the first problems of a file.
+            groups: dict[str, list[str]] = {}
+            for path in level:
+                root = path.partition(".")[0]
+                groups.setdefault(root if root in ("startup", "liveness", "readiness") else "", []).append(path)
+            for value, paths in itertools.product(({NO_KEY: 1}, [{NO_KEY: 1}]), groups.values()):  # a mapping, a list
                 document = copy.deepcopy(smallest)
-                for path in level:
+                for path in paths:
                     if path:
                         put(document, path, copy.deepcopy(value), lists)
                     else:
@@ -188,7 +207,7 @@ def known_keys(smallest: dict[str, Any], check: Callable[[pathlib.Path], str]) -
                         lists.add(path.strip("."))
                     if not path.endswith("routes."):  # routes of alerts contain routes, without end
                         below += [path + name for name in names.split(", ")]
-            level = sorted(set(below) - found)
+            level = sorted(set(below) - found - {"kind"})  # which says what the other keys are
             found |= set(below)
     return found
 
@@ -229,17 +248,22 @@ def annotated(file: str) -> Iterator[Key]:
         comment = []
 
 
+def described_as(path: str) -> str:
+    """Keys that several probes, or several kinds of probe, share are described once."""
+    shared = r"\b(?:tcpSocket|tls|grpc|icmp|dns)(?=\.(\w+ResponseTime|verifyCertificate|caFile|serverName|\w+Days)$)"
+    return re.sub(shared, "httpGet", re.sub(r"^(startup|readiness)\.", "liveness.", path))
+
+
 def key_tables(binary: str, smallest: dict[str, Any], *files: str) -> str:
     def check(file: pathlib.Path) -> str:
         return subprocess.run([binary, "validate", "-f", file], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               text=True, check=False, timeout=60).stdout
 
-    # The three probes have the same keys, which are described once.
-    known = {re.sub(r"^(startup|readiness)\.", "liveness.", path) for path in known_keys(smallest, check)}
+    known = set(map(described_as, known_keys(smallest, check)))
     keys = [key for file in files for key in annotated(file)]
     paths = {key.path for key in keys}
-    if known - paths:
-        raise Incomplete(f"{files[0]} has no comment for {', '.join(sorted(known - paths))}")
+    if missing := known - paths - {f"liveness.{key.path}" for key in annotated(CHECK_EXAMPLE)}:
+        raise Incomplete(f"{files[0]} has no comment for {', '.join(sorted(missing))}")
     if paths - known:
         raise Incomplete(f"{files[0]} describes keys that muster does not read: {', '.join(sorted(paths - known))}")
     text = ""
@@ -254,6 +278,7 @@ def outdated(binary: str) -> dict[pathlib.Path, str]:
     """The pages that differ from their sources, each with its new text."""
     generated = {
         "commands.md": commands(binary),
+        "check-keys.md": key_tables(binary, SMALLEST_CHECK, CHECK_EXAMPLE),
         "events.md": events(),
         "metrics.md": metrics(),
         "settings.md": key_tables(binary, SMALLEST_SETTINGS, "systemd/muster.yaml"),

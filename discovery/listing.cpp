@@ -142,12 +142,17 @@ void Listing::follow_external(const std::string& workload, const ClusterState& s
   const std::string service = listed_as(state, workload);
   if (service.empty()) return;
   const WorkloadSpec& spec = state.workloads.at(workload).spec;
+  const bool is_probed = state.version >= kChecksSince && !endpoint_checks(spec).empty();
   for (const Address& address : spec.external) {
     const auto check = state.checks.find(endpoint_check_name(workload, address));
-    const bool fails = check != state.checks.end() && check->second.state == CheckState::Failing;
+    const bool exists = check != state.checks.end();
+    const bool waits = exists ? !check->second.has_result() : is_probed;
+    const bool fails = exists && check->second.state == CheckState::Failing;
     put(service, id_of(workload, address),
         {workload, "", address, weight_of(spec),
-         fails ? EndpointState::NotReady : EndpointState::Ready});
+         waits   ? EndpointState::Starting
+         : fails ? EndpointState::NotReady
+                 : EndpointState::Ready});
   }
 }
 

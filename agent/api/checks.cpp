@@ -74,7 +74,10 @@ json check_nodes(const CheckRecord& record, const MasterView& master) {
   };
   each_observation(
       master.checks, record.spec.name, [&](const NodeName& node, const CheckObservation& seen) {
-        add(node, seen.absent ? CheckReport{.decided = true, .message = "the node is down"}
+        add(node, seen.absent ? CheckReport{.decided = true,
+                                            .message = record.spec.on_failure
+                                                           ? "the node is down or in maintenance"
+                                                           : "the node is down"}
                               : seen.report);
       });
   if (master.coordinating) return nodes;

@@ -35,6 +35,11 @@ Users users_of(const ClusterState& state, bool secrets) {
     for (const std::string& name : alerts->second.versions.back().secrets)
       users.of_name[name].insert(std::string(kAlertsSet));
   }
+  for (const auto& [name, check] : state.checks) {
+    for (const std::string& secret :
+         secrets ? secrets_of(check.spec.probe) : std::set<std::string>())
+      users.of_name[secret].insert("check " + name);
+  }
   const Rollout& rollout = state.rollout;
   const std::string agents(kAgentsSet);
   if (secrets || rollout.stage == Stage::None) return users;

@@ -79,6 +79,10 @@ Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
 }
 
 Result<Plan> plan_for(const AgentClient& client, const CheckSpec& spec) {
+  for (const std::string& secret : secrets_of(spec.probe)) {
+    if (const auto known = client.get("/v1/secrets/" + secret); !known)
+      return tl::unexpected(known.error());
+  }
   const auto answer = client.get("/v1/checks/" + spec.name);
   if (!answer && answer.error().code != Code::NotFound) return tl::unexpected(answer.error());
   const json body = answer ? read_json(*answer) : json();

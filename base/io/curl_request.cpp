@@ -139,6 +139,8 @@ bool CurlRequest::prepare() {
   set(CURLOPT_SOCKOPTFUNCTION, &CurlRequest::on_socket);
   set(CURLOPT_SOCKOPTDATA, this);
   set(CURLOPT_PRIVATE, this);
+  // From one redirect to the next, in memory.
+  if (request_.follow_all_redirects) set(CURLOPT_COOKIEFILE, "");
   if (request_.connect_only) {
     set(CURLOPT_CONNECT_ONLY, 1L);
   } else {
@@ -198,6 +200,8 @@ bool CurlRequest::set_headers() {
              "\" is not a name and a value on one line");
       return false;
     }
+    // Who accepts an encoding gets the body decoded.
+    if (curl_strequal(name.c_str(), "Accept-Encoding") != 0) set(CURLOPT_ACCEPT_ENCODING, "");
     // Without a value, libcurl wants a semicolon; with a colon it would drop the header.
     lines.push_back(name);
     lines.back().append(value.empty() ? ";" : ": ").append(value);
@@ -411,7 +415,8 @@ bool CurlRequest::follow_anywhere(const std::string& target) {
   }
   if (trusted) return true;
   std::erase_if(request_.headers, [](const auto& header) {
-    return header.first != "User-Agent" && header.first != "Connection";
+    return header.first != "User-Agent" && header.first != "Connection" &&
+           header.first != "Accept-Encoding";
   });
   headers_.reset();
   return set_headers();

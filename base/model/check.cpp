@@ -113,6 +113,7 @@ std::vector<CheckSpec> endpoint_checks(const WorkloadSpec& workload) {
                                       .workload = workload.name});
     if (has_own || probe->host.empty()) check.probe.host = endpoint.host;
     if (probe->port == 0) check.probe.port = endpoint.port;
+    check.probe.initial_delay = {};  // nothing is starting
   }
   return checks;
 }

@@ -86,6 +86,12 @@ ClusterState found_anew(ClusterState state, const Founder& founder) {
   abandon_unstarted_tasks(state);
   hold_unstarted_workloads(state);
   state.restored_at = founder.now;
+  // The pings since the snapshot are lost, so heartbeat checks wait anew.
+  for (const auto checks = state.checks; const auto& [name, check] : checks) {
+    if (check.spec.probe.kind != ProbeKind::Heartbeat) continue;
+    state.checks[name].pinged_at = {};
+    state.checks[name].applied_at = founder.now;
+  }
   state.leases.clear();
   std::vector<std::string> to_join;
   for (const auto& [id, token] : std::as_const(state.tokens)) {

@@ -38,12 +38,14 @@ Applying::Said Applying::operator()(const PutCheck& c) {
                                     ", which does not exist: create it with `muster secret put`");
   }
   CheckRecord& record = state_.checks[spec.name];
-  if (is_new) record.since = at_;
+  // No node would correct the state that it had.
+  const bool becomes_heartbeat =
+      spec.probe.kind == ProbeKind::Heartbeat && record.spec.probe.kind != ProbeKind::Heartbeat;
+  if (becomes_heartbeat) record = {};
+  if (is_new || becomes_heartbeat) record.since = at_;
   if (spec.probe.kind != ProbeKind::Heartbeat) record.pinged_at = {};
   // Otherwise each change would postpone the failure of a heartbeat check that was never pinged.
-  if (is_new || spec.probe.kind != ProbeKind::Heartbeat ||
-      record.spec.probe.kind != spec.probe.kind)
-    record.applied_at = at_;
+  if (becomes_heartbeat || spec.probe.kind != ProbeKind::Heartbeat) record.applied_at = at_;
   record.spec = spec;
   record.version = index_;
   if (spec.workload.empty())

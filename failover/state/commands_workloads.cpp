@@ -113,6 +113,10 @@ Applying::Said Applying::operator()(const RestartWorkload& c) {
   WorkloadRecord* record = state_.workloads.edit(c.name);
   if (record == nullptr) return no_workload(c.name);
   if (record->spec.job) return (*this)(SteerJob{c.name, JobOrder::Start});
+  if (record->spec.driver == kNoDriver)
+    return fail(Code::Conflict,
+                "workload " + c.name +
+                    " has no command: muster only probes its program, and cannot restart it");
   const std::string text = events_.announce("workload-restarted", {"workload", c.name},
                                             {{"revision", std::to_string(record->revision + 1)}});
   if (keeps_revisions()) {

@@ -144,7 +144,7 @@ void CheckRunner::count(Check& check, ProbeResult result, Instant now) {
 bool CheckRunner::advance_state(Check& check, CheckState seen) {
   const CheckSpec& spec = check.order->spec;
   CheckReport& told = check.report;
-  // An endpoint gets traffic until its check fails, so its first result counts at once.
+  // An endpoint gets no traffic before its first state, so its first result counts at once.
   const bool at_once = !told.decided && !spec.workload.empty();
   const int failures = at_once ? 1 : spec.probe.failure_threshold;
   const int successes = at_once ? 1 : spec.probe.success_threshold;

@@ -30,7 +30,8 @@ bool CheckerChoice::follow(const ClusterState& state) {
                   node.info.takes_root_workloads,
                   node.state == NodeState::Alive && !node.cut_off && !node.leaves()};
     Candidate& known = candidates_[is->first];
-    changed = changed || known != now;
+    changed =
+        changed || known != now || was == nullptr || was->second.maintenance != node.maintenance;
     known = std::move(now);
   });
   nodes_ = state.nodes;
@@ -59,7 +60,9 @@ std::vector<Checker> CheckerChoice::choose(const CheckSpec& spec) const {
   for (const auto& entry : candidates_) {
     const auto& [name, node] = entry;
     if (!suits(name, node, spec)) continue;
-    if (!wanted) chosen.push_back({name, !node.present});
+    // Its action would restart what an operator has stopped.
+    const bool is_paused = spec.on_failure && nodes_.at(name).maintenance != Maintenance::None;
+    if (!wanted) chosen.push_back({name, !node.present || is_paused});
     if (wanted && node.present) ranked.emplace_back(mixed(seed ^ node.hash), &entry);
   }
   // Round by round, the best one of each zone.

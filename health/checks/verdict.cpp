@@ -20,7 +20,9 @@ Poll poll_of(const CheckRecord& record, const CheckObservations& observations) {
         const CheckReport& report = seen.report;
         if (seen.absent) {
           poll.votes.push_back(
-              {std::move(node), CheckState::Unknown, "the node is down", "", true});
+              {std::move(node), CheckState::Unknown,
+               record.spec.on_failure ? "the node is down or in maintenance" : "the node is down",
+               "", true});
         } else if (report.decided) {
           poll.votes.push_back({std::move(node), report.state, report.message, report.action});
         } else {
@@ -97,7 +99,9 @@ std::optional<CheckChange> by_pings(const CheckRecord& record, WallTime now, Che
   if (!overdue && !pinged) return std::nullopt;
   change.state = overdue ? CheckState::Failing : CheckState::Passing;
   if (overdue)
-    change.reason = pinged ? "no ping since " + utc_text(record.pinged_at) : "it was never pinged";
+    change.reason = pinged ? "no ping since " + utc_text(record.pinged_at)
+                    : record.state == CheckState::Passing ? "no ping since the restore"
+                                                          : "it was never pinged";
   return change;
 }
 

@@ -52,6 +52,13 @@ bool is_good_status(const ProbeOrder& order, int status) {
   });
 }
 
+// In a pattern, `.` matches no byte that is not UTF-8, such as a letter of ISO 8859-1.
+std::string as_utf8(std::string text) {
+  for (std::size_t at = 0; (at += utf8_length(std::string_view(text).substr(at))) < text.size();)
+    text[at] = '?';
+  return text;
+}
+
 // The body is never quoted: it may hold anything.
 void judge_body(const ProbeOptions& options, const HttpOutcome& outcome, ProbeResult& result) {
   bool mismatch = false;
@@ -59,7 +66,7 @@ void judge_body(const ProbeOptions& options, const HttpOutcome& outcome, ProbeRe
     if (text.empty()) return;
     const Result<Pattern> pattern = compile(text);
     if (!pattern) return result.worsen(CheckState::Unknown, pattern.error().text);
-    if (is_found(*pattern, outcome.body) == wanted) return;
+    if (is_found(*pattern, as_utf8(outcome.body)) == wanted) return;
     mismatch = true;
     const std::string part = outcome.body_bytes > outcome.body.size()
                                  ? "the first " + size_text(outcome.body.size()) + " of the body"
@@ -77,7 +84,8 @@ ProbeResult judge_http(const ProbeOrder& order, const HttpOutcome& outcome) {
   const std::string status = "status " + std::to_string(outcome.status);
   if (!outcome.redirect.empty() && is_on(options.follow_redirects, order.for_check))
     return failed(status + " would send the request's body to another host");
-  if (!is_good_status(order, outcome.status)) return failed(status);
+  if (!is_good_status(order, outcome.status))
+    return failed(status + (order.for_check && outcome.redirects != 0 ? " after a redirect" : ""));
   if (order.for_check && outcome.truncated)
     return failed("the body is longer than " +
                   size_text(kMatchedBodyBytesMax + kDrainedBodyBytesMax));
@@ -147,6 +155,8 @@ void ask_http(const ProbeOrder& order, HttpRequest& request) {
   request.follow_same_host_redirects = options.follow_redirects == Switch::Default;
   const bool matches = !options.pattern.empty() || !options.forbidden_pattern.empty();
   if (matches) request.body_bytes_max = kMatchedBodyBytesMax;
+  if (matches && header_of(request, "accept-encoding") == nullptr)
+    request.headers.emplace_back("Accept-Encoding", "identity");  // some servers compress anyway
   if (!order.for_check) return;
   if (!matches) request.body_bytes_max = 0;
   request.drained_bytes_max = kMatchedBodyBytesMax + kDrainedBodyBytesMax - request.body_bytes_max;

@@ -82,7 +82,8 @@ void judge_certificate(const ProbeSpec& probe, WallTime earliest, WallTime verif
   const bool is_about_it = probe.kind == ProbeKind::Tls;
   const WallTime ends = verified != WallTime{} ? verified : earliest;
   const std::string text =
-      (ends > now ? "the certificate expires at " : "the certificate expired at ") + utc_text(ends);
+      std::string(verified != WallTime{} ? "the certificate chain" : "a certificate that it sent") +
+      (ends > now ? " expires at " : " expired at ") + utc_text(ends);
   if (is_about_it && result.state == CheckState::Passing) result.message = text;
   const std::uint32_t warn_days =
       is_about_it && options.warn_days == 0 ? kDefaultWarnDays : options.warn_days;

@@ -1,5 +1,6 @@
 """Servers for checks to examine: nginx, unbound, gRPC and scripted TCP servers, all on one address."""
 import contextlib
+import gzip
 import os
 import pathlib
 import socket
@@ -30,6 +31,9 @@ LOCATIONS = """
     location = /post { set $got $request_method$content_length; if ($got != POST5) { return 405; } return 200; }
     location = /private { if ($http_authorization != "Bearer s3cret") { return 401; } return 200; }
     location = /host { if ($host != shop.test) { return 421; } return 200; }
+    location = /cookie { if ($cookie_seen) { return 200; } add_header Set-Cookie seen=1; return 302 /cookie; }
+    location = /latin { root .; }
+    location = /packed { root .; add_header Content-Encoding gzip; }
     location = /count { stub_status; }
 """
 RECORDS = ("shop.test. A 192.0.2.7", "shop.test. MX 10 mail.test.", "7.2.0.192.in-addr.arpa. PTR a.test.")
@@ -162,6 +166,8 @@ class Targets(contextlib.ExitStack):
             chain.write((self.directory / "intermediate.pem").read_text())
 
     def start_nginx(self):
+        (self.directory / "latin").write_text("für", "latin-1")
+        (self.directory / "packed").write_bytes(gzip.compress(100 * b"error "))
         servers = [f"listen {self.address}:{WEB} backlog=4096;"] + [
             f"listen {self.address}:{port} ssl; ssl_certificate {name}.pem; ssl_certificate_key {name}.key;"
             for name, port in TLS.items()]

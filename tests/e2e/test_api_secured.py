@@ -229,14 +229,15 @@ class SecuredApi(Described, SecuredCase):
         self.check("POST", "/v1/tokens", {"role": "ping", "check": "none"}, 404)
         made = self.body("POST", "/v1/tokens", {"role": "ping", "check": "backup"})
         self.ask("token", "create", "--role", "ping", "--check", "other", status=0)
+        sources = (f"127.11.{i // 200}.{i % 200 + 1}" for i in range(50_000))  # one that fails often must wait
 
         def status(method, path, node="n4"):
-            return self.answer_to(method, path, node=node, token=made["token"]).status
+            return self.answer_to(method, path, node=node, token=made["token"], source=next(sources)).status
         self.wait(lambda: status("POST", "/v1/checks/backup/ping") == 200, "the ping token to be accepted")
         self.assertEqual([status("POST", "/v1/checks/other/ping"), status("GET", "/v1/checks/backup"),
                           status("DELETE", "/v1/checks/backup"), status("GET", "/v1/status", "n1"),
                           status("GET", "/metrics"), status("POST", "/v1/checks/backup/ping", "n1")],
-                         [403, 403, 403, 403, 403, 200])
+                         [401, 401, 401, 401, 401, 200])
         self.check("POST", "/v1/checks/{name}/ping", name="other", node="n4")
         self.wait(lambda: {one["state"] for one in self.body("GET", "/v1/checks")["checks"]} == {"passing"},
                   "the checks to pass")

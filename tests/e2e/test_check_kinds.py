@@ -51,6 +51,8 @@ def http_situations(at):
         "authorized": http(at.url("/private"), True, **header("Authorization", "Bearer s3cret")),
         "unauthorized": http(at.url("/private"), False),
         "host-header": http(at.url("/host"), True, **header("Host", "shop.test")),
+        "cookie": http(at.url("/cookie"), True),
+        "latin-1": http(at.url("/latin"), True, {"fail_if_body_not_matches_regexp": ["f.r"]}, bodyMatches="f.r"),
         "refused": http(f"http://{at.address}:{CLOSED}/", False),
         "unknown-host": http("http://nowhere.invalid/", False),
         **{f"http-{name}": http(script(name), False) for name in ("hang", "drip", "close", "greet")},
@@ -180,6 +182,7 @@ class Kinds(Checking, unittest.TestCase):
             ("warning", "expires at", "httpGet", {"url": at.url("/ok", "soon"), "caFile": at.ca, "warnDays": 6}),
             ("failing", "expires at", "tls", {**tls, "port": TLS["soon"], "failDays": 6}),
             ("unknown", "/no/ca.pem", "tls", {**tls, "port": TLS["good"], "caFile": "/no/ca.pem"}),
+            ("failing", "the body matches", "httpGet", {"url": at.url("/packed"), "bodyNotMatches": "(error ){9}"}),
             ("failing", "knows no service", "grpc", {"host": lan.OWN, "port": 7100, "service": "other"}),
             ("failing", "it is inactive", "unit", {"name": "dead"}),
             ("failing", "no such unit", "unit", {"name": "gone.service"}),
@@ -292,12 +295,15 @@ class EveryKey(Checking, unittest.TestCase):
 
     def test_every_key_works_in_a_check_and_in_each_probe_of_a_workload(self):
         probes = self.targets.passing_probes()
+        file = self.write("early.yaml", documents({"early": probes[2]}))
+        self.assertIn("bearer", self.muster("apply", "--dry-run", "-f", file, status=3))
         for name, value in SECRETS.items():
             self.secret(name, value)
         timing = {"initialDelaySeconds": 0.1, "periodSeconds": 1, "timeoutSeconds": 10, "successThreshold": 1,
                   "failureThreshold": 2}
         said = self.apply_checks({f"c{i}": probe for i, probe in enumerate(probes)}, "--wait", **timing)
         self.assertEqual(said.count(": passing"), len(probes), said)
+        self.assertRegex(self.muster("secret", "list"), r"bearer .*check c2")
         self.assertIn("is used by check", self.muster("secret", "delete", "ping", status=1))
         for i, probe in enumerate(probes):
             roles = dict.fromkeys(("startup", "liveness", "readiness"), {**probe, **timing})

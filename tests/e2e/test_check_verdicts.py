@@ -12,8 +12,10 @@ from receiver import Receiver
 
 TARGET = f"{lan.NETWORK}200"
 PERIOD, THRESHOLD, TIMEOUT = 1, 3, 1
-SETTINGS = f"""alerts: {{builtin_rules: false, receivers: [{{name: hook, url: "http://{lan.OWN}:9093/alerts"}}]}}
-failover: {{flaps: 0, brake_percent: 100}}
+SETTINGS = "failover: {flaps: 0, brake_percent: 100}\n"
+ALERTS = f"""builtin_rules: false
+route: {{receiver: hook, group_by: ['...']}}  # no alert waits for the group_interval of another
+receivers: [{{name: hook, webhook_configs: [{{url: "http://{lan.OWN}:9093/alerts"}}]}}]
 """
 
 
@@ -33,6 +35,7 @@ class Verdicts(Checking, unittest.TestCase):
     def setUp(self):
         self.prepare()
         self.cluster.restore()
+        self.muster("alerts", "apply", "-f", self.write("alerts.yaml", ALERTS))
         self.since = self.cluster.last_event()
         self.addCleanup(self.delete_checks)
         self.addCleanup(self.cluster.restore)
@@ -162,6 +165,19 @@ class Verdicts(Checking, unittest.TestCase):
         self.cluster.wait_event("check-action", self.since, "check/hopeless", "given up after 2 attempts")
         self.assertEqual(self.notes.read_text(), 2 * "n2 hopeless it does not exist\n")
 
+    def test_a_node_in_maintenance_runs_no_action_until_it_is_back(self):
+        flag = self.write("flag", "")
+        self.apply_checks({"paused": {"file": {"path": str(flag)}, "onFailure": {"run": ["touch", str(flag)]}}},
+                          "--wait", periodSeconds=0.1, timeoutSeconds=10, constraints=["node == n2"])
+        self.muster("node", "cordon", "n2")
+        self.addCleanup(self.muster, "node", "uncordon", "n2")
+        self.wait_state("paused", "unknown", "maintenance")
+        self.wait(lambda: self.check_metric("n2", "probe_success", "paused") is None, "n2 to drop the check")
+        flag.unlink()
+        self.muster("node", "uncordon", "n2")
+        self.wait(flag.exists, "the action")
+        self.assertEqual(self.receiver.alerts("CheckUnknown", check="paused"), [])
+
     def test_a_node_that_forbids_programs_as_root_runs_none(self):
         note = ["/bin/sh", "-c", f"id -un >> {self.notes}"]
         self.apply_checks({"root": {"exec": {"command": note}},
@@ -182,6 +198,12 @@ class Verdicts(Checking, unittest.TestCase):
         self.cluster.wait_event("check-passing", self.since, "check/backup")
         self.assertGreater(self.wait_state("backup", "failing", "no ping since")["since_ms"] / 1000, pinged + 3.9)
         self.assertIn("no check", self.muster("check", "ping", "other", status=3))
+
+    def test_a_failing_check_that_becomes_a_heartbeat_waits_for_its_first_ping(self):
+        self.apply_checks({"changed": {"file": {"path": "/no/file"}, "failureThreshold": 1}})
+        self.wait_state("changed", "failing")
+        self.apply_checks({"changed": {"heartbeat": {}, "periodSeconds": 3600}})
+        self.assertEqual(self.check("changed")["message"], "waiting for the first ping")
 
 
 class Steady(Checking, unittest.TestCase):

@@ -1,6 +1,7 @@
 """Programs that muster probes and does not run: external endpoints, and workloads without a command."""
 import json
 import signal
+import socket
 import unittest
 
 import lan
@@ -46,6 +47,18 @@ class ProbedServices(Checking, unittest.TestCase):
         self.wait_listed("far", "n2", "n3")
         self.cluster.remove("far")
         self.wait(lambda: not self.checks(), "its checks to be deleted")
+
+    def test_a_new_external_endpoint_is_not_ready_before_its_first_result(self):
+        silent = self.enterContext(socket.create_server((lan.OWN, 0)))
+        self.cluster.apply(json.dumps({"name": "new", "external": [f"{lan.OWN}:{silent.getsockname()[1]}"],
+                                       "readiness": {**PROBE, "timeoutSeconds": 600}}))
+        first = self.wait(lambda: self.checks() and self.cluster.get("/v1/services/new")["endpoints"], "its endpoint")
+        self.assertEqual([one["ready"] for one in first], [False])
+
+    def test_a_forgotten_command_is_pointed_out(self):
+        file = self.write("web.yaml", json.dumps({"name": "web", "port": 8080, "readiness": PROBE}))
+        self.assertIn("muster starts nothing", self.run_muster("apply", "-f", file).stderr)
+        self.assertIn("cannot restart it", self.muster("restart", "web", status=1))
 
     def test_an_external_endpoint_may_be_a_host_name(self):
         self.cluster.apply(json.dumps({"name": "db", "external": ["db.example:5432"]}))

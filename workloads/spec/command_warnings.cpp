@@ -45,6 +45,12 @@ std::vector<std::string> command_warnings(const WorkloadSpec& spec) {
     warnings.push_back(key + " of " + spec.name + " is run without a shell, so " +
                        in_quotes(syntax) + " is passed as it is: write [/bin/sh, -c, \"...\"]");
   };
+  // It could be placed on any node, so its command was probably forgotten.
+  if (spec.driver == kNoDriver && !spec.on_every_node && spec.constraints.empty()) {
+    warnings.push_back(spec.name +
+                       " has no command, so muster starts nothing and only probes it: add command, "
+                       "or select the nodes of the program with constraints");
+  }
   check("command", spec.command);
   check("postStart", spec.post_start);
   check("preStop", spec.pre_stop);

@@ -121,10 +121,11 @@ void CheckDispatch::assign(const std::string& name) {
                             known->second.absent == absent;
     if (!is_current) observations_.put(key, {.report = {.stamp = stamp}, .absent = absent});
     changed = changed || !is_current;
-    const StreamId stream = absent ? 0 : checker_stream(sessions_, node);
+    const StreamId stream = checker_stream(sessions_, node);
     if (stream == 0 || observations_.at(key).ordered_on == stream) continue;
     observations_.edit(key)->ordered_on = stream;
-    outbox_of(stream).run.push_back(order_of(spec));
+    absent ? outbox_of(stream).stop.push_back(name)
+           : outbox_of(stream).run.push_back(order_of(spec));
   }
   if (changed) to_judge_.insert(name);
 }

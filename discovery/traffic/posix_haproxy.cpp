@@ -76,7 +76,9 @@ Status PosixHaproxy::start() {
   launch.workload = kRouterService;
   launch.timeout = kEndPatience;
   if (Status cut = workloads::rotate_if_larger(launch.start.output_path, 0, 1); !cut) return cut;
-  const auto launched = launcher_->launch(std::move(launch));
+  auto launched = launcher_->launch(launch);
+  // The agent's sweep of empty control groups may have taken the new one before it was entered.
+  if (!launched && launched.error().code != Code::NotFound) launched = launcher_->launch(launch);
   if (!launched && launched.error().code == Code::NotFound) {
     return fail(Code::NotFound, "haproxy is not there: install it");
   }

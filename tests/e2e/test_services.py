@@ -121,7 +121,8 @@ class Lists(Case):
         for spec, words in (
                 (external("b", ["10.0.0.2:80"], routes=[{"host": "shop.example", "path": "/api"}]), "by workload shop"),
                 (external("b", ["10.0.0.2:81"], name="shop"), "port 80 by workload shop"),
-                (external("b", ["db.example:80"]), "not a numeric address"),
+                (external("b", ["db.example:80"], address="auto"), "needs a numeric address"),
+                (external("b", ["10.0.0.256:80"]), "not a host name or numeric address"),
                 (external("b", ["224.0.0.1:80"]), "is a multicast or reserved address"),
                 (external("b", ["10.0.0.2:80"], name="a..b"), "two dots in a row"),
                 (external("b", ["10.0.0.2:80"], weight=257), "from 1 to 256"),
@@ -193,7 +194,8 @@ class Dns(Case):
         self.assertGreaterEqual(metric(self.cluster, "n1", 'muster_dns_queries_total{rcode="NXDOMAIN",type="A"}'), 3)
 
     def test_that_one_kind_of_address_is_not_ready_is_not_remembered_for_long(self):
-        self.cluster.apply(backend(self.cluster, replicas=1, external=["[fd00::5]:8080"], constraints=["node == n4"]))
+        self.cluster.apply(backend(self.cluster, replicas=1, constraints=["node == n4"]))
+        self.cluster.apply(external("far", ["[fd00::5]:8080"], name="web"))
         wait_listed(self.cluster, "web", 2)
         harness.request(self.address("n4"), "GET", "/unready", port=8080)
         wait_listed(self.cluster, "web", 1)

@@ -66,6 +66,9 @@ class FieldFiller {
       if (rng_.chance(50)) fill(value[text(field)], field);
     } else if constexpr (requires { value.emplace_back(); }) {
       for (std::uint64_t left = rng_.below(3); left > 0; --left) fill(value.emplace_back(), field);
+    } else if constexpr (requires { value.second; }) {
+      fill(value.first, field);
+      fill(value.second, field);
     } else {
       value = message<V>();
     }

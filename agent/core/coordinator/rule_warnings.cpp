@@ -1,6 +1,16 @@
 #include "agent/core/coordinator/rule_warnings.h"
 
 namespace muster::agent {
+namespace {
+
+// The node that came furthest with a rule knows the cause: another may just lack the metric.
+int progress_of(std::string_view why) {
+  if (why.empty()) return 0;
+  if (why == alerting::kNodeNotSelected) return 1;
+  return why.starts_with("no node has ") ? 2 : why.starts_with("no sample of ") ? 3 : 4;
+}
+
+}  // namespace
 
 RuleWarnings find_idle_rules(const AgentSessions& sessions,
                              const std::vector<alerting::NodeRule>& rules) {
@@ -17,8 +27,7 @@ RuleWarnings find_idle_rules(const AgentSessions& sessions,
       if (one.index >= idle.size()) continue;
       auto& [count, why] = idle[one.index];
       ++count;
-      // A node that the rule selects knows more.
-      if (why.empty() || why == alerting::kNodeNotSelected) why = one.why;
+      if (progress_of(one.why) > progress_of(why)) why = one.why;
     }
   }
   for (std::size_t i = 0; i < rules.size(); ++i) {

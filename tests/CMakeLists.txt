@@ -36,7 +36,7 @@ foreach(folder IN LISTS MUSTER_FOLDERS)
     target_compile_options(driver_${folder} PRIVATE ${MUSTER_TEST_OPTIONS})
     target_link_libraries(driver_${folder} PRIVATE ${folder} GTest::gtest_main)
     gtest_discover_tests(driver_${folder} TEST_PREFIX driver.${folder}. DISCOVERY_MODE PRE_TEST
-                         PROPERTIES LABELS driver TIMEOUT 60)
+                         PROPERTIES LABELS driver TIMEOUT 180) # promtool needs most of a minute
   endif()
 endforeach()
 

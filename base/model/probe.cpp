@@ -31,8 +31,8 @@ std::string_view key_of(ProbeKind kind) {
 }
 
 const ProbeOptions& options_of(const ProbeSpec& probe) {
-  static const ProbeOptions kDefaults;
-  return probe.options ? *probe.options : kDefaults;
+  static const ProbeOptions defaults;
+  return probe.options ? *probe.options : defaults;
 }
 
 std::set<std::string> secrets_of(const ProbeSpec& probe) {

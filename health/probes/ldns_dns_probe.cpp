@@ -1,5 +1,6 @@
 // The probe dns: one question to one server.
 #include <algorithm>
+#include <cstdbool>  // else ldns makes macros of bool, true and false
 #include <cstdlib>
 #include <memory>
 #include <sstream>

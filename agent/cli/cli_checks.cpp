@@ -124,9 +124,8 @@ bool is_settled(const json& check) {
 
 }  // namespace
 
-Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks,
-                     Duration patience) {
-  const auto until = std::chrono::steady_clock::now() + patience;
+Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks, Duration timeout) {
+  const auto until = std::chrono::steady_clock::now() + timeout;
   Exit worst = Exit::Done;
   for (const CheckSpec& spec : checks) {
     if (spec.probe.kind == ProbeKind::Heartbeat) continue;
@@ -135,7 +134,7 @@ Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks,
           if (!is_settled(check)) {
             if (std::chrono::steady_clock::now() < until) return std::nullopt;
             return complain({Code::Timeout, "check " + spec.name + " has no result after " +
-                                                duration_text(patience)},
+                                                duration_text(timeout)},
                             Exit::Failed);
           }
           if (!target.json()) std::fputs(check_headline(check).c_str(), stdout);

@@ -12,8 +12,8 @@
 namespace muster::agent {
 
 // Prints the state of each check once its nodes have run it; heartbeat checks are not waited for.
-// Failed: one is failing or unknown, or `patience` is over.
-Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks, Duration patience);
+// Failed: one is failing or unknown, or `timeout` is over.
+Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks, Duration timeout);
 
 // `muster check try`. `secrets`: NAME=FILE each.
 Exit try_checks(const Target& target, const std::string& file,

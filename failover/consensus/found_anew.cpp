@@ -86,7 +86,7 @@ ClusterState found_anew(ClusterState state, const Founder& founder) {
   abandon_unstarted_tasks(state);
   hold_unstarted_workloads(state);
   state.restored_at = founder.now;
-  // The pings since the snapshot are lost, so heartbeat checks wait anew.
+  // The pings since the snapshot are lost, so heartbeat periods start again.
   for (const auto checks = state.checks; const auto& [name, check] : checks) {
     if (check.spec.probe.kind != ProbeKind::Heartbeat) continue;
     state.checks[name].pinged_at = {};

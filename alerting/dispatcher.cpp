@@ -27,13 +27,13 @@ bool is_full_note(const CommandBody& body) {
 }  // namespace
 
 Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state,
-                       std::uint32_t version, WallTime wall, Instant now)
+                       std::uint32_t version, Instant now)
     : options_(std::move(options)),
       self_(std::move(self)),
       old_(version < kAlertingSince),
       intake_(state),
       pipeline_(options_),
-      muting_(state, options_.document, options_.whole_match, wall),
+      muting_(state, options_.document, options_.whole_match, WallTime{}),  // until mute_anew()
       silences_(options_.whole_match),
       awaited_until_(now + kNodesAwaited) {
   for (const auto& [name, node] : state.nodes) {

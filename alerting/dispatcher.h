@@ -33,7 +33,7 @@ class Dispatcher {
 
   // `self`: the coordinator's node. `version`: of commands that all masters read.
   Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state,
-             std::uint32_t version, WallTime wall, Instant now);
+             std::uint32_t version, Instant now);
 
   void configure(DeliveryOptions options);
   void of_cluster(std::vector<Alert> firing);  // all: alerting::evaluate(), at least once a second

@@ -126,7 +126,7 @@ int run_dev_agent(const AgentArguments& arguments) {
 // glibc learns from each large piece to keep more of what is free, up to 64 MiB for each thread. An
 // agent is there for months: what one request needed goes back to the system.
 void keep_little_memory() {
-  constexpr int kKeptBytesMax = 1 << 20;     // by one thread
+  constexpr int kKeptBytesMax = 256 << 10;   // by one thread
   mallopt(M_TRIM_THRESHOLD, kKeptBytesMax);  // NOLINT(concurrency-mt-unsafe): it has one thread
 }
 

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <malloc.h>
 
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_alerts.h"
@@ -33,7 +32,6 @@ constexpr auto kPublishRest = std::chrono::seconds(1);
 // A view with other members costs some microseconds for each of them.
 constexpr auto kPublishForMember = std::chrono::milliseconds(1);
 constexpr auto kChores = std::chrono::seconds(5);
-constexpr auto kTrimEvery = std::chrono::seconds(15);
 constexpr auto kLastWordsWithin = std::chrono::seconds(2);
 constexpr auto kLeapMin = std::chrono::milliseconds(250);
 // Whoever waits for this agent to start waits no longer for a coordinator to take it: boots do.
@@ -50,12 +48,6 @@ void run_or_abort(asio::io_context& io) {
     std::fprintf(stderr, "invariant broken: exception in the control loop: %s\n", error.what());
     std::abort();
   }
-}
-
-// malloc_trim() locks the heap, and with such a state the control thread would wait for 0.1 s.
-bool has_large_state(const View& view) {
-  const ClusterState* state = view.master ? view.master->state.get() : nullptr;
-  return state != nullptr && size_of(*state) + state->alerts.size() > kLargeState;
 }
 
 }  // namespace
@@ -251,11 +243,6 @@ void Runtime::chores() {
   const auto view = views_.read();
   storage_.look_after(view);
   workloads_.look_after(*view);
-  if (const Instant now = control_now(); now >= next_trim_ && !has_large_state(*view)) {
-    next_trim_ = now + kTrimEvery;
-    // By itself, glibc returns only the free pages at the end of a heap.
-    asio::post(storage_.disk(), [] { malloc_trim(0); });
-  }
   chores_.expires_after(kChores);
   chores_.async_wait([this](const asio::error_code& error) {
     if (!error) chores();

@@ -6,6 +6,7 @@
 
 #include <asio/post.hpp>
 
+#include "agent/core/coordinator/coordinator_options.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/posix_masters.h"
 #include "agent/runtime/host/spdlog_journal.h"
@@ -28,7 +29,8 @@ AsioStorage::AsioStorage(const Config& config, std::string files_dir, asio::io_c
       happened_(std::move(happened)),
       logs_(config.logs),
       snapshots_(config, encoder_,
-                 [](const Result<std::string>& path) {
+                 [this](const Result<std::string>& path) {
+                   after_encoding();
                    if (path) return say(Level::Info, "snapshot kept: " + *path);
                    say(Level::Warning, "no snapshot was kept: " + path.error().text);
                  }),
@@ -58,6 +60,8 @@ void AsioStorage::set(const SnapshotsConfig& snapshots, const LogsConfig& logs) 
 }
 
 void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
+  may_trim_ = view->master == nullptr || !is_large_with_alerts(*view->master->state);
+  if (may_trim_) asio::post(disk_, [this] { regular_trim_.run_if_due(); });
   snapshots_.look(*view, control_now());
   // Of processes that write into it themselves; else it never gets there.
   asio::post(disk_, [view, logs = logs_] {
@@ -106,7 +110,13 @@ void AsioStorage::act(EncodeSnapshot& effect) {
     asio::post(io_, [this, index, data = std::move(data)] {
       happened_(SnapshotEncoded{index, data});
     });
+    after_encoding();
   });
+}
+
+// Each snapshot is checked by decoding it, which needs as much memory as the state itself.
+void AsioStorage::after_encoding() {
+  if (may_trim_) encoder_trim_.run_if_due();
 }
 
 void AsioStorage::act(RetireMaster& effect) {

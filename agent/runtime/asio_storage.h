@@ -4,6 +4,7 @@
 // its Events come too; what blocks runs on threads of its own.
 #pragma once
 
+#include <atomic>
 #include <memory>
 
 #include <asio/io_context.hpp>
@@ -14,6 +15,7 @@
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/asio_snapshots.h"
+#include "agent/runtime/host/posix_heap_trim.h"
 #include "failover/consensus/sqlite_log.h"
 #include "workloads/sqlite_instances.h"
 
@@ -30,7 +32,8 @@ class AsioStorage {
   void join();   // what was asked for is done; nothing may be asked for afterwards
   // How much is kept of snapshots and of output, from now on.
   void set(const SnapshotsConfig& snapshots, const LogsConfig& logs);
-  // Snapshots that are due, output files that are too large. To be called every few seconds.
+  // Snapshots that are due, output files that are too large, free memory. To be called every few
+  // seconds.
   void look_after(const std::shared_ptr<const View>& view);
 
   // The thread for small files: whatever is done there is done in order.
@@ -47,12 +50,18 @@ class AsioStorage {
   void act(SaveMasters& effect);
 
  private:
+  void after_encoding();  // on encoder_
+
   const Config& config_;
   const std::string files_dir_;  // Surroundings::files_dir
   asio::io_context& io_;
   Happened happened_;
   LogsConfig logs_;
   std::string trouble_;  // of the state directory, as last told; on disk_
+  // A trim locks the heap. With a large state the control thread would wait for 0.1 s.
+  std::atomic<bool> may_trim_ = false;
+  PosixHeapTrim regular_trim_;  // on disk_
+  PosixHeapTrim encoder_trim_;  // on encoder_
   asio::thread_pool disk_{1};
   asio::thread_pool encoder_{1};
   AsioSnapshots snapshots_;  // after what it runs on

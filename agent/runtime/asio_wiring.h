@@ -127,7 +127,6 @@ class Runtime {
   AsioDeadline deadline_;
   asio::steady_timer publish_timer_;
   asio::steady_timer chores_;
-  Instant next_trim_{};
   AsioNotify notify_;
   collector::Instruments instruments_;
   collector::Instruments::Histogram loop_lag_ = instruments_.histogram("muster_loop_lag_seconds");

@@ -25,6 +25,9 @@ inline constexpr std::size_t kLargeState = 5'000;
 [[nodiscard]] inline std::size_t size_of(const ClusterState& state) {  // to compare with that
   return state.workloads.size() + state.placements.size() / 4;
 }
+[[nodiscard]] inline bool is_large_with_alerts(const ClusterState& state) {
+  return size_of(state) + state.alerts.size() > kLargeState;
+}
 
 struct CoordinatorOptions {
   // A node on record that nobody has seen since the coordinator took over has failed after this.

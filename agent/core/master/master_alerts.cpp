@@ -99,11 +99,9 @@ Instant MasterAlerts::deadline() const {
 
 void MasterAlerts::begin(raft::Term term, const ClusterState& state, std::uint32_t version,
                          WallTime wall, Instant now) {
-  role_.emplace(
-      Role{std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, wall, now),
-           term, version, wall});
-  if (size_of(state) + state.alerts.size() > kLargeState)
-    role_->evaluates_from = now + kEvaluateEvery;
+  role_.emplace(Role{std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, now),
+                     term, version, wall});
+  if (is_large_with_alerts(state)) role_->evaluates_from = now + kEvaluateEvery;
 }
 
 void MasterAlerts::evaluate_cluster(const ClusterState& state, const Brakes& brakes,

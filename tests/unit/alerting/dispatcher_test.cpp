@@ -23,7 +23,7 @@ struct DispatcherTest : testing::Test {
            std::chrono::floor<std::chrono::milliseconds>(now - Instant());
   }
   void elect() {
-    dispatcher.emplace(DeliveryOptions{document}, "n1", state, version, wall(), now);
+    dispatcher.emplace(DeliveryOptions{document}, "n1", state, version, now);
     dispatcher->of_cluster(cluster);
   }
   void elect_beside_an_alertmanager() {
@@ -90,7 +90,7 @@ TEST_F(DispatcherTest, ManySilencesAreMatchedInSlicesAndNothingIsSentBefore) {
     state.silences[std::to_string(i)] = {{matcher}, wall(), wall() + 1h, "", ""};
     cluster.push_back({{{"alertname", i == 0 ? "A" : "B" + std::to_string(i)}}, {}, wall()});
   }
-  dispatcher.emplace(options, "n1", state, version, wall(), now);
+  dispatcher.emplace(options, "n1", state, version, now);
   dispatcher->of_cluster(cluster);
   std::string told;
   for (int step = 0; step < 1500; ++step) {

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/copy_on_write.h"
 #include "base/error.h"
 #include "base/key_head.h"
 
@@ -133,9 +134,9 @@ class CowMap {
   [[nodiscard]] Value* edit(const K& key) {
     const const_iterator found = find(key);
     if (found == end()) return nullptr;  // and nothing is copied for it
-    Node* node = &own(root_);
-    while (!node->leaf()) node = &own(node->children[child_of(*node, key)]);
-    return &own<value_type>(node->entries[found.at_]).second;
+    Node* node = &unshare(root_);
+    while (!node->leaf()) node = &unshare(node->children[child_of(*node, key)]);
+    return &unshare<value_type>(node->entries[found.at_]).second;
   }
   Value& operator[](const Key& key) {  // likewise; one that is missing is made
     Value* const found = edit(key);
@@ -154,7 +155,7 @@ class CowMap {
   template <class K>
   bool erase(const K& key) {
     if (!contains(key)) return false;  // and nothing is copied for it
-    erase_from(own(root_), key);
+    erase_from(unshare(root_), key);
     --size_;
     while (!root_->leaf() && root_->children.size() == 1) {
       Child only = root_->children.front();
@@ -302,21 +303,10 @@ class CowMap {
     std::size_t levels_ = 1;
   };
 
-  // The node or entry, for this map to change. Taking a share of it first is what makes the count
-  // worth reading: shared_ptr counts up and down with acquire and release, so whoever gave up the
-  // last other share has done with the node when the count says that there is no other.
-  template <class Part>
-  static Part& own(std::shared_ptr<Part>& part) {
-    const std::shared_ptr<Part> share = part;
-    if (part.use_count() > 2) part = std::make_shared<Part>(*part);
-    return *part;
-  }
-
   // True: its key is new.
   bool place(Entry entry) {
-    if (!root_) root_ = std::make_shared<Node>();
     bool fresh = false;
-    Split split = put_into(own(root_), std::move(entry), fresh);
+    Split split = put_into(unshare(root_), std::move(entry), fresh);
     if (split.right) {
       auto root = std::make_shared<Node>();
       root->children.push_back(std::move(root_));
@@ -445,7 +435,7 @@ class CowMap {
       return split(node, at_end);
     }
     const std::size_t c = child_of(node, key);
-    Split below = put_into(own(node.children[c]), std::move(entry), fresh);
+    Split below = put_into(unshare(node.children[c]), std::move(entry), fresh);
     if (!below.right) return {};
     const bool at_end = c + 1 == node.children.size();
     insert_at(node.children, c + 1, std::move(below.right));
@@ -460,15 +450,15 @@ class CowMap {
       return;
     }
     const std::size_t c = child_of(node, key);
-    Node& child = own(node.children[c]);
+    Node& child = unshare(node.children[c]);
     erase_from(child, key);
     if (child.count() == 0) return drop_child(node, c);
     if (child.count() >= kFew) return;
     const std::size_t left = c > 0 ? c - 1 : c;
     if (left + 1 == node.children.size()) return;
     if (node.children[left]->count() + node.children[left + 1]->count() > kMost) return;
-    Node& into = own(node.children[left]);
-    Node& from = own(node.children[left + 1]);
+    Node& into = unshare(node.children[left]);
+    Node& from = unshare(node.children[left + 1]);
     if (!from.leaf()) from.lows.front() = node.lows[left + 1];
     move_tail(from.entries, 0, into.entries);
     move_tail(from.children, 0, into.children);

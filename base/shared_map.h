@@ -13,6 +13,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/copy_on_write.h"
+
 namespace muster {
 
 template <class Key, class Value>
@@ -70,15 +72,7 @@ class SharedMap {
     static const Map kNone;
     return map_ ? *map_ : kNone;
   }
-  [[nodiscard]] Map& own() {
-    const std::shared_ptr<Map> share = map_;  // as in CowMap::own()
-    if (!map_) {
-      map_ = std::make_shared<Map>();
-    } else if (map_.use_count() > 2) {
-      map_ = std::make_shared<Map>(*map_);
-    }
-    return *map_;
-  }
+  [[nodiscard]] Map& own() { return unshare(map_); }
 
   std::shared_ptr<Map> map_;  // null: empty
 };

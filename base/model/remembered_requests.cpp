@@ -1,9 +1,10 @@
 #include "base/model/remembered_requests.h"
 
 #include <array>
-#include <map>
 #include <utility>
 #include <vector>
+
+#include "base/copy_on_write.h"
 
 namespace muster {
 namespace {
@@ -19,57 +20,101 @@ std::uint32_t hash_of(std::string_view id) {
 
 std::size_t branch(std::uint32_t hash, int level) { return (hash >> (3 * level)) % kBranches; }
 
-}  // namespace
+// A page holds kPerPage records, each as its difference from the one before. Numbers have seven
+// bits in each byte. Ids mostly end in random hexadecimal digits, and these take half a byte each.
+constexpr std::string_view kHexDigits = "0123456789abcdef";
 
-class RememberedRequests::Page {
+class PageWriter {
  public:
-  // Pre: there are kPerPage of them.
-  explicit Page(const CowList<RequestRecord>& records) {
-    std::size_t slot = 0;
-    for (const RequestRecord& record : records) {
-      const std::uint32_t id_end = add_text(record.id);
-      entries_.at(slot) = {record.index,   record.token, record.asked,
-                           record.done_ms, id_end,       add_text(record.text)};
-      if (record.error) errors_.emplace(slot, *record.error);
-      ++slot;
+  void add(const RequestRecord& record) {
+    const std::string_view id = record.id;
+    const std::size_t pairs = (id.size() - (id.find_last_not_of(kHexDigits) + 1)) / 2;
+    const std::string_view stem = id.substr(0, id.size() - 2 * pairs);
+    text(stem, last_.id);
+    number(pairs);
+    for (std::size_t i = stem.size(); i < id.size(); i += 2)
+      byte(kHexDigits.find(id[i]) << 4 | kHexDigits.find(id[i + 1]));
+    number(record.index - last_.index);
+    number(record.done_ms - last_.done_ms);
+    number(record.token);
+    number(record.asked);
+    text(record.text, last_.text);
+    byte(!record.error ? 0 : record.error->precondition_failed ? 2 : 1);
+    if (record.error) {
+      number(static_cast<std::uint64_t>(record.error->code));
+      text(record.error->text, last_.error ? last_.error->text : "");
     }
-    texts_.shrink_to_fit();
+    last_ = record;
+  }
+  [[nodiscard]] const std::string& bytes() const { return bytes_; }
+
+ private:
+  void byte(std::uint64_t value) { bytes_ += static_cast<char>(value); }
+  void number(std::uint64_t value) {
+    for (; value >= 0x80; value >>= 7) byte(value | 0x80);
+    byte(value);
+  }
+  void text(std::string_view value, std::string_view before) {
+    const auto same =
+        static_cast<std::size_t>(std::ranges::mismatch(value, before).in1 - value.begin());
+    number(same);
+    number(value.size() - same);
+    bytes_ += value.substr(same);
   }
 
-  [[nodiscard]] RequestView at(std::size_t slot) const {
-    const Entry& entry = entries_.at(slot);
-    const std::uint32_t begin = slot == 0 ? 0 : entries_[slot - 1].text_end;
-    const std::string_view texts = texts_;
-    const auto error = errors_.find(slot);
-    return {.id = texts.substr(begin, entry.id_end - begin),
-            .index = entry.index,
-            .text = texts.substr(entry.id_end, entry.text_end - entry.id_end),
-            .token = entry.token,
-            .error = error != errors_.end() ? std::optional(error->second) : std::nullopt,
-            .asked = entry.asked,
-            .done_ms = entry.done_ms};
+  std::string bytes_;
+  RequestRecord last_;
+};
+
+class PageReader {
+ public:
+  explicit PageReader(std::string_view page) : rest_(page) {}
+
+  const RequestRecord& next() {  // valid until the next call
+    text(record_.id);
+    for (const unsigned char pair : take(number())) {
+      record_.id += kHexDigits[pair >> 4];
+      record_.id += kHexDigits[pair & 15];
+    }
+    record_.index += number();
+    record_.done_ms += number();
+    record_.token = number();
+    record_.asked = number();
+    text(record_.text);
+    if (const std::uint64_t failure = number(); failure == 0) {
+      record_.error.reset();
+    } else {
+      Error& error = record_.error ? *record_.error : record_.error.emplace();
+      error.precondition_failed = failure == 2;
+      error.code = static_cast<Code>(number());
+      text(error.text);
+    }
+    return record_;
   }
 
  private:
-  struct Entry {
-    std::uint64_t index;
-    std::uint64_t token;
-    std::uint64_t asked;
-    std::uint64_t done_ms;
-    std::uint32_t id_end;  // in texts_
-    std::uint32_t text_end;
-  };
-
-  std::uint32_t add_text(const std::string& text) {  // returns where it ends
-    texts_ += text;
-    CHECK(texts_.size() <= UINT32_MAX);
-    return static_cast<std::uint32_t>(texts_.size());
+  std::string_view take(std::size_t bytes) {
+    CHECK(bytes <= rest_.size());
+    return std::exchange(rest_, rest_.substr(bytes)).substr(0, bytes);
+  }
+  std::uint64_t number() {
+    std::uint64_t value = 0;
+    for (int shift = 0;; shift += 7) {
+      const auto byte = static_cast<unsigned char>(take(1).front());
+      value |= std::uint64_t{byte & 0x7fU} << shift;
+      if (byte < 0x80) return value;
+    }
+  }
+  void text(std::string& value) {
+    value.resize(number());
+    value += take(number());
   }
 
-  std::array<Entry, kPerPage> entries_{};
-  std::string texts_;
-  std::map<std::size_t, Error> errors_;  // by slot
+  std::string_view rest_;
+  RequestRecord record_;
 };
+
+}  // namespace
 
 // A tree by the bits of an id's hash, of which a change copies the path. Few branches and wide
 // leaves, because a copied pointer costs more than a copied number: it writes to what it points to.
@@ -86,27 +131,30 @@ struct RememberedRequests::Node {
   };
   std::array<std::shared_ptr<Node>, kBranches> below;  // null: nothing is there
   std::vector<Place> places;                           // of a leaf
-
-  static Node& own(std::shared_ptr<Node>& node) {
-    const std::shared_ptr<Node> share = node;  // as in CowMap::own()
-    if (!node) {
-      node = std::make_shared<Node>();
-    } else if (node.use_count() > 2) {
-      node = std::make_shared<Node>(*node);
-    }
-    return *node;
-  }
 };
 
-RequestView RememberedRequests::at(std::size_t rank) const {
+RequestRecord RememberedRequests::at(std::size_t rank) const {
   const std::uint64_t position = first_ + rank;
-  if (position / kPerPage < pages_.next())
-    return pages_.at(position / kPerPage)->at(position % kPerPage);
-  const auto& [id, index, text, token, error, asked, done_ms] = unpacked_.at(position);
-  return {id, index, text, token, error, asked, done_ms};
+  if (position / kPerPage >= pages_.next()) return unpacked_.at(position);
+  PageReader reader(*pages_.at(position / kPerPage));
+  for (std::size_t skipped = 0; skipped < position % kPerPage; ++skipped) reader.next();
+  return reader.next();
 }
 
-std::optional<RequestView> RememberedRequests::find(std::string_view id) const {
+void RememberedRequests::for_each(const std::function<void(const RequestRecord&)>& visit) const {
+  std::size_t forgotten = first_ % kPerPage;
+  const auto take = [&](const RequestRecord& record) {
+    if (forgotten == 0) return visit(record);
+    --forgotten;
+  };
+  for (const auto& page : pages_) {
+    PageReader reader(*page);
+    for (std::size_t slot = 0; slot < kPerPage; ++slot) take(reader.next());
+  }
+  for (const RequestRecord& record : unpacked_) take(record);
+}
+
+std::optional<RequestRecord> RememberedRequests::find(std::string_view id) const {
   const std::uint32_t hash = hash_of(id);
   const Node* node = index_.get();
   for (int level = 0; level < kLevels && node != nullptr; ++level)
@@ -115,7 +163,7 @@ std::optional<RequestView> RememberedRequests::find(std::string_view id) const {
   for (const Node::Place& place : node->places) {
     const std::uint32_t age = place.age(next());
     if (place.hash != hash || age == 0 || age > size()) continue;
-    if (RequestView request = at(size() - age); request.id == id) return request;
+    if (RequestRecord request = at(size() - age); request.id == id) return request;
   }
   return std::nullopt;
 }
@@ -130,38 +178,57 @@ void RememberedRequests::remember(RequestRecord record, WallTime when, std::size
   clock_.advance(when);
   record.done_ms = clock_.ms;
   append(std::move(record));
-  while (size() > most && (size() > in_burst || clock_.ms - at(0).done_ms >= kept_ms))
+  while (size() > most && (size() > in_burst || clock_.ms - oldest_done_ms() >= kept_ms))
     forget_oldest();
 }
 
 bool RememberedRequests::operator==(const RememberedRequests& other) const {
   if (clock_ != other.clock_ || size() != other.size()) return false;
   if (first_ == other.first_ && pages_ == other.pages_ && unpacked_ == other.unpacked_) return true;
-  for (std::size_t rank = 0; rank < size(); ++rank) {
-    if (at(rank) != other.at(rank)) return false;
+  std::vector<RequestRecord> own;
+  for_each([&](const RequestRecord& record) { own.push_back(record); });
+  std::size_t rank = 0;
+  bool same = true;
+  other.for_each([&](const RequestRecord& record) { same = same && own[rank++] == record; });
+  return same;
+}
+
+// Every request asks for it once the list is full, so the first page is read only once.
+std::uint64_t RememberedRequests::oldest_done_ms() {
+  const std::uint64_t page = first_ / kPerPage;
+  if (page >= pages_.next()) return unpacked_.at(first_).done_ms;
+  if (!first_page_times_) {
+    std::vector<std::uint64_t> times(kPerPage);
+    PageReader reader(*pages_.at(page));
+    for (std::uint64_t& time : times) time = reader.next().done_ms;
+    first_page_times_ = std::move(times);
   }
-  return true;
+  return (*first_page_times_)[first_ % kPerPage];
 }
 
 void RememberedRequests::append(RequestRecord record) {
   add_to_index(record.id);
   unpacked_.push_back(std::move(record));
   if (unpacked_.size() < kPerPage) return;
-  pages_.push_back(std::make_shared<const Page>(unpacked_));
+  PageWriter page;
+  for (const RequestRecord& one : unpacked_) page.add(one);
+  pages_.push_back(std::make_shared<const std::string>(page.bytes()));
   unpacked_.clear();
 }
 
 void RememberedRequests::add_to_index(std::string_view id) {
   const std::uint32_t hash = hash_of(id);
-  Node* node = &Node::own(index_);
-  for (int level = 0; level < kLevels; ++level) node = &Node::own(node->below[branch(hash, level)]);
+  Node* node = &unshare(index_);
+  for (int level = 0; level < kLevels; ++level) node = &unshare(node->below[branch(hash, level)]);
   std::erase_if(node->places, [&](const Node::Place& place) { return place.age(next()) > size(); });
   node->places.reserve(node->places.size() + 1);  // push_back() would double it
   node->places.push_back({hash, static_cast<std::uint32_t>(next())});
 }
 
 void RememberedRequests::forget_oldest() {
-  if (++first_ % kPerPage == 0) pages_.pop_front();
+  if (++first_ % kPerPage != 0) return;
+  pages_.pop_front();
+  first_page_times_.reset();
 }
 
 }  // namespace muster

@@ -2,38 +2,38 @@
 //
 // Core. A client that never heard the answer asks again with the same id and gets the first answer.
 // Bounded, the oldest is forgotten first; copies share everything, as those of a base/cow_list.h.
-// All but the newest are packed into pages, which takes less than half the memory.
+// All but the newest are packed into pages, where each takes about 40 bytes.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/cow_list.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/shared_optional.h"
 #include "base/time.h"
 
 namespace muster {
 
-template <class Text>
-struct BasicRequest {
-  Text id;
+struct RequestRecord {
+  std::string id;
   // 0: written by version 1 of the log, which remembered only that it was done.
   std::uint64_t index = 0;
-  Text text{};              // of its success
+  std::string text{};       // of its success
   std::uint64_t token = 0;  // fencing token that it was given; 0: none
   std::optional<Error> error{};
   std::uint64_t asked = 0;    // digest of what it was and whose; 0: not known
   std::uint64_t done_ms = 0;  // by the RequestClock; 0: before version 4
-  bool operator==(const BasicRequest&) const = default;
+  bool operator==(const RequestRecord&) const = default;
 };
-using RequestRecord = BasicRequest<std::string>;
-using RequestView = BasicRequest<std::string_view>;  // good until the next change of its list
 
 // Counts the time between requests by what their commands say it was, but never backwards and never
 // more than a second at once: a coordinator whose clock is ahead makes nothing old.
@@ -52,8 +52,9 @@ struct RequestClock {
 class RememberedRequests {
  public:
   [[nodiscard]] std::size_t size() const { return static_cast<std::size_t>(next() - first_); }
-  [[nodiscard]] RequestView at(std::size_t rank) const;  // 0: the oldest. Pre: rank < size()
-  [[nodiscard]] std::optional<RequestView> find(std::string_view id) const;
+  [[nodiscard]] RequestRecord at(std::size_t rank) const;  // 0: the oldest. Pre: rank < size()
+  [[nodiscard]] std::optional<RequestRecord> find(std::string_view id) const;
+  void for_each(const std::function<void(const RequestRecord&)>& visit) const;  // oldest first
   [[nodiscard]] bool contains(std::string_view id) const { return find(id).has_value(); }
 
   // Pre: !contains(record.id). Forgets the oldest until at most `most` are left.
@@ -69,17 +70,18 @@ class RememberedRequests {
   bool operator==(const RememberedRequests& other) const;
 
  private:
-  class Page;
   struct Node;
 
   [[nodiscard]] std::uint64_t next() const { return unpacked_.next(); }
+  [[nodiscard]] std::uint64_t oldest_done_ms();  // Pre: size() > 0
   void append(RequestRecord record);
   void add_to_index(std::string_view id);
   void forget_oldest();
 
-  CowList<std::shared_ptr<const Page>> pages_;
+  CowList<std::shared_ptr<const std::string>> pages_;
   CowList<RequestRecord> unpacked_;  // those behind the last page
   std::uint64_t first_ = 0;          // the position of the oldest, counted from the first of all
+  SharedOptional<std::vector<std::uint64_t>> first_page_times_;  // a cache of its done_ms
   RequestClock clock_;
   std::shared_ptr<Node> index_;  // null: nothing was ever remembered
 };

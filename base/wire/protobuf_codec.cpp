@@ -14,11 +14,20 @@ StoredRequests stored(const RememberedRequests& requests) {
   StoredRequests out{.ids = {}, .results = {}, .clock = requests.clock()};
   out.ids.reserve(requests.size());
   out.results.reserve(requests.size());
-  for (std::uint32_t position = 0; position < requests.size(); ++position) {
-    const auto [id, index, text, token, error, asked, done_ms] = requests.at(position);
-    out.ids.push_back(id);
-    if (index != 0) out.results.push_back({position, index, text, token, error, asked, done_ms});
-  }
+  std::size_t bytes = 0;
+  requests.for_each([&](const RequestRecord& one) { bytes += one.id.size() + one.text.size(); });
+  out.texts.reserve(bytes);  // so that it never moves
+  const auto keep = [&](const std::string& text) {
+    const auto kept = out.texts.insert(out.texts.end(), text.begin(), text.end());
+    return std::string_view(kept, out.texts.end());
+  };
+  requests.for_each([&](const RequestRecord& one) {
+    const auto& [id, index, text, token, error, asked, done_ms] = one;
+    const auto position = static_cast<std::uint32_t>(out.ids.size());
+    out.ids.push_back(keep(id));
+    if (index != 0)
+      out.results.push_back({position, index, keep(text), token, error, asked, done_ms});
+  });
   return out;
 }
 

@@ -328,6 +328,7 @@ struct StoredRequests {
   std::vector<std::string_view> ids;
   std::vector<RequestResult> results;
   RequestClock clock;
+  std::vector<char> texts{};  // when it is written: what the views above point to
 };
 
 // Its key are its StoredRequests.

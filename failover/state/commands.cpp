@@ -21,7 +21,7 @@ std::uint64_t asked_of(const Command& command) {
   return command.asked == 0 ? 0 : fnv1a64(command.by.name, command.asked);
 }
 
-Result<Outcome> answer_of(const RequestView& done, const Command& command) {
+Result<Outcome> answer_of(const RequestRecord& done, const Command& command) {
   const std::uint64_t asked = asked_of(command);
   if (done.asked != 0 && asked != 0 && done.asked != asked) {
     return fail(Code::InvalidArgument,
@@ -30,7 +30,7 @@ Result<Outcome> answer_of(const RequestView& done, const Command& command) {
                     "new id for each change");
   }
   if (done.error) return tl::unexpected(*done.error);
-  return Outcome{.text = std::string(done.index == 0 ? "done before" : done.text),
+  return Outcome{.text = done.index == 0 ? "done before" : done.text,
                  .index = done.index,
                  .token = done.token,
                  .repeated = true};

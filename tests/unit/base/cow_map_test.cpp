@@ -303,8 +303,42 @@ TEST(RememberedRequests, EveryFieldSurvivesPackingAndCopiesGoOnApart) {
   EXPECT_NE(requests, other);
   EXPECT_FALSE(other.contains("310"));
   for (std::uint64_t i = 150; i < 350; ++i) {
-    const auto [id, index, text, token, error, asked, done_ms] = record(i);
-    EXPECT_EQ(requests.find(id), (RequestView{id, index, text, token, error, asked, done_ms})) << i;
+    EXPECT_EQ(requests.find(record(i).id), record(i)) << i;
+  }
+}
+
+TEST(RememberedRequests, AnyBytesAndNumbersSurvivePacking) {
+  Rng rng(7);
+  const auto text = [&](std::string_view letters) {
+    std::string made(rng.below(rng.below(9) == 0 ? 300 : 6), ' ');
+    for (char& letter : made) letter = letters[rng.below(letters.size())];
+    return made;
+  };
+  const auto number = [&] { return rng.next() >> rng.below(64); };
+  const std::string_view any("aF-\0\xff", 5);
+  std::deque<RequestRecord> model;
+  RememberedRequests requests;
+  for (int i = 0; i < 2000; ++i) {
+    RequestRecord record{
+        text(any) + text("09af"), number(), text(any), number(), {}, number(), number()};
+    if (rng.below(2) == 0) record.error = Error{Code::NotFound, text(any), rng.below(2) == 0};
+    if (requests.contains(record.id)) continue;
+    requests.remember(record, 500);
+    model.push_back(record);
+    if (model.size() > 500) model.pop_front();
+  }
+  std::deque<RequestRecord> all;
+  requests.for_each([&](const RequestRecord& record) { all.push_back(record); });
+  EXPECT_EQ(all, model);
+  for (const RequestRecord& record : model) EXPECT_EQ(requests.find(record.id), record);
+}
+
+TEST(RememberedRequests, ExpireByTheirOwnTimesAcrossPages) {
+  RememberedRequests requests;
+  for (std::size_t i = 1; i <= 1000; ++i) {
+    requests.remember({.id = std::to_string(i)}, WallTime(std::chrono::milliseconds(10 * i)), 1,
+                      2000, 5000);
+    ASSERT_EQ(requests.size(), std::min<std::size_t>(i, 200));
   }
 }
 

@@ -41,7 +41,7 @@ void expand(WorkloadSpec& spec, const std::string& variable, const std::string& 
   std::vector<std::vector<std::string>*> commands{&spec.command,    &spec.post_start,
                                                   &spec.pre_stop,   &spec.on_acquire,
                                                   &spec.on_release, &spec.validate_files};
-  for (std::optional<ProbeSpec>* probe : {&spec.startup, &spec.liveness, &spec.readiness}) {
+  for (BoxedOptional<ProbeSpec>* probe : {&spec.startup, &spec.liveness, &spec.readiness}) {
     if (*probe) commands.push_back(&(*probe)->command);
   }
   if (spec.group) {

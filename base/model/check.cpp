@@ -125,7 +125,7 @@ std::string endpoint_check_name(const std::string& workload, const Address& endp
 
 std::vector<CheckSpec> endpoint_checks(const WorkloadSpec& workload) {
   const bool has_own = has_instances(workload);
-  const std::optional<ProbeSpec>& probe = workload.readiness || has_own ? workload.readiness
+  const BoxedOptional<ProbeSpec>& probe = workload.readiness || has_own ? workload.readiness
                                           : workload.liveness           ? workload.liveness
                                                                         : workload.startup;
   if (!probe || (has_own && !needs_port(*probe))) return {};

@@ -13,12 +13,12 @@ constexpr std::uint32_t kAlways = 1;
 constexpr std::uint32_t kWithDrivers = 5;
 constexpr std::uint32_t kWithFailover = 6;
 
-bool is_new(const std::optional<ProbeSpec>& probe) {
+bool is_new(const BoxedOptional<ProbeSpec>& probe) {
   return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0});
 }
 
 bool needs_checks_version(const WorkloadSpec& spec) {
-  const auto is_extended = [](const std::optional<ProbeSpec>& probe) {
+  const auto is_extended = [](const BoxedOptional<ProbeSpec>& probe) {
     return probe && (probe->kind > ProbeKind::Grpc || probe->options ||
                      (probe->kind == ProbeKind::Grpc && !probe->host.empty()));
   };
@@ -30,7 +30,7 @@ bool needs_checks_version(const WorkloadSpec& spec) {
 
 // An older agent would leave such a port unpublished.
 bool names_ipv6(const WorkloadSpec& spec) {
-  const auto probed = [](const std::optional<ProbeSpec>& one) { return one && is_ipv6(one->host); };
+  const auto probed = [](const BoxedOptional<ProbeSpec>& one) { return one && is_ipv6(one->host); };
   return probed(spec.startup) || probed(spec.liveness) || probed(spec.readiness) ||
          std::any_of(spec.ports.begin(), spec.ports.end(),
                      [](const std::string& port) { return port.starts_with('['); });

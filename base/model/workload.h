@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/boxed_optional.h"
 #include "base/model/artifact.h"
 #include "base/model/probe.h"
 #include "base/model/service.h"
@@ -145,9 +146,9 @@ struct WorkloadSpec {
   std::map<std::string, std::string> labels;
   std::vector<Constraint> constraints;
   RestartSpec restart;
-  std::optional<ProbeSpec> startup;  // until it passes, the others are not asked
-  std::optional<ProbeSpec> liveness;
-  std::optional<ProbeSpec> readiness;
+  BoxedOptional<ProbeSpec> startup;  // until it passes, the others are not asked
+  BoxedOptional<ProbeSpec> liveness;
+  BoxedOptional<ProbeSpec> readiness;
   Duration stop_grace = std::chrono::seconds(10);  // SIGTERM to SIGKILL
   Limits limits;
   std::vector<std::string> post_start;  // argv, run beside a copy that was started; empty: none
@@ -165,7 +166,7 @@ struct WorkloadSpec {
   bool exclusive = false;            // at most one copy runs, whatever fails
   Duration lease{0};                 // as lease_of(); 0: kLeaseUsual
   std::optional<FloatingAddress> floating_address{};
-  std::optional<GroupSpec> group{};
+  BoxedOptional<GroupSpec> group{};
   OnReturn on_return = OnReturn::KeepReplacement;
   std::uint32_t priority = 0;  // copies of a lower one make room for it
   Strategy strategy = Strategy::Spread;
@@ -174,16 +175,16 @@ struct WorkloadSpec {
   std::vector<std::string> anti_affinity{};  // workloads that it shares no node with; may be itself
   std::vector<std::string> host_volumes{};   // of NodeInfo::volumes: it runs only where they are
   std::vector<std::string> after{};          // workloads that are ready before a copy is placed
-  std::optional<ServiceSpec> service{};
+  BoxedOptional<ServiceSpec> service{};
   bool auto_port = false;           // each copy is given a port: its assignment has that in `port`
   std::vector<Address> external{};  // endpoints of its service that muster does not run
   std::vector<std::string> uses{};  // services that its copies are told of in their environment
   std::map<std::string, FileSpec> files{};          // by their names in a copy's directory
   std::map<std::string, std::string> secret_env{};  // variables, and the secret that each holds
   OnFileChange on_file_change{};
-  std::optional<UpdateSpec> update{};  // as update_of()
+  BoxedOptional<UpdateSpec> update{};  // as update_of()
   std::optional<ScaleSpec> scale{};    // then `replicas` is only the first count
-  std::optional<JobSpec> job{};        // then `replicas` is 1, and `restart` says never
+  BoxedOptional<JobSpec> job{};        // then `replicas` is 1, and `restart` says never
   std::vector<Toleration> tolerations{};
   Duration max_pause{0};                          // as max_pause_of(); 0: kDefaultMaxPause
   bool never_pauses = false;                      // maxPause: 0

@@ -81,7 +81,7 @@ std::string why_give_way(const ClusterState& state, const WorkloadRecord& record
   }
   if (next.status.files.stale || next.turn != next.status.files.turn) return "";
   if (active.status.files.stale) return instance_text(active) + " is to restart for new files";
-  const std::optional<GroupSpec>& group = record.spec.group;
+  const BoxedOptional<GroupSpec>& group = record.spec.group;
   const bool back = group && group->failback && group->prefer == next.node && !flaps &&
                     !is_sick(state.nodes.at(next.node));
   return back ? next.node + " is preferred, and well again" : "";

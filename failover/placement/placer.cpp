@@ -354,7 +354,7 @@ Choice Placer::choose_without(const WorkloadRecord& record, const Placements& co
 // The member that the last instance of a rollout waits for, or the group would lose its preferred
 // node; null: none.
 const Placement* Placer::on_preferred(const WorkloadRecord& record, const Copies& copies) {
-  const std::optional<GroupSpec>& group = record.spec.group;
+  const BoxedOptional<GroupSpec>& group = record.spec.group;
   if (!group || copies.current.size() + 1 != record.replicas()) return nullptr;
   if (record.roll.open() && group->prefer == record.roll.refused_on) return nullptr;
   for (const Placement* copy : on_their_way_out(copies)) {

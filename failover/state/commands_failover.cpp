@@ -54,6 +54,7 @@ Status Applying::check_beside_others(const WorkloadSpec& spec) const {
 
 void Applying::add_setback(std::vector<Setback>& setbacks, Setback setback) const {
   setback.at = at_;
+  setbacks.reserve(setbacks.size() + 1);  // push_back() would double it
   setbacks.push_back(events_.is_typed() ? std::move(setback) : Setback{at_, setback.what});
   if (setbacks.size() > kSetbacksMax) setbacks.erase(setbacks.begin());
 }

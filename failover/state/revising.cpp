@@ -90,6 +90,7 @@ Revision Applying::as_past(const WorkloadRecord& record, const Change& change) c
 
 void Applying::remember(const std::string& workload, Revision past, std::uint64_t stable) {
   std::vector<Revision>& all = state_.revisions[workload].past;
+  all.reserve(all.size() + 1);  // push_back() would double it
   all.push_back(std::move(past));
   if (all.size() >= kRevisionsKept) all.erase(all.begin() + (all.front().number == stable ? 1 : 0));
 }

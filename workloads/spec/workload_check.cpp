@@ -162,7 +162,7 @@ class Check {
     if (!spec_.pre_stop.empty()) arguments("preStop", spec_.pre_stop);
     if (!spec_.on_acquire.empty()) arguments("onAcquire", spec_.on_acquire);
     if (!spec_.on_release.empty()) arguments("onRelease", spec_.on_release);
-    if (const std::optional<GroupSpec>& group = spec_.group) {
+    if (const BoxedOptional<GroupSpec>& group = spec_.group) {
       if (!group->promote.empty()) arguments("group.promote", group->promote);
       if (!group->demote.empty()) arguments("group.demote", group->demote);
       if (!group->check.empty()) arguments("group.check", group->check);

@@ -179,8 +179,8 @@ struct JsonKeys {
       out["replicas"] = replicas;
     }
   }
-  template <class Part, class Members>
-  void part(const char* key, const std::optional<Part>& value, Members members) {
+  template <class Optional, class Members>
+  void part(const char* key, const Optional& value, Members members) {
     if (!value) return;
     JsonKeys in;
     members(*value, in);
@@ -202,14 +202,14 @@ struct JsonKeys {
     restart_keys(value, in);
     out[key] = std::move(in.out);
   }
-  void deadly_probe(const char* key, const std::optional<ProbeSpec>& value) {
+  void deadly_probe(const char* key, const BoxedOptional<ProbeSpec>& value) {
     probe(key, value);
     if (!value) return;
     JsonKeys in;
     deadly_probe_keys(*value, in);
     out[key].update(in.out);
   }
-  void probe(const char* key, const std::optional<ProbeSpec>& value) {
+  void probe(const char* key, const BoxedOptional<ProbeSpec>& value) {
     if (value) out[key] = to_json(*value);
   }
 };

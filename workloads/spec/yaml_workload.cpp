@@ -336,8 +336,8 @@ class YamlKeys {
   void copies(std::uint32_t& replicas, bool& on_every_node) {
     read_copies(from_, replicas, on_every_node);
   }
-  template <class Part, class Members>
-  void part(const char* key, std::optional<Part>& out, Members members) {
+  template <class Optional, class Members>
+  void part(const char* key, Optional& out, Members members) {
     YamlKeys in(from_.key(key));
     if (in.from_.present()) members(out.emplace(), in);
   }
@@ -360,13 +360,13 @@ class YamlKeys {
     at.foreign(kForeignRestart);
     restart_keys(out, in);
   }
-  void deadly_probe(const char* key, std::optional<ProbeSpec>& out) {
+  void deadly_probe(const char* key, BoxedOptional<ProbeSpec>& out) {
     probe(key, out);
     ProbeSpec unused;  // its keys are known also where the rest is wrong
     YamlKeys in(from_.key(key));
     if (in.from_.present()) deadly_probe_keys(out ? *out : unused, in);
   }
-  void probe(const char* key, std::optional<ProbeSpec>& out) {
+  void probe(const char* key, BoxedOptional<ProbeSpec>& out) {
     const YamlNode at = from_.key(key);
     if (!at.present()) return;
     at.foreign(kForeignProbe);
@@ -391,7 +391,7 @@ void read_reschedule(const YamlNode& from, RestartSpec& out) {
 
 // By a probe of its own port.
 bool speaks_grpc(const WorkloadSpec& spec) {
-  const auto does = [&](const std::optional<ProbeSpec>& probe) {
+  const auto does = [&](const BoxedOptional<ProbeSpec>& probe) {
     return probe && probe->kind == ProbeKind::Grpc &&
            (probe->port == 0 || probe->port == spec.port);
   };

@@ -20,7 +20,7 @@ Duration longest_start(const ProbeSpec& startup) {
 }
 
 // group.check stands for one.
-std::optional<ProbeSpec> readiness_of(const WorkloadSpec& spec) {
+BoxedOptional<ProbeSpec> readiness_of(const WorkloadSpec& spec) {
   if (!spec.group || spec.group->check.empty()) return spec.readiness;
   ProbeSpec probe;
   probe.kind = ProbeKind::Exec;
@@ -69,7 +69,7 @@ void InstanceProbes::begin(Instant since, bool adopted, bool started, Instant no
   if (assignment_.unmanaged) return;
   tell_gap_ = kTellFirst;
   tell_not_before_ = now + kTellFirst;
-  const std::optional<ProbeSpec>& startup = assignment_.spec.startup;
+  const BoxedOptional<ProbeSpec>& startup = assignment_.spec.startup;
   // What runs for longer than a start may take has started: else it would have been ended.
   if (startup && (!adopted || (!started && now - since <= longest_start(*startup)))) {
     return make_check(*startup, ProbeRole::Startup, since);
@@ -82,7 +82,7 @@ void InstanceProbes::begin_after_startup(Instant since, bool adopted) {
   // It ran before this agent did, so it may be ready; but it may have begun just before, so it is
   // not killed. There may be thousands, and they are not asked all at once.
   if (spec.liveness) make_check(*spec.liveness, ProbeRole::Liveness, since, adopted);
-  std::optional<ProbeSpec> readiness = readiness_of(spec);
+  BoxedOptional<ProbeSpec> readiness = readiness_of(spec);
   if (!readiness) return;
   if (adopted) readiness->initial_delay = Duration::zero();
   make_check(*readiness, ProbeRole::Readiness, since, adopted);

@@ -231,6 +231,7 @@ class RaftEngine {
   raft::SnapshotMeta snapshot_;      // the last one that is durable
   raft::Blob snapshot_data_;         // null: there is none, or it is not in memory
   std::size_t snapshot_size_ = 0;
+  std::uint64_t snapshot_ms_ = 0;     // when it was taken, installed or loaded
   std::uint64_t snapshot_bytes_ = 0;  // applied_bytes_ at it
   std::optional<NextSnapshot> next_snapshot_;
   std::uint64_t snapshot_retry_ms_ = 0;  // none is wanted before

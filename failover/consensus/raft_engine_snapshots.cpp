@@ -16,6 +16,8 @@ constexpr std::size_t kHeldBytesMax = std::size_t{256} << 20;
 // costs no more than five times what is written anyway; or when the log has so many thresholds.
 constexpr std::uint64_t kShare = 4;
 constexpr std::uint64_t kThresholdsMax = 64;
+// Snapshots that average this rate cost next to nothing, so a log that grows slowly stays short.
+constexpr std::uint64_t kCheapBytesPerMs = 100;
 // The log is in memory. So many bytes of it count as a threshold of entries, and so many are kept
 // behind a snapshot at most.
 constexpr std::uint64_t kThresholdBytes = std::uint64_t{16} << 20;
@@ -39,6 +41,7 @@ raft::Index first_kept(const EntryLog& log, raft::Index index, std::uint64_t tra
 
 void RaftEngine::set_snapshot(const raft::SnapshotMeta& meta, raft::Blob data) {
   snapshot_ = meta;
+  snapshot_ms_ = now_ms_;
   snapshot_size_ = data ? data->size() : 0;
   snapshot_data_ = std::move(data);
 }
@@ -80,8 +83,9 @@ void RaftEngine::want_snapshot() {
   const raft::Index fresh = applied_ - snapshot_.index;
   const std::uint64_t bytes = applied_bytes_ - snapshot_bytes_;
   const bool reached = fresh >= options_.snapshot_threshold || bytes >= kThresholdBytes;
-  const bool worthwhile =
-      bytes * kShare >= snapshot_size_ || fresh >= kThresholdsMax * options_.snapshot_threshold;
+  const bool worthwhile = bytes * kShare >= snapshot_size_ ||
+                          (now_ms_ - snapshot_ms_) * kCheapBytesPerMs >= snapshot_size_ ||
+                          fresh >= kThresholdsMax * options_.snapshot_threshold;
   const bool awaited = leading_ && !leading_->awaiting_snapshot.empty();
   if (!awaited && (!reached || !worthwhile || holds_for_transfer())) return;
   // A configuration that is known to be committed and not applied yet is none of this state.

@@ -1,4 +1,4 @@
-// The log is not cut for a snapshot that could not be loaded again.
+// When the next snapshot is wanted: after one that could not be loaded, and after a large one.
 #include "tests/unit/failover/consensus/raft_lone.h"
 
 namespace muster::failover::test {
@@ -21,6 +21,27 @@ TEST(SnapshotRefusal, TheLogStaysWholeAndAnotherSnapshotIsWantedAMinuteLater) {
   EXPECT_EQ(lone.all<WantSnapshot>().size(), 1U);
   lone.now += std::chrono::seconds(2);
   heartbeat();
+  EXPECT_EQ(lone.all<WantSnapshot>().size(), 2U);
+}
+
+TEST(SnapshotSchedule, AfterALargeOneAShortLogWaitsInProportionToItsSize) {
+  Lone lone(options(2, 1));
+  const auto replicate = [&](raft::Index after, raft::Term term, std::vector<raft::Entry> entries) {
+    const raft::Index last = after + entries.size();
+    lone.tell(2, raft::AppendEntries{2, after, term, last, std::move(entries)});
+    lone.sync();
+    lone.tell(2, raft::AppendEntries{2, last, 2, last, {}});
+    lone.sync();
+  };
+  replicate(1, 1, {command(2), command(2), command(2)});
+  ASSERT_EQ(lone.all<WantSnapshot>().size(), 1U);
+  lone.engine.provide_snapshot(4, blob(std::string(1'000'000, 's')), lone.now);
+  lone.sync();
+  lone.now += std::chrono::seconds(9);
+  replicate(4, 2, {command(2), command(2), command(2)});
+  EXPECT_EQ(lone.all<WantSnapshot>().size(), 1U);
+  lone.now += std::chrono::seconds(2);
+  replicate(7, 2, {});
   EXPECT_EQ(lone.all<WantSnapshot>().size(), 2U);
 }
 

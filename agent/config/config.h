@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/model/brakes.h"
+#include "base/model/limits.h"
 #include "base/model/workload.h"
 #include "base/problem.h"
 #include "base/time.h"
@@ -93,6 +94,7 @@ struct FailoverConfig {
   Brakes brakes;                        // masters
   FloatingAddress coordinator_address;  // masters: who is the coordinator has it; empty: none
   std::string watchdog;                 // a device, such as /dev/watchdog; empty: none is used
+  std::uint64_t decision_log_size = kDefaultDecisionLogSize;  // masters
 };
 
 struct AlertReceiver {

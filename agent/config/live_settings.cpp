@@ -125,7 +125,7 @@ class Renewal {
   }
 
   void section(FailoverConfig& running, const FailoverConfig& read) {
-    auto& [brakes, coordinator_address, watchdog] = running;
+    auto& [brakes, coordinator_address, watchdog, decision_log_size] = running;
     auto& [percent, nodes, within, moves_per_minute, flaps, flaps_within] = brakes;
     live("failover.brake_percent", percent, read.brakes.percent);
     live("failover.brake_nodes", nodes, read.brakes.nodes);
@@ -133,6 +133,7 @@ class Renewal {
     live("failover.moves_per_minute", moves_per_minute, read.brakes.moves_per_minute);
     live("failover.flaps", flaps, read.brakes.flaps);
     live("failover.flaps_within", flaps_within, read.brakes.flaps_within);
+    live("failover.decision_log_size", decision_log_size, read.decision_log_size);
     fixed("failover.coordinator_address", coordinator_address, read.coordinator_address);
     fixed("failover.watchdog", watchdog, read.watchdog);
   }

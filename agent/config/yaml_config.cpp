@@ -94,6 +94,7 @@ void read_failover(const YamlNode& from, FailoverConfig& out) {
   from.key("moves_per_minute").read_number<std::uint32_t>(brakes.moves_per_minute, 0, kMany);
   from.key("flaps").read_number<std::uint32_t>(brakes.flaps, 0, kSetbacksMax);
   from.key("flaps_within").read_duration(brakes.flaps_within);
+  from.key("decision_log_size").read_size(out.decision_log_size);
   const YamlNode address = from.key("coordinator_address");
   address.key("ip").read(out.coordinator_address.ip);
   address.key("interface").read(out.coordinator_address.interface);

@@ -222,14 +222,15 @@ struct CertifyRequested {  // answered by one WriteDone, whose text is JSON for 
 struct WallRead {  // first of all events, and from time to time
   WallTime wall{};
 };
-struct SettingsChanged {                   // what may change while an agent runs
-  Duration return_within{};                // NodeOptions
-  std::uint32_t busy_percent = 80;         // likewise
-  bool takes_workloads = true;             // NodeInfo
-  Duration forget_after{};                 // CoordinatorOptions
-  alerting::DeliveryOptions alerts{};      // MasterOptions
-  Brakes brakes{};                         // CoordinatorOptions
-  std::optional<Duration> history_keep{};  // NodeInfo; nothing: as it is
+struct SettingsChanged {                                      // what may change while an agent runs
+  Duration return_within{};                                   // NodeOptions
+  std::uint32_t busy_percent = 80;                            // likewise
+  bool takes_workloads = true;                                // NodeInfo
+  Duration forget_after{};                                    // CoordinatorOptions
+  alerting::DeliveryOptions alerts{};                         // MasterOptions
+  Brakes brakes{};                                            // CoordinatorOptions
+  std::optional<Duration> history_keep{};                     // NodeInfo; nothing: as it is
+  std::uint32_t decision_log_size = kDefaultDecisionLogSize;  // CoordinatorOptions
 };
 struct DriverChanged {  // NodeInfo::drivers
   std::string driver;

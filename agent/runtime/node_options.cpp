@@ -68,6 +68,10 @@ alerting::DeliveryOptions pipeline(const Config& config) {
   return options;
 }
 
+std::uint32_t decision_log_size(const Config& config) {  // it was validated
+  return static_cast<std::uint32_t>(config.failover.decision_log_size);
+}
+
 }  // namespace
 
 NodeOptions node_options(const Config& config, const Circumstances& here) {
@@ -98,6 +102,7 @@ NodeOptions node_options(const Config& config, const Circumstances& here) {
   options.busy_percent = config.node.busy_percent;
   options.master.coordinator.forget_after = config.membership.forget_after;
   options.master.coordinator.brakes = config.failover.brakes;
+  options.master.coordinator.decision_log_size = decision_log_size(config);
   if (!config.failover.coordinator_address.ip.empty()) {
     options.coordinator_address = config.failover.coordinator_address;
   }
@@ -117,10 +122,9 @@ discovery::Naming naming_of(const Config& config) {
 }
 
 SettingsChanged settings_of(const Config& config) {
-  return {config.node.return_within, config.node.busy_percent,
-          config.allow_workloads,    config.membership.forget_after,
-          pipeline(config),          config.failover.brakes,
-          history_keep(config)};
+  return {config.node.return_within,      config.node.busy_percent, config.allow_workloads,
+          config.membership.forget_after, pipeline(config),         config.failover.brakes,
+          history_keep(config),           decision_log_size(config)};
 }
 
 std::string membership_text(const MembershipConfig& membership) {

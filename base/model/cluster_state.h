@@ -414,9 +414,10 @@ struct ClusterState {
   CowMap<std::string, FreedServiceIp> freed_service_ips;  // by service
   std::uint32_t highest_service_ip = 0;                   // ever given out; 0: not counted yet
   WallTime restored_at{};  // by the last restore or recovery: jobs may have run until then
-  CowMap<std::string, CheckRecord> checks;  // since kChecksSince
-  Registrations registrations;              // these two: since kCatalogSince
-  std::uint64_t registered_bytes = 0;       // what they and their checks add to the service list
+  std::uint32_t decision_log_size = kDefaultDecisionLogSize;  // since kLimitsSince
+  CowMap<std::string, CheckRecord> checks;                    // since kChecksSince
+  Registrations registrations;                                // these two: since kCatalogSince
+  std::uint64_t registered_bytes = 0;  // what they and their checks add to the service list
   // These four: since kSessionsSince.
   CowMap<std::string, SessionRecord> sessions;  // by id
   std::uint64_t sessions_changed = 0;           // index at which one was last created or ended

@@ -396,6 +396,12 @@ struct NoteCommit {
   WallTime at{};
   bool operator==(const NoteCommit&) const = default;
 };
+struct ResizeDecisionLog {  // ClusterState::decision_log_size
+  static constexpr CommandKind kKind{
+      .field = 86, .name = "resize-decision-log", .since = kLimitsSince, .leaves_plan = true};
+  std::uint32_t bytes = 0;
+  bool operator==(const ResizeDecisionLog&) const = default;
+};
 
 using CommandBody = CompiledOnce<std::variant<
     CoordinatorElected, NodeUp, NodeSuspected, NodeFailed, NodeLeft, PutWorkload, StopWorkload,
@@ -410,8 +416,8 @@ using CommandBody = CompiledOnce<std::variant<
     GrantTurn, StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
     Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance, StepRebalance,
     KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck, DeleteCheck,
-    PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession, DestroySession,
-    ExpireSessions>>;
+    PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession, DestroySession, ExpireSessions,
+    ResizeDecisionLog>>;
 extern template class CompiledOnce<CommandBody::Variant>;
 
 template <class... Bodies>

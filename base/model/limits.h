@@ -28,8 +28,10 @@ inline constexpr std::uint64_t kSpecBytesMax = std::uint64_t{128} << 20;
 inline constexpr std::uint64_t kFileListBytesMax = std::uint64_t{64} << 20;
 // The list of services and endpoints, which every agent gets in one frame.
 inline constexpr std::uint64_t kServiceListBytesMax = std::uint64_t{48} << 20;
-// Beyond this, the oldest decisions are dropped.
-inline constexpr std::uint64_t kDecisionBytesMax = std::uint64_t{16} << 20;
+// The size of the decision log, beyond which the oldest decisions are dropped.
+inline constexpr std::uint32_t kDefaultDecisionLogSize = 16 << 20;
+inline constexpr std::uint32_t kDecisionLogSizeMin = 1 << 20;
+inline constexpr std::uint32_t kDecisionLogSizeMax = 64 << 20;
 // Beyond this, the oldest freed service IP is reused although its range has unused ones.
 inline constexpr std::size_t kFreedServiceIpsMax = 65'536;
 

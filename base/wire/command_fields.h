@@ -37,6 +37,7 @@ MESSAGE(SetConditions,
         "set_conditions",
         field(1, "node", &T::node, Name{}),
         list(2, "conditions", &T::conditions, kConditionsMax));
+MESSAGE(ResizeDecisionLog, "resize_decision_log", field(1, "bytes", &T::bytes));
 MESSAGE(NodeParting,
         "node_parting",
         field(1, "node", &T::node, Name{}),

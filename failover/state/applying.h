@@ -87,6 +87,7 @@ class Applying {
 
   // commands.cpp
   Said operator()(const NoteCommit& c);
+  Said operator()(const ResizeDecisionLog& c);
 
   // commands_alerts.cpp
   Said operator()(const AlertFiring& c);

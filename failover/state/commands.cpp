@@ -78,6 +78,14 @@ Applying::Said Applying::operator()(const NoteCommit& c) {
   return "noted";
 }
 
+Applying::Said Applying::operator()(const ResizeDecisionLog& c) {
+  if (c.bytes < kDecisionLogSizeMin || c.bytes > kDecisionLogSizeMax)
+    return fail(Code::InvalidArgument, "the size of the decision log is out of range");
+  state_.decision_log_size = c.bytes;
+  events_.trim_decisions();
+  return "the decision log is resized";
+}
+
 Status check_text(std::string_view what, std::string_view text, std::size_t most) {
   if (text.empty()) return fail(Code::InvalidArgument, std::string(what) + " is empty");
   return check_comment(what, text, most);

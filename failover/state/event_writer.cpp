@@ -109,21 +109,26 @@ void EventWriter::add_status(std::string_view key, const Placement& instance, Wa
 void EventWriter::record(Decision decision) {
   if (command_.version < kDecisionsSince) return;
   CowList<Decision>& decisions = state_.decisions;
-  std::uint64_t& bytes = state_.decision_bytes.total;
-  const auto drop_oldest = [&] {
-    bytes -= std::min(bytes, DecisionBytes::of(*decisions.begin()));
-    decisions.pop_front();
-  };
   // A few at a time: a clock that is wrong for a moment must not empty the record.
   for (int dropped = 0; dropped < kExpiredAtOnce && !decisions.empty(); ++dropped) {
     const bool recent = decisions.begin()->event.at + kDecisionsKept >= command_.at;
     if (decisions.size() < kDecisionsMax && recent) break;
-    drop_oldest();
+    drop_oldest_decision();
   }
-  bytes += DecisionBytes::of(decision);
-  const bool limited = state_.version >= kLimitsSince;
-  while (limited && bytes > kDecisionBytesMax && !decisions.empty()) drop_oldest();
+  state_.decision_bytes.total += DecisionBytes::of(decision);
+  if (state_.version >= kLimitsSince) trim_decisions();
   decisions.push_back(std::move(decision));
+}
+
+void EventWriter::trim_decisions() {
+  while (state_.decision_bytes.total > state_.decision_log_size && !state_.decisions.empty())
+    drop_oldest_decision();
+}
+
+void EventWriter::drop_oldest_decision() {
+  std::uint64_t& bytes = state_.decision_bytes.total;
+  bytes -= std::min(bytes, DecisionBytes::of(state_.decisions.front()));
+  state_.decisions.pop_front();
 }
 
 void EventWriter::record_commit(const Decision& committed, WallTime at) {

@@ -64,11 +64,13 @@ class EventWriter {
   // A decision without an event.
   void record(Decision decision);
   void record_commit(const Decision& committed, WallTime at);
+  void trim_decisions();  // to ClusterState::decision_log_size
 
   // After the command: drops what was folded, then the oldest events beyond kEventsMax.
   void finish();
 
  private:
+  void drop_oldest_decision();
   using Repeated = std::pair<InstanceId, std::string>;  // an instance, and a kind of its events
 
   [[nodiscard]] EventRecord make(std::string_view key, const EventSubject& subject, Fields fields,

@@ -144,6 +144,25 @@ class Live(ReloadCase):
         self.cluster.start("n2").wait_whole(30)
 
 
+class DecisionLog(ReloadCase):
+    def steps(self, workload):
+        return self.cluster.get(f"/v1/why/workload/{workload}")["events"]
+
+    def test_a_smaller_log_loses_its_oldest_steps(self):
+        self.cluster.apply(self.cluster.spec("first", replicas=0))
+        for number in range(4000):  # more than 1 MiB of decisions, and more than all events
+            self.cluster.apply(self.cluster.spec("busy", replicas=0, arguments=[number]))
+        self.assertTrue(self.steps("first"))
+        self.take("failover: {decision_log_size: 1MiB}\n", "failover.decision_log_size")
+        self.cluster.wait_for(lambda: not self.steps("first"), "the oldest steps to be dropped", 20, 0.1)
+        self.assertTrue(self.steps("busy"))
+
+    def test_a_size_out_of_range_is_refused(self):
+        self.addCleanup(self.configure)
+        self.configure("n1", "failover: {decision_log_size: 1GiB}\n")
+        self.assertRegex(self.reload(status=78), "failover.decision_log_size.* is not between 1MiB and 64MiB")
+
+
 class Refused(ReloadCase):
     size = {"masters": 1, "workers": 0}
 

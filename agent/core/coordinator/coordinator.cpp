@@ -180,6 +180,11 @@ void Coordinator::set_brakes(const Brakes& brakes) {
   dirty_ = true;
 }
 
+void Coordinator::set_decision_log_size(std::uint32_t bytes) {
+  options_.decision_log_size = bytes;
+  dirty_ = true;
+}
+
 void Coordinator::suspend_planner(bool suspended) {
   planner_suspended_ = suspended;
   dirty_ = true;
@@ -381,6 +386,8 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
   if (written_for_ >= kConditionsSince) batch.add_all(term_->fitness.take_changes(batch.scratch()));
   sessions_.add_reports(batch);
   batch.add_all(notes_);
+  if (written_for_ >= kLimitsSince && state.decision_log_size != options_.decision_log_size)
+    batch.add(ResizeDecisionLog{options_.decision_log_size});
   if (has_check_changes()) batch.add_all(term_->checks.take_changes(batch.scratch(), wall));
   dirty_ = has_check_changes() || admitted.size() == AgentSessions::kAdmittedPerBatch;
   if (planner_suspended_) return batch.take();

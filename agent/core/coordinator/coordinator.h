@@ -80,10 +80,13 @@ class Coordinator {
   void note(CommandBody body);  // to be proposed with the next batch
   // Commands are written for masters that read this (agent/core/common_version.h), and wait if they
   // cannot be.
-  void write_for(std::uint32_t version) { written_for_ = version; }
+  void write_for(std::uint32_t version) {
+    if (std::exchange(written_for_, version) != version) dirty_ = true;
+  }
   // CoordinatorOptions::forget_after from now on.
   void forget_after(Duration time, Instant now);
   void set_brakes(const Brakes& brakes);
+  void set_decision_log_size(std::uint32_t bytes);
   [[nodiscard]] const Brakes& brakes() const { return options_.brakes; }
   // Without its planner it places, moves and stops nothing, and starts no runs.
   void suspend_planner(bool suspended);

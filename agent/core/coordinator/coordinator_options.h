@@ -56,6 +56,7 @@ struct CoordinatorOptions {
   Duration probe_interval = std::chrono::milliseconds(200);
   int witness_rounds = 4;
   Brakes brakes{};
+  std::uint32_t decision_log_size = kDefaultDecisionLogSize;
   Duration own_lease = kLeaseUsual;  // of the coordinator's address
   configuration::Vault vault{};
   bool sends_secrets = true;                // false: streams are plain, and others may listen

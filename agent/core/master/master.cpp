@@ -190,6 +190,7 @@ void Master::on(const DeliveryEnded& event, Instant now) {
 void Master::on(const SettingsChanged& event, Instant now) {
   coordinator_.forget_after(event.forget_after, now);
   coordinator_.set_brakes(event.brakes);
+  coordinator_.set_decision_log_size(event.decision_log_size);
   alerts_.on_settings(event.alerts, state());
   settle(now);
 }

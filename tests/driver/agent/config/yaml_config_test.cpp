@@ -73,7 +73,7 @@ constexpr const char* kOtherwise =
     "  group_interval: 2s, repeat_interval: 3s}\n"
     "failover: {brake_percent: 50, brake_nodes: 4, brake_within: 2m, moves_per_minute: 5,\n"
     "  flaps: 6, flaps_within: 7m, coordinator_address: {ip: 192.0.2.10/24, interface: eth9},\n"
-    "  watchdog: /w}\n"
+    "  watchdog: /w, decision_log_size: 2MiB}\n"
     "snapshots: {interval: 2h, keep: 2, dir: /s, passphrase_file: /p}\n"
     "metrics: {listen: \"127.0.0.1:9100\", web_config: /w, procfs: /p, sysfs: /s, rootfs: /r,\n"
     "  enable: [systemd], disable: [arp], deadline: 2s, compat: \"1.5\", arp: {device_include: "

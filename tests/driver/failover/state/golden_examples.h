@@ -49,6 +49,7 @@ class Examples {
     artifacts();
     sessions();
     registrations();
+    add(ResizeDecisionLog{kDecisionLogSizeMin}, {}, {}, 0, kLimitsSince);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 

@@ -92,10 +92,26 @@ TEST_F(LimitsTest, FileListsAndNodesAreLimited) {
 
 TEST_F(LimitsTest, DecisionsAreBoundedByTheirBytes) {
   const NodeSuspected wordy{"n1", std::string(kEventTextBytesMax, 'x')};
-  for (std::size_t i = 0; i < kDecisionBytesMax / kEventTextBytesMax + 50; ++i)
+  for (std::size_t i = 0; i < kDefaultDecisionLogSize / kEventTextBytesMax + 50; ++i)
     ASSERT_TRUE(put(wordy));
-  EXPECT_LT(state.decisions.size(), kDecisionBytesMax / kEventTextBytesMax);
-  EXPECT_GT(state.decisions.size(), kDecisionBytesMax / kEventTextBytesMax - 10);
+  EXPECT_LT(state.decisions.size(), kDefaultDecisionLogSize / kEventTextBytesMax);
+  EXPECT_GT(state.decisions.size(), kDefaultDecisionLogSize / kEventTextBytesMax - 10);
+}
+
+TEST_F(LimitsTest, ASmallerDecisionLogDropsTheOldestAtOnce) {
+  const NodeSuspected wordy{"n1", std::string(kEventTextBytesMax, 'x')};
+  while (state.decision_bytes.total < 2 * std::uint64_t{kDecisionLogSizeMin})
+    ASSERT_TRUE(put(wordy));
+  const Decision newest = state.decisions.back();
+  EXPECT_TRUE(refused(ResizeDecisionLog{kDecisionLogSizeMin - 1}, "out of range"));
+  EXPECT_TRUE(refused(ResizeDecisionLog{kDecisionLogSizeMax + 1}, "out of range"));
+  ASSERT_TRUE(put(ResizeDecisionLog{kDecisionLogSizeMin}));
+  EXPECT_LE(state.decision_bytes.total, kDecisionLogSizeMin);
+  EXPECT_GT(state.decision_bytes.total, kDecisionLogSizeMin - 2 * kEventTextBytesMax);
+  EXPECT_EQ(state.decisions.back(), newest);
+  const std::size_t kept = state.decisions.size();
+  ASSERT_TRUE(put(wordy));
+  EXPECT_EQ(state.decisions.size(), kept);
 }
 
 TEST_F(LimitsTest, BesideAnOlderMasterTheLimitsAreThoseThatItCanLoad) {

@@ -56,6 +56,16 @@ TEST_F(CoordinatorForgets, WhatAMasterCannotReadWaitsUntilItIsUpgraded) {
   EXPECT_FALSE(state.nodes.contains("n2"));
 }
 
+TEST_F(CoordinatorForgets, TheDecisionLogIsResizedOnceAllMastersAreUpgraded) {
+  coordinator.write_for(kLimitsSince - 1);
+  coordinator.set_decision_log_size(kDecisionLogSizeMin);
+  settle_at(WallTime{1h});
+  EXPECT_EQ(state.decision_log_size, kDefaultDecisionLogSize);
+  coordinator.write_for(kStateVersion);
+  settle_at(WallTime{1h});
+  EXPECT_EQ(state.decision_log_size, kDecisionLogSizeMin);
+}
+
 TEST_F(CoordinatorForgets, OneThatCannotReadTheStateIsNoCandidateForAMaster) {
   see("n3");
   coordinator.on_agent(3, "n3", now);

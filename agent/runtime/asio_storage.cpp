@@ -6,7 +6,7 @@
 
 #include <asio/post.hpp>
 
-#include "agent/core/coordinator/coordinator_options.h"
+#include "agent/core/state_size.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/posix_masters.h"
 #include "agent/runtime/host/spdlog_journal.h"

@@ -5,6 +5,7 @@
 
 #include "agent/core/coordinator/agent_pacing.h"
 #include "agent/core/coordinator/settings_rollout.h"
+#include "agent/core/state_size.h"
 #include "failover/leases/lease.h"
 #include "failover/removal.h"
 #include "identity/clock.h"

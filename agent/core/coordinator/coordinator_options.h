@@ -19,16 +19,6 @@
 
 namespace muster::agent {
 
-// With more workloads or alerts, a new coordinator spreads its first work over several turns. In
-// one turn it would outlast the election timeout, and so would each successor.
-inline constexpr std::size_t kLargeState = 5'000;
-[[nodiscard]] inline std::size_t size_of(const ClusterState& state) {  // to compare with that
-  return state.workloads.size() + state.placements.size() / 4;
-}
-[[nodiscard]] inline bool is_large_with_alerts(const ClusterState& state) {
-  return size_of(state) + state.alerts.size() > kLargeState;
-}
-
 struct CoordinatorOptions {
   // A node on record that nobody has seen since the coordinator took over has failed after this.
   Duration unseen_max = std::chrono::seconds(10);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/core/common_version.h"
+#include "agent/core/state_size.h"
 
 namespace muster::agent {
 

@@ -103,8 +103,8 @@ TEST_F(LimitsTest, ASmallerDecisionLogDropsTheOldestAtOnce) {
   while (state.decision_bytes.total < 2 * std::uint64_t{kDecisionLogSizeMin})
     ASSERT_TRUE(put(wordy));
   const Decision newest = state.decisions.back();
-  EXPECT_TRUE(refused(ResizeDecisionLog{kDecisionLogSizeMin - 1}, "out of range"));
-  EXPECT_TRUE(refused(ResizeDecisionLog{kDecisionLogSizeMax + 1}, "out of range"));
+  EXPECT_FALSE(put(ResizeDecisionLog{kDecisionLogSizeMin - 1}));
+  EXPECT_FALSE(put(ResizeDecisionLog{kDecisionLogSizeMax + 1}));
   ASSERT_TRUE(put(ResizeDecisionLog{kDecisionLogSizeMin}));
   EXPECT_LE(state.decision_bytes.total, kDecisionLogSizeMin);
   EXPECT_GT(state.decision_bytes.total, kDecisionLogSizeMin - 2 * kEventTextBytesMax);

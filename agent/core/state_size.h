@@ -1,0 +1,22 @@
+// Is the cluster state so large that work on all of it would stall the control thread?
+//
+// Pure.
+#pragma once
+
+#include <cstddef>
+
+#include "base/model/cluster_state.h"
+
+namespace muster::agent {
+
+// With more workloads or alerts, a new coordinator spreads its first work over several turns. In
+// one turn it would outlast the election timeout, and so would each successor.
+inline constexpr std::size_t kLargeState = 5'000;
+[[nodiscard]] inline std::size_t size_of(const ClusterState& state) {  // to compare with that
+  return state.workloads.size() + state.placements.size() / 4;
+}
+[[nodiscard]] inline bool is_large_with_alerts(const ClusterState& state) {
+  return size_of(state) + state.alerts.size() > kLargeState;
+}
+
+}  // namespace muster::agent

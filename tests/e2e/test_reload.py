@@ -149,6 +149,9 @@ class DecisionLog(ReloadCase):
         return self.cluster.get(f"/v1/why/workload/{workload}")["events"]
 
     def test_a_smaller_log_loses_its_oldest_steps(self):
+        self.cluster.stop("n1")
+        self.configure("n1", "failover: {decision_log_size: 8MiB}\n")
+        self.cluster.start("n1").wait_whole(30)
         self.cluster.apply(self.cluster.spec("first", replicas=0))
         for number in range(4000):  # more than 1 MiB of decisions, and more than all events
             self.cluster.apply(self.cluster.spec("busy", replicas=0, arguments=[number]))

@@ -20,7 +20,7 @@ class Scaling(ClassCase):
         def begin(metrics, most, replicas=1, least=None, **keys):
             scale = {"max": most, "metrics": metrics, **({"min": least} if least else {})}
             cluster.apply(version(cluster, 1, replicas=replicas, scale=scale, **keys))
-        prometheus = cls.enterClassContext(Prometheus(cluster, configuration="global: {}\n"))
+        prometheus = cls.prometheus = cls.enterClassContext(Prometheus(cluster, configuration="global: {}\n"))
         begin([{"metric": 'requests_total{code="200"}', "target": 100}, *LOAD], 3,
               **exporter(cluster, "rate", 'requests_total{code="200"} 250\nrequests_total{code="404"} 900\nload 1\n'))
         begin([{**LOAD[0], "path": "/stats", "port": 9100}], 20, constraints=ON_WORKERS,
@@ -68,7 +68,9 @@ class Scaling(ClassCase):
         self.check("POST", SCALE, {"copies": -1}, 400, name="web")
 
     def test_a_count_of_an_autoscaler_outlasts_apply_and_revert_and_an_operator_overrules_it(self):
-        keys = {"name": "auto", "replicas": 1, "scale": {"min": 2, "max": 3, "metrics": [{"memory": "900%"}]}, **IDLE}
+        # A metric that never has a value, so that no sample changes the count while the test runs.
+        empty = {"prometheus": {"url": self.prometheus.url, "query": "no_such_series"}, "target": 10}
+        keys = {"name": "auto", "replicas": 1, "scale": {"min": 2, "max": 3, "metrics": [empty]}, **IDLE}
         self.place(version(self.cluster, 1, **keys))
         self.reach("auto", 2)
         self.muster("scale", "auto", 4)

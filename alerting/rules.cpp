@@ -212,11 +212,15 @@ void Evaluation::no_active_copy() {
     const auto turn = turns.find(name);
     if (since == WallTime{} && turn != turns.end()) since = turn->second;
     since = after(std::max(since, state_.workloads.at(name).applied_at), options_.inactive_for);
-    if (now_ < since) continue;
-    Alert& alert = add("NoActiveCopy", "critical", since, "no instance of " + name + " is active",
+    Alert& alert = add("NoActiveCopy", "critical", std::min(since, now_),
+                       "no instance of " + name + " is active",
                        "none has been for " + duration_text(options_.inactive_for) +
                            " or more; `muster workloads " + name + "` says what each waits for");
     alert.labels.set("workload", name);
+    // Once it fires, a later start such as a node's failure must not resolve it.
+    const auto recorded = state_.alerts.find(fingerprint(alert.labels));
+    const bool fires = recorded != state_.alerts.end() && !recorded->second.over;
+    if (now_ < since && !fires) alerts_.pop_back();
   }
 }
 

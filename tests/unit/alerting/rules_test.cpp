@@ -117,6 +117,24 @@ TEST_F(RulesTest, TheTimeWithoutAnActiveCopyCountsFromTheLastOneWhateverIsTriedS
   EXPECT_EQ(at(kNow + seconds(15)).at(0).starts_at, kNow + seconds(15));
 }
 
+TEST_F(RulesTest, NoActiveCopyFiresUntilOneIsActiveAlsoIfItsNodeFailsMeanwhile) {
+  state.workloads["db"].spec.group.emplace();
+  Placement& copy = place(1, "db", Phase::Ready, kNow - hours(1));
+  copy.active = true;
+  copy.status.standing = Standing::Active;
+  copy.lost = true;
+  state.nodes["n1"].since = kNow - hours(1);
+  const Alert firing = now().at(0);
+  ASSERT_EQ(firing.labels.at("alertname"), "NoActiveCopy");
+  state.nodes["n1"].since = kNow;
+  ASSERT_TRUE(now().empty()) << "it has not been recorded, so it waits";
+  state.alerts.put(fingerprint(firing.labels), record_of(firing));
+  ASSERT_EQ(now().size(), 1U);
+  EXPECT_EQ(now()[0].labels, firing.labels);
+  state.placements[1].lost = false;
+  EXPECT_TRUE(now().empty());
+}
+
 TEST_F(RulesTest, ACrashLoopIsOneAlertUntilItHasSettled) {
   Placement& placement = place(1, "web", Phase::Backoff, kNow);
   placement.status.restarts = 2;

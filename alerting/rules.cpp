@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "alerting/availability_rules.h"
+#include "alerting/inactive_workloads.h"
 #include "base/model/instance_index.h"
 #include "base/model/ladder.h"
 #include "base/model/legacy_texts.h"
@@ -174,44 +175,9 @@ void Evaluation::group_failed_over() {
   }
 }
 
-// By workload: the first change of a member since one was active last. Promotions that fail one
-// after the other are one time without.
-std::map<std::string, WallTime> first_turns(const ClusterState& state) {
-  std::map<std::string, WallTime> turns;
-  for (const EventRecord& event : state.events) {
-    if (event.kind == "member-active") {
-      turns.erase(event.workload());
-    } else if (event.kind == "activated" || event.kind.starts_with("member-")) {
-      turns.emplace(event.workload(), event.at);
-    }
-  }
-  return turns;
-}
-
 void Evaluation::no_active_copy() {
-  std::map<std::string, WallTime> without;  // since when; 0: the events say
-  for (const auto& [name, record] : notables_.workloads()) {
-    if (has_active(record.spec) && record.replicas() > 0 && !record.unmanaged) without[name];
-  }
-  if (without.empty()) return;
-  for (const auto& [id, notable] : notables_.copies()) {
-    const Placement& copy = *notable;
-    const auto node = state_.nodes.find(copy.node);
-    const auto entry = without.find(copy.workload);
-    if (node == state_.nodes.end() || entry == without.end()) continue;
-    if (copy.status.standing != Standing::Active) continue;
-    if (!copy.lost && !node->second.cut_off) {
-      without.erase(entry);
-    } else if (copy.lost && copy.active) {
-      entry->second = node->second.since;
-    }
-  }
-  if (without.empty()) return;
-  const std::map<std::string, WallTime> turns = first_turns(state_);
-  for (auto [name, since] : without) {
-    const auto turn = turns.find(name);
-    if (since == WallTime{} && turn != turns.end()) since = turn->second;
-    since = after(std::max(since, state_.workloads.at(name).applied_at), options_.inactive_for);
+  for (const auto& [name, inactive_since] : inactive_workloads(state_, notables_)) {
+    const WallTime since = after(inactive_since, options_.inactive_for);
     Alert& alert = add("NoActiveCopy", "critical", std::min(since, now_),
                        "no instance of " + name + " is active",
                        "none has been for " + duration_text(options_.inactive_for) +

@@ -149,10 +149,13 @@ void Evaluation::coordinator_changed() {
   }
   for (const auto& [names, at] : changes) {
     const auto& [before, now] = names;
-    Alert& alert = add("CoordinatorChanged", "warning", at,
-                       "coordinator changed from " + before + " to " + now,
-                       now + " was elected coordinator after " + before +
-                           "; this resolves by itself, look at `muster events` for the cause");
+    std::string summary = "coordinator changed from " + before;
+    summary.append(" to ").append(now);
+    std::string description = now + " was elected coordinator after ";
+    description.append(before).append(
+        "; this resolves by itself, look at `muster events` for the cause");
+    Alert& alert =
+        add("CoordinatorChanged", "warning", at, std::move(summary), std::move(description));
     alert.labels.set("from", before);
     alert.labels.set("to", now);
   }

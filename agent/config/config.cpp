@@ -53,6 +53,8 @@ class Check {
     resources();
     membership();
     consensus();
+    size_within("failover.decision_log_size", config_.failover.decision_log_size,
+                kDecisionLogSizeMin, kDecisionLogSizeMax);
     for (Problem& problem : failover_problems(config_)) problems_.push_back(std::move(problem));
     for (Problem& problem : services_problems(config_)) problems_.push_back(std::move(problem));
     alerts();
@@ -68,6 +70,11 @@ class Check {
  private:
   void add(std::string path, std::string what) {
     problems_.push_back({std::move(path), std::move(what)});
+  }
+  void size_within(std::string path, std::uint64_t bytes, std::uint64_t min, std::uint64_t max) {
+    if (bytes >= min && bytes <= max) return;
+    add(std::move(path),
+        size_text(bytes) + " is not between " + size_text(min) + " and " + size_text(max));
   }
   void within(std::string path, Duration value, Duration min, Duration max) {
     if (value >= min && value <= max) return;
@@ -407,19 +414,13 @@ class Check {
     within("history.downsample_after", history.downsample_after, kLeast, kMost);
     constexpr std::uint64_t kBytesMin = std::uint64_t{4} << 20;
     constexpr std::uint64_t kBytesMax = std::uint64_t{4} << 30;
-    if (history.max_bytes < kBytesMin || history.max_bytes > kBytesMax) {
-      add("history.max_bytes", size_text(history.max_bytes) + " is not between " +
-                                   size_text(kBytesMin) + " and " + size_text(kBytesMax));
-    }
+    size_within("history.max_bytes", history.max_bytes, kBytesMin, kBytesMax);
   }
 
   void output() {
     constexpr std::uint64_t kBytesMin = std::uint64_t{1} << 10;
     constexpr std::uint64_t kBytesMax = std::uint64_t{1} << 40;
-    if (config_.logs.max_bytes < kBytesMin || config_.logs.max_bytes > kBytesMax) {
-      add("logs.max_bytes", size_text(config_.logs.max_bytes) + " is not between " +
-                                size_text(kBytesMin) + " and " + size_text(kBytesMax));
-    }
+    size_within("logs.max_bytes", config_.logs.max_bytes, kBytesMin, kBytesMax);
     if (config_.logs.keep < 1 || config_.logs.keep > 100) {
       add("logs.keep", std::to_string(config_.logs.keep) + " is not between 1 and 100");
     }

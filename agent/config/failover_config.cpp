@@ -19,12 +19,6 @@ std::vector<Problem> failover_problems(const Config& config) {
     if (time >= std::chrono::seconds(1) && time <= std::chrono::hours(24)) continue;
     out.push_back({key, duration_text(time) + " is not between 1s and 24h"});
   }
-  if (const std::uint64_t size = failover.decision_log_size;
-      size < kDecisionLogSizeMin || size > kDecisionLogSizeMax) {
-    out.push_back({"failover.decision_log_size", size_text(size) + " is not between " +
-                                                     size_text(kDecisionLogSizeMin) + " and " +
-                                                     size_text(kDecisionLogSizeMax)});
-  }
   const auto absolute = [&](const std::string& key, const std::string& path) {
     if (path.starts_with('/') && one_line_text(path)) return;
     out.push_back({key, in_quotes(path) + " is not an absolute path"});

@@ -25,7 +25,7 @@ std::map<std::string, WallTime> inactive_workloads(const ClusterState& state,
                                                    const Notables& notables) {
   std::map<std::string, WallTime> without;  // since when; 0: the events say
   for (const auto& [name, record] : notables.workloads()) {
-    if (has_active(record.spec) && record.replicas() > 0 && !record.unmanaged) without[name];
+    if (has_active(record->spec) && record->replicas() > 0 && !record->unmanaged) without[name];
   }
   if (without.empty()) return without;
   for (const auto& [id, notable] : notables.copies()) {

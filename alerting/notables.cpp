@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/model/legacy_texts.h"
+
 namespace muster::alerting {
 namespace {
 
@@ -23,15 +25,26 @@ void Notables::follow_copies(const ClusterState& state) {
   placements_ = state.placements;
 }
 
-void Notables::follow(const ClusterState& state) {
-  follow_copies(state);
+void Notables::follow_workloads(const ClusterState& state) {
   state.workloads.changes_since(workloads_, [&](const auto* was, const auto* is) {
-    if (was != nullptr) notable_.erase(was->first);
+    if (was != nullptr) {
+      notable_.erase(was->first);
+      failovers_.erase(was->first);
+    }
     if (is == nullptr) return;
     const WorkloadRecord& record = is->second;
     if (!record.setbacks.empty() || has_active(record.spec) || record.roll.pause != Pause::No)
-      notable_.put(is->first, record);
+      notable_[is->first] = &record;
+    for (const Setback& one : record.setbacks) {
+      if (one.failover || is_legacy_failover(one.what)) failovers_[is->first].push_back(one);
+    }
   });
+  workloads_ = state.workloads;
+}
+
+void Notables::follow(const ClusterState& state) {
+  follow_copies(state);
+  follow_workloads(state);
   state.jobs.changes_since(jobs_, [&](const auto* was, const auto* is) {
     if (was != nullptr) {
       troubled_.erase(was->first);
@@ -44,7 +57,6 @@ void Notables::follow(const ClusterState& state) {
     if (missed || (last != nullptr && last->state == RunState::Failed)) troubled_.insert(is->first);
     if (!job.suspended && job.next != WallTime{}) due_.emplace(job.next, is->first);
   });
-  workloads_ = state.workloads;
   jobs_ = state.jobs;
 }
 

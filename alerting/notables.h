@@ -18,8 +18,14 @@ class Notables {
  public:
   void follow(const ClusterState& state);
 
-  // With setbacks, an active member or a roll-out that is paused.
-  [[nodiscard]] const CowMap<std::string, WorkloadRecord>& workloads() const { return notable_; }
+  // With setbacks, an active member or a roll-out that is paused. Valid until the next follow().
+  [[nodiscard]] const std::map<std::string, const WorkloadRecord*>& workloads() const {
+    return notable_;
+  }
+  // The failovers that nobody has acknowledged, by workload; oldest first.
+  [[nodiscard]] const std::map<std::string, std::vector<Setback>>& failovers() const {
+    return failovers_;
+  }
   // That are not simply ready, or were restarted, moved or made active. None that is lost, unless
   // it had ended or was active. Valid until the next follow().
   [[nodiscard]] const std::map<InstanceId, const Placement*>& copies() const { return copies_; }
@@ -28,12 +34,14 @@ class Notables {
 
  private:
   void follow_copies(const ClusterState& state);
+  void follow_workloads(const ClusterState& state);
 
   CowMap<InstanceId, Placement> placements_;  // all, as they were; the next points into them
   std::map<InstanceId, const Placement*> copies_;
-  CowMap<std::string, WorkloadRecord> workloads_;  // all, as they were
-  CowMap<std::string, JobRecord> jobs_;            // likewise
-  CowMap<std::string, WorkloadRecord> notable_;
+  CowMap<std::string, WorkloadRecord> workloads_;  // likewise
+  std::map<std::string, const WorkloadRecord*> notable_;
+  std::map<std::string, std::vector<Setback>> failovers_;
+  CowMap<std::string, JobRecord> jobs_;  // all, as they were
   std::set<std::string> troubled_;
   std::set<std::pair<WallTime, std::string>> due_;
 };

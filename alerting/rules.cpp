@@ -9,7 +9,6 @@
 #include "alerting/inactive_workloads.h"
 #include "base/model/instance_index.h"
 #include "base/model/ladder.h"
-#include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 
 namespace muster::alerting {
@@ -84,7 +83,7 @@ class Evaluation {
   };
   using Troubles = std::map<std::string, std::vector<Trouble>>;  // by workload
   [[nodiscard]] std::optional<Trouble> trouble_of(const Placement& placement) const;
-  [[nodiscard]] bool flaps(const std::vector<Setback>& setbacks) const {
+  [[nodiscard]] bool flaps(const Setbacks& setbacks) const {
     return flapping_until(setbacks, options_.brakes, now_) > now_;
   }
   [[nodiscard]] std::string budget_text() const;
@@ -162,15 +161,11 @@ void Evaluation::coordinator_changed() {
 }
 
 void Evaluation::group_failed_over() {
-  for (const auto& [name, record] : notables_.workloads()) {
+  for (const auto& [name, setbacks] : notables_.failovers()) {
     std::vector<std::string> failovers;  // newest first
-    WallTime since{};
-    for (auto one = record.setbacks.rbegin(); one != record.setbacks.rend(); ++one) {
-      if (!one->failover && !is_legacy_failover(one->what)) continue;
+    for (auto one = setbacks.rbegin(); one != setbacks.rend(); ++one)
       failovers.push_back(one->what);
-      since = one->at;
-    }
-    if (failovers.empty()) continue;
+    const WallTime since = setbacks.front().at;
     Alert& alert = add("GroupFailedOver", "warning", since, "workload " + name + " failed over",
                        joined(failovers) + "; look after the member that failed, then `muster " +
                            "acknowledge workload " + name + "`");
@@ -219,10 +214,10 @@ void Evaluation::jobs() {
 void Evaluation::rollout_failed() {
   Troubles paused;
   for (const auto& [name, record] : notables_.workloads()) {
-    const Roll& roll = record.roll;
+    const Roll& roll = record->roll;
     if (roll.pause > Pause::Asked)
       paused[name].push_back(
-          {roll.progress_at, "revision " + std::to_string(record.revision) + ": " + roll.why});
+          {roll.progress_at, "revision " + std::to_string(record->revision) + ": " + roll.why});
   }
   add_each("RolloutFailed", "critical", paused, ": its rollout cannot continue",
            "; `muster rollout resume` or `revert`, or apply another spec");
@@ -247,9 +242,9 @@ void Evaluation::node_flapping() {
 
 void Evaluation::workload_flapping() {
   for (const auto& [name, record] : notables_.workloads()) {
-    if (!flaps(record.setbacks)) continue;
+    if (!flaps(record->setbacks)) continue;
     Alert& alert = add(
-        "WorkloadFlapping", "critical", record.setbacks.back().at, "workload " + name + " flaps",
+        "WorkloadFlapping", "critical", record->setbacks.back().at, "workload " + name + " flaps",
         "failures have moved it " + budget_text() + ": the next one does not, until that is " +
             "past, or `muster acknowledge workload " + name + "`");
     alert.labels.set("workload", name);

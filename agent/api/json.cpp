@@ -36,7 +36,7 @@ json event_json(const EventRecord& event) {
   return out;
 }
 
-json setbacks_json(const std::vector<Setback>& setbacks) {
+json setbacks_json(const Setbacks& setbacks) {
   json list = json::array();
   for (const Setback& one : setbacks) list.push_back({{"at", rfc3339(one.at)}, {"what", one.what}});
   return list;

@@ -19,7 +19,7 @@ namespace muster::agent {
 // null for the moment that means none.
 [[nodiscard]] nlohmann::json time_json(WallTime at);
 [[nodiscard]] nlohmann::json event_json(const EventRecord& event);
-[[nodiscard]] nlohmann::json setbacks_json(const std::vector<Setback>& setbacks);
+[[nodiscard]] nlohmann::json setbacks_json(const Setbacks& setbacks);
 // {"sets": {NAME: version}, "secrets": {...}}
 [[nodiscard]] nlohmann::json versions_json(const Pins& pins);
 // {NAME: NUMBER}; null for a port without a number.

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
 #include "base/model/cluster_state.h"
 #include "base/time.h"
@@ -27,10 +26,10 @@ struct Brakes {
 
 // Until when the flap budget is spent; `now` or earlier: it is not. What a wrong clock dated ahead
 // does not count.
-[[nodiscard]] inline WallTime flapping_until(const std::vector<Setback>& setbacks,
-                                             const Brakes& brakes, WallTime now) {
+[[nodiscard]] inline WallTime flapping_until(const Setbacks& setbacks, const Brakes& brakes,
+                                             WallTime now) {
   if (brakes.flaps == 0 || setbacks.size() < brakes.flaps) return now;
-  const WallTime oldest = setbacks[setbacks.size() - brakes.flaps].at;
+  const WallTime oldest = setbacks.at(setbacks.size() - brakes.flaps).at;
   if (oldest > now) return now;
   return oldest + std::chrono::ceil<std::chrono::milliseconds>(brakes.flaps_within);
 }

@@ -26,6 +26,7 @@
 #include "base/model/remembered_requests.h"
 #include "base/model/revisions.h"
 #include "base/model/workload.h"
+#include "base/packed_list.h"
 #include "base/shared_map.h"
 #include "base/time.h"
 
@@ -93,6 +94,9 @@ struct Setback {
   NodeName moved_off{};   // instances were moved off this node
   bool operator==(const Setback&) const = default;
 };
+void pack(const Setback& setback, Packer& out);  // both in base/wire/packed_values.cpp
+void unpack(Unpacker& in, Setback& setback);
+using Setbacks = PackedList<Setback>;
 inline constexpr std::size_t kSetbacksMax = 100;  // the newest ones are kept
 
 // What an operator has ordered for a node. It outlasts the node's failures and restarts.
@@ -121,8 +125,8 @@ struct NodeRecord {
   bool cut_off = false;
   std::optional<Parting> parting{};  // until an agent registers anew
   Maintenance maintenance = Maintenance::None;
-  WallTime drain_by{};              // with Draining: what is still there then is stopped
-  std::vector<Setback> setbacks{};  // since they were acknowledged; oldest first
+  WallTime drain_by{};  // with Draining: what is still there then is stopped
+  Setbacks setbacks{};  // since they were acknowledged; oldest first
   NodeMarks marks{};
   // These three: since kConditionsSince.
   NodeConditions conditions{};
@@ -151,7 +155,7 @@ struct WorkloadRecord {
   // What copies of earlier revisions run, oldest first; since version 4, at most kFormerSpecsMax.
   std::vector<FormerSpec> former{};
   bool unmanaged = false;            // its copies are neither probed, restarted nor moved
-  std::vector<Setback> setbacks{};   // since they were acknowledged; oldest first
+  Setbacks setbacks{};               // since they were acknowledged; oldest first
   std::uint32_t address_number = 0;  // ServiceTerms::address_number, where its spec asks for one
   Pins pins{};                       // of this revision
   Roll roll{};

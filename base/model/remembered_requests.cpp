@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/copy_on_write.h"
+#include "base/packing.h"
 
 namespace muster {
 namespace {
@@ -20,8 +21,8 @@ std::uint32_t hash_of(std::string_view id) {
 
 std::size_t branch(std::uint32_t hash, int level) { return (hash >> (3 * level)) % kBranches; }
 
-// A page holds kPerPage records, each as its difference from the one before. Numbers have seven
-// bits in each byte. Ids mostly end in random hexadecimal digits, and these take half a byte each.
+// A page holds kPerPage records, each as its difference from the one before. Ids mostly end in
+// random hexadecimal digits, and these take half a byte each.
 constexpr std::string_view kHexDigits = "0123456789abcdef";
 
 class PageWriter {
@@ -31,86 +32,68 @@ class PageWriter {
     const std::size_t pairs = (id.size() - (id.find_last_not_of(kHexDigits) + 1)) / 2;
     const std::string_view stem = id.substr(0, id.size() - 2 * pairs);
     text(stem, last_.id);
-    number(pairs);
+    out_.number(pairs);
     for (std::size_t i = stem.size(); i < id.size(); i += 2)
-      byte(kHexDigits.find(id[i]) << 4 | kHexDigits.find(id[i + 1]));
-    number(record.index - last_.index);
-    number(record.done_ms - last_.done_ms);
-    number(record.token);
-    number(record.asked);
+      out_.byte(kHexDigits.find(id[i]) << 4 | kHexDigits.find(id[i + 1]));
+    out_.number(record.index - last_.index);
+    out_.number(record.done_ms - last_.done_ms);
+    out_.number(record.token);
+    out_.number(record.asked);
     text(record.text, last_.text);
-    byte(!record.error ? 0 : record.error->precondition_failed ? 2 : 1);
+    out_.byte(!record.error ? 0 : record.error->precondition_failed ? 2 : 1);
     if (record.error) {
-      number(static_cast<std::uint64_t>(record.error->code));
+      out_.number(static_cast<std::uint64_t>(record.error->code));
       text(record.error->text, last_.error ? last_.error->text : "");
     }
     last_ = record;
   }
-  [[nodiscard]] const std::string& bytes() const { return bytes_; }
+  [[nodiscard]] const std::string& bytes() const { return out_.bytes(); }
 
  private:
-  void byte(std::uint64_t value) { bytes_ += static_cast<char>(value); }
-  void number(std::uint64_t value) {
-    for (; value >= 0x80; value >>= 7) byte(value | 0x80);
-    byte(value);
-  }
   void text(std::string_view value, std::string_view before) {
     const auto same =
         static_cast<std::size_t>(std::ranges::mismatch(value, before).in1 - value.begin());
-    number(same);
-    number(value.size() - same);
-    bytes_ += value.substr(same);
+    out_.number(same);
+    out_.text(value.substr(same));
   }
 
-  std::string bytes_;
+  Packer out_;
   RequestRecord last_;
 };
 
 class PageReader {
  public:
-  explicit PageReader(std::string_view page) : rest_(page) {}
+  explicit PageReader(std::string_view page) : in_(page) {}
 
   const RequestRecord& next() {  // valid until the next call
     text(record_.id);
-    for (const unsigned char pair : take(number())) {
+    for (const unsigned char pair : in_.take(in_.number())) {
       record_.id += kHexDigits[pair >> 4];
       record_.id += kHexDigits[pair & 15];
     }
-    record_.index += number();
-    record_.done_ms += number();
-    record_.token = number();
-    record_.asked = number();
+    record_.index += in_.number();
+    record_.done_ms += in_.number();
+    record_.token = in_.number();
+    record_.asked = in_.number();
     text(record_.text);
-    if (const std::uint64_t failure = number(); failure == 0) {
+    if (const std::uint64_t failure = in_.number(); failure == 0) {
       record_.error.reset();
     } else {
       Error& error = record_.error ? *record_.error : record_.error.emplace();
       error.precondition_failed = failure == 2;
-      error.code = static_cast<Code>(number());
+      error.code = static_cast<Code>(in_.number());
       text(error.text);
     }
     return record_;
   }
 
  private:
-  std::string_view take(std::size_t bytes) {
-    CHECK(bytes <= rest_.size());
-    return std::exchange(rest_, rest_.substr(bytes)).substr(0, bytes);
-  }
-  std::uint64_t number() {
-    std::uint64_t value = 0;
-    for (int shift = 0;; shift += 7) {
-      const auto byte = static_cast<unsigned char>(take(1).front());
-      value |= std::uint64_t{byte & 0x7fU} << shift;
-      if (byte < 0x80) return value;
-    }
-  }
   void text(std::string& value) {
-    value.resize(number());
-    value += take(number());
+    value.resize(in_.number());
+    value += in_.text();
   }
 
-  std::string_view rest_;
+  Unpacker in_;
   RequestRecord record_;
 };
 

@@ -3,16 +3,6 @@
 #include <algorithm>
 
 namespace muster {
-namespace {
-
-template <class Numbered>
-const Numbered* numbered(const std::vector<Numbered>& all, std::uint64_t number) {
-  const auto found = std::find_if(all.begin(), all.end(),
-                                  [&](const Numbered& one) { return one.number == number; });
-  return found == all.end() ? nullptr : &*found;
-}
-
-}  // namespace
 
 RollState state_of(const Roll& roll) {
   if (!roll.open()) return roll.like != 0 ? RollState::Reverted : RollState::Done;
@@ -50,9 +40,14 @@ std::string_view to_text(RunState state) {
   return "running";
 }
 
-const Revision* Revisions::find(std::uint64_t number) const { return numbered(past, number); }
+std::optional<Revision> Revisions::find(std::uint64_t number) const {
+  return past.find_last([&](const Revision& one) { return one.number == number; });
+}
 
-const JobRun* JobRecord::find(std::uint64_t number) const { return numbered(runs, number); }
+const JobRun* JobRecord::find(std::uint64_t number) const {
+  const auto found = std::ranges::find(runs, number, &JobRun::number);
+  return found == runs.end() ? nullptr : &*found;
+}
 
 std::size_t JobRecord::running() const {
   return static_cast<std::size_t>(std::count_if(

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "base/ids.h"
 #include "base/model/config_set.h"
 #include "base/model/workload.h"
+#include "base/packed_list.h"
 #include "base/time.h"
 
 namespace muster {
@@ -75,10 +77,13 @@ struct Revision {  // one before the newest
   std::string failure{};  // empty: it has not failed
   bool operator==(const Revision&) const = default;
 };
+void pack(const Revision& revision, Packer& out);  // both in base/wire/packed_values.cpp
+void unpack(Unpacker& in, Revision& revision);
+
 inline constexpr std::size_t kRevisionsKept = 10;  // with the newest, as a Deployment's
 struct Revisions {
-  std::vector<Revision> past;                                      // oldest first
-  [[nodiscard]] const Revision* find(std::uint64_t number) const;  // null: it is not kept
+  PackedList<Revision> past;  // oldest first
+  [[nodiscard]] std::optional<Revision> find(std::uint64_t number) const;
   bool operator==(const Revisions&) const = default;
 };
 

@@ -228,22 +228,22 @@ Placer::Step Placer::add_copy(const WorkloadRecord& record, const Placement* rep
   return Step::NoRoom;
 }
 
-const Revision* Placer::former_revision(const WorkloadRecord& record) const {
-  const Revision* stable = stable_of(draft_.state(), record);
-  return stable != nullptr && record.roll.like == 0 && stable->spec.exclusive &&
-                 draft_.circumstances().version >= kConditionsSince
-             ? stable
-             : nullptr;
+std::optional<Revision> Placer::former_revision(const WorkloadRecord& record) const {
+  if (record.roll.like != 0 || draft_.circumstances().version < kConditionsSince)
+    return std::nullopt;
+  std::optional<Revision> stable = stable_of(draft_.state(), record);
+  if (stable && !stable->spec.exclusive) return std::nullopt;
+  return stable;
 }
 
 // The newest revision cannot start. An instance that is lost or has to move does not wait for it.
 void Placer::repair_with_former(const WorkloadRecord& record, const Placements& before,
                                 const Placement* replaces) {
-  const Revision* former = former_revision(record);
+  const std::optional<Revision> former = former_revision(record);
   const bool stays = std::ranges::any_of(before, [&](const Placement* copy) {
     return copy->wanted == Wanted::Run && !done(*copy) && !draft_.nodes().moves(*copy);
   });
-  if (former == nullptr || stays) return;
+  if (!former || stays) return;
   Choice choice = draft_.occupancy().without(before, [&] {
     return choose(former->spec, {.with_grounds = true, .revision = former->number}, replaces);
   });
@@ -280,7 +280,7 @@ std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
       found = {Preparation::State::Refused,
                choice.node + ": " +
                    (failure != nullptr ? failure->why : conditions_text(node.conditions))};
-    } else if (serving != before.end() || former_revision(record) != nullptr) {
+    } else if (serving != before.end() || former_revision(record).has_value()) {
       found = prepare(draft_, record, choice.node);
     }
     if (found.state == Preparation::State::Ready) return choice;

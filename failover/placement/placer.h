@@ -49,8 +49,8 @@ class Placer {
   [[nodiscard]] std::optional<Choice> choose_prepared(const WorkloadRecord& record,
                                                       const Placements& before,
                                                       const Placement* replaces);
-  // The last healthy revision of an exclusive workload, if one is being rolled out; else null.
-  [[nodiscard]] const Revision* former_revision(const WorkloadRecord& record) const;
+  // The last healthy revision of an exclusive workload, if one is being rolled out.
+  [[nodiscard]] std::optional<Revision> former_revision(const WorkloadRecord& record) const;
   void repair_with_former(const WorkloadRecord& record, const Placements& before,
                           const Placement* replaces);
   [[nodiscard]] bool moves_first(const Placement& victim);

@@ -36,13 +36,14 @@ std::string why_not_broken(PlanDraft& draft, const WorkloadRecord& record, const
   return instance_text(old) + " keeps running: " + found.why;
 }
 
-const Revision* fallback_of(const ClusterState& state, const WorkloadRecord& record) {
-  const Revision* stable = stable_of(state, record);
-  if (stable == nullptr || record.roll.like != 0) return nullptr;
+std::optional<Revision> fallback_of(const ClusterState& state, const WorkloadRecord& record) {
+  std::optional<Revision> stable = stable_of(state, record);
+  if (!stable || record.roll.like != 0) return std::nullopt;
   const WorkloadSpec& spec = stable->spec;
   const bool same = runs_the_same(spec, record.spec) && same_contents(stable->pins, record.pins);
-  return same || spec.exclusive || spec.on_every_node != record.spec.on_every_node ? nullptr
-                                                                                   : stable;
+  if (same || spec.exclusive || spec.on_every_node != record.spec.on_every_node)
+    return std::nullopt;
+  return stable;
 }
 
 std::string starved_for(const PlanDraft& draft, const WorkloadSpec& spec, const NodeName& node) {

@@ -24,8 +24,9 @@ struct Preparation {
 [[nodiscard]] std::string why_not_broken(PlanDraft& draft, const WorkloadRecord& record,
                                          const Placement& old);
 
-// The revision that repairs use while a rollout holds its own back; null: there is no other.
-[[nodiscard]] const Revision* fallback_of(const ClusterState& state, const WorkloadRecord& record);
+// The revision that repairs use while a rollout holds its own back; nothing: there is no other.
+[[nodiscard]] std::optional<Revision> fallback_of(const ClusterState& state,
+                                                  const WorkloadRecord& record);
 
 // A workload of a lower priority than `spec` that is down for lack of room, and that `node` could
 // take; empty: none. For when the successor that preempted it has failed.

@@ -166,9 +166,8 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
   const bool rolls = record.roll.open();
   std::string kept = rolls ? roll_nodes(record, all) : change_nodes(record, all);
   std::uint32_t fresh = rolls ? fresh_on_nodes(record, all) : 0;
-  const Revision* stable = limits_.fallback();
-  const bool lacks_files =
-      stable != nullptr && !what_is_missing(draft_.state(), record.pins).empty();
+  const std::optional<Revision> stable = limits_.fallback();
+  const bool lacks_files = stable && !what_is_missing(draft_.state(), record.pins).empty();
   // Until a new instance has proven itself, a node that comes gets one only within the budget.
   const bool is_proven = tally_of(record, all, draft_.nodes()).healthy != 0;
   auto on_trial =
@@ -194,8 +193,7 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
     }
     const bool may_add =
         limits_.may_add(fresh) && (is_proven || on_trial < limits_.budget().unavailable);
-    const bool back =
-        stable != nullptr && (lacks_files || node == record.roll.refused_on || !may_add);
+    const bool back = stable && (lacks_files || node == record.roll.refused_on || !may_add);
     const std::optional<std::string> why =
         draft_.occupancy().why_not(entry, back ? stable->spec : record.spec);
     if (!awaited.empty() && ever_fits(entry, record.spec)) {

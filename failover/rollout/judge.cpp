@@ -160,7 +160,7 @@ bool RolloutJudge::judge_copies(const WorkloadRecord& record, const Placements& 
   const bool everywhere = record.spec.on_every_node;
   for (const Placement* copy : fresh) {
     if (copy->node == passed && copy->proof != Proof::Healthy &&
-        (!everywhere || limits_.fallback() != nullptr)) {
+        (!everywhere || limits_.fallback().has_value())) {
       draft_.stop(*copy, "its node has refused this revision, and is passed over");
       return true;
     }

@@ -27,7 +27,7 @@ RolloutLimits::RolloutLimits(const ClusterState& state, const WorkloadRecord& re
       record_(record),
       budget_(budget_of(record.spec, record.roll.open() ? wanted_copies(state, record) : 0)) {}
 
-const Revision* RolloutLimits::fallback() const { return fallback_of(state_, record_); }
+std::optional<Revision> RolloutLimits::fallback() const { return fallback_of(state_, record_); }
 
 bool RolloutLimits::may_add(std::uint32_t fresh) const {
   const Roll& roll = record_.roll;

@@ -17,8 +17,8 @@ class RolloutLimits {
   [[nodiscard]] const Budget& budget() const { return budget_; }
   // One more instance of the new revision is allowed beside `fresh` others.
   [[nodiscard]] bool may_add(std::uint32_t fresh) const;
-  // What is placed when a new instance is not allowed; null: a new one all the same.
-  [[nodiscard]] const Revision* fallback() const;
+  // What is placed when a new instance is not allowed; nothing: a new one all the same.
+  [[nodiscard]] std::optional<Revision> fallback() const;
   // On every node: the rollout does not wait for it. `any_good`: some instance is ready, or new.
   [[nodiscard]] bool is_set_aside(const Placement& copy, bool any_good = true) const;
 

@@ -45,10 +45,11 @@ void SurgePlanner::make_room_for_repair(const WorkloadRecord& record) {
   }
   if (record.roll.pause == Pause::No || idle.size() < 2)
     std::erase_if(idle, [&](const Placement* copy) { return copy->revision == record.revision; });
-  const Revision& stable = *limits_.fallback();
+  const std::optional<Revision> stable = limits_.fallback();
+  CHECK(stable.has_value());
   std::erase_if(idle, [&](const Placement* copy) {
     const Choice choice = draft_.occupancy().without({copy}, [&] {
-      return draft_.occupancy().choose_for(stable.spec, {.revision = stable.number});
+      return draft_.occupancy().choose_for(stable->spec, {.revision = stable->number});
     });
     return choice.node.empty() || choice.last_resort;
   });
@@ -69,21 +70,21 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
                        (tally.unproven == 0 ? is_blocked(draft_, holds_, record)
                                             : tally.unproven >= most.surge + most.unavailable ||
                                                   std::ranges::any_of(copies.lost, is_unrepaired));
-  const Revision* stable =
-      roll.free() && roll.refused_on.empty() && !repairs ? nullptr : limits_.fallback();
+  const std::optional<Revision> stable =
+      roll.free() && roll.refused_on.empty() && !repairs ? std::nullopt : limits_.fallback();
   // An instance that has shown nothing yet stands for none that is lost.
-  const bool missing = tally.staying - (stable != nullptr ? tally.unproven : 0) < most.wanted;
+  const bool missing = tally.staying - (stable ? tally.unproven : 0) < most.wanted;
   const bool full = copies.current.size() >= most.wanted;
-  const bool anew = !full && (limits_.may_add(tally.fresh) || (missing && stable == nullptr));
+  const bool anew = !full && (limits_.may_add(tally.fresh) || (missing && !stable));
   const auto is_left_over = [&](const Placement* copy) {
     return copy->revision != roll.stable && !works(*copy);
   };
-  if (!missing && stable != nullptr && tally.available < most.wanted &&
+  if (!missing && stable && tally.available < most.wanted &&
       std::ranges::any_of(copies.old, is_left_over)) {
     make_room_for_repair(record);
     if (roll.pause != Pause::No || !draft_.copies_of(record).stopping.empty()) return false;
   }
-  if (!anew && !(missing && stable != nullptr)) return false;
+  if (!anew && !(missing && stable)) return false;
   if (full && takes_turns(record, *stable)) return false;
   PlacementHolds::Held held = holds_.held_back(record, copies);
   if (tally.all + held.copies >= most.wanted + most.surge ||
@@ -96,7 +97,7 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
   }
   const Placement* replaces = placer_.unreplaced(record, copies);
   const bool awaits = anew && !holds_.why_not_yet(record).empty();
-  const bool falls_back = stable != nullptr && missing && (!anew || awaits || repairs);
+  const bool falls_back = stable && missing && (!anew || awaits || repairs);
   std::string why =
       falls_back ? holds_.why_not_yet(stable->spec, true) : holds_.why_not_yet(record);
   if (why.empty() && replaces != nullptr) why = holds_.why_no_move(*replaces);
@@ -105,7 +106,7 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
     return false;
   }
   const PlacementRequest request = placer_.request_for(record, copies, replaces);
-  if (stable != nullptr && missing &&
+  if (stable && missing &&
       (falls_back || draft_.occupancy().choose_for(record.spec, request).node.empty())) {
     if (replaces != nullptr && done(*replaces)) replaces = nullptr;  // a new one that was given up
     Choice choice =
@@ -161,7 +162,7 @@ const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
   const Tally tally = tally_of(record, copies, draft_.nodes());
   const Roll& roll = record.roll;
   if (roll.stage == Stage::Canary && tally.fresh > most.canaries && copies.stopping.empty() &&
-      limits_.fallback() != nullptr) {
+      limits_.fallback().has_value()) {
     // A canary is back with its node.
     for (auto copy = copies.current.rbegin(); copy != copies.current.rend(); ++copy) {
       if (is_new(record, **copy) && (*copy)->proof != Proof::Healthy) return *copy;

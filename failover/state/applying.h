@@ -184,7 +184,7 @@ class Applying {
   // That revision would be beyond a limit of the cluster: Exhausted.
   [[nodiscard]] Status check_limits(const Change& change) const;
   [[nodiscard]] Revision as_past(const WorkloadRecord& record, const Change& change) const;
-  void remember(const std::string& workload, Revision past, std::uint64_t stable);
+  void remember(const std::string& workload, const Revision& past, std::uint64_t stable);
   // Makes the copies whose revisions are in `same` copies of its present one, all `but` these and
   // those that cannot go on with its files. `trusted`: those that are ready are healthy.
   void adopt(const WorkloadRecord& record, const std::set<std::uint64_t>& same,
@@ -220,7 +220,7 @@ class Applying {
   void count_move(const Placement& placement);   // if a failure has forced it
   void stop_others(const Placement& placement);  // than this exclusive one
   Said activate(InstanceId instance, const std::string& reason, std::vector<std::string> grounds);
-  void add_setback(std::vector<Setback>& setbacks, Setback setback) const;  // dates it
+  void add_setback(Setbacks& setbacks, Setback setback) const;  // dates it
   // Forgets the former specs that no copy runs any more.
   void prune_former(const std::string& workload);
   // commands_services.cpp

@@ -207,7 +207,8 @@ std::map<std::uint64_t, std::string> Applying::in_use(const std::string& name, b
   for (const auto& one : state.workloads) {
     const auto who = [&] { return "workload " + one.first; };
     note(one.second.pins, who);
-    if (const Revision* stable = stable_of(state, one.second)) note(stable->pins, who);
+    if (const std::optional<Revision> stable = stable_of(state, one.second))
+      note(stable->pins, who);
   }
   for (const auto& one : state.placements) {
     // What is lost and unwanted is only ever told to end.

@@ -52,11 +52,10 @@ Status Applying::check_beside_others(const WorkloadSpec& spec) const {
   return {};
 }
 
-void Applying::add_setback(std::vector<Setback>& setbacks, Setback setback) const {
+void Applying::add_setback(Setbacks& setbacks, Setback setback) const {
   setback.at = at_;
-  setbacks.reserve(setbacks.size() + 1);  // push_back() would double it
   setbacks.push_back(events_.is_typed() ? std::move(setback) : Setback{at_, setback.what});
-  if (setbacks.size() > kSetbacksMax) setbacks.erase(setbacks.begin());
+  if (setbacks.size() > kSetbacksMax) setbacks.erase(0);
 }
 
 // All copies that one failure of a node moves count as one.
@@ -69,7 +68,7 @@ void Applying::count_move(const Placement& placement) {
   const bool failed = node->second.state == NodeState::Failed;
   // Of a group it is the change of the active member that counts.
   if ((!failed && !node->second.cut_off) || before->second.active) return;
-  std::vector<Setback>& setbacks = state_.workloads[placement.workload].setbacks;
+  Setbacks& setbacks = state_.workloads[placement.workload].setbacks;
   const bool counted =
       failed && std::any_of(setbacks.begin(), setbacks.end(), [&](const auto& one) {
         const bool same = (!one.failover && one.moved_off == node->first) ||

@@ -81,12 +81,12 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   const ClusterState& state = state_;
   const WorkloadRecord& known = state.workloads.at(name);
   const auto kept = state.revisions.find(name);
-  const Revision* back = nullptr;
+  std::optional<Revision> back;
   if (to != 0 && kept != state.revisions.end()) back = kept->second.find(to);
   if (to == 0 && known.roll.like == 0) back = stable_of(state, known);
-  if (to == 0 && back == nullptr) back = last_healthy(state, known, true);
+  if (to == 0 && !back) back = last_healthy(state, known, true);
   if (to == known.revision) return fail(Code::Conflict, name + " is at that revision");
-  if (back == nullptr) {
+  if (!back) {
     return fail(Code::NotFound,
                 name +
                     (to == 0 ? " has no revision that was healthy as a whole and runs anything else"

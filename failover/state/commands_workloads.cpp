@@ -156,9 +156,10 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   };
   if (workload == state_.workloads.end()) return changed();
   const WorkloadRecord& record = workload->second;
-  const Revision* stable = record.revision == c.revision ? nullptr : stable_of(state_, record);
-  if ((stable != nullptr ? stable->number : record.revision) != c.revision) return changed();
-  const WorkloadSpec& spec = stable != nullptr ? stable->spec : record.spec;
+  const std::optional<Revision> stable =
+      record.revision == c.revision ? std::nullopt : stable_of(state_, record);
+  if ((stable ? stable->number : record.revision) != c.revision) return changed();
+  const WorkloadSpec& spec = stable ? stable->spec : record.spec;
   const JobRun* run = record.spec.job ? state_.jobs.at(c.workload).find(c.run) : nullptr;
   if (record.spec.job ? run == nullptr || run->state != RunState::Running : c.run != 0)
     return changed();
@@ -187,13 +188,13 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   placement.status.at = at_;
   placement.lease = lease_of(spec);
   placement.exclusive = spec.exclusive;
-  placement.pins = stable != nullptr ? stable->pins : record.pins;
+  placement.pins = stable ? stable->pins : record.pins;
   placement.run = c.run;
   if (enforces_limits())
     placement.spec_bytes = static_cast<std::uint32_t>(encoded_size(spec).frame_bytes());
   if (run != nullptr) placement.scheduled = run->scheduled;
   // Its process can stay when its turn for the new files comes.
-  if (stable != nullptr && runs_alike(spec, record.spec) &&
+  if (stable && runs_alike(spec, record.spec) &&
       fit_of(placement, record.spec, record.pins) == Fit::InTurn) {
     placement.revision = record.revision;
   }
@@ -207,7 +208,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   if (placement.exclusive) stop_others(placement);
   if (version_ >= kFailoverSince) count_move(placement);
   const InstanceId instance = placement.instance;
-  const bool meets_after = stable == nullptr && !spec.after.empty() && !record.after_met;
+  const bool meets_after = !stable && !spec.after.empty() && !record.after_met;
   state_.placements.put(instance, std::move(placement));
   if (meets_after && keeps_conditions()) state_.workloads[c.workload].after_met = true;
   if (run != nullptr && !run->placed && keeps_conditions())

@@ -46,16 +46,15 @@ bool but_for_replicas(WorkloadSpec one, const WorkloadSpec& other) {
 
 }  // namespace
 
-const Revision* last_healthy(const ClusterState& state, const WorkloadRecord& record, bool other) {
+std::optional<Revision> last_healthy(const ClusterState& state, const WorkloadRecord& record,
+                                     bool other) {
   const auto kept = state.revisions.find(record.spec.name);
-  if (kept == state.revisions.end()) return nullptr;
-  const std::vector<Revision>& past = kept->second.past;
-  const auto found = std::find_if(past.rbegin(), past.rend(), [&](const Revision& one) {
+  if (kept == state.revisions.end()) return std::nullopt;
+  return kept->second.past.find_last([&](const Revision& one) {
     return one.fate == Fate::Done &&
            !(other && runs_the_same(one.spec, record.spec) &&
              one.spec.labels == record.spec.labels && same_contents(one.pins, record.pins));
   });
-  return found == past.rend() ? nullptr : &*found;
 }
 
 std::string Applying::failure_of(const WorkloadRecord& record, const WorkloadSpec& spec,
@@ -66,13 +65,12 @@ std::string Applying::failure_of(const WorkloadRecord& record, const WorkloadSpe
   }
   const auto kept = std::as_const(state_).revisions.find(spec.name);
   if (kept == state_.revisions.end()) return "";
-  for (auto one = kept->second.past.rbegin(); one != kept->second.past.rend(); ++one) {
-    if (!but_for_replicas(one->spec, spec) || !same_contents(one->pins, pins)) continue;
-    if (one->fate == Fate::Done) break;
-    if (!one->failure.empty())
-      return "revision " + std::to_string(one->number) + ": " + one->failure;
-  }
-  return "";
+  const auto judged = kept->second.past.find_last([&](const Revision& one) {
+    return (one.fate == Fate::Done || !one.failure.empty()) && but_for_replicas(one.spec, spec) &&
+           same_contents(one.pins, pins);
+  });
+  if (!judged || judged->fate == Fate::Done) return "";
+  return "revision " + std::to_string(judged->number) + ": " + judged->failure;
 }
 
 Revision Applying::as_past(const WorkloadRecord& record, const Change& change) const {
@@ -88,11 +86,10 @@ Revision Applying::as_past(const WorkloadRecord& record, const Change& change) c
   return past;
 }
 
-void Applying::remember(const std::string& workload, Revision past, std::uint64_t stable) {
-  std::vector<Revision>& all = state_.revisions[workload].past;
-  all.reserve(all.size() + 1);  // push_back() would double it
-  all.push_back(std::move(past));
-  if (all.size() >= kRevisionsKept) all.erase(all.begin() + (all.front().number == stable ? 1 : 0));
+void Applying::remember(const std::string& workload, const Revision& past, std::uint64_t stable) {
+  PackedList<Revision>& all = state_.revisions[workload].past;
+  all.push_back(past);
+  if (all.size() >= kRevisionsKept) all.erase(all.at(0).number == stable ? 1 : 0);
 }
 
 Status Applying::check_limits(const Change& change) const {
@@ -118,11 +115,11 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   std::uint64_t stable = record.roll.open() ? record.roll.stable : 0;
   bool was_whole = false;
   if (!fresh && keeps_revisions()) {
-    Revision past = as_past(record, change);
+    const Revision past = as_past(record, change);
     was_whole = past.fate == Fate::Done;
-    remember(before.name, std::move(past), stable);
-    const Revision* healthy = last_healthy(state_, record, false);
-    if (!record.roll.open() && healthy != nullptr) stable = healthy->number;
+    remember(before.name, past, stable);
+    const std::optional<Revision> healthy = last_healthy(state_, record, false);
+    if (!record.roll.open() && healthy) stable = healthy->number;
   }
   if (!fresh && version_ >= kFormerSince) record.former.push_back({record.revision, before});
   std::set<std::uint64_t> same;  // revisions whose copies run what is wanted now
@@ -151,8 +148,9 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   record.pins = change.pins;
   record.applied_at = at_;
   if (cause != Cause::Files) record.may_have_run = false;
-  const Revision* back = stable == 0 ? nullptr : state_.revisions.at(before.name).find(stable);
-  const bool returns = back != nullptr && cause != Cause::Restart && !goes_on &&
+  const std::optional<Revision> back =
+      stable == 0 ? std::nullopt : state_.revisions.at(before.name).find(stable);
+  const bool returns = back && cause != Cause::Restart && !goes_on &&
                        runs_alike(back->spec, record.spec) &&
                        same_contents(back->pins, record.pins);
   adopt(record, same, failed, returns);
@@ -186,11 +184,11 @@ void Applying::open_roll(WorkloadRecord& record, const Change& change, std::uint
   const bool at_once = change.cause == Cause::Revert || returns || spec.exclusive;
   record.roll.stage = at_once || update_of(spec).canary == 0 ? Stage::All : Stage::Canary;
   record.roll.progress_at = at_;
-  const Revision* back = state_.revisions.at(spec.name).find(stable);
+  const std::optional<Revision> back = state_.revisions.at(spec.name).find(stable);
   const auto has_work = [](const Placement& copy) {
     return copy.status.phase != Phase::Done || copy.status.failed;
   };
-  if (back != nullptr && !runs_once(back->spec) && what_is_gone(state_, back->pins).empty() &&
+  if (back && !runs_once(back->spec) && what_is_gone(state_, back->pins).empty() &&
       (was_open || any_copy(state_, record, has_work))) {
     record.roll.stable = stable;
     const auto is_it = [&](const FormerSpec& one) { return one.revision == stable; };

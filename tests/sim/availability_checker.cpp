@@ -18,15 +18,14 @@ bool fires(const ClusterState& state, std::string_view label, std::string_view v
   });
 }
 
-// What its instances can be started as; null: nothing that works.
-const WorkloadSpec* working_spec(const ClusterState& state, const WorkloadRecord& record) {
-  const Revision* stable = failover::stable_of(state, record);
+// What its instances can be started as; empty: nothing that works.
+std::optional<WorkloadSpec> working_spec(const ClusterState& state, const WorkloadRecord& record) {
+  const std::optional<Revision> stable = failover::stable_of(state, record);
   const bool paused = record.roll.pause != Pause::No;
   // An exclusive workload has one revision at a time: a paused rollout keeps the new one.
-  if (stable != nullptr && stable->spec.command.front() == kGood &&
-      !(record.spec.exclusive && paused))
-    return &stable->spec;
-  return record.spec.command.front() == kGood ? &record.spec : nullptr;
+  if (stable && stable->spec.command.front() == kGood && !(record.spec.exclusive && paused))
+    return stable->spec;
+  return record.spec.command.front() == kGood ? std::optional(record.spec) : std::nullopt;
 }
 
 }  // namespace
@@ -48,8 +47,8 @@ std::size_t AvailabilityChecker::serving(const WorkloadRecord& record) const {
 
 std::size_t AvailabilityChecker::owed(const ClusterState& state,
                                       const WorkloadRecord& record) const {
-  const WorkloadSpec* spec = working_spec(state, record);
-  if (spec == nullptr || (!spec->after.empty() && !have_run_.contains(spec->command))) return 0;
+  const std::optional<WorkloadSpec> spec = working_spec(state, record);
+  if (!spec || (!spec->after.empty() && !have_run_.contains(spec->command))) return 0;
   const auto nodes =
       static_cast<std::size_t>(std::ranges::count_if(state.nodes, [&](const auto& one) {
         return !sick_.contains(one.first) && one.second.maintenance == Maintenance::None &&

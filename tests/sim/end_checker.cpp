@@ -33,7 +33,7 @@ std::vector<std::string> EndChecker::on_state(const ClusterState& state, const W
     if (!copy.lost || record == state.workloads.end() || node == state.nodes.end()) return;
     if (record->second.revision != copy.revision || record->second.roll.open()) return;
     if (node->second.state != NodeState::Failed || node->second.vacates()) return;
-    const std::vector<Setback>& setbacks = record->second.setbacks;
+    const Setbacks& setbacks = record->second.setbacks;
     if (setbacks.empty() || setbacks == state_.workloads.at(copy.workload).setbacks) return;
     // The decision may have been on its way through the log for long.
     const Instant decided = now - (clock.wall - setbacks.back().at);

@@ -130,8 +130,8 @@ void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadReco
   std::size_t spared = std::max(spec.update->max_unavailable.value_or(Portion{}).value,
                                 surge_of(spec) == 0 ? 1U : 0U);
   // A node that refuses the stable revision too is broken, also while it has no copy.
-  const Revision* stable = failover::stable_of(state, record);
-  if (stable != nullptr && stable->spec.command.front().starts_with("refused on"))
+  const std::optional<Revision> stable = failover::stable_of(state, record);
+  if (stable && stable->spec.command.front().starts_with("refused on"))
     broken_before = std::max<std::size_t>(broken_before, 1);
   // Where the old copy ends first, a node that is away or broken holds up no other.
   if (spec.port != 0 || spec.on_every_node) spared += broken_before + (spec.on_every_node ? 0 : 1);
@@ -184,7 +184,7 @@ void RolloutChecker::check_end(const ClusterState& state, const WorkloadRecord& 
   if (roll.pause == Pause::Failed && still > 2s && !fires)
     broken("a roll-out that is paused has its alert", which);
   if (!state.revisions.contains("web")) return;
-  const Revision& last = state.revisions.at("web").past.back();
+  const Revision last = state.revisions.at("web").past.back();
   if (last.fate == Fate::Reverted && last.comment.starts_with("as revision"))
     broken("a revert is never reverted", which);
 }

@@ -30,6 +30,8 @@ class RandomValues {
   gossip::Sync sync() { return any<gossip::Sync>(); }
   gossip::Claim claim() { return any<gossip::Claim>(); }
   rpc::Assignment assignment() { return any<rpc::Assignment>(); }
+  Revision revision() { return any<Revision>(); }
+  Setback setback() { return any<Setback>(); }
   ClusterState state() {
     ClusterState state;
     protobuf::StoredRequests none;

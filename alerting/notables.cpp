@@ -14,7 +14,26 @@ bool is_notable(const Placement& copy) {
   return status.phase != Phase::Ready || status.restarts != 0 || !copy.given_up_on.empty();
 }
 
+bool is_firing_for_workload(const AlertRecord& record) {
+  const bool built_in =
+      record.source == AlertSource::Cluster || record.source == AlertSource::Unsaid;
+  return built_in && !record.over && !text_in(record.labels, "workload").empty();
+}
+
 }  // namespace
+
+void Notables::follow_alerts(const ClusterState& state) {
+  const auto key_of = [](const AlertRecord& record) {
+    return std::pair<std::string, std::string>(text_in(record.labels, "alertname"),
+                                               text_in(record.labels, "workload"));
+  };
+  state.alerts.changes_since(alerts_, [&](const auto* was, const auto* is) {
+    if (was != nullptr && is_firing_for_workload(was->second))
+      firing_.erase(firing_.find(key_of(was->second)));
+    if (is != nullptr && is_firing_for_workload(is->second)) firing_.insert(key_of(is->second));
+  });
+  alerts_ = state.alerts;
+}
 
 void Notables::follow_copies(const ClusterState& state) {
   state.placements.changes_since(placements_, [&](const auto* was, const auto* is) {
@@ -43,6 +62,7 @@ void Notables::follow_workloads(const ClusterState& state) {
 }
 
 void Notables::follow(const ClusterState& state) {
+  follow_alerts(state);
   follow_copies(state);
   follow_workloads(state);
   state.jobs.changes_since(jobs_, [&](const auto* was, const auto* is) {
@@ -58,6 +78,14 @@ void Notables::follow(const ClusterState& state) {
     if (!job.suspended && job.next != WallTime{}) due_.emplace(job.next, is->first);
   });
   jobs_ = state.jobs;
+}
+
+std::set<std::string> Notables::firing(const std::string& alert) const {
+  std::set<std::string> workloads;
+  for (auto one = firing_.lower_bound({alert, ""}); one != firing_.end() && one->first == alert;
+       ++one)
+    workloads.insert(one->second);
+  return workloads;
 }
 
 std::set<std::string> Notables::jobs(WallTime due_by) const {

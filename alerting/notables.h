@@ -29,10 +29,13 @@ class Notables {
   // That are not simply ready, or were restarted, moved or made active. None that is lost, unless
   // it had ended or was active. Valid until the next follow().
   [[nodiscard]] const std::map<InstanceId, const Placement*>& copies() const { return copies_; }
+  // The workloads for which the masters have recorded this built-in alert, and not its end.
+  [[nodiscard]] std::set<std::string> firing(const std::string& alert) const;
   // Whose last run has failed or was missed, or whose next is due by then.
   [[nodiscard]] std::set<std::string> jobs(WallTime due_by) const;
 
  private:
+  void follow_alerts(const ClusterState& state);
   void follow_copies(const ClusterState& state);
   void follow_workloads(const ClusterState& state);
 
@@ -41,7 +44,9 @@ class Notables {
   CowMap<std::string, WorkloadRecord> workloads_;  // likewise
   std::map<std::string, const WorkloadRecord*> notable_;
   std::map<std::string, std::vector<Setback>> failovers_;
-  CowMap<std::string, JobRecord> jobs_;  // all, as they were
+  CowMap<std::string, AlertRecord> alerts_;                    // likewise
+  std::multiset<std::pair<std::string, std::string>> firing_;  // name, workload
+  CowMap<std::string, JobRecord> jobs_;                        // all, as they were
   std::set<std::string> troubled_;
   std::set<std::pair<WallTime, std::string>> due_;
 };

@@ -55,6 +55,22 @@ bool was_told(const ClusterState& state, const Labels& labels) {
   return found->second.source == AlertSource::Unsaid || !found->second.told.empty();
 }
 
+// An instance that is given up has an alert of its own.
+bool lacks_ready_instances(const ClusterState& state, const std::string& workload) {
+  const auto found = state.workloads.find(workload);
+  if (found == state.workloads.end() || !is_wanted(state, found->second)) return false;
+  const WorkloadRecord& record = found->second;
+  std::size_t settled = 0;
+  std::set<NodeName> nodes;
+  for (const Placement* copy : placements_of(state, workload)) {
+    if (copy->lost) continue;
+    nodes.insert(copy->node);
+    if (copy->status.phase == Phase::Ready || given_up(state, *copy) == GivenUp::Everywhere)
+      ++settled;
+  }
+  return settled < (record.spec.on_every_node ? nodes.size() : record.replicas());
+}
+
 class Evaluation {
  public:
   Evaluation(const ClusterState& state, WallTime now, const RuleOptions& options,
@@ -174,17 +190,16 @@ void Evaluation::group_failed_over() {
 }
 
 void Evaluation::no_active_copy() {
+  // Once it fires, a later start of the wait, such as a node's failure, must not resolve it.
+  const std::set<std::string> firing = notables_.firing("NoActiveCopy");
   for (const auto& [name, inactive_since] : inactive_workloads(state_, notables_)) {
     const WallTime since = after(inactive_since, options_.inactive_for);
+    if (now_ < since && !firing.contains(name)) continue;
     Alert& alert = add("NoActiveCopy", "critical", std::min(since, now_),
                        "no instance of " + name + " is active",
                        "none has been for " + duration_text(options_.inactive_for) +
                            " or more; `muster workloads " + name + "` says what each waits for");
     alert.labels.set("workload", name);
-    // Once it fires, a later start such as a node's failure must not resolve it.
-    const auto recorded = state_.alerts.find(fingerprint(alert.labels));
-    const bool fires = recorded != state_.alerts.end() && !recorded->second.over;
-    if (now_ < since && !fires) alerts_.pop_back();
   }
 }
 
@@ -341,6 +356,11 @@ void Evaluation::workload_failing() {
     if (auto trouble = trouble_of(*copy)) {
       failing[copy->workload].push_back(std::move(*trouble));
     }
+  }
+  // A restart or a replacement begins an instance's wait again, and is no recovery.
+  for (const std::string& name : notables_.firing("WorkloadFailing")) {
+    if (!failing.contains(name) && lacks_ready_instances(state_, name))
+      failing[name].push_back({now_, "not all of its instances are ready yet"});
   }
   add_each("WorkloadFailing", "warning", failing, " is failing", "");
 }

@@ -151,6 +151,56 @@ TEST_F(RulesTest, ACrashLoopIsOneAlertUntilItHasSettled) {
   EXPECT_TRUE(at(kNow + seconds(60)).empty());
 }
 
+struct FiringWorkloadFailing : RulesTest {
+  FiringWorkloadFailing() {
+    state.workloads["web"].spec.name = "web";
+    state.workloads["web"].spec.command = {"web"};
+    place(1, "web", Phase::Running, kNow - hours(1));
+    place(2, "other", Phase::Starting, kNow);
+    const Alert alert = evaluate(state, kNow, options, &known).at(0);
+    id = fingerprint(alert.labels);
+    state.alerts.put(id, record_of(alert));
+  }
+  bool fires() {
+    const std::vector<Alert> alerts = evaluate(state, kNow, options, &known);
+    return std::ranges::any_of(alerts, [](const Alert& alert) {
+      return text_in(alert.labels, "alertname") == "WorkloadFailing";
+    });
+  }
+  Notables known;
+  std::string id;
+};
+
+TEST_F(FiringWorkloadFailing, ContinuesAcrossARestartUntilTheInstanceIsReady) {
+  for (const Phase phase : {Phase::Backoff, Phase::Starting, Phase::Running}) {
+    place(1, "web", phase, kNow).status.restarts = 1;
+    EXPECT_TRUE(fires()) << to_text(phase);
+  }
+  place(1, "web", Phase::Ready, kNow);
+  EXPECT_FALSE(fires());
+  state.alerts[id].over = true;
+  place(1, "web", Phase::Running, kNow);
+  EXPECT_FALSE(fires()) << "after its end, it waits again";
+}
+
+TEST_F(FiringWorkloadFailing, ContinuesWhileTheInstanceIsReplaced) {
+  place(1, "web", Phase::Stopping, kNow).wanted = Wanted::Stop;
+  EXPECT_TRUE(fires());
+  state.placements.erase(1);
+  EXPECT_TRUE(fires());
+  place(3, "web", Phase::Ready, kNow);
+  place(4, "web", Phase::Starting, kNow);
+  EXPECT_FALSE(fires()) << "an extra instance of a rollout is not waited for";
+}
+
+TEST_F(FiringWorkloadFailing, EndsWhenNoInstanceIsWanted) {
+  state.placements.erase(1);
+  state.workloads["web"].spec.replicas = 0;
+  EXPECT_FALSE(fires());
+  state.workloads.erase("web");
+  EXPECT_FALSE(fires());
+}
+
 TEST_F(RulesTest, WhatWasKnownOfCopiesFollowsTheirChanges) {
   Notables known;
   const auto told = [&] {

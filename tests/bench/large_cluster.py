@@ -162,8 +162,14 @@ def lose_nodes(bed, add):
     bed.loads[-1].kill()
     bed.wait(lambda: bed.read("/v1/brake")["engaged"], "the brake", 0.1)
     add(f"{LOST_PERCENT} % killed: the brake is engaged", "s", time.monotonic() - began)
+    add(f"{LOST_PERCENT} % killed: moved before the brake", "%",
+        100 * (bed.placed() - before) / (bed.lost * INSTANCES_PER_AGENT), max=5)
     survivors = bed.agents - bed.lost + len(bed.cluster.nodes)
-    bed.wait(lambda: bed.read("/v1/status")["nodes_alive"] == survivors, "all verdicts")
+    try:
+        bed.wait(lambda: bed.read("/v1/status")["nodes_alive"] == survivors, "all verdicts")
+    except harness.Failure as failure:
+        alive = bed.read("/v1/status")["nodes_alive"]
+        raise harness.Failure(f"{survivors} nodes have survived, but {alive} count as alive: {failure}") from failure
     add(f"{LOST_PERCENT} % killed: all have failed", "s", time.monotonic() - began)
     add(f"{LOST_PERCENT} % killed: their instances moved", "%",
         100 * (bed.placed() - before) / (bed.lost * INSTANCES_PER_AGENT), max=5)

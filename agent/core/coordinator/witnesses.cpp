@@ -52,9 +52,11 @@ void Witnesses::on_suspected(const NodeName& node) {
   if (agent == nullptr || can_be_asked(*agent)) to_open_.emplace(node, 1);
 }
 
+// Gossip may be older than the node's death, and no stream is left that could open another case.
 void Witnesses::on_alive(const NodeName& node) {
-  to_open_.erase(node);
+  const bool was_open = to_open_.erase(node) != 0 || cases_.contains(node);
   close(node);
+  if (was_open && sessions_.of_node(node) == nullptr) to_open_.emplace(node, 0);
 }
 
 void Witnesses::close(const NodeName& node) {

@@ -123,6 +123,18 @@ TEST_F(WitnessesTest, OneWitnessThatReachesTheNodeEndsTheCase) {
   EXPECT_EQ(requests.size(), 2 * Witnesses::kAsked);
 }
 
+TEST_F(WitnessesTest, LateGossipThatAKilledNodeIsAliveOnlyRestartsTheCase) {
+  form(20);
+  kill(7);
+  pass(500ms);
+  see("n7");
+  pass(795ms);
+  EXPECT_TRUE(verdicts.empty());
+  pass(100ms);
+  ASSERT_EQ(verdicts.size(), 1U);
+  EXPECT_EQ(verdicts[0].at(0).node, "n7");
+}
+
 TEST_F(WitnessesTest, AHeartbeatEndsTheCase) {
   form(20);
   dead.insert("n7");  // its gossip port is blocked

@@ -111,9 +111,9 @@ NodeName Relocation::draining_node() const {
 
 void Relocation::move_unstartable(const Placement& copy) {
   // RolloutJudge's, unless the rollout is paused and has no other revision to go on with.
-  const bool judged =
-      record_.roll.pause == Pause::No || fallback_of(draft_.state(), record_).has_value();
-  if (record_.roll.open() && is_new(record_, copy) && judged) return;
+  if (record_.roll.open() && is_new(record_, copy) &&
+      (record_.roll.pause == Pause::No || fallback_of(draft_.state(), record_).has_value()))
+    return;
   const bool superseded = record_.roll.stable != 0 && copy.revision != record_.roll.stable &&
                           copy.revision != record_.revision;
   if (superseded && record_.roll.open() && record_.roll.pause == Pause::No &&

@@ -67,7 +67,8 @@ class PageReader {
 
   const RequestRecord& next() {  // valid until the next call
     text(record_.id);
-    for (const unsigned char pair : in_.take(in_.number())) {
+    for (const char packed : in_.take(in_.number())) {
+      const auto pair = static_cast<unsigned char>(packed);
       record_.id += kHexDigits[pair >> 4];
       record_.id += kHexDigits[pair & 15];
     }

@@ -7,16 +7,21 @@
 
 namespace muster {
 
-// The object, which is first copied if it has another owner, or created if `part` is null.
+// Whether the object has another owner.
 //
 // Taking a reference first makes the count reliable. shared_ptr counts with acquire and release, so
 // when the count shows no other owner, the last one has finished reading.
 template <class Part>
+[[nodiscard]] bool is_shared(const std::shared_ptr<Part>& part) {
+  return std::shared_ptr<Part>(part).use_count() > 2;
+}
+
+// The object, which is first copied if it has another owner, or created if `part` is null.
+template <class Part>
 Part& unshare(std::shared_ptr<Part>& part) {
-  const std::shared_ptr<Part> share = part;
   if (!part) {
     part = std::make_shared<Part>();
-  } else if (part.use_count() > 2) {
+  } else if (is_shared(part)) {
     part = std::make_shared<Part>(*part);
   }
   return *part;

@@ -78,10 +78,10 @@ TEST(CowMap, IsAsAMapUnderRandomChanges) {
 
 TEST(CowMap, KeysInOrderAndInReverseAreFoundAgain) {
   for (const bool reverse : {false, true}) {
-    CowMap<int, int> map;
-    for (int i = 0; i < 5000; ++i) map.put(reverse ? 5000 - i : i, i);
+    CowMap<std::uint64_t, int> map;
+    for (std::uint64_t i = 1; i <= 5000; ++i) map.put(reverse ? 5001 - i : i, 0);
     EXPECT_EQ(map.size(), 5000U);
-    int last = -1;
+    std::uint64_t last = 0;
     for (const auto& [key, value] : map) {
       EXPECT_GT(key, last);
       last = key;

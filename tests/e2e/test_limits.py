@@ -22,13 +22,22 @@ time.sleep(3600)
 HUNGRY = ["/usr/bin/tail", "/dev/zero"]
 
 
+def control_groups(pid):
+    """The directory of the process's control group in each mounted hierarchy."""
+    mounts = [line.split() for line in pathlib.Path("/proc/self/mountinfo").read_text().splitlines()]
+    for line in pathlib.Path(f"/proc/{pid}/cgroup").read_text().splitlines():
+        _, controllers, path = line.split(":", 2)
+        for _, _, _, root, point, *_, kind, _, options in mounts:
+            if (kind == "cgroup" and controllers.split(",")[0] in options.split(",")) if controllers else (
+                    kind == "cgroup2"):
+                yield pathlib.Path(point, os.path.relpath(path, root))
+
+
 def kept_file(pid, *names):
     """The first of these files that the control groups of this process have; the kernel's counters are in them."""
-    for line in pathlib.Path(f"/proc/{pid}/cgroup").read_text().splitlines():
-        group = pathlib.PurePath(line.split(":", 2)[2]).name
-        for directory, _, files in os.walk("/sys/fs/cgroup") if group else ():  # others come and go meanwhile
-            for name in set(names) & set(files) if directory.endswith(f"/{group}") else ():
-                return pathlib.Path(directory, name)
+    for file in (group / name for group in control_groups(pid) for name in names):
+        if file.exists():
+            return file
     raise AssertionError(f"{pid} is in no control group with one of {names}")
 
 

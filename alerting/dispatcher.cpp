@@ -20,7 +20,7 @@ constexpr Duration kHoldMax = std::chrono::seconds(1);  // for the matching of s
 constexpr std::size_t kNotedAtOnceMax = 1'000;
 
 bool is_full_note(const CommandBody& body) {
-  const auto* note = std::get_if<Note>(&body);
+  const auto* note = get_if<Note>(&body);
   return note != nullptr && note->fingerprints.size() == kNotedAtOnceMax;
 }
 
@@ -134,7 +134,7 @@ void Dispatcher::on_written(bool written, Instant now) {
   }
   const auto behind = outbox_.begin() + static_cast<std::ptrdiff_t>(done.commands);
   for (auto one = outbox_.begin(); one != behind; ++one) {
-    if (const auto* change = std::get_if<ChangeAlerts>(&*one))
+    if (const auto* change = get_if<ChangeAlerts>(&*one))
       ended_.insert(ended_.end(), change->ended.begin(), change->ended.end());
   }
   outbox_.erase(outbox_.begin(), behind);

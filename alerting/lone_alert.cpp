@@ -38,7 +38,7 @@ std::vector<Deliver> LoneAlert::tick(WallTime wall, Instant now) {
   for (auto effects = pipeline_.take_effects(); !effects.empty();
        effects = pipeline_.take_effects()) {
     for (PipelineEffect& effect : effects) {
-      if (auto* order = std::get_if<Deliver>(&effect)) orders.push_back(std::move(*order));
+      if (auto* order = get_if<Deliver>(&effect)) orders.push_back(std::move(*order));
       const auto* note = std::get_if<Note>(&effect);
       if (note != nullptr && note->what == Telling::Begins)
         pipeline_.on_noted(note->flow, wall, now);

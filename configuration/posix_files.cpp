@@ -192,9 +192,10 @@ Written PosixFiles::write(InstanceId instance, const std::string& user,
     }
     if (file.bytes && done && !held && file.shown) out.shown[file.name] = file.shown;
   }
+  const std::string directory = home + "/";
   for (const std::string& name : names) {
     std::string there;
-    if (!read_file(home + "/" + name, kRenderedBytesMax + 1, there)) out.complete = false;
+    if (!read_file(directory + name, kRenderedBytesMax + 1, there)) out.complete = false;
     all += std::to_string(fnv1a64(there)) + " ";
   }
   out.complete = out.complete && (done || !files.empty());
@@ -272,7 +273,7 @@ Supplies PosixFiles::kept() const {
     if (!file.starts_with(kSupplyPrefix) || !read_file(own(file), 2 * kFileBytesMax, bytes))
       continue;
     const Result<rpc::Frame> frame = decode_frame(bytes);
-    const auto* news = frame ? std::get_if<ConfigUpdate>(&*frame) : nullptr;
+    const auto* news = frame ? get_if<ConfigUpdate>(&*frame) : nullptr;
     if (news == nullptr) continue;
     for (const auto& [name, supply] : news->changed) all.put(name, supply);
   }

@@ -20,7 +20,7 @@ Status load_frame(const std::string& path, T& out) {
   std::string bytes;
   const auto frame = read_file(path, 2 * kSmallSetBytesMax, bytes) ? decode_frame(bytes)
                                                                    : fail(Code::DataLoss, "");
-  const T* value = frame ? std::get_if<T>(&*frame) : nullptr;
+  const T* value = frame ? get_if<T>(&*frame) : nullptr;
   if (value == nullptr) {
     return fail(Code::DataLoss,
                 path + " cannot be read: the own file alone counts until a coordinator is known");

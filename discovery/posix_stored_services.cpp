@@ -18,7 +18,7 @@ Result<std::optional<StoredServices>> load_services(const std::string& data_dir)
   std::string bytes;
   auto frame =
       read_file(path, rpc::kFrameBytesMax, bytes) ? decode_frame(bytes) : fail(Code::DataLoss, "");
-  auto* news = frame ? std::get_if<ServiceUpdate>(&*frame) : nullptr;
+  auto* news = frame ? get_if<ServiceUpdate>(&*frame) : nullptr;
   if (news == nullptr || !news->whole) {
     return fail(Code::DataLoss,
                 path + " cannot be read: no service is known until a coordinator is");

@@ -284,22 +284,22 @@ class Rehearsal {
   }
 
   bool decide(const CommandBody& command) {
-    if (const auto* place = std::get_if<PlaceInstance>(&command)) return decide(*place);
-    if (const auto* activate = std::get_if<Activate>(&command)) return decide(*activate);
+    if (const auto* place = get_if<PlaceInstance>(&command)) return decide(*place);
+    if (const auto* activate = get_if<Activate>(&command)) return decide(*activate);
     // Its revert would hide what does not fit.
-    const auto* step = std::get_if<StepRollout>(&command);
+    const auto* step = get_if<StepRollout>(&command);
     if (step != nullptr && step->step == RollStep::Fail) return false;
     if (!carry_out(command)) return false;
-    if (const auto* stop = std::get_if<StopInstance>(&command)) {
+    if (const auto* stop = get_if<StopInstance>(&command)) {
       stopped(state().placements.at(stop->instance), stop->reason);
     }
-    if (const auto* run = std::get_if<AdvanceRun>(&command)) {
+    if (const auto* run = get_if<AdvanceRun>(&command)) {
       for (const TaskNews& one : run->news) {
         if (state().placements.contains(one.instance))
           stopped(state().placements.at(one.instance), one.why);
       }
     }
-    if (const auto* turn = std::get_if<GrantTurn>(&command))
+    if (const auto* turn = get_if<GrantTurn>(&command))
       expect(Answer::Ready, turn->instance, clock_);
     return true;
   }

@@ -161,10 +161,10 @@ ApiResponse made_response(const std::string& id, const Outcome& outcome) {
 
 ApiResponse lease_response(const CommandBody& asked, const Outcome& outcome) {
   json body = changed_json(outcome);
-  if (const auto* grant = std::get_if<GrantLease>(&asked)) {
+  if (const auto* grant = get_if<GrantLease>(&asked)) {
     body["name"] = grant->name;
     body["holder"] = grant->holder;
-  } else if (const auto* renewal = std::get_if<RenewLease>(&asked)) {
+  } else if (const auto* renewal = get_if<RenewLease>(&asked)) {
     body["name"] = renewal->name;
     body["holder"] = renewal->holder;
   }

@@ -18,11 +18,11 @@ namespace {
 std::string workloads_of(const std::vector<CommandBody>& writes) {
   std::string text;
   for (const CommandBody& write : writes) {
-    if (const auto* put = std::get_if<PutWorkload>(&write))
+    if (const auto* put = get_if<PutWorkload>(&write))
       text += (text.empty() ? "workload " : ", ") + put->spec.name;
-    if (const auto* put = std::get_if<PutCheck>(&write))
+    if (const auto* put = get_if<PutCheck>(&write))
       text += (text.empty() ? "check " : ", check ") + put->spec.name;
-    if (const auto* put = std::get_if<RegisterService>(&write))
+    if (const auto* put = get_if<RegisterService>(&write))
       text += (text.empty() ? "service " : ", service ") + in_quotes(put->service.id);
   }
   return text;
@@ -115,7 +115,7 @@ ApiResponse put_workloads(Request& request) {
     return problem(Error{Code::InvalidArgument, "comment: expected a line of at most " +
                                                     std::to_string(kCommentBytesMax) + " bytes"});
   for (CommandBody& write : *writes) {
-    auto* put = std::get_if<PutWorkload>(&write);
+    auto* put = get_if<PutWorkload>(&write);
     if (put == nullptr) continue;
     put->comment = comment;
     put->retry = request.query.has("retry");
@@ -127,7 +127,7 @@ ApiResponse put_checks(Request& request) {
   auto writes = request.workloads();
   if (!writes) return problem(writes.error());
   request.subject = workloads_of(*writes);
-  if (const auto* workload = std::get_if<PutWorkload>(&writes->front()))
+  if (const auto* workload = get_if<PutWorkload>(&writes->front()))
     return problem(Error{Code::InvalidArgument,
                          workload->spec.name + " is a workload: a check has `kind: Check`"});
   return propose_each(request, std::move(*writes));

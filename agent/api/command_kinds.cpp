@@ -5,8 +5,8 @@
 namespace muster::agent {
 
 std::optional<Role> required_role(const CommandBody& body) {
-  const auto* put = std::get_if<PutConfig>(&body);
-  const auto* erase = std::get_if<DeleteConfig>(&body);
+  const auto* put = get_if<PutConfig>(&body);
+  const auto* erase = get_if<DeleteConfig>(&body);
   const bool own =
       (put != nullptr && is_own_set(put->name)) || (erase != nullptr && is_own_set(erase->name));
   return own ? Role::Admin : kind_of(body).role;
@@ -14,8 +14,8 @@ std::optional<Role> required_role(const CommandBody& body) {
 
 void attribute(Command& command, const Actor& actor) {
   command.by = actor;
-  if (auto* token = std::get_if<PutToken>(&command.body)) token->token.created_by = actor.name;
-  if (auto* silence = std::get_if<PutSilence>(&command.body)) {
+  if (auto* token = get_if<PutToken>(&command.body)) token->token.created_by = actor.name;
+  if (auto* silence = get_if<PutSilence>(&command.body)) {
     silence->silence.created_by = actor.name;
   }
 }
@@ -24,23 +24,23 @@ std::uint32_t version_of(const CommandBody& body) {
   const auto is_regex = [](const Matcher& matcher) {
     return matcher.kind == MatchKind::Regex || matcher.kind == MatchKind::NotRegex;
   };
-  const auto* put = std::get_if<PutSilence>(&body);
+  const auto* put = get_if<PutSilence>(&body);
   const bool regex = put != nullptr && std::any_of(put->silence.matchers.begin(),
                                                    put->silence.matchers.end(), is_regex);
-  const auto* token = std::get_if<PutToken>(&body);
-  const auto* stop = std::get_if<StopWorkload>(&body);
+  const auto* token = get_if<PutToken>(&body);
+  const auto* stop = get_if<StopWorkload>(&body);
   if ((token != nullptr && token->token.kind == TokenKind::Ping) || (stop != nullptr && stop->keep))
     return kChecksSince;
-  const auto* join = std::get_if<UseJoinToken>(&body);
-  const auto* first = std::get_if<RecordCertificate>(&body);
+  const auto* join = get_if<UseJoinToken>(&body);
+  const auto* first = get_if<RecordCertificate>(&body);
   if ((join != nullptr && !join->dns_names.empty()) ||
       (first != nullptr && !first->dns_names.empty()))
     return kArtifactsSince;
-  const auto* set = std::get_if<PutConfig>(&body);
-  const auto* secret = std::get_if<PutSecret>(&body);
+  const auto* set = get_if<PutConfig>(&body);
+  const auto* secret = get_if<PutSecret>(&body);
   if ((set != nullptr && !are_small(set->files)) || (secret != nullptr && !secret->more.empty()))
     return kSitesSince;
-  const auto* workload = std::get_if<PutWorkload>(&body);
+  const auto* workload = get_if<PutWorkload>(&body);
   const std::uint32_t spec = workload != nullptr ? read_since(workload->spec) : 1;
   if (workload != nullptr && (workload->retry || !workload->comment.empty()))
     return std::max(kRolloutsSince, spec);

@@ -108,7 +108,7 @@ void make_change(const ConsulCallPtr& call, CommandBody command, ViewTest is_don
   call->hold(kAwaitCoordinator, lists_are_current,
              [call, command = std::move(command), is_done = std::move(is_done), on_outcome] {
                const View& view = call->view();
-               const auto* service = std::get_if<RegisterService>(&command);
+               const auto* service = get_if<RegisterService>(&command);
                if (lists_are_current(view) && is_done(view) &&
                    (service == nullptr || !faces_deregistration(view, *service)))
                  return call->answer(empty_success());

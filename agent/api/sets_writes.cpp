@@ -33,7 +33,7 @@ ApiResponse change_set(Request& request, Result<CommandBody> command) {
   }
   if (!command) return problem(command.error());
   request.subject = "set " + request.name;
-  auto* put = std::get_if<PutConfig>(&*command);
+  auto* put = get_if<PutConfig>(&*command);
   const auto expected = expected_index(request.header("If-Match"), request.header("If-None-Match"));
   if (!expected) return problem(expected.error());
   if (put == nullptr && *expected) return no_condition();

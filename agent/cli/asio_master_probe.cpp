@@ -44,7 +44,7 @@ MasterPresence probe_master(const Config& config, const std::string& cluster_id,
     client->flush();
   };
   handlers.on_frame = [&](StreamId, const rpc::Frame& frame) {
-    if (const auto* reply = std::get_if<rpc::HelloReply>(&frame)) {
+    if (const auto* reply = get_if<rpc::HelloReply>(&frame)) {
       const bool other_cluster =
           !cluster_id.empty() && !reply->cluster_id.empty() && reply->cluster_id != cluster_id;
       if (reply->blank) presence = MasterPresence::Emptied;

@@ -8,17 +8,16 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <variant>
 
 #include "agent/core/instance_effects.h"
 #include "agent/core/streams.h"
 #include "alerting/delivery.h"
-#include "base/compiled_once.h"
 #include "base/error.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 #include "base/model/raft_types.h"
 #include "base/model/rpc.h"
+#include "base/variant.h"
 #include "configuration/trial.h"
 #include "failover/consensus/raft_effects.h"
 #include "health/checks/check_runner.h"
@@ -112,17 +111,18 @@ struct Halt {  // this agent must not go on: exit with this code after saying wh
   std::string why;
 };
 
-using Effect = CompiledOnce<std::variant<
-    health::SendPacket, health::StartSync, health::AnswerSync, health::StartStreamPing,
-    health::AnswerStreamPing, OpenStream, SendFrame, CloseStream, failover::SaveVote,
-    failover::AppendLog, failover::PutSnapshot, SaveInstance, ForgetStored, StartProcess,
-    SignalProcess, WatchProcess, RunCheck, RunHook, EndHook, alerting::Deliver, WriteDone, ReadDone,
-    AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts, MakeCertificateRequest,
-    StoreCertificate, RetireMaster, Notice, Measured, Halt, Guard, Unguard, HoldAddress,
-    DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies, configuration::KeepTrial,
-    configuration::UseAgentsConfig, TakeSamples, BeginLeaving, WatchLinks, CheckStart,
-    health::RunProbe, health::RunAction, health::KeepChecks, SetDownloads>>;
+using Effect =
+    Variant<health::SendPacket, health::StartSync, health::AnswerSync, health::StartStreamPing,
+            health::AnswerStreamPing, OpenStream, SendFrame, CloseStream, failover::SaveVote,
+            failover::AppendLog, failover::PutSnapshot, SaveInstance, ForgetStored, StartProcess,
+            SignalProcess, WatchProcess, RunCheck, RunHook, EndHook, alerting::Deliver, WriteDone,
+            ReadDone, AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts,
+            MakeCertificateRequest, StoreCertificate, RetireMaster, Notice, Measured, Halt, Guard,
+            Unguard, HoldAddress, DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies,
+            configuration::KeepTrial, configuration::UseAgentsConfig, TakeSamples, BeginLeaving,
+            WatchLinks, CheckStart, health::RunProbe, health::RunAction, health::KeepChecks,
+            SetDownloads>;
 
 }  // namespace muster::agent
 
-extern template class muster::CompiledOnce<muster::agent::Effect::Variant>;
+extern template struct muster::VariantOperations<muster::agent::Effect>;

@@ -8,12 +8,10 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "agent/core/renewing.h"
 #include "alerting/delivery.h"
-#include "base/compiled_once.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/model/brakes.h"
@@ -23,6 +21,7 @@
 #include "base/model/raft_types.h"
 #include "base/model/rpc.h"
 #include "base/time.h"
+#include "base/variant.h"
 #include "configuration/copy_files.h"
 #include "discovery/announcements.h"
 #include "failover/leases/workload_lease.h"
@@ -268,20 +267,21 @@ struct LeaveRequested {};    // answered by Halt{0} when everything has ended
 struct RestartRequested {};  // answered by Halt{0}; workloads run on
 struct Tick {};              // deadline() has come
 
-using Event = CompiledOnce<std::variant<
-    PacketArrived, SyncArrived, SyncEnded, StreamPingArrived, StreamPingConnected, StreamPingEnded,
-    GossipUnreachable, Strained, StreamReached, StreamOpened, StreamAccepted, NobodyListens,
-    StreamClosed, FrameArrived, LogDurable, LogHealth, SnapshotEncoded, FactsStored,
-    CertificateRequestMade, CertificateStored, InstanceSaved, ProcessStarted, ProcessNotStarted,
-    ProcessChanged, ProcessExited, CheckEnded, HookEnded, DeliveryEnded, WriteRequested,
-    ReadRequested, MastersChangeRequested, JoinRequested, RotationRequested, CertifyRequested,
-    WallRead, SettingsChanged, DriverChanged, LeaveRequested, RestartRequested, Tick,
-    AddressChanged, FencersChanged, RulesEvaluated, MastersAnnounced, PartChanged, FilesWritten,
-    AgentsConfigUsed, SamplesTaken, PauseFailed, StateDirectoryChecked, LinkChanged,
-    StartCheckEnded, health::ProbeEnded, health::ActionEnded, health::TtlUpdated>>;
+using Event =
+    Variant<PacketArrived, SyncArrived, SyncEnded, StreamPingArrived, StreamPingConnected,
+            StreamPingEnded, GossipUnreachable, Strained, StreamReached, StreamOpened,
+            StreamAccepted, NobodyListens, StreamClosed, FrameArrived, LogDurable, LogHealth,
+            SnapshotEncoded, FactsStored, CertificateRequestMade, CertificateStored, InstanceSaved,
+            ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited, CheckEnded, HookEnded,
+            DeliveryEnded, WriteRequested, ReadRequested, MastersChangeRequested, JoinRequested,
+            RotationRequested, CertifyRequested, WallRead, SettingsChanged, DriverChanged,
+            LeaveRequested, RestartRequested, Tick, AddressChanged, FencersChanged, RulesEvaluated,
+            MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
+            PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded, health::ProbeEnded,
+            health::ActionEnded, health::TtlUpdated>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 
 }  // namespace muster::agent
 
-extern template class muster::CompiledOnce<muster::agent::Event::Variant>;
+extern template struct muster::VariantOperations<muster::agent::Event>;

@@ -7,13 +7,13 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "agent/core/events.h"
 #include "base/model/cluster_state.h"
 #include "base/rng.h"
 #include "base/time.h"
+#include "base/variant.h"
 #include "configuration/copy_files.h"
 #include "discovery/service_list.h"
 #include "failover/leases/failsafe.h"
@@ -121,9 +121,9 @@ struct ProbeCounted {  // for metrics
   Duration took{};  // from the order to the answer
 };
 using InstanceEffect =
-    std::variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunCheck,
-                 RunHook, EndHook, StatusChanged, ProbeCounted, WantLease, Guard, Unguard,
-                 HoldAddress, DropAddress, WriteFiles, NudgeProcess, FilesTold, TellPeer>;
+    Variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunCheck,
+            RunHook, EndHook, StatusChanged, ProbeCounted, WantLease, Guard, Unguard, HoldAddress,
+            DropAddress, WriteFiles, NudgeProcess, FilesTold, TellPeer>;
 
 // What all instances of an agent share. Referenced, never copied.
 struct InstanceContext {

@@ -294,7 +294,7 @@ void AsioHttp::offer_changes(HttpPorts& ports) {
 }
 
 void AsioHttp::start_task(TaskRequest request, Done<ApiResponse> done) {
-  if (const auto* change = std::get_if<ChangeMasters>(&request.task)) {
+  if (const auto* change = get_if<ChangeMasters>(&request.task)) {
     writes_[++last_request_] = [done = std::move(done)](Result<Outcome> outcome) {
       if (!outcome) return done(tl::unexpected<Error>(outcome.error()));
       done(changed_response(*outcome));
@@ -304,7 +304,7 @@ void AsioHttp::start_task(TaskRequest request, Done<ApiResponse> done) {
     return;
   }
   const auto* join = std::get_if<JoinNode>(&request.task);
-  auto* certify = std::get_if<rpc::CertifyUser>(&request.task);
+  auto* certify = get_if<rpc::CertifyUser>(&request.task);
   if (join != nullptr || certify != nullptr) {
     writes_[++last_request_] = [done = std::move(done)](Result<Outcome> outcome) {
       if (!outcome) return done(tl::unexpected<Error>(outcome.error()));

@@ -42,7 +42,7 @@ class LeftBehind {
 
  private:
   void happened(const Event& event) {
-    std::visit(
+    visit(
         [this](const auto& what) {
           if constexpr (requires { supervisor_.on(what, Instant{}); }) {
             supervisor_.on(what, control_now());
@@ -54,7 +54,7 @@ class LeftBehind {
 
   void carry_out() {
     for (InstanceEffect& effect : supervisor_.take_effects()) {
-      std::visit([this](auto& what) { act(what); }, effect);
+      visit([this](auto& what) { act(what); }, effect);
     }
     deadline_.arm(control_now());
     if (supervisor_.idle()) io_.stop();

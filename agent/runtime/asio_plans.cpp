@@ -18,8 +18,7 @@ Result<failover::Supposition> supposition_in(std::string_view query) {
   if (!writes) return tl::unexpected<Error>(writes.error());
   failover::Supposition supposed;
   for (CommandBody& write : *writes) {
-    if (auto* put = std::get_if<PutWorkload>(&write))
-      supposed.apply.push_back(std::move(put->spec));
+    if (auto* put = get_if<PutWorkload>(&write)) supposed.apply.push_back(std::move(put->spec));
   }
   return supposed;
 }

@@ -153,7 +153,7 @@ void Runtime::happened(std::span<const Event> events) {
 // from within act(), so one pass is enough.
 void Runtime::carry_out(Instant decided_at) {
   for (Effect& effect : node_.take_effects()) {
-    std::visit([this](auto& what) { act(what); }, effect);
+    visit([this](auto& what) { act(what); }, effect);
   }
   network_.flush();
   http_.heard_leader(node_.leader_contact());

@@ -12,7 +12,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/compiled_once.h"
 #include "base/model/alert_commands.h"
 #include "base/model/check_commands.h"
 #include "base/model/cluster_state.h"
@@ -21,6 +20,7 @@
 #include "base/model/identity.h"
 #include "base/model/rollout_commands.h"
 #include "base/model/session_commands.h"
+#include "base/variant.h"
 
 namespace muster {
 
@@ -403,26 +403,26 @@ struct ResizeDecisionLog {  // ClusterState::decision_log_size
   bool operator==(const ResizeDecisionLog&) const = default;
 };
 
-using CommandBody = CompiledOnce<std::variant<
-    CoordinatorElected, NodeUp, NodeSuspected, NodeFailed, NodeLeft, PutWorkload, StopWorkload,
-    PlaceInstance, StopInstance, ForgetInstance, KeepInstance, ReportInstances, MarkUnplaceable,
-    AlertFiring, AlertResolved, ClusterFormed, SetMaster, ForgetMaster, PutKey, DeleteKey,
-    DeletePrefix, GrantLease, RenewLease, ReleaseLease, ExpireLease, PutToken, DeleteToken,
-    UseJoinToken, RecordCertificate, RevokeNode, PutAuthority, RetireAuthority, PutGossipKeys,
-    PutSilence, DeleteSilence, RecordUserCertificate, RevokeUserCertificates, ForgetNode,
-    RestartWorkload, NodeCutOff, NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload,
-    SetBrake, ReleaseBrake, Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts,
-    NoteTelling, AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal,
-    GrantTurn, StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
-    Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance, StepRebalance,
-    KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck, DeleteCheck,
-    PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession, DestroySession, ExpireSessions,
-    ResizeDecisionLog>>;
-extern template class CompiledOnce<CommandBody::Variant>;
+using CommandBody =
+    Variant<CoordinatorElected, NodeUp, NodeSuspected, NodeFailed, NodeLeft, PutWorkload,
+            StopWorkload, PlaceInstance, StopInstance, ForgetInstance, KeepInstance,
+            ReportInstances, MarkUnplaceable, AlertFiring, AlertResolved, ClusterFormed, SetMaster,
+            ForgetMaster, PutKey, DeleteKey, DeletePrefix, GrantLease, RenewLease, ReleaseLease,
+            ExpireLease, PutToken, DeleteToken, UseJoinToken, RecordCertificate, RevokeNode,
+            PutAuthority, RetireAuthority, PutGossipKeys, PutSilence, DeleteSilence,
+            RecordUserCertificate, RevokeUserCertificates, ForgetNode, RestartWorkload, NodeCutOff,
+            NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload, SetBrake, ReleaseBrake,
+            Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts, NoteTelling,
+            AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal, GrantTurn,
+            StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
+            Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance,
+            StepRebalance, KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck,
+            DeleteCheck, PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession,
+            DestroySession, ExpireSessions, ResizeDecisionLog>;
+extern template struct VariantOperations<CommandBody>;
 
 template <class... Bodies>
-consteval std::array<CommandKind, sizeof...(Bodies)> kinds_of(
-    const std::variant<Bodies...>* /*which*/) {
+consteval std::array<CommandKind, sizeof...(Bodies)> kinds_of(const Variant<Bodies...>* /*which*/) {
   return {Bodies::kKind...};
 }
 // By CommandBody::index().

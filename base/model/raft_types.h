@@ -9,11 +9,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
-#include "base/compiled_once.h"
 #include "base/ids.h"
+#include "base/variant.h"
 
 namespace muster::raft {
 
@@ -172,10 +171,9 @@ struct ReadEcho {
   std::uint64_t round = 0;
   bool operator==(const ReadEcho&) const = default;
 };
-using Message =
-    CompiledOnce<std::variant<RequestVote, RequestVoteResult, AppendEntries, AppendEntriesResult,
-                              SnapshotChunk, SnapshotAck, TimeoutNow, ReadProbe, ReadEcho>>;
+using Message = Variant<RequestVote, RequestVoteResult, AppendEntries, AppendEntriesResult,
+                        SnapshotChunk, SnapshotAck, TimeoutNow, ReadProbe, ReadEcho>;
 
 }  // namespace muster::raft
 
-extern template class muster::CompiledOnce<muster::raft::Message::Variant>;
+extern template struct muster::VariantOperations<muster::raft::Message>;

@@ -7,16 +7,15 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
-#include <variant>
 #include <vector>
 
-#include "base/compiled_once.h"
 #include "base/ids.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 #include "base/model/raft_types.h"
 #include "base/model/readings.h"
 #include "base/model/supplies.h"
+#include "base/variant.h"
 
 namespace muster::rpc {
 
@@ -370,13 +369,13 @@ struct WitnessReport {  // a target that is in neither list could not be judged
   bool operator==(const WitnessReport&) const = default;
 };
 // Parting: agent to coordinator, and back when the masters know.
-using Frame = CompiledOnce<std::variant<
-    Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments, Write,
-    WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts, FactsInstalled, Join, Renew,
-    Rotate, CertifyUser, Parting, AlertRules, NodeAlerts, ServiceUpdate, ConfigUpdate, AgentsConfig,
-    AgentsReport, SamplesWanted, Readings, Dismissal, StartChecks, CheckOrders, CheckReports,
-    IdleRules, NodeUpdate, WitnessRequest, WitnessReport>>;
+using Frame = Variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport,
+                      Assignments, Write, WriteReply, Read, ReadReply, Consensus, ChangeMasters,
+                      Facts, FactsInstalled, Join, Renew, Rotate, CertifyUser, Parting, AlertRules,
+                      NodeAlerts, ServiceUpdate, ConfigUpdate, AgentsConfig, AgentsReport,
+                      SamplesWanted, Readings, Dismissal, StartChecks, CheckOrders, CheckReports,
+                      IdleRules, NodeUpdate, WitnessRequest, WitnessReport>;
 
 }  // namespace muster::rpc
 
-extern template class muster::CompiledOnce<muster::rpc::Frame::Variant>;
+extern template struct muster::VariantOperations<muster::rpc::Frame>;

@@ -102,8 +102,8 @@ bool needs_new_routers(const WorkloadSpec& spec) {
 }
 
 const UpdateSpec& update_of(const WorkloadSpec& spec) {
-  static const UpdateSpec kUsual;
-  return spec.update ? *spec.update : kUsual;
+  static const UpdateSpec defaults;
+  return spec.update ? *spec.update : defaults;
 }
 
 bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {

@@ -17,10 +17,10 @@
 #include <string_view>
 #include <type_traits>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "base/time.h"
+#include "base/variant.h"
 
 namespace muster::protobuf {
 
@@ -234,7 +234,7 @@ constexpr Numbered<Alternative> as(int number) {
 }
 template <class... Alternatives, class... Given>
 consteval std::array<int, sizeof...(Alternatives)> numbers_of(
-    const std::variant<Alternatives...>* /*which*/, Given... given) {
+    const Variant<Alternatives...>* /*which*/, Given... given) {
   static_assert(sizeof...(Alternatives) == sizeof...(Given), "an alternative has no number");
   struct All : Given... {};
   const All all{given...};

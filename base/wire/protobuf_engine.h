@@ -75,7 +75,7 @@ constexpr void expect_parts(const All& parts, std::array<Expected, n>& out) {
     if constexpr (requires { part.parts; }) {
       expect_parts<GroupOf<decltype(part.member)>, Key>(part.parts, out);
     } else if constexpr (requires { part.numbers; }) {
-      [&]<class... Bodies>(const std::variant<Bodies...>* /*which*/) {
+      [&]<class... Bodies>(const Variant<Bodies...>* /*which*/) {
         std::size_t i = 0;
         const auto body = [&](Expected expected) {
           expected.one_of = true;
@@ -226,7 +226,7 @@ void write(const T& value, const Key& key, Writing& out) {
     const auto& body = part_of(last.member, value, key);
     const int number = last.numbers[body.index()];
     write_parts(parts, value, key, 0, number, out);
-    std::visit([&](const auto& one) { put(number, one, Required{}, true, out); }, body);
+    visit([&](const auto& one) { put(number, one, Required{}, true, out); }, body);
     write_parts(parts, value, key, number, kEnd, out);
   } else if constexpr (requires { Quirk<M>::leave(value, key); }) {
     write_parts(parts, Quirk<M>::leave(value, key), key, 0, kEnd, out);
@@ -435,7 +435,7 @@ void read_parts(const All& parts, const Found& found, T& value, Key& key, Reader
         }
         reader.present(place, false);
       }
-      (std::make_index_sequence<std::variant_size_v<V>>());
+      (std::make_index_sequence<V::kSize>());
     } else if constexpr (requires { part.number; }) {
       const Slot& slot = found[part.number];
       const Place place{found.shape.name, part.name};

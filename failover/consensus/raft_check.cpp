@@ -147,7 +147,7 @@ Result<std::vector<raft::Server>> decode_configuration(std::string_view bytes) {
 }
 
 bool is_message(MasterId from, const raft::Message& message) {
-  return std::visit(MessageCheck{from}, message);
+  return visit(MessageCheck{from}, message);
 }
 
 Status check_empty(const raft::Stored& stored, bool bootstrap) {

@@ -5,12 +5,12 @@
 
 #include <cstdint>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/model/raft_types.h"
+#include "base/variant.h"
 
 namespace muster::failover {
 
@@ -114,8 +114,8 @@ struct EngineFailed {
   Code code = Code::Internal;
 };
 using RaftEffect =
-    std::variant<SaveVote, AppendLog, PutSnapshot, SendRaft, Applied, Restore, WantSnapshot,
-                 RoleChanged, ProposalFailed, ConfigurationChanged, ChangeDone, ChangeFailed,
-                 ReadReady, ReadFailed, TransferDone, TransferFailed, EngineFailed>;
+    Variant<SaveVote, AppendLog, PutSnapshot, SendRaft, Applied, Restore, WantSnapshot, RoleChanged,
+            ProposalFailed, ConfigurationChanged, ChangeDone, ChangeFailed, ReadReady, ReadFailed,
+            TransferDone, TransferFailed, EngineFailed>;
 
 }  // namespace muster::failover

@@ -159,9 +159,9 @@ bool RaftEngine::is_only_voter() const {
 void RaftEngine::hold_writes() {
   std::vector<RaftEffect> others;
   for (RaftEffect& effect : effects_) {
-    const bool write = std::holds_alternative<SaveVote>(effect) ||
-                       std::holds_alternative<AppendLog>(effect) ||
-                       std::holds_alternative<PutSnapshot>(effect);
+    const bool write = holds_alternative<SaveVote>(effect) ||
+                       holds_alternative<AppendLog>(effect) ||
+                       holds_alternative<PutSnapshot>(effect);
     (write ? awaited_->held : others).push_back(std::move(effect));
   }
   effects_ = std::move(others);

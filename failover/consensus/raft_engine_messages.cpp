@@ -39,16 +39,16 @@ void RaftEngine::on_message(MasterId from, const std::string& address, const raf
 bool RaftEngine::remember(MasterId from, const std::string& address, const raft::Message& message) {
   const std::vector<raft::Reached>* said = nullptr;
   raft::Reached sender{from, 0, 0};  // what it says in a term it says when that is on its disk
-  if (const auto* append = std::get_if<raft::AppendEntries>(&message)) {
+  if (const auto* append = get_if<raft::AppendEntries>(&message)) {
     said = &append->reached;
     sender.term = append->term;
-  } else if (const auto* vote = std::get_if<raft::RequestVote>(&message)) {
+  } else if (const auto* vote = get_if<raft::RequestVote>(&message)) {
     said = &vote->reached;
     sender.term = vote->pre_vote ? 0 : vote->term;
-  } else if (const auto* voted = std::get_if<raft::RequestVoteResult>(&message)) {
+  } else if (const auto* voted = get_if<raft::RequestVoteResult>(&message)) {
     said = &voted->reached;
     sender.term = voted->pre_vote ? 0 : voted->term;
-  } else if (const auto* result = std::get_if<raft::AppendEntriesResult>(&message)) {
+  } else if (const auto* result = get_if<raft::AppendEntriesResult>(&message)) {
     const bool to_us = role() == raft::Role::Leader && result->term == term();
     sender.term = result->term;
     if (to_us && result->rejected == 0) sender.index = result->last_index;
@@ -94,45 +94,45 @@ std::string RaftEngine::address_of(MasterId id) const {
 }
 
 bool RaftEngine::may_say_unknown(const raft::Message& message) const {
-  if (std::holds_alternative<raft::RequestVote>(message)) {
+  if (holds_alternative<raft::RequestVote>(message)) {
     return library_.committed_configuration_index() != 0;  // before that there is no vote to give
   }
-  return std::holds_alternative<raft::AppendEntries>(message) ||
-         std::holds_alternative<raft::SnapshotChunk>(message) ||
-         std::holds_alternative<raft::ReadProbe>(message);
+  return holds_alternative<raft::AppendEntries>(message) ||
+         holds_alternative<raft::SnapshotChunk>(message) ||
+         holds_alternative<raft::ReadProbe>(message);
 }
 
 void RaftEngine::receive(MasterId from, const std::string& address, const raft::Message& message) {
-  if (const auto* append = std::get_if<raft::AppendEntries>(&message)) {
+  if (const auto* append = get_if<raft::AppendEntries>(&message)) {
     receive_append(from, address, *append);
-  } else if (const auto* chunk = std::get_if<raft::SnapshotChunk>(&message)) {
+  } else if (const auto* chunk = get_if<raft::SnapshotChunk>(&message)) {
     receive_chunk(from, address, *chunk);
-  } else if (const auto* ack = std::get_if<raft::SnapshotAck>(&message)) {
+  } else if (const auto* ack = get_if<raft::SnapshotAck>(&message)) {
     receive_snapshot_ack(from, *ack);
-  } else if (const auto* result = std::get_if<raft::AppendEntriesResult>(&message)) {
+  } else if (const auto* result = get_if<raft::AppendEntriesResult>(&message)) {
     receive_result(from, address, *result);
-  } else if (const auto* voted = std::get_if<raft::RequestVoteResult>(&message)) {
+  } else if (const auto* voted = get_if<raft::RequestVoteResult>(&message)) {
     // Rule 3: the library reads what only a candidate has, whatever it is. And nobody grants more
     // than was asked for, which is at most the next term.
     if (kRule3 && role() != raft::Role::Candidate) return;
     if (voted->granted && voted->term > term() + 1) return;
     feed(from, address, *voted);
-  } else if (const auto* probe = std::get_if<raft::ReadProbe>(&message)) {
+  } else if (const auto* probe = get_if<raft::ReadProbe>(&message)) {
     if (probe->term != term() || role() != raft::Role::Follower || leader() != from) return;
     send(from, address, raft::ReadEcho{probe->term, probe->round});
     flush_outbox();
-  } else if (const auto* echo = std::get_if<raft::ReadEcho>(&message)) {
+  } else if (const auto* echo = get_if<raft::ReadEcho>(&message)) {
     if (echo->term != term() || role() != raft::Role::Leader) return;
     leading_->heard_ms[from] = now_ms_;
     reads_.on_echo(from, echo->round);
-  } else if (const auto* vote = std::get_if<raft::RequestVote>(&message)) {
+  } else if (const auto* vote = get_if<raft::RequestVote>(&message)) {
     note_vote(from, *vote);
     // Rule 14: without a vote the library never takes its leader for gone, and hears nobody else.
     const bool misses = now_ms_ - followed_.heard_ms >= to_ms(options_.election_timeout);
     raft::RequestVote asked = *vote;
     if (kRule14 && misses && !library_.votes(self_)) asked.disrupt_leader = true;
     feed(from, address, asked);
-  } else if (const auto* now = std::get_if<raft::TimeoutNow>(&message)) {
+  } else if (const auto* now = get_if<raft::TimeoutNow>(&message)) {
     take_over(from, *now);
   }
 }
@@ -236,8 +236,8 @@ void RaftEngine::feed(MasterId from, const std::string& address, const LibraryBo
     return;
   }
   raft::Term as_leader = 0;
-  if (const auto* append = std::get_if<raft::AppendEntries>(&message)) as_leader = append->term;
-  if (const auto* install = std::get_if<raft::InstallSnapshot>(&message)) as_leader = install->term;
+  if (const auto* append = get_if<raft::AppendEntries>(&message)) as_leader = append->term;
+  if (const auto* install = get_if<raft::InstallSnapshot>(&message)) as_leader = install->term;
   if (as_leader != 0 && as_leader == term() && role() == raft::Role::Follower) {
     followed_ = {from, as_leader, now_ms_};
   }
@@ -251,19 +251,19 @@ void RaftEngine::send(MasterId to, const std::string& address, raft::Message mes
 }
 
 void RaftEngine::enqueue(LibraryMessage message) {
-  if (std::holds_alternative<raft::AppendEntries>(message.message)) {
+  if (holds_alternative<raft::AppendEntries>(message.message)) {
     enqueue_entries(message);
-  } else if (auto* result = std::get_if<raft::AppendEntriesResult>(&message.message)) {
+  } else if (auto* result = get_if<raft::AppendEntriesResult>(&message.message)) {
     send(message.to, message.address, *result);
-  } else if (auto* voted = std::get_if<raft::RequestVoteResult>(&message.message)) {
+  } else if (auto* voted = get_if<raft::RequestVoteResult>(&message.message)) {
     // Rule 7: a refusal for a lower term tells the higher one.
     if (kRule7 && voted->pre_vote && !voted->granted) voted->term = std::max(voted->term, term());
     voted->reached = memory_.others();
     send(message.to, message.address, *voted);
-  } else if (auto* vote = std::get_if<raft::RequestVote>(&message.message)) {
+  } else if (auto* vote = get_if<raft::RequestVote>(&message.message)) {
     vote->reached = memory_.others();
     send(message.to, message.address, *vote);
-  } else if (auto* now = std::get_if<raft::TimeoutNow>(&message.message)) {
+  } else if (auto* now = get_if<raft::TimeoutNow>(&message.message)) {
     if (!kRule11) send(message.to, message.address, *now);  // else advance_hand_over() does
   } else {
     start_transfer(message.to);
@@ -271,7 +271,7 @@ void RaftEngine::enqueue(LibraryMessage message) {
 }
 
 void RaftEngine::enqueue_entries(const LibraryMessage& message) {
-  auto part = std::get<raft::AppendEntries>(message.message);
+  auto part = get<raft::AppendEntries>(message.message);
   part.reached = reminder(message.to);
   raft::Index next = part.prev_index + 1;
   const raft::Index end = next + message.entries;

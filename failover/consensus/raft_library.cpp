@@ -100,30 +100,30 @@ void* new_batch() {
 
 // Fills everything but entries, configuration and data.
 void to_library(const LibraryBody& message, raft_message& out) {
-  if (const auto* vote = std::get_if<raft::RequestVote>(&message)) {
+  if (const auto* vote = get_if<raft::RequestVote>(&message)) {
     out.type = RAFT_REQUEST_VOTE;
     out.request_vote = {kRequestVoteVersion, vote->term,      vote->candidate,
                         vote->last_index,    vote->last_term, vote->disrupt_leader,
                         vote->pre_vote};
-  } else if (const auto* voted = std::get_if<raft::RequestVoteResult>(&message)) {
+  } else if (const auto* voted = get_if<raft::RequestVoteResult>(&message)) {
     out.type = RAFT_REQUEST_VOTE_RESULT;
     out.request_vote_result = {kRequestVoteResultVersion, voted->term,     voted->granted,
                                voted->pre_vote,           voted->features, voted->capacity};
-  } else if (const auto* append = std::get_if<raft::AppendEntries>(&message)) {
+  } else if (const auto* append = get_if<raft::AppendEntries>(&message)) {
     out.type = RAFT_APPEND_ENTRIES;
     out.append_entries = {
         0, append->term, append->prev_index, append->prev_term, append->leader_commit, nullptr, 0};
-  } else if (const auto* result = std::get_if<raft::AppendEntriesResult>(&message)) {
+  } else if (const auto* result = get_if<raft::AppendEntriesResult>(&message)) {
     out.type = RAFT_APPEND_ENTRIES_RESULT;
     out.append_entries_result = {kAppendEntriesResultVersion, result->term,     result->rejected,
                                  result->last_index,          result->features, result->capacity};
-  } else if (const auto* install = std::get_if<raft::InstallSnapshot>(&message)) {
+  } else if (const auto* install = get_if<raft::InstallSnapshot>(&message)) {
     out.type = RAFT_INSTALL_SNAPSHOT;
     out.install_snapshot.term = install->term;
     out.install_snapshot.last_index = install->meta.index;
     out.install_snapshot.last_term = install->meta.term;
     out.install_snapshot.conf_index = install->meta.configuration_index;
-  } else if (const auto* now = std::get_if<raft::TimeoutNow>(&message)) {
+  } else if (const auto* now = get_if<raft::TimeoutNow>(&message)) {
     out.type = RAFT_TIMEOUT_NOW;
     out.timeout_now = {0, now->term, now->last_index, now->last_term};
   }
@@ -297,14 +297,14 @@ Result<LibraryUpdate> RaftLibrary::receive(Millis now, MasterId from, const std:
   in.server_id = from;
   in.server_address = address.c_str();
   std::vector<raft_entry> entries;
-  const auto* append = std::get_if<raft::AppendEntries>(&message);
+  const auto* append = get_if<raft::AppendEntries>(&message);
   if (append != nullptr && !append->entries.empty()) {
     // The library frees the batch, unless it hands the entries out: then step() does.
     entries = to_library(append->entries, new_batch());
     in.append_entries.entries = entries.data();
     in.append_entries.n_entries = static_cast<unsigned>(entries.size());
   }
-  if (const auto* install = std::get_if<raft::InstallSnapshot>(&message)) {
+  if (const auto* install = get_if<raft::InstallSnapshot>(&message)) {
     // Freed by the library, or handed out. The data stay with us: a byte stands for them.
     in.install_snapshot.conf = to_library(install->meta.configuration);
     in.install_snapshot.data = {new_batch(), 1};
@@ -375,7 +375,7 @@ Result<LibraryUpdate> RaftLibrary::stand(Millis now) {
   if (!out || handle.state != RAFT_CANDIDATE) return out;
   handle.candidate_state.disrupt_leader = true;
   for (LibraryMessage& message : out->messages) {
-    if (auto* vote = std::get_if<raft::RequestVote>(&message.message)) vote->disrupt_leader = true;
+    if (auto* vote = get_if<raft::RequestVote>(&message.message)) vote->disrupt_leader = true;
   }
   return out;
 }

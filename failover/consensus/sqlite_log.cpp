@@ -13,7 +13,7 @@ constexpr auto kSyncMarkAfter = std::chrono::seconds(1);
 
 // Among those that are done in order.
 bool is_install(const SqliteLog::Job& job) {
-  return std::holds_alternative<SqliteLog::PutSnapshot>(job.body);
+  return holds_alternative<SqliteLog::PutSnapshot>(job.body);
 }
 
 }  // namespace
@@ -83,7 +83,7 @@ void SqliteLog::run() {
 // Own snapshots leave the order: nothing that comes later depends on them.
 void SqliteLog::take(std::vector<Job> jobs) {
   for (Job& job : jobs) {
-    auto* snapshot = std::get_if<PutSnapshot>(&job.body);
+    auto* snapshot = get_if<PutSnapshot>(&job.body);
     if (snapshot == nullptr || snapshot->keep_from == 0) {
       jobs_.push_back(std::move(job));
       continue;
@@ -119,8 +119,8 @@ Status SqliteLog::write_jobs() {
   const auto end = std::find_if(jobs_.begin(), jobs_.end(), is_install);
   const Status done = store_->commit([&]() -> Status {
     for (auto job = jobs_.begin(); job != end; ++job) {
-      const auto* vote = std::get_if<SaveVote>(&job->body);
-      const auto* append = std::get_if<AppendEntries>(&job->body);
+      const auto* vote = get_if<SaveVote>(&job->body);
+      const auto* append = get_if<AppendEntries>(&job->body);
       const Status written = vote != nullptr
                                  ? store_->save_vote(vote->term, vote->voted_for, vote->self)
                                  : store_->append(append->first, append->entries);
@@ -139,7 +139,7 @@ Status SqliteLog::write_jobs() {
 // Nothing passes it: what comes later stands on it.
 Status SqliteLog::install() {
   if (!install_) {
-    install_ = Staging{std::get<PutSnapshot>(jobs_.front().body), {jobs_.front().ticket}};
+    install_ = Staging{get<PutSnapshot>(jobs_.front().body), {jobs_.front().ticket}};
     if (own_) own_->begun = false;  // its pieces are given up
   }
   const Result<bool> there = advance(*install_);

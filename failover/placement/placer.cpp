@@ -148,7 +148,7 @@ Choice Placer::choose(const WorkloadSpec& spec, const PlacementRequest& request,
     return {former, former + " is draining, but no other node can start it"};
   const auto from =
       replaces == nullptr ? draft_.state().nodes.end() : draft_.state().nodes.find(replaces->node);
-  if (from != draft_.state().nodes.end()) {
+  if (replaces != nullptr && from != draft_.state().nodes.end()) {
     const bool balances = !replaces->moves_to.empty();
     const auto to =
         draft_.state().nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
@@ -186,7 +186,7 @@ void Placer::place(const WorkloadRecord& record, Choice choice, const Placement*
   }
   // The scratch state has no use for the grounds.
   if (draft_.decide(std::move(command), changes)) {
-    std::get<PlaceInstance>(draft_.plan().commands.back()).grounds = std::move(choice.grounds);
+    get<PlaceInstance>(draft_.plan().commands.back()).grounds = std::move(choice.grounds);
   }
 }
 

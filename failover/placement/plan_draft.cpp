@@ -55,7 +55,7 @@ void PlanDraft::complete(PlaceInstance& place) const {
 }
 
 bool PlanDraft::decide(CommandBody body, const Placements& changes) {
-  auto* const place = std::get_if<PlaceInstance>(&body);
+  auto* const place = get_if<PlaceInstance>(&body);
   if (place != nullptr) complete(*place);
   const bool only_adds = place != nullptr && changes.empty() && in_hand_ != nullptr &&
                          place->workload == in_hand_->spec.name;

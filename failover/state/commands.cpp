@@ -60,7 +60,7 @@ void remember(ClusterState& state, const Command& command, const Result<Outcome>
 
 // An election is among them so that a decoded state is indexed once, and not by each scratch copy.
 bool needs_workload_index(const CommandBody& body) {
-  const auto is = [&]<class... Kinds>() { return (std::holds_alternative<Kinds>(body) || ...); };
+  const auto is = [&]<class... Kinds>() { return (holds_alternative<Kinds>(body) || ...); };
   return is.operator()<PutWorkload, StopWorkload, ScaleWorkload, StepRollout, SteerRollout,
                        PutConfig, PutCheck, RegisterService, CoordinatorElected>();
 }
@@ -112,7 +112,7 @@ Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& c
   }
   if (needs_workload_index(command.body)) index_workloads(state);
   Applying applying(state, state.index, command);
-  Result<std::string> said = std::visit(applying, command.body);
+  Result<std::string> said = visit(applying, command.body);
   applying.finish();
   index_placements(state);
   Result<Outcome> result =

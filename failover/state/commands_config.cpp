@@ -157,9 +157,10 @@ Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
     const auto uses = [&](const Pin& pin) { return is_of(pin, c.name, false); };
     if (std::ranges::none_of(record.pins, uses)) continue;
     if (const std::string lost = lost_file(record, c.name, next); !lost.empty()) {
-      return fail(Code::Conflict, "workload " + name + " uses " + lost +
-                                      ", which is not among these files: a version is the "
-                                      "whole set; nothing was changed");
+      std::string text = "workload " + name + " uses ";
+      text += lost;
+      text += ", which is not among these files: a version is the whole set; nothing was changed";
+      return fail(Code::Conflict, std::move(text));
     }
     if (Status ok = check_file_sources(record.spec, versions, names); !ok) return ok;
   }

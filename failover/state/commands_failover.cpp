@@ -39,14 +39,16 @@ Status Applying::check_beside_others(const WorkloadSpec& spec) const {
                                     ", so neither could ever start: nothing was changed");
   }
   for (const IpAddress& ip : floating_ips(spec)) {
-    const std::string taken = "floatingAddress: " + ip.text() + " is the address of ";
+    const auto taken_by = [&](const std::string& owner) {
+      return fail(Code::Conflict, "floatingAddress: " + ip.text() + " is the address of " + owner);
+    };
     for (const std::string& name : workloads_with_same_claims(state, spec)) {
       if (!floating_ips(state.workloads.at(name).spec).contains(ip)) continue;
-      return fail(Code::Conflict, taken + "workload " + name + ": stop that one, or take another");
+      return taken_by("workload " + name + ": stop that one, or take another");
     }
     for (const auto& [name, node] : state.nodes) {
       if (parse_ip(node.info.rpc.host) != ip) continue;
-      return fail(Code::Conflict, taken + "node " + name + ": take one that no machine has");
+      return taken_by("node " + name + ": take one that no machine has");
     }
   }
   return {};

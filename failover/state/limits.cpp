@@ -111,7 +111,7 @@ Status check_placement_limit(std::size_t placements, std::uint32_t version) {
 
 Status check_limits_of_older_masters(const ClusterState& state, const CommandBody& body,
                                      std::size_t pending) {
-  const auto* put = std::get_if<PutWorkload>(&body);
+  const auto* put = get_if<PutWorkload>(&body);
   if (put == nullptr || state.workloads.contains(put->spec.name) ||
       state.workloads.size() + pending < kWorkloadsMaxOfOlderMasters) {
     return {};

@@ -381,4 +381,4 @@ void Swim::forget(const NodeName& name) {
 
 }  // namespace muster::health
 
-template class muster::CompiledOnce<muster::health::SwimEffect::Variant>;
+template struct muster::VariantOperations<muster::health::SwimEffect>;

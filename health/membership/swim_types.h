@@ -8,13 +8,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
-#include "base/compiled_once.h"
 #include "base/ids.h"
 #include "base/model/gossip.h"
 #include "base/time.h"
+#include "base/variant.h"
 #include "health/membership/member_table.h"
 
 namespace muster::health {
@@ -134,9 +133,8 @@ struct LeaderHeard {
   NodeName name;
   std::uint64_t term = 0;
 };
-using SwimEffect = CompiledOnce<
-    std::variant<SendPacket, StartSync, AnswerSync, StartStreamPing, AnswerStreamPing,
-                 MemberChanged, NameTaken, NameHeld, Conflict, OutsiderMet, LeaderHeard>>;
+using SwimEffect = Variant<SendPacket, StartSync, AnswerSync, StartStreamPing, AnswerStreamPing,
+                           MemberChanged, NameTaken, NameHeld, Conflict, OutsiderMet, LeaderHeard>;
 
 struct SwimCounters {
   std::uint64_t foreign_cluster = 0;  // packets and syncs of another cluster, dropped
@@ -154,4 +152,4 @@ struct SwimCounters {
 
 }  // namespace muster::health
 
-extern template class muster::CompiledOnce<muster::health::SwimEffect::Variant>;
+extern template struct muster::VariantOperations<muster::health::SwimEffect>;

@@ -198,15 +198,15 @@ void Agent::sleep() {
 }
 
 void Agent::carry_out(agent::SessionEffect effect) {
-  if (const auto* order = std::get_if<agent::OpenStream>(&effect)) {
+  if (const auto* order = get_if<agent::OpenStream>(&effect)) {
     return all_.when_in_turn([this, wanted = *order](Agents::Permit permit) {
       if (!all_.take_work || session_.owns(wanted.stream)) open(wanted, std::move(permit));
     });
   }
-  if (const auto* order = std::get_if<agent::SendFrame>(&effect)) {
+  if (const auto* order = get_if<agent::SendFrame>(&effect)) {
     const auto found = streams_.find(order->stream);
     if (found != streams_.end()) found->second->send(order->frame);
-  } else if (const auto* close = std::get_if<agent::CloseStream>(&effect)) {
+  } else if (const auto* close = get_if<agent::CloseStream>(&effect)) {
     const auto found = streams_.find(close->stream);
     if (found == streams_.end()) return;
     found->second->close();
@@ -300,16 +300,16 @@ void Agent::open(const agent::OpenStream& order, std::shared_ptr<void> permit) {
 }
 
 void Agent::on_frame(StreamId stream, const rpc::Frame& frame) {
-  const auto* assigned = std::get_if<rpc::Assignments>(&frame);
+  const auto* assigned = get_if<rpc::Assignments>(&frame);
   if (assigned != nullptr && session_.owns(stream)) {
     be_registered(true);
     if (all_.take_work) acknowledge(*assigned);
   }
-  if (const auto* request = std::get_if<rpc::WitnessRequest>(&frame))
+  if (const auto* request = get_if<rpc::WitnessRequest>(&frame))
     asio::co_spawn(all_.io, witness(*request), asio::detached);
-  const auto* news = std::get_if<ServiceUpdate>(&frame);
+  const auto* news = get_if<ServiceUpdate>(&frame);
   if (news != nullptr && news->changed.contains(all_.marker)) all_.told();
-  const auto* supplies = std::get_if<ConfigUpdate>(&frame);
+  const auto* supplies = get_if<ConfigUpdate>(&frame);
   if (supplies != nullptr && supplies->changed.contains(key_supply_name(all_.key))) all_.told();
   session_.on_frame(stream, frame, now());
   settle();

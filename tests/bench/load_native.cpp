@@ -40,7 +40,7 @@ class Native {
   }
 
   void on_frame(std::size_t index, const rpc::Frame& frame) {
-    if (const auto* hello = std::get_if<rpc::HelloReply>(&frame)) {
+    if (const auto* hello = get_if<rpc::HelloReply>(&frame)) {
       if (!hello->here) return end("the target does not coordinate: " + hello->why);
       if (greeted_++ == 0) {
         report_.begin(Clock::now());
@@ -49,9 +49,9 @@ class Native {
       }
       const std::size_t share = options_.in_flight / streams_.size();
       for (std::size_t i = 0; i < share; ++i) ask(index);
-    } else if (const auto* write = std::get_if<rpc::WriteReply>(&frame)) {
+    } else if (const auto* write = get_if<rpc::WriteReply>(&frame)) {
       answered(index, write->id, write->ok ? "" : write->error.text);
-    } else if (const auto* read = std::get_if<rpc::ReadReply>(&frame)) {
+    } else if (const auto* read = get_if<rpc::ReadReply>(&frame)) {
       answered(index, read->id, read->status == 200 ? "" : std::to_string(read->status));
     }
   }

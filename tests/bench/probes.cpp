@@ -147,7 +147,7 @@ class Probing {
  private:
   void carry_out() {
     for (const InstanceEffect& effect : supervisor_.take_effects()) {
-      const auto* check = std::get_if<RunCheck>(&effect);
+      const auto* check = get_if<RunCheck>(&effect);
       if (check == nullptr) continue;
       prober_.run({check->probe}, [this, instance = check->instance, role = check->role,
                                    probe = check->probe,

@@ -70,11 +70,11 @@ class CertificateBooks {
       if (entry.type != raft::EntryType::Command || !entry.data) continue;
       const auto command = protobuf_codec().decode_command(*entry.data);
       if (!command) continue;  // a master's that means ill
-      if (const auto* put = std::get_if<PutToken>(&command->body)) {
+      if (const auto* put = get_if<PutToken>(&command->body)) {
         if (put->token.kind == TokenKind::Join) uses_[put->token.id] += put->token.uses_left;
-      } else if (const auto* use = std::get_if<UseJoinToken>(&command->body)) {
+      } else if (const auto* use = get_if<UseJoinToken>(&command->body)) {
         token_of_[use->serial] = use->id;
-      } else if (const auto* record = std::get_if<RecordCertificate>(&command->body)) {
+      } else if (const auto* record = get_if<RecordCertificate>(&command->body)) {
         recorded_.insert(record->serial);
       }
     }

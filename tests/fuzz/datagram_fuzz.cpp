@@ -60,7 +60,7 @@ void must_be_borne(const gossip::Packet& packet) {
     now = std::max(now, std::min(swim.deadline(), now + std::chrono::seconds(1)));
     swim.tick(now);
     for (const health::SwimEffect& effect : swim.take_effects()) {
-      const auto* const sent = std::get_if<health::SendPacket>(&effect);
+      const auto* const sent = get_if<health::SendPacket>(&effect);
       if (sent == nullptr) continue;
       CHECK(encode(sent->packet).size() <= options.datagram_bytes_max);
     }

@@ -131,7 +131,7 @@ class PeerStage {
       std::uint64_t durable = 0;
       for (agent::Effect& effect : effects) {
         CHECK(++effects_ <= kEffectsMax);
-        std::visit([&](auto& what) { note(what, durable); }, effect);
+        visit([&](auto& what) { note(what, durable); }, effect);
         act(effect);
       }
       if (durable == 0) continue;

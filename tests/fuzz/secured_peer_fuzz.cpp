@@ -282,13 +282,13 @@ void SecuredStage::asks(unsigned number) {
 
 agent::Event SecuredStage::done(const agent::Effect& effect, bool well) {
   const Error error{Code::Internal, "the disk is full"};
-  if (const auto* install = std::get_if<agent::InstallFacts>(&effect)) {
+  if (const auto* install = get_if<agent::InstallFacts>(&effect)) {
     const rpc::Facts& facts = install->facts;
     return agent::FactsStored{
         facts.revision, facts.keys_revision, identity::sha256(facts.authorities),
         well ? Status{} : tl::unexpected(error), !facts.authorities.starts_with(own_authority_)};
   }
-  if (const auto* store = std::get_if<agent::StoreCertificate>(&effect)) {
+  if (const auto* store = get_if<agent::StoreCertificate>(&effect)) {
     const auto* certificate = books_.find(store->certificate);
     if (!well || certificate == nullptr) return agent::CertificateStored{tl::unexpected(error)};
     own_ = certificate->shows;

@@ -26,10 +26,9 @@ std::optional<Heard> heard_by(const agent::Node& node, Instant now) {
 }
 
 bool asks_for_write(const rpc::Frame& frame) {
-  return std::holds_alternative<rpc::Write>(frame) ||
-         std::holds_alternative<rpc::ChangeMasters>(frame) ||
-         std::holds_alternative<rpc::Join>(frame) || std::holds_alternative<rpc::Renew>(frame) ||
-         std::holds_alternative<rpc::Rotate>(frame);
+  return holds_alternative<rpc::Write>(frame) || holds_alternative<rpc::ChangeMasters>(frame) ||
+         holds_alternative<rpc::Join>(frame) || holds_alternative<rpc::Renew>(frame) ||
+         holds_alternative<rpc::Rotate>(frame);
 }
 
 }  // namespace
@@ -38,21 +37,21 @@ bool asks_for_write(const rpc::Frame& frame) {
 bool SecuredStage::may_change_nothing(StreamId stream, const rpc::Frame& frame) const {
   const auto peer = open_.find(stream);
   if (peer == open_.end()) return false;
-  if (std::holds_alternative<rpc::Consensus>(frame)) return !master_hellos_.contains(stream);
+  if (holds_alternative<rpc::Consensus>(frame)) return !master_hellos_.contains(stream);
   if (peer->second.master) return false;
-  if (const auto* write = std::get_if<rpc::Write>(&frame)) return write->authorization.empty();
-  if (const auto* rotate = std::get_if<rpc::Rotate>(&frame)) return rotate->authorization.empty();
-  if (const auto* change = std::get_if<rpc::ChangeMasters>(&frame)) {
+  if (const auto* write = get_if<rpc::Write>(&frame)) return write->authorization.empty();
+  if (const auto* rotate = get_if<rpc::Rotate>(&frame)) return rotate->authorization.empty();
+  if (const auto* change = get_if<rpc::ChangeMasters>(&frame)) {
     return change->authorization.empty();
   }
-  return std::holds_alternative<rpc::Join>(frame) || std::holds_alternative<rpc::Read>(frame) ||
-         std::holds_alternative<rpc::Heartbeat>(frame) || std::holds_alternative<rpc::Hello>(frame);
+  return holds_alternative<rpc::Join>(frame) || holds_alternative<rpc::Read>(frame) ||
+         holds_alternative<rpc::Heartbeat>(frame) || holds_alternative<rpc::Hello>(frame);
 }
 
 void SecuredStage::step(const agent::Event& event) {
-  const auto* frame = std::get_if<agent::FrameArrived>(&event);
+  const auto* frame = get_if<agent::FrameArrived>(&event);
   if (frame != nullptr && !stands(frame->stream)) return;  // it was closed meanwhile
-  const auto* opened = std::get_if<agent::StreamOpened>(&event);
+  const auto* opened = get_if<agent::StreamOpened>(&event);
   if (opened != nullptr && !stands(opened->stream)) return;
   hear(event);
   const bool idle = frame != nullptr && may_change_nothing(frame->stream, frame->frame);
@@ -60,13 +59,13 @@ void SecuredStage::step(const agent::Event& event) {
   PeerStage::step(event);
   if (halted_) return;
   if (idle) CHECK(heard_by(*node_, now_) == before);
-  if (const auto* accepted = std::get_if<agent::StreamAccepted>(&event)) {
+  if (const auto* accepted = get_if<agent::StreamAccepted>(&event)) {
     const auto& who = accepted->peer;
     const bool good = who && who->cluster == "fuzz" && !refused_serials_.contains(who->serial);
     CHECK(open_.contains(accepted->stream) == good);
     if (!good) refused_.insert(accepted->stream);
   }
-  if (std::holds_alternative<agent::Tick>(event) && node_->master() != nullptr) {
+  if (holds_alternative<agent::Tick>(event) && node_->master() != nullptr) {
     for (const auto& [stream, peer] : open_) {
       if (peer.expires > wall()) continue;
       const auto& known = node_->master()->state().certificates;
@@ -81,13 +80,13 @@ void SecuredStage::step(const agent::Event& event) {
 }
 
 void SecuredStage::hear(const agent::Event& event) {
-  if (const auto* accepted = std::get_if<agent::StreamAccepted>(&event)) {
+  if (const auto* accepted = get_if<agent::StreamAccepted>(&event)) {
     accepted_[accepted->stream] = open_[accepted->stream] = accepted->peer.value_or(PeerIdentity{});
-  } else if (const auto* closed = std::get_if<agent::StreamClosed>(&event)) {
+  } else if (const auto* closed = get_if<agent::StreamClosed>(&event)) {
     open_.erase(closed->stream);
     opened_.erase(closed->stream);
     std::erase(opening_, closed->stream);
-  } else if (const auto* frame = std::get_if<agent::FrameArrived>(&event)) {
+  } else if (const auto* frame = get_if<agent::FrameArrived>(&event)) {
     hear(frame->stream, frame->frame);
   }
 }
@@ -99,7 +98,7 @@ void SecuredStage::hear(StreamId stream, const rpc::Frame& frame) {
     return;
   }
   const PeerIdentity& who = peer->second;
-  if (const auto* hello = std::get_if<rpc::Hello>(&frame)) {
+  if (const auto* hello = get_if<rpc::Hello>(&frame)) {
     if (!greeted_.insert(stream).second) return;
     const bool as_master = hello->purpose == rpc::Purpose::Master;
     if (hello->from != who.name || (as_master && !who.master)) {
@@ -107,11 +106,11 @@ void SecuredStage::hear(StreamId stream, const rpc::Frame& frame) {
     } else if (as_master) {
       master_hellos_.insert(stream);
     }
-  } else if (const auto* registration = std::get_if<rpc::Register>(&frame)) {
+  } else if (const auto* registration = get_if<rpc::Register>(&frame)) {
     registered_.insert(stream);
     said_[who.name].insert(registration->info.rpc);
     if (who.master) said_masters_.insert(who.name);
-  } else if (std::holds_alternative<rpc::Consensus>(frame)) {
+  } else if (holds_alternative<rpc::Consensus>(frame)) {
     astray_ = astray_ || master_hellos_.contains(stream);
   }
   if (asks_for_write(frame)) ++unanswered_[stream];
@@ -181,7 +180,7 @@ void SecuredStage::check_handed_out(const std::string& text, const PeerIdentity*
 }
 
 void SecuredStage::act(agent::Effect& effect) {
-  std::visit([&](const auto& what) { on(what); }, effect);
+  visit([&](const auto& what) { on(what); }, effect);
 }
 
 void SecuredStage::on(const agent::OpenStream& effect) {
@@ -214,15 +213,15 @@ void SecuredStage::on(const agent::SendFrame& effect) {
   const auto peer = accepted_.find(effect.stream);
   if (peer != accepted_.end()) {
     CHECK(!refused_.contains(effect.stream) && peer->second.cluster == "fuzz");
-    CHECK(!std::holds_alternative<rpc::Consensus>(effect.frame));
-    const auto* hello = std::get_if<rpc::HelloReply>(&effect.frame);
+    CHECK(!holds_alternative<rpc::Consensus>(effect.frame));
+    const auto* hello = get_if<rpc::HelloReply>(&effect.frame);
     CHECK(hello == nullptr || hello->refused || !false_hellos_.contains(effect.stream));
-    const auto* facts = std::get_if<rpc::Facts>(&effect.frame);
+    const auto* facts = get_if<rpc::Facts>(&effect.frame);
     if (facts != nullptr) {
       CHECK(registered_.contains(effect.stream));
       told_[effect.stream] = *facts;
     }
-    if (const auto* reply = std::get_if<rpc::WriteReply>(&effect.frame)) {
+    if (const auto* reply = get_if<rpc::WriteReply>(&effect.frame)) {
       CHECK(unanswered_[effect.stream]-- > 0);
       if (reply->ok) check_handed_out(reply->outcome.text, &peer->second);
     }
@@ -230,8 +229,8 @@ void SecuredStage::on(const agent::SendFrame& effect) {
   const auto end = own_ends_.find(effect.stream);
   if (end != own_ends_.end()) {
     due_.emplace_back(agent::FrameArrived{end->second, effect.frame});
-  } else if (!std::holds_alternative<rpc::Consensus>(effect.frame)) {
-    const bool may_hold_gossip = std::holds_alternative<rpc::Facts>(effect.frame) ||
+  } else if (!holds_alternative<rpc::Consensus>(effect.frame)) {
+    const bool may_hold_gossip = holds_alternative<rpc::Facts>(effect.frame) ||
                                  (peer != accepted_.end() && peer->second.master);
     CHECK(keeps_secrets(encode(effect.frame), !may_hold_gossip));
   }

@@ -36,8 +36,8 @@ void must_be_borne(const Message& message, Hear hear) {
     now = std::max(now, std::min(swim.deadline(), now + std::chrono::seconds(1)));
     swim.tick(now);
     for (const health::SwimEffect& effect : swim.take_effects()) {
-      answers += std::holds_alternative<health::AnswerSync>(effect) ||
-                         std::holds_alternative<health::AnswerStreamPing>(effect)
+      answers += holds_alternative<health::AnswerSync>(effect) ||
+                         holds_alternative<health::AnswerStreamPing>(effect)
                      ? 1
                      : 0;
     }

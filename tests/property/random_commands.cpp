@@ -336,11 +336,11 @@ CommandBody RandomCommands::change_registrations() {
 
 CommandBody RandomCommands::any_kind() {
   CommandBody body = command_of_kind(below(kCommandTable.size()), *state_, now_, rng_);
-  if (auto* resize = std::get_if<ResizeDecisionLog>(&body); resize != nullptr && rng_.chance(70))
+  if (auto* resize = get_if<ResizeDecisionLog>(&body); resize != nullptr && rng_.chance(70))
     resize->bytes += kDecisionLogSizeMin;
   // The coordinator checks these, or fills them in, before it proposes them.
-  if (std::holds_alternative<PutWorkload>(body)) return put_workload();
-  if (std::holds_alternative<PutConfig>(body)) return change_files();
+  if (holds_alternative<PutWorkload>(body)) return put_workload();
+  if (holds_alternative<PutConfig>(body)) return change_files();
   return body;
 }
 

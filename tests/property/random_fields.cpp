@@ -85,10 +85,7 @@ CommandBody command_of_kind(std::size_t kind, const ClusterState& state, WallTim
   FieldFiller filler(state, now, rng);
   CommandBody body;
   [&]<std::size_t... i>(std::index_sequence<i...> /*kinds*/) {
-    ((i == kind
-          ? void(body = CommandBody(filler.message<std::variant_alternative_t<i, CommandBody>>()))
-          : void()),
-     ...);
+    ((i == kind ? void(body = CommandBody(filler.message<CommandBody::At<i>>())) : void()), ...);
   }
   (std::make_index_sequence<kCommandTable.size()>());
   return body;

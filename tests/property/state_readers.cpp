@@ -91,7 +91,7 @@ Status StateReaders::check_assignments(const ClusterState& state) {
     const auto frame = decode_frame(
         encode(rpc::Frame(rpc::Assignments{1, failover::pack_assignments(items, kStateVersion)})));
     if (!frame) return tl::unexpected(frame.error());
-    const auto got = failover::unpack_assignments(std::get<rpc::Assignments>(*frame));
+    const auto got = failover::unpack_assignments(get<rpc::Assignments>(*frame));
     if (!got) return tl::unexpected(got.error());
     if (got->items != items) return fail(Code::Internal, "the assignments of " + node + " differ");
   }

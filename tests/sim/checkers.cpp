@@ -225,7 +225,7 @@ void ConsensusChecker::serves(HostId host, raft::Term term, raft::Index commit, 
 // are seen in every run and not only in one of thousands.
 void ConsensusChecker::said(HostId host, HostId to, const raft::Message& message,
                             const raft::Stored& durable, Instant now, bool waited) {
-  if (const auto* vote = std::get_if<raft::RequestVoteResult>(&message)) {
+  if (const auto* vote = get_if<raft::RequestVoteResult>(&message)) {
     if (vote->granted && !vote->pre_vote) check_vote(host, to, vote->term, durable, now);
     raft::Term& own = logs_[host].told[to];
     // Else the asker never learns of it, were its log the best and nobody else to be elected.
@@ -239,7 +239,7 @@ void ConsensusChecker::said(HostId host, HostId to, const raft::Message& message
     if (!vote->pre_vote) own = std::max(own, vote->term);
     return;
   }
-  const auto* result = std::get_if<raft::AppendEntriesResult>(&message);
+  const auto* result = get_if<raft::AppendEntriesResult>(&message);
   if (result == nullptr) return;
   raft::Term& told = logs_[host].told[to];
   told = std::max(told, result->term);
@@ -266,7 +266,7 @@ void ConsensusChecker::said(HostId host, HostId to, const raft::Message& message
 }
 
 void ConsensusChecker::heard(HostId leader, MasterId from, const raft::Message& message) {
-  const auto* result = std::get_if<raft::AppendEntriesResult>(&message);
+  const auto* result = get_if<raft::AppendEntriesResult>(&message);
   if (result == nullptr || result->rejected != 0) return;
   Confirmed& known = confirmed_[{leader, from}];
   if (known.term != result->term) known = {result->term, 0};
@@ -276,7 +276,7 @@ void ConsensusChecker::heard(HostId leader, MasterId from, const raft::Message& 
 // What was confirmed is on a disk: a leader that goes back before it may stay there.
 void ConsensusChecker::replicates(HostId leader, MasterId to, const raft::Message& message,
                                   Instant now) {
-  const auto* append = std::get_if<raft::AppendEntries>(&message);
+  const auto* append = get_if<raft::AppendEntries>(&message);
   const auto known = confirmed_.find({leader, to});
   if (append == nullptr || known == confirmed_.end()) return;
   if (known->second.term != append->term || append->prev_index >= known->second.last) return;

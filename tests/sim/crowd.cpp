@@ -159,7 +159,7 @@ void Crowd::hand(std::uint32_t node, Parcel parcel) {
 
 void Crowd::drain(std::uint32_t node) {
   for (health::SwimEffect& effect : nodes_[node].swim->take_effects()) {
-    std::visit([&](auto& what) { act(node, what); }, effect);
+    visit([&](auto& what) { act(node, what); }, effect);
   }
   arm(node);
 }

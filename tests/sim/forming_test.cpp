@@ -42,8 +42,8 @@ struct Forming : testing::Test {
     for (bool wrote = true; wrote;) {
       std::uint64_t ticket = 0;
       for (const agent::Effect& effect : node->take_effects()) {
-        if (const auto* vote = std::get_if<failover::SaveVote>(&effect)) ticket = vote->ticket;
-        if (const auto* log = std::get_if<failover::AppendLog>(&effect)) ticket = log->ticket;
+        if (const auto* vote = get_if<failover::SaveVote>(&effect)) ticket = vote->ticket;
+        if (const auto* log = get_if<failover::AppendLog>(&effect)) ticket = log->ticket;
         look_at(effect);
       }
       wrote = ticket != 0;
@@ -51,25 +51,25 @@ struct Forming : testing::Test {
     }
   }
   void look_at(const agent::Effect& effect) {
-    if (const auto* open = std::get_if<agent::OpenStream>(&effect)) {
+    if (const auto* open = get_if<agent::OpenStream>(&effect)) {
       to[open->stream] = open->to.host;
-    } else if (const auto* frame = std::get_if<agent::SendFrame>(&effect)) {
+    } else if (const auto* frame = get_if<agent::SendFrame>(&effect)) {
       sent(*frame);
-    } else if (const auto* closing = std::get_if<agent::CloseStream>(&effect)) {
+    } else if (const auto* closing = get_if<agent::CloseStream>(&effect)) {
       hellos.erase(closing->stream);
       to.erase(closing->stream);
-    } else if (const auto* halt = std::get_if<agent::Halt>(&effect)) {
+    } else if (const auto* halt = get_if<agent::Halt>(&effect)) {
       halted = halt->why;
-    } else if (std::holds_alternative<agent::RetireMaster>(effect)) {
+    } else if (holds_alternative<agent::RetireMaster>(effect)) {
       retired = true;
     }
   }
   void sent(const agent::SendFrame& out) {
-    if (const auto* hello = std::get_if<rpc::Hello>(&out.frame)) {
+    if (const auto* hello = get_if<rpc::Hello>(&out.frame)) {
       hellos[out.stream] = hello->purpose;
-    } else if (const auto* message = std::get_if<rpc::Consensus>(&out.frame)) {
-      votes = votes || std::holds_alternative<raft::RequestVote>(message->message);
-    } else if (const auto* registration = std::get_if<rpc::Register>(&out.frame)) {
+    } else if (const auto* message = get_if<rpc::Consensus>(&out.frame)) {
+      votes = votes || holds_alternative<raft::RequestVote>(message->message);
+    } else if (const auto* registration = get_if<rpc::Register>(&out.frame)) {
       registered = registration->info.master;
       id = registration->master_id;
       session = out.stream;

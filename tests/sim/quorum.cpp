@@ -64,7 +64,7 @@ struct Describe {
   static std::string in(raft::Term term) { return " in term " + std::to_string(term); }
 };
 
-std::string text_of(const raft::Message& message) { return std::visit(Describe{}, message); }
+std::string text_of(const raft::Message& message) { return visit(Describe{}, message); }
 
 }  // namespace
 
@@ -124,7 +124,7 @@ void Quorum::settle(HostId id) {
   Host& host = hosts_[id];
   if (!host.engine) return;
   for (failover::RaftEffect& effect : host.engine->take_effects()) {
-    std::visit([&](auto& what) { act(id, what); }, effect);
+    visit([&](auto& what) { act(id, what); }, effect);
     if (!host.engine) return;  // it failed
   }
   consensus_.happened(id, *host.engine, now());

@@ -44,15 +44,15 @@ struct Refusal : testing::Test {
     std::string why;
     closed = false;
     for (const agent::Effect& effect : node->take_effects()) {
-      if (const auto* closing = std::get_if<agent::CloseStream>(&effect)) {
+      if (const auto* closing = get_if<agent::CloseStream>(&effect)) {
         closed = closed || closing->stream == stream;
       }
-      const auto* sent = std::get_if<agent::SendFrame>(&effect);
+      const auto* sent = get_if<agent::SendFrame>(&effect);
       if (sent == nullptr || sent->stream != stream) continue;
-      const auto* reply = std::get_if<rpc::HelloReply>(&sent->frame);
+      const auto* reply = get_if<rpc::HelloReply>(&sent->frame);
       if (reply != nullptr && reply->refused) why = reply->why;
     }
-    EXPECT_EQ(closed, !why.empty() || !std::holds_alternative<rpc::Hello>(first));
+    EXPECT_EQ(closed, !why.empty() || !holds_alternative<rpc::Hello>(first));
     return why;
   }
   static bool has(const std::string& text, const std::string& part) {
@@ -149,7 +149,7 @@ TEST_F(Refusal, AStreamThatSaysNothingIsCutInTime) {
   for (const Instant end = now + 6s; now < end; now += 100ms) {
     node->handle(agent::Tick{}, now);
     for (const agent::Effect& effect : node->take_effects()) {
-      const auto* closing = std::get_if<agent::CloseStream>(&effect);
+      const auto* closing = get_if<agent::CloseStream>(&effect);
       cut = cut || (closing != nullptr && closing->stream == 2);
     }
   }

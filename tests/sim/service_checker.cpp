@@ -30,13 +30,13 @@ void ServiceChecker::add(HostId id, const char* rule, const std::string& text, I
 }
 
 void ServiceChecker::arrived(HostId id, const agent::Event& event, Instant now) {
-  const auto* sync = std::get_if<agent::SyncEnded>(&event);
-  const auto* ping = std::get_if<agent::StreamPingEnded>(&event);
-  if (std::holds_alternative<agent::ProcessStarted>(event)) agents_[id].launched = now;
-  if (std::holds_alternative<agent::PacketArrived>(event)) agents_[id].pinged = now;
+  const auto* sync = get_if<agent::SyncEnded>(&event);
+  const auto* ping = get_if<agent::StreamPingEnded>(&event);
+  if (holds_alternative<agent::ProcessStarted>(event)) agents_[id].launched = now;
+  if (holds_alternative<agent::PacketArrived>(event)) agents_[id].pinged = now;
   if (agents_[id].pinged == now || (sync != nullptr && sync->sync) ||
-      (ping != nullptr && ping->answer) || std::holds_alternative<agent::SyncArrived>(event) ||
-      std::holds_alternative<agent::StreamPingArrived>(event)) {
+      (ping != nullptr && ping->answer) || holds_alternative<agent::SyncArrived>(event) ||
+      holds_alternative<agent::StreamPingArrived>(event)) {
     agents_[id].heard = now;
   }
 }

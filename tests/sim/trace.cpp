@@ -143,16 +143,16 @@ std::vector<std::string> Trace::tail(const std::vector<NodeName>& about, std::si
   return found;
 }
 
-std::string describe(const agent::Event& event) { return std::visit(Describe{}, event); }
+std::string describe(const agent::Event& event) { return visit(Describe{}, event); }
 
 std::uint64_t digest_of(const agent::Event& event) {
   std::uint64_t hash = mix(kFnvOffset, event.index());
-  if (const auto* packet = std::get_if<agent::PacketArrived>(&event)) {
+  if (const auto* packet = get_if<agent::PacketArrived>(&event)) {
     hash = mix(hash, packet->packet.sequence);
     for (const gossip::Claim& claim : packet->packet.claims) {
       hash = mix(hash, claim.incarnation * 4 + static_cast<std::uint64_t>(claim.state));
     }
-  } else if (const auto* frame = std::get_if<agent::FrameArrived>(&event)) {
+  } else if (const auto* frame = get_if<agent::FrameArrived>(&event)) {
     hash = mix(mix(hash, frame->stream), frame->frame.index());
   }
   return hash;

@@ -125,7 +125,7 @@ void World::deliver(HostId to, const agent::Event& event) {
   if (trace_.on()) trace_.add(now(), names_[to], describe(event));
   services_.arrived(to, event, now());
   // The driver reads both clocks in one turn, however long that turn has had to wait.
-  const bool reads_wall = std::holds_alternative<agent::WallRead>(event);
+  const bool reads_wall = holds_alternative<agent::WallRead>(event);
   const agent::Event reading = agent::WallRead{wall(host)};
   const auto handle = [&] { host.node->handle(reads_wall ? reading : event, local(host, now())); };
   around_turn ? around_turn(to, std::ref(handle)) : handle();
@@ -140,7 +140,7 @@ void World::carry_out(HostId id) {
   Host& host = hosts_[id];
   std::vector<agent::Effect> effects = host.node->take_effects();
   for (agent::Effect& effect : effects) {
-    std::visit([&](auto& what) { act(id, host, what); }, effect);
+    visit([&](auto& what) { act(id, host, what); }, effect);
     if (!host.node) return;  // it halted
   }
   arm(id);

@@ -24,7 +24,7 @@ void put(InstanceDisk& disk, const InstanceWrite& write) {
 
 // In memory, whatever the disk says.
 void note_seen(Host& host, const InstanceWrite& write) {
-  const auto* save = std::get_if<agent::SaveInstance>(&write);
+  const auto* save = get_if<agent::SaveInstance>(&write);
   if (save == nullptr || save->stored.assignment.files_seen == 0) return;
   host.files_seen[save->stored.assignment.instance] = save->stored.assignment.files_seen;
 }
@@ -115,7 +115,7 @@ void World::end_save(HostId id) {
   host.instances.busy = false;
   begin_save(id);
   if (!host.disk_full) put(host.instances, write);
-  const auto* save = std::get_if<agent::SaveInstance>(&write);
+  const auto* save = get_if<agent::SaveInstance>(&write);
   if (save == nullptr) return;
   note_seen(host, write);
   Status saved;

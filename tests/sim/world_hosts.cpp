@@ -249,7 +249,7 @@ void World::thaw(const NodeName& name) {
   // Whether its loop turns to the timers or to the sockets first is not to be relied on.
   if (one.tick_waits && rng_.chance(50)) {
     const auto tick = std::find_if(one.inbox.begin(), one.inbox.end(), [](const auto& event) {
-      return std::holds_alternative<agent::Tick>(event);
+      return holds_alternative<agent::Tick>(event);
     });
     one.inbox.erase(tick);
     one.inbox.push_front(agent::Tick{});
@@ -266,11 +266,11 @@ void World::slow(const NodeName& name, Duration cost) {
 }
 
 void World::enqueue(Host& host, agent::Event event) {
-  if (std::holds_alternative<agent::PacketArrived>(event)) {
+  if (holds_alternative<agent::PacketArrived>(event)) {
     if (host.datagrams >= kDatagramsKept) return;
     ++host.datagrams;
   }
-  if (std::holds_alternative<agent::Tick>(event) && std::exchange(host.tick_waits, true)) return;
+  if (holds_alternative<agent::Tick>(event) && std::exchange(host.tick_waits, true)) return;
   host.inbox.push_back(std::move(event));
 }
 
@@ -292,8 +292,8 @@ void World::drain(HostId id) {
   while (host.node && !host.frozen && !host.inbox.empty() && now() >= host.busy_until) {
     const agent::Event event = std::move(host.inbox.front());
     host.inbox.pop_front();
-    if (std::holds_alternative<agent::PacketArrived>(event)) --host.datagrams;
-    if (std::holds_alternative<agent::Tick>(event)) host.tick_waits = false;
+    if (holds_alternative<agent::PacketArrived>(event)) --host.datagrams;
+    if (holds_alternative<agent::Tick>(event)) host.tick_waits = false;
     deliver(id, event);
   }
 }

@@ -170,16 +170,15 @@ void World::connect(HostId from, StreamId stream, HostId to, Duration wait) {
 }
 
 void World::act(HostId id, Host& host, agent::SendFrame& effect) {
-  if (const auto* news = std::get_if<ServiceUpdate>(&effect.frame))
-    services_.tells(id, *news, now());
+  if (const auto* news = get_if<ServiceUpdate>(&effect.frame)) services_.tells(id, *news, now());
   const auto found = ends_.find({id, effect.stream});
   if (found == ends_.end() || found->second.peer_stream == 0) return;
-  if (auto* ack = std::get_if<rpc::HeartbeatAck>(&effect.frame)) {
+  if (auto* ack = get_if<rpc::HeartbeatAck>(&effect.frame)) {
     const Instant asked = global(hosts_[found->second.peer], Instant(Duration(ack->sent_at_ns)));
     ends_of_processes_.on_answer(*ack, asked, now());
     if (options_.thaws_unconfirmed) forge_confirmations(hosts_[found->second.peer], *ack);
   }
-  if (const auto* consensus = std::get_if<rpc::Consensus>(&effect.frame)) {
+  if (const auto* consensus = get_if<rpc::Consensus>(&effect.frame)) {
     StreamEnd& end = found->second;
     end.first_said = std::min(end.first_said, now());
     consensus_.said(id, end.peer, consensus->message, host.log.durable(), now(),
@@ -214,7 +213,7 @@ void World::land(HostId from, StreamId stream, HostId to, std::uint64_t life, St
     if (same && mutual(from, to)) break_stream(from, stream, "reset");
     return;
   }
-  if (std::holds_alternative<agent::StreamClosed>(event)) ends_.erase(end);
+  if (holds_alternative<agent::StreamClosed>(event)) ends_.erase(end);
   arrive(to, life, std::move(event));
 }
 

@@ -9,8 +9,8 @@ namespace {
 bool is_operators_change(const Command& command) {
   const CommandKind& kind = kind_of(command.body);
   return command.by.somebody() && kind.role && !kind.leaves_plan &&
-         !std::holds_alternative<PutSilence>(command.body) &&
-         !std::holds_alternative<DeleteSilence>(command.body);
+         !holds_alternative<PutSilence>(command.body) &&
+         !holds_alternative<DeleteSilence>(command.body);
 }
 
 }  // namespace

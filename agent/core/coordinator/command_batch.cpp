@@ -32,12 +32,12 @@ Duration CommandBatch::rest_of_promises(const Placement& copy) const {
 // An instance stays on record while it may have a lease, and an announced restart while it extends
 // one: the next coordinator goes by that.
 bool CommandBatch::is_too_early(const CommandBody& body) {
-  if (const auto* failed = std::get_if<NodeFailed>(&body)) {
+  if (const auto* failed = get_if<NodeFailed>(&body)) {
     const Instant extended = leases_.extended_until(failed->node);
     if (extended > now_) again_ = std::min(again_, extended);
     return extended > now_;
   }
-  const auto* forget = std::get_if<ForgetInstance>(&body);
+  const auto* forget = get_if<ForgetInstance>(&body);
   if (forget == nullptr) return false;
   const auto copy = scratch().placements.find(forget->instance);
   if (copy == scratch().placements.end()) return false;

@@ -432,8 +432,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
     return;
   }
   const bool decides = std::any_of(commands.begin(), commands.end(), [](const Command& one) {
-    return std::holds_alternative<PlaceInstance>(one.body) ||
-           std::holds_alternative<Activate>(one.body);
+    return holds_alternative<PlaceInstance>(one.body) || holds_alternative<Activate>(one.body);
   });
   if (decides && written_for_ >= NoteCommit::kKind.since)
     term.proposed->first_event = state.next_event;

@@ -33,7 +33,7 @@ void Instance::report_probes(Instant now) {
 
 void Instance::carry_out(std::vector<InstanceProbes::Action> actions, Instant now) {
   for (InstanceProbes::Action& action : actions) {
-    auto* order = std::get_if<RunCheck>(&action);
+    auto* order = get_if<RunCheck>(&action);
     if (order == nullptr) {
       on_verdict(std::get<InstanceProbes::Verdict>(action), now);
       continue;

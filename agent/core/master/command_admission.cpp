@@ -10,7 +10,7 @@ namespace {
 
 // The secret may be a receiver's URL, to which the masters send other credentials.
 Status check_secret_change(const ClusterState& state, const Command& command) {
-  const auto* put = std::get_if<PutSecret>(&command.body);
+  const auto* put = get_if<PutSecret>(&command.body);
   if (put == nullptr || command.by.role == to_text(Role::Admin)) return {};
   const auto alerts = state.sets.find(kAlertsSet);
   if (alerts == state.sets.end()) return {};

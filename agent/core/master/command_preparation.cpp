@@ -43,15 +43,15 @@ Status check_check_spec(const CheckSpec& spec) {
 
 // Agents validate what they are given; whoever speaks their protocol need not have.
 Status check_check_command(const CommandBody& body) {
-  const auto* erase = std::get_if<DeleteCheck>(&body);
+  const auto* erase = get_if<DeleteCheck>(&body);
   if (const std::size_t at = erase != nullptr ? erase->name.find('@') : std::string::npos;
       at != std::string::npos) {
     return fail(Code::Conflict, "check " + in_quotes(erase->name) +
                                     " probes an external endpoint: change workload " +
                                     in_quotes(erase->name.substr(0, at)) + " instead");
   }
-  if (const auto* put = std::get_if<PutCheck>(&body)) return check_check_spec(put->spec);
-  const auto* registration = std::get_if<RegisterService>(&body);
+  if (const auto* put = get_if<PutCheck>(&body)) return check_check_spec(put->spec);
+  const auto* registration = get_if<RegisterService>(&body);
   if (registration == nullptr) return {};
   for (const CheckSpec& spec : registration->checks) {
     if (Status ok = check_check_spec(spec); !ok) return ok;
@@ -110,10 +110,10 @@ PutConfig alerts_as_set(const ClusterState& state, const std::string& text) {
 
 Status CommandPreparation::prepare(Command& command, const CommonVersion& common,
                                    WallTime now) const {
-  const auto* workload = std::get_if<PutWorkload>(&command.body);
+  const auto* workload = get_if<PutWorkload>(&command.body);
   if (Status ok = workload != nullptr ? check_workload(workload->spec) : Status(); !ok) return ok;
   if (Status ok = check_check_command(command.body); !ok) return ok;
-  const auto* revoke = std::get_if<RevokeNode>(&command.body);
+  const auto* revoke = get_if<RevokeNode>(&command.body);
   if (revoke != nullptr && context_.electorate.contains(revoke->node)) {
     return fail(Code::Conflict,
                 revoke->node + " is a master, and needs its certificate: `muster masters remove " +
@@ -121,7 +121,7 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   }
   // One clock decides what has expired, and one version what is meant.
   const WallTime asked_at = std::exchange(command.at, now);
-  if (auto* put = std::get_if<PutToken>(&command.body)) {
+  if (auto* put = get_if<PutToken>(&command.body)) {
     // The agent that was asked counted by its own clock, and the coordinator's decides.
     const bool ends = put->token.expires != WallTime{} && asked_at != WallTime{};
     if (ends) put->token.expires += now - asked_at;
@@ -139,7 +139,7 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
   if (!wrong.empty()) return tl::unexpected(to_error(wrong.front()));
   if (Status ok = check_lease(spec); !ok) return ok;
   if (needs_new_routers(spec)) {
-    const Status ok =
+    Status ok =
         check_all_nodes_know(context_.state, "sticky, tls, listen and the settings of routes");
     if (!ok) return ok;
   }
@@ -167,11 +167,11 @@ Status CommandPreparation::check_lease(const WorkloadSpec& spec) const {
 
 Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t version) const {
   if (version < kConfigSince) return {};
-  if (const auto* alerts = std::get_if<PutAlertDocument>(&command.body);
+  if (const auto* alerts = get_if<PutAlertDocument>(&command.body);
       alerts && !alerts->text.empty()) {
     command.body = alerts_as_set(context_.state, alerts->text);
   }
-  if (auto* set = std::get_if<PutConfig>(&command.body)) {
+  if (auto* set = get_if<PutConfig>(&command.body)) {
     // An older master would drop the modes, and its state would then differ.
     const bool keeps_modes = version >= kSitesSince && !is_own_set(set->name);
     for (PutFile& file : set->files) {
@@ -179,7 +179,7 @@ Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t
     }
     return prepare_set(*set);
   }
-  if (auto* secret = std::get_if<PutSecret>(&command.body)) {
+  if (auto* secret = get_if<PutSecret>(&command.body)) {
     command.asked = 0;  // a digest by which its value could be guessed
     Status ok = prepare_secret(secret->name, secret->value, secret->equals);
     for (SecretValue& one : secret->more) {
@@ -187,7 +187,7 @@ Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t
     }
     return ok;
   }
-  auto* authority = std::get_if<PutAuthority>(&command.body);
+  auto* authority = get_if<PutAuthority>(&command.body);
   return authority != nullptr ? vault().seal(authority->authority) : Status();
 }
 
@@ -207,7 +207,7 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
           Code::InvalidArgument,
           "the config set " + put.name + " has at most 1 MiB, and a file in it at most 512 KiB");
     }
-    const Status ok =
+    Status ok =
         check_all_nodes_know(context_.state, "files above 512 KiB and config sets above 1 MiB");
     if (!ok) return ok;
   }
@@ -258,7 +258,7 @@ Status CommandPreparation::prepare_secret(const std::string& name, Sealed& value
 }
 
 Status CommandPreparation::prepare_alerts(Command& command) const {
-  if (auto* posted = std::get_if<PostAlerts>(&command.body)) {
+  if (auto* posted = get_if<PostAlerts>(&command.body)) {
     const auto lasts = std::chrono::ceil<WallTime::duration>(context_.alerting.resolve_timeout);
     for (AlertRecord& alert : posted->alerts) {
       if (alert.ends_at != WallTime{}) continue;
@@ -267,7 +267,7 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
         alert.starts_at = command.at;  // by a clock that is ahead
     }
   }
-  if (const auto* silence = std::get_if<PutSilence>(&command.body)) {
+  if (const auto* silence = get_if<PutSilence>(&command.body)) {
     std::uint64_t cost = 0;
     for (const Matcher& matcher : silence->silence.matchers) cost += alerting::cost_of(matcher);
     if (cost > alerting::kSilenceCostMax) {
@@ -276,7 +276,7 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
                   "counts in {}, and fewer Unicode classes");
     }
   }
-  const auto* put = std::get_if<PutAlertDocument>(&command.body);
+  const auto* put = get_if<PutAlertDocument>(&command.body);
   if (put == nullptr || put->text.empty()) return {};
   if (!context_.options.read_document)
     return fail(Code::Internal, "this master cannot read an alerting configuration");

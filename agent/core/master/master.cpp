@@ -79,47 +79,47 @@ void Master::on_agent(StreamId stream, const NodeName& node, Instant now) {
 }
 
 void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouched, Instant now) {
-  if (const auto* registration = std::get_if<rpc::Register>(&frame)) {
+  if (const auto* registration = get_if<rpc::Register>(&frame)) {
     rpc::Register believed = *registration;
     believed.info.master = believed.info.master && vouched;
     coordinator_.on_register(stream, believed, now);
     if (believed.info.master) voters_.look_again();
-  } else if (const auto* beat = std::get_if<rpc::Heartbeat>(&frame)) {
+  } else if (const auto* beat = get_if<rpc::Heartbeat>(&frame)) {
     coordinator_.on_heartbeat(stream, *beat, now, wall_.wall_at(now));
-  } else if (const auto* report = std::get_if<rpc::StatusReport>(&frame)) {
+  } else if (const auto* report = get_if<rpc::StatusReport>(&frame)) {
     coordinator_.on_status(stream, *report, now);
-  } else if (const auto* witnessed = std::get_if<rpc::WitnessReport>(&frame)) {
+  } else if (const auto* witnessed = get_if<rpc::WitnessReport>(&frame)) {
     coordinator_.on_witness_report(stream, *witnessed, now);
-  } else if (const auto* config = std::get_if<AgentsReport>(&frame)) {
+  } else if (const auto* config = get_if<AgentsReport>(&frame)) {
     coordinator_.on_config(stream, *config);
-  } else if (const auto* readings = std::get_if<Readings>(&frame)) {
+  } else if (const auto* readings = get_if<Readings>(&frame)) {
     coordinator_.on_readings(stream, *readings, now);
-  } else if (const auto* checks = std::get_if<CheckReports>(&frame)) {
+  } else if (const auto* checks = get_if<CheckReports>(&frame)) {
     coordinator_.on_check_reports(stream, *checks);
-  } else if (const auto* idle = std::get_if<rpc::IdleRules>(&frame)) {
+  } else if (const auto* idle = get_if<rpc::IdleRules>(&frame)) {
     coordinator_.on_idle_rules(stream, *idle);
     look_for_idle_rules();
-  } else if (const auto* alerts = std::get_if<rpc::NodeAlerts>(&frame)) {
+  } else if (const auto* alerts = get_if<rpc::NodeAlerts>(&frame)) {
     const NodeName node = coordinator_.sessions().registered_on(stream);
     if (!node.empty()) alerts_.on_node_alerts(node, *alerts);
-  } else if (const auto* write = std::get_if<rpc::Write>(&frame)) {
+  } else if (const auto* write = get_if<rpc::Write>(&frame)) {
     write_from(stream, *write, vouched, now);
-  } else if (const auto* read = std::get_if<rpc::Read>(&frame)) {
+  } else if (const auto* read = get_if<rpc::Read>(&frame)) {
     read_from(stream, *read, vouched, now);
-  } else if (const auto* reply = std::get_if<rpc::ReadReply>(&frame)) {
+  } else if (const auto* reply = get_if<rpc::ReadReply>(&frame)) {
     if (auto answer = reads_.relays().on_reply(stream, *reply)) emit(std::move(*answer));
-  } else if (const auto* change = std::get_if<rpc::ChangeMasters>(&frame)) {
+  } else if (const auto* change = get_if<rpc::ChangeMasters>(&frame)) {
     change_from(stream, *change, vouched, now);
-  } else if (const auto* parting = std::get_if<Parting>(&frame)) {
+  } else if (const auto* parting = get_if<Parting>(&frame)) {
     coordinator_.on_parting(stream, *parting);
-  } else if (const auto* installed = std::get_if<rpc::FactsInstalled>(&frame)) {
+  } else if (const auto* installed = get_if<rpc::FactsInstalled>(&frame)) {
     if (coordinator_.on_facts_installed(stream, *installed)) voters_.look_again();
     rotation_.look_again();
-  } else if (const auto* join = std::get_if<rpc::Join>(&frame)) {
+  } else if (const auto* join = get_if<rpc::Join>(&frame)) {
     join_from(stream, *join, vouched, now);
-  } else if (const auto* rotate = std::get_if<rpc::Rotate>(&frame)) {
+  } else if (const auto* rotate = get_if<rpc::Rotate>(&frame)) {
     rotate_from(stream, *rotate, vouched, now);
-  } else if (const auto* certify = std::get_if<rpc::CertifyUser>(&frame)) {
+  } else if (const auto* certify = get_if<rpc::CertifyUser>(&frame)) {
     certify_from(stream, *certify, vouched, now);
   } else {
     emit(CloseStream{stream, "a frame that agents do not send"});

@@ -145,7 +145,7 @@ void MasterLinks::on_closed(StreamId stream, Instant now) {
 
 void MasterLinks::on_frame(StreamId stream, const rpc::Frame& frame, Instant now) {
   const auto found = by_stream_.find(stream);
-  const auto* reply = std::get_if<rpc::HelloReply>(&frame);
+  const auto* reply = get_if<rpc::HelloReply>(&frame);
   if (found == by_stream_.end() || reply == nullptr) return;
   const NodeName master = found->second;
   if (!reply->refused) {

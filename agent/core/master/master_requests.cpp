@@ -34,7 +34,7 @@ void Master::write_from(StreamId stream, const rpc::Write& write, bool vouched, 
   const auto role = required_role(write.command.body);
   if (!role)
     return finish(origin, fail(Code::PermissionDenied, "agents may not propose this command"));
-  const auto* ping = std::get_if<PingCheck>(&write.command.body);
+  const auto* ping = get_if<PingCheck>(&write.command.body);
   const auto actor =
       authorize(write.authorization, vouched, *role, now, ping != nullptr ? ping->name : "");
   if (!actor) return finish(origin, tl::unexpected(actor.error()));

@@ -18,9 +18,7 @@ constexpr Duration kStalledAfter = std::chrono::milliseconds(1500);
 
 // The journal has the coordinator's decisions. Pre: `command` has made the newest event.
 std::optional<Notice> notice_of_decision(const Command& command, const ClusterState& state) {
-  const auto is = [&]<class... Kinds>() {
-    return (std::holds_alternative<Kinds>(command.body) || ...);
-  };
+  const auto is = [&]<class... Kinds>() { return (holds_alternative<Kinds>(command.body) || ...); };
   if (!is.operator()<PlaceInstance, StopInstance, Activate, SetBrake>()) return std::nullopt;
   // An exclusive instance's is followed by those of the instances that it ends.
   const bool places = is.operator()<PlaceInstance>();
@@ -136,27 +134,27 @@ bool Master::step_alerts(Instant now) {
 bool Master::drain_engine(Instant now) {
   std::vector<failover::RaftEffect> effects = engine_->take_effects();
   for (failover::RaftEffect& effect : effects) {
-    std::visit(Overloaded{
-                   [&](failover::SaveVote& vote) {
-                     disk_.asked(vote.ticket, now);
-                     emit(vote);
-                   },
-                   [&](failover::AppendLog& append) {
-                     disk_.asked(append.ticket, now);
-                     emit(std::move(append));
-                   },
-                   [&](failover::PutSnapshot& put) { emit(std::move(put)); },
-                   [&](failover::ReadReady& ready) { on(ready, now); },
-                   [&](failover::SendRaft& message) {
-                     links_.send(electorate_.name_of(message.to), std::move(message.message), now);
-                   },
-                   [&](failover::Applied& applied) { on(applied, now); },
-                   [&](failover::Restore& restore) { on(restore, now); },
-                   [&](failover::RoleChanged& role) { on(role, now); },
-                   [&](failover::ConfigurationChanged&) { refresh_electorate(); },
-                   [&](auto& other) { on(other); },
-               },
-               effect);
+    visit(Overloaded{
+              [&](failover::SaveVote& vote) {
+                disk_.asked(vote.ticket, now);
+                emit(vote);
+              },
+              [&](failover::AppendLog& append) {
+                disk_.asked(append.ticket, now);
+                emit(std::move(append));
+              },
+              [&](failover::PutSnapshot& put) { emit(std::move(put)); },
+              [&](failover::ReadReady& ready) { on(ready, now); },
+              [&](failover::SendRaft& message) {
+                links_.send(electorate_.name_of(message.to), std::move(message.message), now);
+              },
+              [&](failover::Applied& applied) { on(applied, now); },
+              [&](failover::Restore& restore) { on(restore, now); },
+              [&](failover::RoleChanged& role) { on(role, now); },
+              [&](failover::ConfigurationChanged&) { refresh_electorate(); },
+              [&](auto& other) { on(other); },
+          },
+          effect);
   }
   return !effects.empty();
 }
@@ -174,15 +172,15 @@ void Master::on(const failover::EngineFailed& stopped) {
 bool Master::drain_links(Instant now) {
   std::vector<LinkEffect> effects = links_.take_effects();
   for (LinkEffect& effect : effects) {
-    std::visit(Overloaded{
-                   [&](LinkLost& lost) { hint(lost.master, now); },
-                   [&](LinkAnswered& answered) {
-                     if (formation_) follow(formation_->on(answered, now), now);
-                   },
-                   [&](LinkRefused& refused) { on(refused, now); },
-                   [&](auto& other) { emit(std::move(other)); },
-               },
-               effect);
+    visit(Overloaded{
+              [&](LinkLost& lost) { hint(lost.master, now); },
+              [&](LinkAnswered& answered) {
+                if (formation_) follow(formation_->on(answered, now), now);
+              },
+              [&](LinkRefused& refused) { on(refused, now); },
+              [&](auto& other) { emit(std::move(other)); },
+          },
+          effect);
   }
   return !effects.empty();
 }
@@ -190,19 +188,19 @@ bool Master::drain_links(Instant now) {
 bool Master::drain_coordinator(Instant now) {
   std::vector<CoordinatorEffect> effects = coordinator_.take_effects();
   for (CoordinatorEffect& effect : effects) {
-    std::visit(Overloaded{
-                   [&](ProposeBatch& batch) {
-                     if (propose_all(InBatch{batch.batch}, batch.commands,
-                                     "a decision was dropped: ", now) == 0)
-                       coordinator_.on_batch_done(batch.batch);
-                   },
-                   [&](ConfirmLead&) {
-                     if (coordinating_)
-                       engine_->read(reads_.add(QuorumReads::Confirmation::Leases), now);
-                   },
-                   [&](auto& other) { emit(std::move(other)); },
-               },
-               effect);
+    visit(Overloaded{
+              [&](ProposeBatch& batch) {
+                if (propose_all(InBatch{batch.batch}, batch.commands,
+                                "a decision was dropped: ", now) == 0)
+                  coordinator_.on_batch_done(batch.batch);
+              },
+              [&](ConfirmLead&) {
+                if (coordinating_)
+                  engine_->read(reads_.add(QuorumReads::Confirmation::Leases), now);
+              },
+              [&](auto& other) { emit(std::move(other)); },
+          },
+          effect);
   }
   return !effects.empty();
 }
@@ -217,7 +215,7 @@ void Master::on(const failover::Applied& applied, Instant now) {
     return;
   }
   upkeep_.on_applied(command->body);
-  if (std::holds_alternative<PutSecret>(command->body)) alerts_.on_secrets_changed();
+  if (holds_alternative<PutSecret>(command->body)) alerts_.on_secrets_changed();
   const std::size_t events_before = state().next_event;
   breaker_.before_apply(applied.index);
   const Result<Outcome> result = replica_.apply(applied.index, *command);
@@ -236,7 +234,7 @@ void Master::on(const failover::Applied& applied, Instant now) {
 
 // How long a lost instance was missing: from its node's failure to its replacement being ready.
 void Master::measure(const Command& command) {
-  const auto* report = std::get_if<ReportInstances>(&command.body);
+  const auto* report = get_if<ReportInstances>(&command.body);
   if (report == nullptr) return;
   for (const InstanceStatus& status : report->statuses) {
     const auto ready = state().placements.find(status.instance);
@@ -339,7 +337,7 @@ void Master::take_over(raft::Term term, Instant now) {
 void Master::bring_founding() {
   for (CommandBody& body : issuing_.founding(state())) {
     // The only master that there is reads what is sealed.
-    auto* put = std::get_if<PutAuthority>(&body);
+    auto* put = get_if<PutAuthority>(&body);
     if (const Status sealed =
             put != nullptr ? options_.coordinator.vault.seal(put->authority) : Status();
         !sealed) {

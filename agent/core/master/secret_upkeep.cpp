@@ -8,8 +8,8 @@
 namespace muster::agent {
 
 void SecretUpkeep::on_applied(const CommandBody& body) {
-  const auto is = [&]<class... Kinds>() { return (std::holds_alternative<Kinds>(body) || ...); };
-  const auto* up = std::get_if<NodeUp>(&body);
+  const auto is = [&]<class... Kinds>() { return (holds_alternative<Kinds>(body) || ...); };
+  const auto* up = get_if<NodeUp>(&body);
   due_ = due_ || (up != nullptr && up->info.master) ||
          is.operator()<PutSecret, DeleteSecret, Reseal, PutAuthority, RetireAuthority,
                        PutAlertDocument>();

@@ -95,7 +95,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
 
 void Node::handle(const Event& event, Instant now) {
   if (halted_) return;
-  std::visit([&](const auto& what) { on(what, now); }, event);
+  visit([&](const auto& what) { on(what, now); }, event);
   settle(now);
 }
 
@@ -239,7 +239,7 @@ void Node::on(const Tick& /*event*/, Instant now) {
 
 void Node::emit(Effect effect) {
   // Nothing more is heard of a stream that is closed from here.
-  if (const auto* closing = std::get_if<CloseStream>(&effect)) trust_.forget(closing->stream);
+  if (const auto* closing = get_if<CloseStream>(&effect)) trust_.forget(closing->stream);
   effects_.push_back(std::move(effect));
 }
 
@@ -335,5 +335,5 @@ std::shared_ptr<const View> Node::view(Instant now) const {
 
 }  // namespace muster::agent
 
-template class muster::CompiledOnce<muster::agent::Effect::Variant>;
-template class muster::CompiledOnce<muster::agent::Event::Variant>;
+template struct muster::VariantOperations<muster::agent::Effect>;
+template struct muster::VariantOperations<muster::agent::Event>;

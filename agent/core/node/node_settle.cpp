@@ -48,38 +48,38 @@ void Node::settle(Instant now) {
 bool Node::drain_swim(Instant now) {
   std::vector<health::SwimEffect> effects = swim_.take_effects();
   for (health::SwimEffect& effect : effects) {
-    std::visit(Overloaded{
-                   [&](health::MemberChanged& change) { on_member_changed(change, now); },
-                   [&](health::NameTaken& taken) {
-                     std::string why =
-                         "the name " + options_.info.name + " is in use by the agent at " +
-                         taken.other.text() +
-                         ": give this one another node.name; if it was cloned from that machine, ";
-                     why += trust_.secured()
-                                ? "move its data_dir away and `muster join` it under its own name"
-                                : "move its data_dir away first";
-                     emit(Halt{78, std::move(why)});
-                     halted_ = true;
-                   },
-                   [&](health::NameHeld& held) {
-                     emit(Notice{Level::Warning, "the other members know " + options_.info.name +
-                                                     " at " + held.other.text() +
-                                                     ": this agent joins them when nothing answers "
-                                                     "there any more"});
-                   },
-                   [&](health::OutsiderMet& met) { say_outsider(met.outsider); },
-                   [&](health::Conflict& conflict) {
-                     std::string text = "two agents are named " + conflict.name + ": " +
-                                        conflict.known.text() + " stays, ";
-                     text += conflict.claimed.text() + " is ignored";
-                     emit(Notice{Level::Error, std::move(text), {.node = conflict.name}});
-                   },
-                   [&](health::LeaderHeard& heard) {
-                     session_.on_leader_heard(heard.name, heard.term, now);
-                   },
-                   [&](auto& other) { emit(std::move(other)); },
-               },
-               effect);
+    visit(Overloaded{
+              [&](health::MemberChanged& change) { on_member_changed(change, now); },
+              [&](health::NameTaken& taken) {
+                std::string why =
+                    "the name " + options_.info.name + " is in use by the agent at " +
+                    taken.other.text() +
+                    ": give this one another node.name; if it was cloned from that machine, ";
+                why += trust_.secured()
+                           ? "move its data_dir away and `muster join` it under its own name"
+                           : "move its data_dir away first";
+                emit(Halt{78, std::move(why)});
+                halted_ = true;
+              },
+              [&](health::NameHeld& held) {
+                emit(Notice{Level::Warning, "the other members know " + options_.info.name +
+                                                " at " + held.other.text() +
+                                                ": this agent joins them when nothing answers "
+                                                "there any more"});
+              },
+              [&](health::OutsiderMet& met) { say_outsider(met.outsider); },
+              [&](health::Conflict& conflict) {
+                std::string text = "two agents are named " + conflict.name + ": " +
+                                   conflict.known.text() + " stays, ";
+                text += conflict.claimed.text() + " is ignored";
+                emit(Notice{Level::Error, std::move(text), {.node = conflict.name}});
+              },
+              [&](health::LeaderHeard& heard) {
+                session_.on_leader_heard(heard.name, heard.term, now);
+              },
+              [&](auto& other) { emit(std::move(other)); },
+          },
+          effect);
   }
   return !effects.empty();
 }
@@ -139,61 +139,61 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
 bool Node::drain_session(Instant now) {
   std::vector<SessionEffect> effects = session_.take_effects();
   for (SessionEffect& effect : effects) {
-    std::visit(Overloaded{
-                   [&](SessionUp& up) {
-                     emit(Notice{Level::Info,
-                                 "registered with coordinator " + up.coordinator,
-                                 {.node = up.coordinator}});
-                     supervisor_.on_registering(now);
-                     conditions_.on_registered(now);
-                     start_checks_.on_asked({}, now);
-                     checks_.on_registered(now);
-                     // An older coordinator would not keep the list of nodes up to date.
-                     if (session_.peer_reads() < kCatalogSince)
-                       directory_.on_nodes(NodeUpdate{.restart = true}, wall_.wall_at(now));
-                     drain_supervisor(now);
-                     reports_.clear();  // the registration says everything
-                     send_register();
-                     begun_.reset();
-                     trial_.on_coordinator(true, now);
-                     if (std::exchange(tried_announced_, false)) join_masters(now);
-                     rejoin_gossip(up.coordinator, now);
-                     if (going_) say_parting();
-                     if (master_) master_->ask_coordinator(up.coordinator, now);
-                     for (rpc::Frame& frame : questions_.coordinator_found()) {
-                       session_.send(std::move(frame));
-                     }
-                     for (Effect& heard : hand_overs_.led_by(up.coordinator)) {
-                       emit(std::move(heard));
-                     }
-                   },
-                   [&](SessionDown& down) {
-                     emit(Notice{Level::Warning,
-                                 "lost coordinator " + down.coordinator + ": " + down.why,
-                                 {.node = down.coordinator}});
-                     for (Effect& heard : questions_.coordinator_lost(down.why)) {
-                       emit(std::move(heard));
-                     }
-                     supervisor_.on_coordinator_lost(down.last_heard, now);
-                     coordinator_lost_at_ = now;
-                     witness_.on_coordinator_lost();
-                     renewing_.on_disconnected(now);
-                     checks_.on_coordinator_lost(now);
-                     trial_.on_coordinator(false, now);
-                     directory_.on_coordinator_lost(wall_.wall_at(now));
-                   },
-                   [&](LeasesAnswered& answered) { on_leases(answered, now); },
-                   [&](SessionRebuffed& rebuffed) {
-                     supervisor_.on_refused();
-                     emit(Notice{Level::Error, rebuffed.why, {.node = rebuffed.master}});
-                   },
-                   [&](SessionRefused& refused) {
-                     emit(Halt{78, refused.why});
-                     halted_ = true;
-                   },
-                   [&](auto& other) { emit(std::move(other)); },
-               },
-               effect);
+    visit(Overloaded{
+              [&](SessionUp& up) {
+                emit(Notice{Level::Info,
+                            "registered with coordinator " + up.coordinator,
+                            {.node = up.coordinator}});
+                supervisor_.on_registering(now);
+                conditions_.on_registered(now);
+                start_checks_.on_asked({}, now);
+                checks_.on_registered(now);
+                // An older coordinator would not keep the list of nodes up to date.
+                if (session_.peer_reads() < kCatalogSince)
+                  directory_.on_nodes(NodeUpdate{.restart = true}, wall_.wall_at(now));
+                drain_supervisor(now);
+                reports_.clear();  // the registration says everything
+                send_register();
+                begun_.reset();
+                trial_.on_coordinator(true, now);
+                if (std::exchange(tried_announced_, false)) join_masters(now);
+                rejoin_gossip(up.coordinator, now);
+                if (going_) say_parting();
+                if (master_) master_->ask_coordinator(up.coordinator, now);
+                for (rpc::Frame& frame : questions_.coordinator_found()) {
+                  session_.send(std::move(frame));
+                }
+                for (Effect& heard : hand_overs_.led_by(up.coordinator)) {
+                  emit(std::move(heard));
+                }
+              },
+              [&](SessionDown& down) {
+                emit(Notice{Level::Warning,
+                            "lost coordinator " + down.coordinator + ": " + down.why,
+                            {.node = down.coordinator}});
+                for (Effect& heard : questions_.coordinator_lost(down.why)) {
+                  emit(std::move(heard));
+                }
+                supervisor_.on_coordinator_lost(down.last_heard, now);
+                coordinator_lost_at_ = now;
+                witness_.on_coordinator_lost();
+                renewing_.on_disconnected(now);
+                checks_.on_coordinator_lost(now);
+                trial_.on_coordinator(false, now);
+                directory_.on_coordinator_lost(wall_.wall_at(now));
+              },
+              [&](LeasesAnswered& answered) { on_leases(answered, now); },
+              [&](SessionRebuffed& rebuffed) {
+                supervisor_.on_refused();
+                emit(Notice{Level::Error, rebuffed.why, {.node = rebuffed.master}});
+              },
+              [&](SessionRefused& refused) {
+                emit(Halt{78, refused.why});
+                halted_ = true;
+              },
+              [&](auto& other) { emit(std::move(other)); },
+          },
+          effect);
   }
   return !effects.empty();
 }
@@ -257,9 +257,9 @@ bool Node::hold_own_address(Instant now) {
   const bool leads = master_->active() && !leaving_;
   std::vector<failover::LeaseEffect> effects = own_address_->align({leads, leads}, spec, now);
   for (failover::LeaseEffect& effect : effects) {
-    std::visit(Overloaded{[&](WantLease& lease) { session_.want(lease, now); },
-                          [&](auto& other) { emit(std::move(other)); }},
-               effect);
+    visit(Overloaded{[&](WantLease& lease) { session_.want(lease, now); },
+                     [&](auto& other) { emit(std::move(other)); }},
+          effect);
   }
   return !effects.empty();
 }
@@ -277,34 +277,34 @@ void Node::tell_peer(TellPeer order) {
 bool Node::drain_supervisor(Instant now) {
   std::vector<InstanceEffect> effects = supervisor_.take_effects();
   for (InstanceEffect& effect : effects) {
-    std::visit(Overloaded{
-                   [&](StatusChanged& changed) {
-                     reports_[changed.status.instance] = changed.status;
-                     if (!changed.quiet) emit(notice_of(changed));
-                   },
-                   [&](TellPeer& order) { tell_peer(std::move(order)); },
-                   [&](FilesTold& told) { tell_files(told, now); },
-                   [&](ProbeCounted& probe) {
-                     emit(Measured{"muster_probe_results_total",
-                                   1,
-                                   {{"workload", probe.workload},
-                                    {"probe", std::string(to_text(probe.role))},
-                                    {"result", std::string(to_text(probe.result))}}});
-                     emit(Measured{"muster_probe_duration_seconds",
-                                   seconds(probe.took),
-                                   {{"workload", probe.workload},
-                                    {"probe", std::string(to_text(probe.role))}}});
-                   },
-                   [&](WantLease& lease) { session_.want(lease, now); },
-                   [&](StartProcess& start) {
-                     if (start.attempt > 1) {
-                       emit(Measured{"muster_restarts_total", 1, {{"workload", start.spec.name}}});
-                     }
-                     emit(std::move(start));
-                   },
-                   [&](auto& other) { emit(std::move(other)); },
-               },
-               effect);
+    visit(Overloaded{
+              [&](StatusChanged& changed) {
+                reports_[changed.status.instance] = changed.status;
+                if (!changed.quiet) emit(notice_of(changed));
+              },
+              [&](TellPeer& order) { tell_peer(std::move(order)); },
+              [&](FilesTold& told) { tell_files(told, now); },
+              [&](ProbeCounted& probe) {
+                emit(Measured{"muster_probe_results_total",
+                              1,
+                              {{"workload", probe.workload},
+                               {"probe", std::string(to_text(probe.role))},
+                               {"result", std::string(to_text(probe.result))}}});
+                emit(Measured{
+                    "muster_probe_duration_seconds",
+                    seconds(probe.took),
+                    {{"workload", probe.workload}, {"probe", std::string(to_text(probe.role))}}});
+              },
+              [&](WantLease& lease) { session_.want(lease, now); },
+              [&](StartProcess& start) {
+                if (start.attempt > 1) {
+                  emit(Measured{"muster_restarts_total", 1, {{"workload", start.spec.name}}});
+                }
+                emit(std::move(start));
+              },
+              [&](auto& other) { emit(std::move(other)); },
+          },
+          effect);
   }
   return !effects.empty();
 }
@@ -313,22 +313,22 @@ bool Node::drain_master(Instant now) {
   if (!master_) return false;
   std::vector<MasterEffect> effects = master_->take_effects();
   for (MasterEffect& effect : effects) {
-    std::visit(Overloaded{
-                   [&](LeaderKnown& known) { session_.on_coordinator(known.leader, now); },
-                   [&](Leading& leading) { swim_.announce_leading(leading.term, now); },
-                   [&](MasterHint& hint) { swim_.hint_unreachable(hint.node, now); },
-                   [&](Effect& other) {
-                     if (std::holds_alternative<Halt>(other)) halted_ = true;
-                     // Nothing more is heard of a stream that is closed from here.
-                     if (const auto* closing = std::get_if<CloseStream>(&other)) {
-                       forget_peer(closing->stream);
-                     }
-                     const auto* done = std::get_if<WriteDone>(&other);
-                     if (done != nullptr && !questions_.answered_here(*done, now)) return;
-                     emit(std::move(other));
-                   },
-               },
-               effect);
+    visit(Overloaded{
+              [&](LeaderKnown& known) { session_.on_coordinator(known.leader, now); },
+              [&](Leading& leading) { swim_.announce_leading(leading.term, now); },
+              [&](MasterHint& hint) { swim_.hint_unreachable(hint.node, now); },
+              [&](Effect& other) {
+                if (holds_alternative<Halt>(other)) halted_ = true;
+                // Nothing more is heard of a stream that is closed from here.
+                if (const auto* closing = get_if<CloseStream>(&other)) {
+                  forget_peer(closing->stream);
+                }
+                const auto* done = get_if<WriteDone>(&other);
+                if (done != nullptr && !questions_.answered_here(*done, now)) return;
+                emit(std::move(other));
+              },
+          },
+          effect);
   }
   return !effects.empty();
 }

@@ -87,11 +87,11 @@ void Node::on(const StreamClosed& event, Instant now) {
 
 void Node::on(const FrameArrived& event, Instant now) {
   if (session_.owns(event.stream)) {
-    const auto* reply = std::get_if<rpc::HelloReply>(&event.frame);
+    const auto* reply = get_if<rpc::HelloReply>(&event.frame);
     if (reply != nullptr && reply->here && !reply->refused) learn_masters(reply->masters);
     session_.on_frame(event.stream, event.frame, now);
     if (!session_.registered()) return;
-    const auto* read = std::get_if<rpc::Read>(&event.frame);
+    const auto* read = get_if<rpc::Read>(&event.frame);
     if (read == nullptr) return on_coordinator_frame(event.frame, now);
     if (node_asked(read->path) == options_.info.name) emit(AnswerRead{event.stream, 0, *read});
     return;
@@ -105,7 +105,7 @@ void Node::on(const FrameArrived& event, Instant now) {
 
 void Node::on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, Instant now) {
   if (!peer.name) {
-    if (const auto* hello = std::get_if<rpc::Hello>(&frame)) {
+    if (const auto* hello = get_if<rpc::Hello>(&frame)) {
       return on_hello(stream, peer, *hello, now);
     }
     emit(CloseStream{stream, "a stream begins with a Hello"});
@@ -113,17 +113,17 @@ void Node::on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, I
     return;
   }
   if (!master_) return;
-  if (const auto* renew = std::get_if<rpc::Renew>(&frame)) {
+  if (const auto* renew = get_if<rpc::Renew>(&frame)) {
     return master_->on_renew(stream, trust_.peer_of(stream), *renew, now);
   }
   if (peer.purpose == rpc::Purpose::Agent) {
     return master_->on_agent_frame(stream, frame, trust_.vouches(stream), now);
   }
-  if (const auto* again = std::get_if<rpc::Hello>(&frame)) {  // it asks once more
+  if (const auto* again = get_if<rpc::Hello>(&frame)) {  // it asks once more
     if (again->from == *peer.name) on_hello(stream, peer, *again, now);
     return;
   }
-  if (const auto* message = std::get_if<rpc::Consensus>(&frame)) {
+  if (const auto* message = get_if<rpc::Consensus>(&frame)) {
     const health::Member* member = swim_.members().find(*peer.name);
     master_->on_consensus(*peer.name, peer.master_id, member ? member->meta().rpc : Address{},
                           message->message, now);
@@ -299,38 +299,38 @@ void Node::on_assignments(const rpc::Assignments& assignments, Instant now) {
 }
 
 void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
-  if (const auto* assignments = std::get_if<rpc::Assignments>(&frame)) {
+  if (const auto* assignments = get_if<rpc::Assignments>(&frame)) {
     on_assignments(*assignments, now);
-  } else if (const auto* request = std::get_if<rpc::WitnessRequest>(&frame)) {
+  } else if (const auto* request = get_if<rpc::WitnessRequest>(&frame)) {
     witness_.on_request(*request, now);
-  } else if (const auto* checks = std::get_if<rpc::StartChecks>(&frame)) {
+  } else if (const auto* checks = get_if<rpc::StartChecks>(&frame)) {
     start_checks_.on_asked(*checks, now);
-  } else if (const auto* orders = std::get_if<CheckOrders>(&frame)) {
+  } else if (const auto* orders = get_if<CheckOrders>(&frame)) {
     checks_.on_orders(*orders, now);
-  } else if (const auto* parting = std::get_if<Parting>(&frame)) {
+  } else if (const auto* parting = get_if<Parting>(&frame)) {
     on_parting_known(*parting, now);
-  } else if (const auto* facts = std::get_if<rpc::Facts>(&frame)) {
+  } else if (const auto* facts = get_if<rpc::Facts>(&frame)) {
     on_facts(*facts, now);
-  } else if (const auto* rules = std::get_if<rpc::AlertRules>(&frame)) {
+  } else if (const auto* rules = get_if<rpc::AlertRules>(&frame)) {
     emit(RunRules{rules->text});
-  } else if (const auto* news = std::get_if<ServiceUpdate>(&frame)) {
+  } else if (const auto* news = get_if<ServiceUpdate>(&frame)) {
     on_services(*news, now);
-  } else if (const auto* nodes = std::get_if<NodeUpdate>(&frame)) {
+  } else if (const auto* nodes = get_if<NodeUpdate>(&frame)) {
     directory_.on_nodes(*nodes, wall_.wall_at(now));
-  } else if (const auto* supplies = std::get_if<ConfigUpdate>(&frame)) {
+  } else if (const auto* supplies = get_if<ConfigUpdate>(&frame)) {
     on_supplies(*supplies, now);
-  } else if (const auto* config = std::get_if<AgentsConfig>(&frame)) {
+  } else if (const auto* config = get_if<AgentsConfig>(&frame)) {
     trial_.on_wanted(*config);
-  } else if (const auto* wanted = std::get_if<SamplesWanted>(&frame)) {
+  } else if (const auto* wanted = get_if<SamplesWanted>(&frame)) {
     emit(TakeSamples{*wanted});
-  } else if (const auto* dismissal = std::get_if<rpc::Dismissal>(&frame)) {
+  } else if (const auto* dismissal = get_if<rpc::Dismissal>(&frame)) {
     emit(Notice{Level::Warning, "this agent leaves: " + dismissal->why});
     emit(BeginLeaving{});
-  } else if (const auto* write = std::get_if<rpc::WriteReply>(&frame)) {
+  } else if (const auto* write = get_if<rpc::WriteReply>(&frame)) {
     if (renewing_.waits_for(write->id)) return on_renewed(*write, now);
     if (hand_overs_.waits_for(write->id)) return emit(hand_overs_.answer(*write));
     if (auto done = questions_.answer(*write)) emit(std::move(*done));
-  } else if (const auto* read = std::get_if<rpc::ReadReply>(&frame)) {
+  } else if (const auto* read = get_if<rpc::ReadReply>(&frame)) {
     if (auto done = questions_.answer(*read)) emit(std::move(*done));
   }
 }
@@ -339,7 +339,7 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
 
 void Node::ask(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame, Duration patience,
                Instant now) {
-  const auto* write = std::get_if<rpc::Write>(&frame);
+  const auto* write = get_if<rpc::Write>(&frame);
   if (write != nullptr && session_.registered()) {
     const health::Member* peer = swim_.members().find(session_.coordinator());
     const CommonVersion common{session_.peer_reads(), session_.coordinator(),
@@ -349,7 +349,7 @@ void Node::ask(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame,
     }
   }
   if (session_.send(frame)) return questions_.sent(id, request, frame, now + patience);
-  if (std::holds_alternative<rpc::Read>(frame)) return emit(ReadDone{request, 503, ""});
+  if (holds_alternative<rpc::Read>(frame)) return emit(ReadDone{request, 503, ""});
   emit(WriteDone{request, fail(Code::Unavailable,
                                "no coordinator is known to " + options_.info.name +
                                    ": without a quorum, a majority of the masters, nothing can be "
@@ -365,7 +365,7 @@ void Node::on(const WriteRequested& event, Instant now) {
     return ask(id, event.request, write, Questions::kPatience, now);
   }
   questions_.taken(id, event.request, write);
-  master_->write(event.request, std::move(std::get<rpc::Write>(write).command), now);
+  master_->write(event.request, std::move(get<rpc::Write>(write).command), now);
 }
 
 void Node::on(const MastersChangeRequested& event, Instant now) {

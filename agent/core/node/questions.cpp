@@ -6,15 +6,15 @@ namespace muster::agent {
 namespace {
 
 bool may_be_repeated(const rpc::Frame& frame) {
-  if (const auto* write = std::get_if<rpc::Write>(&frame)) return !write->command.request.empty();
-  const auto* change = std::get_if<rpc::ChangeMasters>(&frame);
+  if (const auto* write = get_if<rpc::Write>(&frame)) return !write->command.request.empty();
+  const auto* change = get_if<rpc::ChangeMasters>(&frame);
   // The leadership that was handed over must not be handed over once more.
   return change != nullptr && change->change != rpc::MasterChange::Transfer;
 }
 
 // The first one was done, and its answer was lost; or there was nothing to do.
 std::optional<Outcome> done_before(const rpc::Frame& frame, const Error& error) {
-  const auto* change = std::get_if<rpc::ChangeMasters>(&frame);
+  const auto* change = get_if<rpc::ChangeMasters>(&frame);
   if (change == nullptr) return std::nullopt;
   if (change->change == rpc::MasterChange::Remove && error.code == Code::NotFound) {
     return Outcome{change->master + " is no master"};
@@ -55,7 +55,7 @@ void Questions::sent(std::uint64_t id, std::uint64_t request, const rpc::Frame& 
                      Instant give_up_at) {
   Question question{};
   question.request = request;
-  question.write = !std::holds_alternative<rpc::Read>(frame);
+  question.write = !holds_alternative<rpc::Read>(frame);
   question.give_up_at = give_up_at;
   if (may_be_repeated(frame)) question.again = frame;
   keep(id, std::move(question));

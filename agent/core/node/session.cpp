@@ -170,8 +170,8 @@ void Session::on_closed(StreamId stream, const std::string& why, Instant now) {
 
 void Session::on_frame(StreamId stream, const rpc::Frame& frame, Instant now) {
   if (!owns(stream)) return;
-  if (const auto* reply = std::get_if<rpc::HelloReply>(&frame)) return on_reply(*reply, now);
-  const auto* ack = std::get_if<rpc::HeartbeatAck>(&frame);
+  if (const auto* reply = get_if<rpc::HelloReply>(&frame)) return on_reply(*reply, now);
+  const auto* ack = get_if<rpc::HeartbeatAck>(&frame);
   if (ack != nullptr && state_ == State::Registered) on_ack(*ack, now);
 }
 
@@ -344,7 +344,7 @@ void Session::beat(Instant now) {
   deadline_ = successor_.empty() ? now + interval : std::min(now + interval, doubt_ends_);
 }
 
-void Session::want(const WantLease& lease, Instant now) {
+void Session::want(const failover::WantLease& lease, Instant now) {
   if (lease.paused_token != 0) beat_now(now);
   const bool news = lease.wanted ? wanted_.insert_or_assign(lease.instance, lease).second
                                  : wanted_.erase(lease.instance) != 0;

@@ -166,7 +166,7 @@ std::vector<health::ProbeResult> run_checks_once(
   Surroundings around;
   around.agent_id = "try";
   AsioChecks runner(io, around, [&](const Event& event) {
-    const auto& probe = std::get<health::ProbeEnded>(event);
+    const auto& probe = get<health::ProbeEnded>(event);
     results[probe.run] = probe.result;
     ++ended;
   });

@@ -38,9 +38,9 @@ std::uint64_t start_time_of(std::int64_t pid) {
 
 // What only /proc knows.
 Event complete(Event event) {
-  if (auto* started = std::get_if<ProcessStarted>(&event)) {
+  if (auto* started = get_if<ProcessStarted>(&event)) {
     started->start_time = start_time_of(started->pid);
-  } else if (auto* changed = std::get_if<ProcessChanged>(&event)) {
+  } else if (auto* changed = get_if<ProcessChanged>(&event)) {
     changed->start_time = start_time_of(changed->pid);
   }
   return event;

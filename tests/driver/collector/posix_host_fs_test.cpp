@@ -150,7 +150,7 @@ TEST_F(PosixHostFsTest, EachReadOfATableOfTheKernelSeesAllThatIsThereNow) {
   };
   const std::size_t before = sockets();
   std::vector<Descriptor> open;
-  for (const std::size_t number : {1, 40, 200}) {  // of lines of 128 bytes: many pages
+  for (const std::size_t number : {1U, 40U, 200U}) {  // of lines of 128 bytes: many pages
     while (open.size() < number) {
       open.emplace_back(::socket(AF_INET, SOCK_DGRAM, 0));
       sockaddr_in any{};

@@ -105,7 +105,7 @@ struct PipelineTest : testing::Test {
     for (auto effects = pipeline->take_effects(); !effects.empty();
          effects = pipeline->take_effects()) {
       for (PipelineEffect& effect : effects) {
-        if (auto* deliver = std::get_if<Deliver>(&effect)) sent.push_back(std::move(*deliver));
+        if (auto* deliver = get_if<Deliver>(&effect)) sent.push_back(std::move(*deliver));
         if (auto* off = std::get_if<Forgotten>(&effect)) replicated.erase(off->fingerprint);
         if (auto* note = std::get_if<Note>(&effect)) write(*note);
       }

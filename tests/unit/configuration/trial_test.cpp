@@ -12,9 +12,9 @@ struct OnTrial : testing::Test {
   void settle() {
     for (auto effects = trial.take_effects(); !effects.empty(); effects = trial.take_effects()) {
       for (const TrialEffect& effect : effects) {
-        if (const auto* keep = std::get_if<KeepTrial>(&effect)) disk = *keep;
+        if (const auto* keep = get_if<KeepTrial>(&effect)) disk = *keep;
         if (const auto* failed = std::get_if<TrialFailed>(&effect)) reasons += failed->reason;
-        const auto* use = std::get_if<UseAgentsConfig>(&effect);
+        const auto* use = get_if<UseAgentsConfig>(&effect);
         if (use == nullptr) continue;
         EXPECT_TRUE(use->config.version == 1 || disk.report.verdict == Verdict::Trying);
         trial.on_used(use->config, use->config.version == 1 ? Status() : answer, now);

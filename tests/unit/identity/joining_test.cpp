@@ -67,7 +67,7 @@ TEST(Joining, AGoodTokenGetsACertificateOfItsRoleFromTheActiveAuthority) {
 
     SignedCertificate made{"pem", "123", "key digest", kNow, kNow + hours(24 * 90)};
     const CommandBody body = recording(*issue, made);
-    const auto* use = std::get_if<UseJoinToken>(&body);
+    const auto* use = get_if<UseJoinToken>(&body);
     ASSERT_NE(use, nullptr);
     EXPECT_EQ(use->id, token().id);
     EXPECT_EQ(use->node, "n1");
@@ -199,7 +199,7 @@ TEST(Renewal, KeepsTheRoleOnRecordWhateverThePeerSays) {
   EXPECT_EQ(issue->role, NodeRole::Agent);
   EXPECT_EQ(issue->order.name, (CertificateName{"prod", "n1", NodeRole::Agent}));
   const CommandBody body = recording(*issue, {"pem", "300", "key digest", kNow, kNow + hours(9)});
-  const auto* record = std::get_if<RecordCertificate>(&body);
+  const auto* record = get_if<RecordCertificate>(&body);
   ASSERT_NE(record, nullptr);
   EXPECT_EQ(record->replaces, "200");
   EXPECT_EQ(record->serial, "300");
@@ -359,7 +359,7 @@ TEST(Founding, GoesOnWhereItBrokeOffAndHappensOnce) {
   ClusterState formed;
   const auto all = founding_commands(formed, founding());
   ASSERT_EQ(all.size(), 4U);
-  EXPECT_TRUE(std::holds_alternative<PutAuthority>(all.back()));
+  EXPECT_TRUE(holds_alternative<PutAuthority>(all.back()));
   formed.gossip_keys = {3, {founding().gossip_key}, "01020304"};
   formed.tokens["admin"] = founding().admin;
   EXPECT_EQ(founding_commands(formed, founding()).size(), 2U);

@@ -69,7 +69,7 @@ TEST(AuthorityRotation, TheNewOneSignsWhenEveryNodeTrustsIt) {
   installed["n2"].bundle_sha256 = kBundle;
   step = next_authority_step(spreading(), installed, kBundle, kNow);
   ASSERT_TRUE(step.command);
-  const auto& put = std::get<PutAuthority>(*step.command);
+  const auto& put = get<PutAuthority>(*step.command);
   EXPECT_EQ(put.authority.id, "new");
   EXPECT_TRUE(put.authority.active);
   EXPECT_EQ(put.authority.key, "new key");
@@ -105,14 +105,14 @@ TEST(AuthorityRotation, TheOldOneGoesWhenEveryNodeKeepsACertificateOfTheNewOne) 
   installed["n2"].serial = "22";
   const RotationStep last = next_authority_step(later, installed, kBundle, kNow);
   ASSERT_TRUE(last.command);
-  EXPECT_EQ(std::get<RetireAuthority>(*last.command).id, "old");
+  EXPECT_EQ(get<RetireAuthority>(*last.command).id, "old");
 }
 
 TEST(AuthorityRotation, OneAtATimeAndOnlyWhereThereIsOne) {
   const AuthorityRecord fresh = authority("new", kNow - hours(200), true);
   const auto begun = begin_authority_rotation(state(), fresh, kNow);
   ASSERT_TRUE(begun);
-  const AuthorityRecord& put = std::get<PutAuthority>(*begun).authority;
+  const AuthorityRecord& put = get<PutAuthority>(*begun).authority;
   EXPECT_FALSE(put.active);
   EXPECT_GT(put.created, kNow - hours(99));  // newer than the old one, whatever the clock said
   EXPECT_EQ(begin_authority_rotation(spreading(), fresh, kNow).error().code, Code::Conflict);
@@ -136,8 +136,7 @@ TEST(GossipRotation, ANewKeyIsOpenedByAllThenSealsThenStandsAlone) {
   EXPECT_EQ(next_gossip_step(now, nothing_new()).phase, RotationPhase::None);
   const auto begun = begin_gossip_rotation(now, {"k2", "s2"});
   ASSERT_TRUE(begun);
-  now.gossip_keys = {6, std::get<PutGossipKeys>(*begun).keys,
-                     std::get<PutGossipKeys>(*begun).primary};
+  now.gossip_keys = {6, get<PutGossipKeys>(*begun).keys, get<PutGossipKeys>(*begun).primary};
   EXPECT_EQ(now.gossip_keys.primary, "k1");
   ASSERT_EQ(now.gossip_keys.keys.size(), 2U);
 
@@ -151,8 +150,8 @@ TEST(GossipRotation, ANewKeyIsOpenedByAllThenSealsThenStandsAlone) {
   installed["n2"].keys_revision = 6;
   step = next_gossip_step(now, installed);
   ASSERT_TRUE(step.command);
-  EXPECT_EQ(std::get<PutGossipKeys>(*step.command).primary, "k2");
-  EXPECT_EQ(std::get<PutGossipKeys>(*step.command).keys.size(), 2U);
+  EXPECT_EQ(get<PutGossipKeys>(*step.command).primary, "k2");
+  EXPECT_EQ(get<PutGossipKeys>(*step.command).keys.size(), 2U);
 
   now.gossip_keys = {7, now.gossip_keys.keys, "k2"};
   step = next_gossip_step(now, installed);
@@ -161,7 +160,7 @@ TEST(GossipRotation, ANewKeyIsOpenedByAllThenSealsThenStandsAlone) {
   installed["n1"].keys_revision = installed["n2"].keys_revision = 7;
   step = next_gossip_step(now, installed);
   ASSERT_TRUE(step.command);
-  EXPECT_EQ(std::get<PutGossipKeys>(*step.command).keys, (std::vector<GossipKey>{{"k2", "s2"}}));
+  EXPECT_EQ(get<PutGossipKeys>(*step.command).keys, (std::vector<GossipKey>{{"k2", "s2"}}));
 }
 
 TEST(GossipRotation, OnlyNodesThatLiveAreWaitedFor) {

@@ -181,11 +181,11 @@ TEST_F(CivetwebServerTest, EveryDocumentOfABodyIsOneWriteWithAnIdOfItsOwn) {
   EXPECT_EQ(outcome.status, 200) << outcome.body;
   EXPECT_EQ(outcome.body, "{\"results\":[\"done\",\"done\"]}\n");
   ASSERT_EQ(writes_.size(), 2U);
-  EXPECT_EQ(std::get<PutWorkload>(writes_[0]).spec.name, "a");
-  EXPECT_EQ(std::get<PutWorkload>(writes_[1]).spec.name, "b");
+  EXPECT_EQ(get<PutWorkload>(writes_[0]).spec.name, "a");
+  EXPECT_EQ(get<PutWorkload>(writes_[1]).spec.name, "b");
   EXPECT_EQ(ids_, (std::vector<std::string>{"mine", "mine/1"}));
   EXPECT_EQ(ask("DELETE", "/v1/workloads/a").status, 200);
-  EXPECT_EQ(std::get<StopWorkload>(writes_.back()).name, "a");
+  EXPECT_EQ(get<StopWorkload>(writes_.back()).name, "a");
   const std::string drawn = ids_.back();
   EXPECT_EQ(ask("DELETE", "/v1/workloads/a").status, 200);
   EXPECT_GE(drawn.size(), 16U);

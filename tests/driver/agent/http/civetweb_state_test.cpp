@@ -136,14 +136,14 @@ TEST_F(CivetwebServerTest, AKeyIsWrittenAsItsBytesUnderItsPrecondition) {
   open();
   const std::string bytes("\0\xff{", 3);
   EXPECT_EQ(ask("PUT", "/v1/kv/a/%2Fb", bytes, {{"If-Match", "\"17\""}}).body, "{\"index\":7}\n");
-  const auto& put = std::get<PutKey>(writes_.back());
+  const auto& put = get<PutKey>(writes_.back());
   EXPECT_EQ(put.key, "a//b");
   EXPECT_EQ(*put.value, bytes);
   EXPECT_EQ(put.expected, 17U);
   EXPECT_EQ(ask("PUT", "/v1/kv/a", "x", {{"If-None-Match", "*"}}).status, 200);
-  EXPECT_EQ(std::get<PutKey>(writes_.back()).expected, 0U);
+  EXPECT_EQ(get<PutKey>(writes_.back()).expected, 0U);
   EXPECT_EQ(ask("PUT", "/v1/kv/a").status, 200);  // an empty value
-  EXPECT_EQ(std::get<PutKey>(writes_.back()).expected, std::nullopt);
+  EXPECT_EQ(get<PutKey>(writes_.back()).expected, std::nullopt);
   EXPECT_EQ(ask("PUT", "/v1/kv/a", "x", {{"If-Match", "17"}}).status, 400);
   EXPECT_EQ(ask("PUT", "/v1/kv/a%0Ab", "x").status, 400);
   EXPECT_EQ(ask("PUT", "/v1/kv/%zz", "x").status, 400);

@@ -290,7 +290,7 @@ TEST_F(CivetwebServerTest, AWholeTokenWhereAnIdBelongsIsNeverWrittenOrTold) {
   {
     const std::lock_guard lock(mutex_);
     ASSERT_EQ(writes_.size(), 1U);
-    EXPECT_EQ(std::get<DeleteToken>(writes_[0]).id, token.id);  // as was meant
+    EXPECT_EQ(get<DeleteToken>(writes_[0]).id, token.id);  // as was meant
   }
   std::string said;
   for (const auto& [method, path] : std::vector<std::pair<std::string, std::string>>{

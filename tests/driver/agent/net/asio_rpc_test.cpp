@@ -306,7 +306,7 @@ TEST(AsioRpc, PartsOfFramesHaveSoMuchMemoryInAllAndNoMore) {
   agent.say(1, hello());
   agent.say(1, text_of(50U << 20));
   ASSERT_TRUE(run_until(io, [&] {
-    return !master.frames.empty() && std::holds_alternative<rpc::ReadReply>(master.frames.back());
+    return !master.frames.empty() && holds_alternative<rpc::ReadReply>(master.frames.back());
   }));
 }
 

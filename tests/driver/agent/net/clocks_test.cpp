@@ -67,13 +67,13 @@ struct Clocks : testing::Test {
   }
   void take() {
     for (Effect& effect : node->take_effects()) {
-      if (const auto* open = std::get_if<OpenStream>(&effect)) stream = open->stream;
-      if (std::holds_alternative<InstallFacts>(effect)) ++installs;
-      if (const auto* notice = std::get_if<Notice>(&effect)) lines.push_back(notice->text);
-      const auto* sent = std::get_if<SendFrame>(&effect);
+      if (const auto* open = get_if<OpenStream>(&effect)) stream = open->stream;
+      if (holds_alternative<InstallFacts>(effect)) ++installs;
+      if (const auto* notice = get_if<Notice>(&effect)) lines.push_back(notice->text);
+      const auto* sent = get_if<SendFrame>(&effect);
       if (sent == nullptr) continue;
-      if (const auto* one = std::get_if<rpc::Heartbeat>(&sent->frame)) beat = *one;
-      if (const auto* one = std::get_if<rpc::FactsInstalled>(&sent->frame)) told = *one;
+      if (const auto* one = get_if<rpc::Heartbeat>(&sent->frame)) beat = *one;
+      if (const auto* one = get_if<rpc::FactsInstalled>(&sent->frame)) told = *one;
     }
   }
   [[nodiscard]] int said(const std::string& part) const {

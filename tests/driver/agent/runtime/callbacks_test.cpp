@@ -24,7 +24,7 @@ TEST(AsioProcesses, TellsOfAProcessThatIsGoneOnlyAfterTheCall) {
   asio::io_context io;
   std::size_t told = 0;
   AsioProcesses processes(io, Surroundings{}, [&](const Event& event) {
-    told += std::holds_alternative<ProcessExited>(event) ? 1 : 0;
+    told += holds_alternative<ProcessExited>(event) ? 1 : 0;
   });
   processes.signal({7, 999'999'999, 1, Signal::Terminate, {}});
   EXPECT_EQ(told, 0U);

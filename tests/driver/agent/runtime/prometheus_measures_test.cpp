@@ -60,7 +60,7 @@ TEST_F(MeasuresTest, OwnHealthIsAGauge) {
 
 TEST_F(MeasuresTest, AJobThatFailedIsNotCountedAsDone) {
   const auto state = std::make_shared<ClusterState>();
-  for (const InstanceId id : {1, 2}) {
+  for (const InstanceId id : {1U, 2U}) {
     Placement placement;
     placement.workload = "job";
     placement.status.phase = Phase::Done;

@@ -463,14 +463,14 @@ TEST_F(ProtobufCodecTest, ABlobIsNeverNullEvenWhenItsBytesAreAbsent) {
   append.add_entries()->set_type(wire::ENTRY_TYPE_BARRIER);
   const auto decoded = decode_frame(frame.SerializeAsString());
   ASSERT_TRUE(decoded);
-  const auto& message = std::get<rpc::Consensus>(*decoded).message;
-  const raft::Blob blob = std::get<raft::AppendEntries>(message).entries.at(0).data;
+  const auto& message = get<rpc::Consensus>(*decoded).message;
+  const raft::Blob blob = get<raft::AppendEntries>(message).entries.at(0).data;
   ASSERT_NE(blob, nullptr);
   EXPECT_TRUE(blob->empty());
   frame.mutable_consensus()->mutable_snapshot_chunk()->mutable_meta();
   const auto chunk = decode_frame(frame.SerializeAsString());
   ASSERT_TRUE(chunk);
-  EXPECT_NE(std::get<raft::SnapshotChunk>(std::get<rpc::Consensus>(*chunk).message).bytes, nullptr);
+  EXPECT_NE(get<raft::SnapshotChunk>(get<rpc::Consensus>(*chunk).message).bytes, nullptr);
 }
 
 TEST_F(ProtobufCodecTest, FieldsOfLaterVersionsAreSkipped) {

@@ -58,15 +58,15 @@ class RandomValues {
   }
 
   // `alternative` is the index in the variant, below its kCommands, kFrames or kMessages.
-  static constexpr std::size_t kCommands = std::variant_size_v<CommandBody>;
+  static constexpr std::size_t kCommands = CommandBody::kSize;
   Command command(std::size_t alternative) {
     auto command = any<Command>();
     command.body = alternative_of<CommandBody>(alternative);
     return command;
   }
-  static constexpr std::size_t kFrames = std::variant_size_v<rpc::Frame>;
+  static constexpr std::size_t kFrames = rpc::Frame::kSize;
   rpc::Frame frame(std::size_t alternative) { return alternative_of<rpc::Frame>(alternative); }
-  static constexpr std::size_t kMessages = std::variant_size_v<raft::Message>;
+  static constexpr std::size_t kMessages = raft::Message::kSize;
   raft::Message message(std::size_t alternative) {
     return alternative_of<raft::Message>(alternative);
   }
@@ -147,7 +147,7 @@ class RandomValues {
     } else if constexpr (requires { part.parts; }) {
       fill_parts(part.parts, member, key);
     } else if constexpr (requires { part.numbers; }) {
-      member = alternative_of<V>(below(std::variant_size_v<V>));
+      member = alternative_of<V>(below(V::kSize));
     } else if constexpr (requires { part.key; }) {
       for (std::size_t left = below(6); left > 0; --left) {
         typename V::key_type name{};
@@ -210,14 +210,13 @@ class RandomValues {
     fill<T>(value, none);
     return value;
   }
-  template <class Variant>
-  Variant alternative_of(std::size_t alternative) {
-    Variant value;
+  template <class OneOf>
+  OneOf alternative_of(std::size_t alternative) {
+    OneOf value;
     const auto make = [&]<std::size_t... i>(std::index_sequence<i...> /*all*/) {
-      ((i == alternative ? void(value = any<std::variant_alternative_t<i, Variant>>()) : void()),
-       ...);
+      ((i == alternative ? void(value = any<typename OneOf::template At<i>>()) : void()), ...);
     };
-    make(std::make_index_sequence<std::variant_size_v<Variant>>());
+    make(std::make_index_sequence<OneOf::kSize>());
     return value;
   }
 

@@ -33,13 +33,13 @@ raft::Stored after(std::size_t count) {
   raft::Stored state;
   const std::vector<SqliteLog::Job> jobs = script();
   for (std::size_t i = 0; i < count; ++i) {
-    if (const auto* vote = std::get_if<SqliteLog::SaveVote>(&jobs[i].body)) {
+    if (const auto* vote = get_if<SqliteLog::SaveVote>(&jobs[i].body)) {
       state.term = vote->term;
       state.voted_for = vote->voted_for;
-    } else if (const auto* add = std::get_if<SqliteLog::AppendEntries>(&jobs[i].body)) {
+    } else if (const auto* add = get_if<SqliteLog::AppendEntries>(&jobs[i].body)) {
       state.entries.resize(add->first - state.first);
       state.entries.insert(state.entries.end(), add->entries.begin(), add->entries.end());
-    } else if (const auto* put = std::get_if<SqliteLog::PutSnapshot>(&jobs[i].body)) {
+    } else if (const auto* put = get_if<SqliteLog::PutSnapshot>(&jobs[i].body)) {
       state.snapshot = put->meta;
       state.snapshot_data = put->data;
       const raft::Index from = put->keep_from == 0 ? put->meta.index + 1 : put->keep_from;

@@ -5,7 +5,7 @@
 // changed. A new kind of command, or a new version of one, gets an example at the END of
 // golden_examples.h; then
 //
-//   build/release/golden_log_append tests/driver/failover/state/golden_log.txt
+//   build/quick/golden_log_append tests/driver/failover/state/golden_log.txt
 //
 // replays the file and appends the examples that it does not have yet. The lines of version 1 were
 // written by the last muster that had no other.

@@ -163,7 +163,7 @@ TEST(OpensslSealer, GarbageFillsNoSessionsAndTheLongestSilentOneIsForgottenFirst
     first.push_back(members.back()->seal(kDatagram, "first"));
   }
   for (std::size_t i = 0; i < 3; ++i) EXPECT_TRUE(a->open(kDatagram, first[i]));
-  for (int i = 0; i < 1000; ++i) {  // each names a session that nobody has
+  for (unsigned i = 0; i < 1000; ++i) {  // each names a session that nobody has
     std::string garbage = first[0];
     garbage[6 + i % 8] = static_cast<char>(i);
     garbage.back() = static_cast<char>(garbage.back() ^ 1);

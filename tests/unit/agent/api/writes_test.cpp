@@ -34,9 +34,9 @@ TEST(ApiWrites, APreconditionIsAnETagOrThatThereIsNoSuchKey) {
 TEST(ApiWrites, ALeaseIsGrantedForATimeAndRenewedWithItsToken) {
   const auto grant = parse_lease("db", R"({"holder": "n1", "ttl": "10s"})");
   ASSERT_TRUE(grant) << why(grant);
-  EXPECT_EQ(std::get<GrantLease>(*grant), (GrantLease{"db", "n1", 10'000}));
+  EXPECT_EQ(get<GrantLease>(*grant), (GrantLease{"db", "n1", 10'000}));
   const auto renewal = parse_lease("db", R"({"holder": "n1", "token": 5})");
-  EXPECT_EQ(std::get<RenewLease>(*renewal), (RenewLease{"db", "n1", 5}));
+  EXPECT_EQ(get<RenewLease>(*renewal), (RenewLease{"db", "n1", 5}));
   for (const char* body :
        {"", "[]", R"({"holder": "n1"})", R"({"ttl": "10s"})", R"({"holder": "", "ttl": "10s"})",
         R"({"holder": "n1", "ttl": "10ms"})", R"({"holder": "n1", "ttl": "25h"})",

@@ -26,7 +26,7 @@ class Electorates : public ::testing::Test {
   template <class Body>
   static const Body* command(const std::optional<ElectorateStep>& step) {
     const auto* body = step ? std::get_if<CommandBody>(&*step) : nullptr;
-    return body == nullptr ? nullptr : std::get_if<Body>(body);
+    return body == nullptr ? nullptr : get_if<Body>(body);
   }
 
   static bool is(raft::ChangeKind kind, const ElectorateStep& step) {

@@ -106,9 +106,9 @@ TEST_F(FoundAnewTest, TheFounderLeadsAtOnceWithTheStateThatItWasGiven) {
   bool restored = false;
   for (int turn = 0; turn < 5; ++turn) {
     for (const RaftEffect& effect : engine.take_effects()) {
-      if (const auto* vote = std::get_if<SaveVote>(&effect)) ticket = vote->ticket;
-      if (const auto* log = std::get_if<AppendLog>(&effect)) ticket = log->ticket;
-      restored = restored || std::holds_alternative<Restore>(effect);
+      if (const auto* vote = get_if<SaveVote>(&effect)) ticket = vote->ticket;
+      if (const auto* log = get_if<AppendLog>(&effect)) ticket = log->ticket;
+      restored = restored || holds_alternative<Restore>(effect);
     }
     engine.on_durable(ticket, Instant{});
   }

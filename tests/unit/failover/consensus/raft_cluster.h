@@ -278,7 +278,7 @@ class Cluster {
 
   void carry_out(Master& node) {
     for (RaftEffect& effect : node.engine->take_effects()) {
-      std::visit([&](auto& what) { on(node, what); }, effect);
+      visit([&](auto& what) { on(node, what); }, effect);
       if (!node.engine) return;
     }
     const Instant at = node.engine->deadline();
@@ -299,7 +299,7 @@ class Cluster {
     if (send.address != address_of(send.to)) complain(node, "sends to " + send.address);
     const auto link = std::make_pair(node.id, send.to);
     note("s" + std::to_string(send.message.index()) + "," + std::to_string(send.to));
-    if (const auto* chunk = std::get_if<raft::SnapshotChunk>(&send.message)) {
+    if (const auto* chunk = get_if<raft::SnapshotChunk>(&send.message)) {
       chunk_bytes += chunk->bytes->size();
     }
     if (cut_[link] || rng_.chance(faults.loss_percent)) return;
@@ -442,13 +442,13 @@ class Cluster {
   }
   std::uint64_t write_to_disk(Master& node, const RaftEffect& effect) {
     raft::Stored& disk = node.disk;
-    if (const auto* vote = std::get_if<SaveVote>(&effect)) {
+    if (const auto* vote = get_if<SaveVote>(&effect)) {
       if (vote->term < disk.term) complain(node, "stores a lower term");
       disk.term = vote->term;
       disk.voted_for = vote->voted_for;
       return vote->ticket;
     }
-    if (const auto* log = std::get_if<AppendLog>(&effect)) {
+    if (const auto* log = get_if<AppendLog>(&effect)) {
       if (log->first < disk.first || log->first > disk.first + disk.entries.size()) {
         complain(node, "leaves a gap in the log at " + std::to_string(log->first));
         return log->ticket;
@@ -457,7 +457,7 @@ class Cluster {
       disk.entries.insert(disk.entries.end(), log->entries.begin(), log->entries.end());
       return log->ticket;
     }
-    const auto& put = std::get<PutSnapshot>(effect);
+    const auto& put = get<PutSnapshot>(effect);
     ++node.snapshots_put;
     disk.snapshot = put.meta;
     disk.snapshot_data = put.data;

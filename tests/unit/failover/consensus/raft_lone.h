@@ -62,9 +62,9 @@ class Lone {
 
   void take() {
     for (RaftEffect& effect : engine.take_effects()) {
-      if (const auto* vote = std::get_if<SaveVote>(&effect)) ticket = vote->ticket;
-      if (const auto* log = std::get_if<AppendLog>(&effect)) ticket = log->ticket;
-      if (const auto* put = std::get_if<PutSnapshot>(&effect)) ticket = put->ticket;
+      if (const auto* vote = get_if<SaveVote>(&effect)) ticket = vote->ticket;
+      if (const auto* log = get_if<AppendLog>(&effect)) ticket = log->ticket;
+      if (const auto* put = get_if<PutSnapshot>(&effect)) ticket = put->ticket;
       effects.push_back(std::move(effect));
     }
   }
@@ -85,16 +85,16 @@ class Lone {
   [[nodiscard]] std::vector<Effect> all() const {
     std::vector<Effect> out;
     for (const RaftEffect& effect : effects) {
-      if (const auto* found = std::get_if<Effect>(&effect)) out.push_back(*found);
+      if (const auto* found = get_if<Effect>(&effect)) out.push_back(*found);
     }
     return out;
   }
   template <class Message>
   [[nodiscard]] Message last_sent(MasterId to) const {
     for (auto effect = effects.rbegin(); effect != effects.rend(); ++effect) {
-      const auto* send = std::get_if<SendRaft>(&*effect);
+      const auto* send = get_if<SendRaft>(&*effect);
       if (send == nullptr || send->to != to) continue;
-      if (const auto* found = std::get_if<Message>(&send->message)) return *found;
+      if (const auto* found = get_if<Message>(&send->message)) return *found;
     }
     ADD_FAILURE() << "no such message was sent";
     return {};

@@ -39,7 +39,7 @@ TEST(RaftPromises, WhoWasAwayWhileFiveGrewToSevenGoesByTheNewList) {
   Cluster cluster(5, 3, {}, 3);
   lead(cluster, 1);
   cluster.crash(5);
-  for (const MasterId id : {6, 7}) {
+  for (const MasterId id : {6U, 7U}) {
     cluster.boot_anew(id);
     make(cluster, ChangeKind::Add, id);
     make(cluster, ChangeKind::Promote, id);
@@ -50,16 +50,16 @@ TEST(RaftPromises, WhoWasAwayWhileFiveGrewToSevenGoesByTheNewList) {
   cluster.run(milliseconds(30));
   for (MasterId id = 1; id <= 7; ++id) cluster.crash(id);
   cluster.heal();
-  for (const MasterId id : {1, 2, 3, 5}) cluster.boot(id);
+  for (const MasterId id : {1U, 2U, 3U, 5U}) cluster.boot(id);
   ASSERT_TRUE(cluster.run_until(
       seconds(20), [&] { return cluster.master(1).engine->role() == raft::Role::Leader; }));
-  for (const MasterId id : {2, 3}) cluster.cut(1, id, true);
+  for (const MasterId id : {2U, 3U}) cluster.cut(1, id, true);
   const auto known = [&](MasterId id) { return cluster.master(id).engine->configuration(); };
   ASSERT_TRUE(cluster.run_until(seconds(2), [&] { return known(5).size() == 8; }));
   cluster.crash(1);
   cluster.heal();
   cluster.isolate(5);
-  for (const MasterId id : {4, 6, 7}) cluster.boot(id);
+  for (const MasterId id : {4U, 6U, 7U}) cluster.boot(id);
   ASSERT_TRUE(cluster.run_until(seconds(10), [&] { return cluster.ready_leader() != 0; }));
   cluster.propose(cluster.ready_leader());
   cluster.run(milliseconds(100));
@@ -70,8 +70,8 @@ TEST(RaftPromises, WhoWasAwayWhileFiveGrewToSevenGoesByTheNewList) {
   EXPECT_EQ(known(5).size(), 7U);
 
   // By the old list 1, 2 and 5 were a majority, and the other four are one.
-  for (const MasterId a : {1, 2, 5}) {
-    for (const MasterId b : {3, 4, 6, 7}) {
+  for (const MasterId a : {1U, 2U, 5U}) {
+    for (const MasterId b : {3U, 4U, 6U, 7U}) {
       cluster.cut(a, b, true);
       cluster.cut(b, a, true);
     }

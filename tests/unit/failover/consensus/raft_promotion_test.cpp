@@ -118,7 +118,7 @@ TEST(RaftRule14, WhoHasNotHeardThatItHasAVoteGivesItOnceATermAndKeepsItOnItsDisk
   EXPECT_EQ(lone.all<SaveVote>()[0].term, 4U);
   EXPECT_EQ(lone.all<SaveVote>()[0].voted_for, 2U);
   EXPECT_TRUE(std::none_of(told.begin(), told.end(), [](const RaftEffect& effect) {
-    return std::holds_alternative<SendRaft>(effect);
+    return holds_alternative<SendRaft>(effect);
   })) << "it is not on the disk yet";
   lone.sync();
   EXPECT_TRUE(lone.last_sent<raft::RequestVoteResult>(2).granted);

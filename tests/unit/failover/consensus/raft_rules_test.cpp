@@ -141,7 +141,7 @@ TEST(RaftRule4, ALeaderOpensItsTermEvenWhenEverythingIsCommitted) {
 std::size_t acks(const Lone& lone, raft::Index index) {
   std::size_t count = 0;
   for (const SendRaft& send : lone.all<SendRaft>()) {
-    const auto* ack = std::get_if<raft::SnapshotAck>(&send.message);
+    const auto* ack = get_if<raft::SnapshotAck>(&send.message);
     if (ack != nullptr && ack->index == index) ++count;
   }
   return count;
@@ -339,7 +339,7 @@ TEST(RaftRule9, TheLeaderOfAnOlderTermIsToldTheTermAndNothingIsConfirmedToIt) {
 std::size_t asked_to_lead(const Lone& lone, MasterId whom) {
   std::size_t count = 0;
   for (const SendRaft& send : lone.all<SendRaft>()) {
-    if (send.to == whom && std::holds_alternative<raft::TimeoutNow>(send.message)) ++count;
+    if (send.to == whom && holds_alternative<raft::TimeoutNow>(send.message)) ++count;
   }
   return count;
 }

@@ -20,22 +20,22 @@ TEST(RaftStart, ANewClusterWritesItsFirstEntryBeforeAnythingElse) {
   engine.start(now, true);
   const std::vector<RaftEffect> effects = engine.take_effects();
   ASSERT_EQ(effects.size(), 4U);
-  EXPECT_EQ(std::get<SaveVote>(effects[0]).term, 1U);
-  const auto& append = std::get<AppendLog>(effects[1]);
+  EXPECT_EQ(get<SaveVote>(effects[0]).term, 1U);
+  const auto& append = get<AppendLog>(effects[1]);
   ASSERT_EQ(append.entries.size(), 1U);
   EXPECT_EQ(append.first, 1U);
   EXPECT_EQ(*append.entries[0].data, encode_configuration(servers(3))) << "sorted, so all alike";
-  EXPECT_EQ(std::get<ConfigurationChanged>(effects[2]).servers, servers(3));
-  EXPECT_EQ(std::get<RoleChanged>(effects[3]).role, raft::Role::Follower);
+  EXPECT_EQ(get<ConfigurationChanged>(effects[2]).servers, servers(3));
+  EXPECT_EQ(get<RoleChanged>(effects[3]).role, raft::Role::Follower);
 }
 
 TEST(RaftStart, MessagesWaitForTheVoteThatTheyDependOn) {
   Lone lone;
   const std::vector<RaftEffect> effects = lone.tell(2, raft::RequestVote{2, 2, 1, 1, false, false});
   ASSERT_FALSE(effects.empty());
-  EXPECT_EQ(std::get<SaveVote>(effects[0]).voted_for, 2U);
+  EXPECT_EQ(get<SaveVote>(effects[0]).voted_for, 2U);
   EXPECT_TRUE(std::none_of(effects.begin(), effects.end(), [](const RaftEffect& effect) {
-    return std::holds_alternative<SendRaft>(effect);
+    return holds_alternative<SendRaft>(effect);
   }));
   lone.sync();
   EXPECT_TRUE(lone.last_sent<raft::RequestVoteResult>(2).granted);
@@ -145,7 +145,7 @@ TEST(RaftDurability, EntriesPutBackByALaterLeaderCountWhenTheirOwnWriteDoes) {
   lone.engine.on_durable(lone.ticket - 1, lone.now);
   lone.take();
   for (const SendRaft& send : lone.all<SendRaft>()) {
-    if (const auto* result = std::get_if<raft::AppendEntriesResult>(&send.message)) {
+    if (const auto* result = get_if<raft::AppendEntriesResult>(&send.message)) {
       EXPECT_LT(result->last_index, 3U);
     }
   }
@@ -211,9 +211,9 @@ TEST(RaftEcho, OnlyTheLeaderOfTheOwnTermIsEchoed) {
   const auto echoes = [&lone](MasterId from, raft::Term term) {
     const std::vector<RaftEffect> effects = lone.tell(from, raft::ReadProbe{term, 5});
     return std::count_if(effects.begin(), effects.end(), [from](const RaftEffect& effect) {
-      const auto* send = std::get_if<SendRaft>(&effect);
+      const auto* send = get_if<SendRaft>(&effect);
       return send != nullptr && send->to == from &&
-             std::holds_alternative<raft::ReadEcho>(send->message);
+             holds_alternative<raft::ReadEcho>(send->message);
     });
   };
   EXPECT_EQ(echoes(2, 1), 0) << "nobody leads yet";

@@ -12,7 +12,7 @@ struct WorkloadLeaseTest : testing::Test {
     leased.floating_address.emplace();
     const std::vector<LeaseEffect> asked = lease.align(wanted, leased, start);
     ASSERT_EQ(asked.size(), 1U);
-    ASSERT_TRUE(std::get<WantLease>(asked[0]).wanted);
+    ASSERT_TRUE(get<WantLease>(asked[0]).wanted);
   }
 
   Instant start{100s};
@@ -34,13 +34,13 @@ TEST_F(WorkloadLeaseTest, TheAddressIsGuardedBeforeItIsAddedAndRemovedBeforeTheL
   lease.on_answer({}, start, start);
   std::vector<LeaseEffect> effects = lease.align(wanted, leased, start);
   ASSERT_EQ(effects.size(), 3U);
-  EXPECT_EQ(std::get<Guard>(effects[0]).until, start + 18s);
-  EXPECT_EQ(std::get<HoldAddress>(effects[1]).until, start + 15s);
+  EXPECT_EQ(get<Guard>(effects[0]).until, start + 18s);
+  EXPECT_EQ(get<HoldAddress>(effects[1]).until, start + 15s);
 
   effects = lease.align({}, leased, start + 1s);
   ASSERT_EQ(effects.size(), 3U);
-  EXPECT_TRUE(std::holds_alternative<DropAddress>(effects[0]));
-  EXPECT_FALSE(std::get<WantLease>(effects[2]).wanted);
+  EXPECT_TRUE(holds_alternative<DropAddress>(effects[0]));
+  EXPECT_FALSE(get<WantLease>(effects[2]).wanted);
 }
 
 TEST_F(WorkloadLeaseTest, AfterADoubtOnlyANewHeartbeatRenewsIt) {

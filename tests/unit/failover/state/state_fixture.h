@@ -140,7 +140,7 @@ struct StateTest : testing::Test {
   static std::vector<T> only(const std::vector<CommandBody>& bodies) {
     std::vector<T> found;
     for (const CommandBody& body : bodies) {
-      if (const auto* one = std::get_if<T>(&body)) found.push_back(*one);
+      if (const auto* one = get_if<T>(&body)) found.push_back(*one);
     }
     return found;
   }

@@ -25,9 +25,9 @@ struct CheckRunnerTest : testing::Test {
   }
   void take(std::vector<RunProbe>& probes) {
     for (CheckEffect& effect : runner.take_effects()) {
-      if (auto* probe = std::get_if<RunProbe>(&effect)) probes.push_back(*probe);
-      if (auto* action = std::get_if<RunAction>(&effect)) actions.push_back(*action);
-      if (auto* keep = std::get_if<KeepChecks>(&effect)) kept = keep->checks;
+      if (auto* probe = get_if<RunProbe>(&effect)) probes.push_back(*probe);
+      if (auto* action = get_if<RunAction>(&effect)) actions.push_back(*action);
+      if (auto* keep = get_if<KeepChecks>(&effect)) kept = keep->checks;
     }
   }
   // One run for each result; returns what the coordinator knows then.

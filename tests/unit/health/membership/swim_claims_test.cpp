@@ -43,7 +43,7 @@ struct SwimClaims : SwimTest {
   std::vector<gossip::Packet> sent() {
     std::vector<gossip::Packet> packets;
     for (const SwimEffect& effect : swim().take_effects()) {
-      if (const auto* send = std::get_if<SendPacket>(&effect)) packets.push_back(send->packet);
+      if (const auto* send = get_if<SendPacket>(&effect)) packets.push_back(send->packet);
     }
     return packets;
   }
@@ -231,7 +231,7 @@ TEST_F(SwimTest, AnotherClustersPacketsAndTablesAreDroppedAndCounted) {
   EXPECT_EQ(swim.members().at("n2").state, MemberState::Alive);
   bool answered = false;
   for (const SwimEffect& effect : swim.take_effects()) {
-    const auto* answer = std::get_if<AnswerSync>(&effect);
+    const auto* answer = get_if<AnswerSync>(&effect);
     if (answer == nullptr) continue;
     answered = true;
     EXPECT_TRUE(answer->sync.members.empty());
@@ -287,7 +287,7 @@ TEST_F(SwimTest, ALoopThatIsLateReadsItsSocketBeforeItJudges) {
     const Instant ends = world.now + world.options.probe_interval;
     std::uint32_t sequence = 0;
     for (const SwimEffect& effect : swim.take_effects()) {
-      if (const auto* sent = std::get_if<SendPacket>(&effect)) sequence = sent->packet.sequence;
+      if (const auto* sent = get_if<SendPacket>(&effect)) sequence = sent->packet.sequence;
     }
     while (swim.deadline() < ends) swim.tick(swim.deadline());
     swim.tick(ends + late);

@@ -89,7 +89,7 @@ TEST_F(SwimDigest, EqualTablesAreNotExchangedAndDifferentOnesAreBothWays) {
     swim.on_sync_request(1, sync, net.now);
     gossip::Sync answer;
     for (const SwimEffect& effect : swim.take_effects()) {
-      if (const auto* found = std::get_if<AnswerSync>(&effect)) answer = found->sync;
+      if (const auto* found = get_if<AnswerSync>(&effect)) answer = found->sync;
     }
     return answer;
   };
@@ -123,8 +123,8 @@ TEST_F(SwimDigest, ADifferenceThatNoExchangeMendsIsNotAskedForMoreAndMoreOften) 
     packet.digest = 12345;
     swim.on_packet(net.node(2).address, packet, net.now);
     for (const SwimEffect& effect : swim.take_effects()) {
-      exchanges += std::holds_alternative<StartSync>(effect) ? 1 : 0;
-      if (const auto* start = std::get_if<StartSync>(&effect)) {
+      exchanges += holds_alternative<StartSync>(effect) ? 1 : 0;
+      if (const auto* start = get_if<StartSync>(&effect)) {
         swim.on_sync_failed(start->id, net.now);
       }
     }

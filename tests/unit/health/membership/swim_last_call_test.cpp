@@ -30,7 +30,7 @@ struct LastCall : SwimTest {
     for (const Instant end = net.now + time; net.now < end;) {
       swim.tick(net.now = std::clamp(swim.deadline(), net.now, end));
       for (const SwimEffect& effect : swim.take_effects()) {
-        const auto* sent = std::get_if<SendPacket>(&effect);
+        const auto* sent = get_if<SendPacket>(&effect);
         if (sent != nullptr && sent->packet.kind == gossip::PacketKind::Ping)
           pings.push_back(sent->packet);
       }
@@ -49,7 +49,7 @@ TEST_F(LastCall, TheSuspectIsAskedBeforeTheVerdictAndRefutesHoweverMuchElseItHas
   for (const gossip::Packet& ping : pings_during(100ms)) {
     suspect.on_stream_ping(1, ping, net.now);
     for (const SwimEffect& effect : suspect.take_effects()) {
-      const auto* ack = std::get_if<AnswerStreamPing>(&effect);
+      const auto* ack = get_if<AnswerStreamPing>(&effect);
       if (ack == nullptr) continue;
       EXPECT_EQ(ack->packet.claims.at(0).name, "n4") << "first, so that it fits";
       net.node(1).swim->on_packet(net.node(4).address, ack->packet, net.now);

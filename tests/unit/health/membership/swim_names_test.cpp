@@ -92,7 +92,7 @@ TEST_F(SwimNames, WhoeverAsksWhoseANameIsGetsAnAnswer) {
   swim.on_packet(net.node(2).address, query, net.now);
   std::vector<gossip::Packet> replies;
   for (const SwimEffect& effect : swim.take_effects()) {
-    const auto* sent = std::get_if<SendPacket>(&effect);
+    const auto* sent = get_if<SendPacket>(&effect);
     if (sent != nullptr && sent->packet.kind == gossip::PacketKind::NameReply) {
       replies.push_back(sent->packet);
     }

@@ -110,7 +110,7 @@ class SwimNet {
     int total = 0;
     for (auto& [port, n] : nodes) {
       for (const auto& [at, effect] : n.log) {
-        const auto* change = std::get_if<MemberChanged>(&effect);
+        const auto* change = get_if<MemberChanged>(&effect);
         total += change != nullptr && change->now.state == state &&
                          (!change->before || change->before->state != state)
                      ? 1
@@ -125,21 +125,21 @@ class SwimNet {
   template <class T>
   static int count_of(const Node& n) {
     return static_cast<int>(std::count_if(n.log.begin(), n.log.end(), [](const auto& entry) {
-      return std::holds_alternative<T>(entry.second);
+      return holds_alternative<T>(entry.second);
     }));
   }
   static NodeName name(const Node& n) { return n.swim->members().self().name(); }
   void drain(Node& n) {
     for (SwimEffect& effect : n.swim->take_effects()) {
-      if (auto* packet = std::get_if<SendPacket>(&effect)) {
+      if (auto* packet = get_if<SendPacket>(&effect)) {
         carry(n, *packet);
-      } else if (auto* start = std::get_if<StartSync>(&effect)) {
+      } else if (auto* start = get_if<StartSync>(&effect)) {
         begin(n, *start);
-      } else if (auto* answer = std::get_if<AnswerSync>(&effect)) {
+      } else if (auto* answer = get_if<AnswerSync>(&effect)) {
         answers_[answer->exchange] = answer->sync;
-      } else if (auto* ping = std::get_if<StartStreamPing>(&effect)) {
+      } else if (auto* ping = get_if<StartStreamPing>(&effect)) {
         stream_ping(n, *ping);
-      } else if (auto* ack = std::get_if<AnswerStreamPing>(&effect)) {
+      } else if (auto* ack = get_if<AnswerStreamPing>(&effect)) {
         stream_acks_[ack->exchange] = ack->packet;
       } else {
         n.log.emplace_back(now, effect);

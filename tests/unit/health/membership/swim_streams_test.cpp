@@ -44,7 +44,7 @@ TEST_F(SwimTest, AStreamAckOfAnotherMemberOrSequenceProvesNothing) {
   swim.hint_unreachable("n3", net.now);
   std::uint32_t sequence = 0;
   for (const SwimEffect& effect : swim.take_effects()) {
-    if (const auto* ping = std::get_if<StartStreamPing>(&effect)) sequence = ping->sequence;
+    if (const auto* ping = get_if<StartStreamPing>(&effect)) sequence = ping->sequence;
   }
   gossip::Packet ack;
   ack.kind = gossip::PacketKind::Ack;
@@ -78,8 +78,8 @@ TEST_F(SwimTest, AStreamPingForAnotherNameIsNotAnswered) {
   swim.on_stream_ping(2, ping, net.now);
   const auto effects = swim.take_effects();
   ASSERT_EQ(effects.size(), 1U);
-  EXPECT_EQ(std::get<AnswerStreamPing>(effects[0]).exchange, 2U);
-  EXPECT_EQ(std::get<AnswerStreamPing>(effects[0]).packet.kind, gossip::PacketKind::Ack);
+  EXPECT_EQ(get<AnswerStreamPing>(effects[0]).exchange, 2U);
+  EXPECT_EQ(get<AnswerStreamPing>(effects[0]).packet.kind, gossip::PacketKind::Ack);
 }
 
 TEST_F(SwimTest, AnIcmpErrorStartsOneProbeOfWhoeverListensThere) {
@@ -94,12 +94,12 @@ TEST_F(SwimTest, AnIcmpErrorStartsOneProbeOfWhoeverListensThere) {
   int relays = 0;
   int streams = 0;
   for (const SwimEffect& effect : swim.take_effects()) {
-    if (const auto* send = std::get_if<SendPacket>(&effect)) {
+    if (const auto* send = get_if<SendPacket>(&effect)) {
       EXPECT_EQ(send->packet.target, "n3");
       pings += send->packet.kind == gossip::PacketKind::Ping ? 1 : 0;
       relays += send->packet.kind == gossip::PacketKind::IndirectPing ? 1 : 0;
     }
-    streams += std::holds_alternative<StartStreamPing>(effect) ? 1 : 0;
+    streams += holds_alternative<StartStreamPing>(effect) ? 1 : 0;
   }
   EXPECT_EQ(pings, 1);
   EXPECT_EQ(relays, 3);
@@ -134,7 +134,7 @@ TEST_F(SwimTest, OurOwnTableReflectedIsNoAnswer) {
     net.now = swim.deadline();
     swim.tick(net.now);
     for (const SwimEffect& effect : swim.take_effects()) {
-      if (const auto* start = std::get_if<StartSync>(&effect)) {
+      if (const auto* start = get_if<StartSync>(&effect)) {
         question = start->sync;
         id = start->id;
       }
@@ -153,7 +153,7 @@ TEST_F(SwimTest, AFailureTellsWhatWasSentAndWhen) {
   ASSERT_TRUE(net.run_until([&] { return net.everywhere("n3", MemberState::Failed); }, 3s));
   const Evidence* evidence = nullptr;
   for (const auto& [at, effect] : net.node(1).log) {
-    const auto* change = std::get_if<MemberChanged>(&effect);
+    const auto* change = get_if<MemberChanged>(&effect);
     if (change != nullptr && change->now.state == MemberState::Suspect) {
       evidence = &change->evidence;
       break;

@@ -76,7 +76,7 @@ TEST_F(SwimTest, AFailureCarriesItsEvidence) {
   ASSERT_TRUE(net.run_until([&] { return net.everywhere("n3", MemberState::Failed); }, 3s));
   for (const int i : {1, 2, 4, 5}) {
     const MemberChanged* last = nullptr;
-    for (const auto& [at, effect] : net.node(i).log) last = std::get_if<MemberChanged>(&effect);
+    for (const auto& [at, effect] : net.node(i).log) last = get_if<MemberChanged>(&effect);
     ASSERT_NE(last, nullptr);
     ASSERT_EQ(last->now.state, MemberState::Failed);
     EXPECT_EQ(last->before->state, MemberState::Suspect);
@@ -167,7 +167,7 @@ TEST_F(SwimTest, ANewcomerWithATakenNameStopsAndTheOldMemberStays) {
   net.run(3s);
   SwimNet::Node& twin = net.node(9);
   ASSERT_EQ(SwimNet::count_of<NameTaken>(twin), 1);
-  EXPECT_EQ(std::get<NameTaken>(twin.log.back().second).other.port, 3);
+  EXPECT_EQ(get<NameTaken>(twin.log.back().second).other.port, 3);
   EXPECT_EQ(twin.swim->deadline(), kNever);
   twin.dead = true;
   EXPECT_EQ(net.node(1).swim->members().at("n3").gossip().port, 3);
@@ -216,7 +216,7 @@ TEST_F(SwimTest, WhoIsBackFromAPartitionGetsNobodyDeclaredFailedOnTheOtherSide) 
     world.cuts.clear();
     world.run(10s);
     for (const auto& [at, effect] : world.node(1).log) {
-      const auto* change = std::get_if<MemberChanged>(&effect);
+      const auto* change = get_if<MemberChanged>(&effect);
       if (change != nullptr && change->now.state == MemberState::Failed)
         wronged += change->now.gossip().port <= world.node(last).address.port ? 1 : 0;
     }
@@ -272,7 +272,7 @@ TEST_F(SwimTest, AFrozenMemberAccusesNobodyOnWakingAndIsBackAtOnce) {
     world.run(5s);
     EXPECT_TRUE(world.all_agree());
     for (const auto& [at, effect] : world.node(3).log) {
-      const auto* change = std::get_if<MemberChanged>(&effect);
+      const auto* change = get_if<MemberChanged>(&effect);
       EXPECT_TRUE(change == nullptr || change->now.state == MemberState::Alive);
     }
     EXPECT_EQ(world.node(3).swim->counters().stalls, 1U);
@@ -300,7 +300,7 @@ TEST_F(SwimTest, AConfirmationThatComesLateEndsTheSuspicionAndIsNoStall) {
   for (const Instant end = net.now + 1500ms; swim.deadline() <= end;) {
     swim.tick(net.now = std::max(net.now, swim.deadline()));
     for (const auto& effect : swim.take_effects()) {
-      const auto* sent = std::get_if<SendPacket>(&effect);
+      const auto* sent = get_if<SendPacket>(&effect);
       if (sent == nullptr || sent->packet.kind != gossip::PacketKind::Ping) continue;
       gossip::Packet ack;
       ack.kind = gossip::PacketKind::Ack;
@@ -367,7 +367,7 @@ gossip::Meta of_a_master() {
 std::vector<LeaderHeard> heard(const SwimNet::Node& n) {
   std::vector<LeaderHeard> all;
   for (const auto& [at, effect] : n.log) {
-    if (const auto* one = std::get_if<LeaderHeard>(&effect)) all.push_back(*one);
+    if (const auto* one = get_if<LeaderHeard>(&effect)) all.push_back(*one);
   }
   return all;
 }
@@ -415,7 +415,7 @@ TEST(SwimLeading, AThousandMembersAreToldAPartAtATime) {
     swim.tick(now);
     std::size_t at_once = 0;
     for (const SwimEffect& effect : swim.take_effects()) {
-      const auto* sent = std::get_if<SendPacket>(&effect);
+      const auto* sent = get_if<SendPacket>(&effect);
       if (sent == nullptr || sent->packet.leads_term == 0) continue;
       EXPECT_EQ(sent->packet.leads_term, 9U);
       EXPECT_TRUE(told.insert(sent->packet.target).second) << "told twice";

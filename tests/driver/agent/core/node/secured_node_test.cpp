@@ -63,19 +63,19 @@ class SecuredNode : public testing::Test {
     for (auto effects = node_->take_effects(); !effects.empty(); effects = node_->take_effects()) {
       std::uint64_t durable = 0;
       for (Effect& effect : effects) {
-        if (const auto* vote = std::get_if<failover::SaveVote>(&effect)) durable = vote->ticket;
-        if (const auto* log = std::get_if<failover::AppendLog>(&effect)) durable = log->ticket;
-        const auto* close = std::get_if<CloseStream>(&effect);
+        if (const auto* vote = get_if<failover::SaveVote>(&effect)) durable = vote->ticket;
+        if (const auto* log = get_if<failover::AppendLog>(&effect)) durable = log->ticket;
+        const auto* close = get_if<CloseStream>(&effect);
         // The others are this node's own, to a coordinator that never answers.
         if (close != nullptr && accepted(close->stream)) closed_.push_back(close->stream);
-        if (const auto* done = std::get_if<WriteDone>(&effect)) done_ = done->result;
-        if (const auto* notice = std::get_if<Notice>(&effect)) lines_.push_back(notice->text);
-        const auto* sent = std::get_if<SendFrame>(&effect);
-        const auto* reply = sent == nullptr ? nullptr : std::get_if<rpc::WriteReply>(&sent->frame);
+        if (const auto* done = get_if<WriteDone>(&effect)) done_ = done->result;
+        if (const auto* notice = get_if<Notice>(&effect)) lines_.push_back(notice->text);
+        const auto* sent = get_if<SendFrame>(&effect);
+        const auto* reply = sent == nullptr ? nullptr : get_if<rpc::WriteReply>(&sent->frame);
         if (reply != nullptr) reply_ = *reply;
-        const auto* read = sent == nullptr ? nullptr : std::get_if<rpc::ReadReply>(&sent->frame);
+        const auto* read = sent == nullptr ? nullptr : get_if<rpc::ReadReply>(&sent->frame);
         if (read != nullptr) read_status_ = read->status;
-        if (std::holds_alternative<AnswerRead>(effect)) read_status_ = 200;
+        if (holds_alternative<AnswerRead>(effect)) read_status_ = 200;
       }
       if (durable != 0) node_->handle(LogDurable{durable}, now_);
     }

@@ -35,8 +35,7 @@ TEST(AsioAddressesTest, TheControlThreadDoesNotAskTheKernelItself) {
   asio::io_context io;
   const auto waits = asio::make_work_guard(io);
   std::string why;
-  AsioAddresses addresses(io,
-                          [&](const Event& event) { why = std::get<AddressChanged>(event).why; });
+  AsioAddresses addresses(io, [&](const Event& event) { why = get<AddressChanged>(event).why; });
   std::thread([&] {
     ASSERT_TRUE(forbid_this_thread_sockets());
     ASSERT_NE(workloads::find_interface("absent0").error().text, kernels_answer);

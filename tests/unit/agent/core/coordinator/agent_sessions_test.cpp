@@ -41,8 +41,8 @@ struct AgentSessionsTest : testing::Test {
   template <class Frame>
   std::ptrdiff_t take_sent() {
     return std::ranges::count_if(std::exchange(effects, {}), [](const CoordinatorEffect& effect) {
-      const auto* send = std::get_if<SendFrame>(&effect);
-      return send != nullptr && std::holds_alternative<Frame>(send->frame);
+      const auto* send = get_if<SendFrame>(&effect);
+      return send != nullptr && holds_alternative<Frame>(send->frame);
     });
   }
 

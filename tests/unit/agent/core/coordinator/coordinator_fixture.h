@@ -37,7 +37,7 @@ struct CoordinatorTest : testing::Test {
   std::vector<T> only() {
     std::vector<T> found;
     for (const CoordinatorEffect& effect : effects) {
-      if (const auto* one = std::get_if<T>(&effect)) found.push_back(*one);
+      if (const auto* one = get_if<T>(&effect)) found.push_back(*one);
     }
     return found;
   }
@@ -45,7 +45,7 @@ struct CoordinatorTest : testing::Test {
   std::vector<T> sent(StreamId stream) {
     std::vector<T> found;
     for (const SendFrame& frame : only<SendFrame>()) {
-      const auto* one = std::get_if<T>(&frame.frame);
+      const auto* one = get_if<T>(&frame.frame);
       if (frame.stream == stream && one != nullptr) found.push_back(*one);
     }
     return found;
@@ -54,7 +54,7 @@ struct CoordinatorTest : testing::Test {
   static std::vector<T> within(const ProposeBatch& batch) {
     std::vector<T> found;
     for (const Command& command : batch.commands) {
-      if (const auto* one = std::get_if<T>(&command.body)) found.push_back(*one);
+      if (const auto* one = get_if<T>(&command.body)) found.push_back(*one);
     }
     return found;
   }

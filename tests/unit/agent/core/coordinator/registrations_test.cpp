@@ -18,7 +18,7 @@ template <class What, class Effects>
 std::vector<What> only(const Effects& effects) {
   std::vector<What> found;
   for (const auto& effect : effects) {
-    if (const auto* what = std::get_if<What>(&effect)) found.push_back(*what);
+    if (const auto* what = get_if<What>(&effect)) found.push_back(*what);
   }
   return found;
 }
@@ -59,7 +59,7 @@ struct Leading : testing::Test {
   static std::size_t reported(const std::vector<Command>& commands) {
     std::size_t count = 0;
     for (const Command& command : commands) {
-      const auto* report = std::get_if<ReportInstances>(&command.body);
+      const auto* report = get_if<ReportInstances>(&command.body);
       if (report != nullptr) count += report->statuses.size();
     }
     return count;

@@ -57,7 +57,7 @@ struct WitnessesTest : CoordinatorTest {
       }
       const auto batch = step();
       for (const SendFrame& sent : only<SendFrame>()) {
-        if (const auto* request = std::get_if<rpc::WitnessRequest>(&sent.frame))
+        if (const auto* request = get_if<rpc::WitnessRequest>(&sent.frame))
           answer(sent.stream, *request);
       }
       if (!batch) continue;
@@ -159,7 +159,7 @@ TEST_F(WitnessesTest, ReportsOfAgentsThatWereNotAskedCountForNothing) {
     step();
     std::set<StreamId> asked;
     for (const SendFrame& sent : only<SendFrame>()) {
-      if (std::holds_alternative<rpc::WitnessRequest>(sent.frame)) asked.insert(sent.stream);
+      if (holds_alternative<rpc::WitnessRequest>(sent.frame)) asked.insert(sent.stream);
     }
     for (const auto& [stream, request] : requests) asked.insert(stream);
     for (const StreamId stream : asked) requests.emplace_back(stream, rpc::WitnessRequest{});
@@ -186,7 +186,7 @@ TEST_F(WitnessesTest, WitnessesThatDiedWithTheNodeAreReplaced) {
   kill(7);
   step();
   for (const SendFrame& sent : only<SendFrame>()) {
-    if (std::holds_alternative<rpc::WitnessRequest>(sent.frame)) power_off(sent.stream);
+    if (holds_alternative<rpc::WitnessRequest>(sent.frame)) power_off(sent.stream);
   }
   ASSERT_EQ(dead.size(), 1 + Witnesses::kAsked);
   pass(2s);
@@ -229,7 +229,7 @@ TEST_F(WitnessesTest, ACoordinatorThatStalledAsksNobody) {
       coordinator.on_heartbeat(stream, {tick, sent.time_since_epoch().count()}, now);
       step();
       for (const SendFrame& frame : only<SendFrame>())
-        EXPECT_FALSE(std::holds_alternative<rpc::WitnessRequest>(frame.frame));
+        EXPECT_FALSE(holds_alternative<rpc::WitnessRequest>(frame.frame));
     }
   }
 }

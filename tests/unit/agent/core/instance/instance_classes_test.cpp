@@ -27,9 +27,9 @@ struct InstanceClassesTest : testing::Test {
 TEST_F(InstanceClassesTest, ADroppedHookIsKilledAndItsAnswerIgnored) {
   InstanceHooks hooks(context, assignment);
   hooks.begin(Hook::PostStart, {}, now + 1s, now);
-  const std::uint64_t id = std::get<RunHook>(effects.at(0)).id;
+  const std::uint64_t id = get<RunHook>(effects.at(0)).id;
   hooks.drop();
-  EXPECT_EQ(std::get<EndHook>(effects.at(1)).id, id);
+  EXPECT_EQ(get<EndHook>(effects.at(1)).id, id);
   hooks.begin(Hook::PreStop, {}, now + 1s, now);
   EXPECT_FALSE(hooks.on({7, id, true, ""}));
   EXPECT_EQ(hooks.on({7, id + 1, true, ""}), Hook::PreStop);
@@ -49,7 +49,7 @@ TEST_F(InstanceClassesTest, ReadinessIsAskedAtTheInstancesPortAndGivesAVerdict) 
   InstanceProbes probes(context, assignment);
   probes.begin(now, false, false, now);
   now = probes.deadline(false);
-  const RunCheck check = std::get<RunCheck>(probes.tick(kRole, now).at(0));
+  const RunCheck check = get<RunCheck>(probes.tick(kRole, now).at(0));
   EXPECT_EQ(std::tuple(check.probe.host, check.probe.port), std::tuple("10.0.0.1", 80));
   CheckEnded answer;
   answer.role = kRole;
@@ -66,7 +66,7 @@ TEST_F(InstanceClassesTest, AStartWaitsUntilItsFilesAreWrittenAndTheirDigestIsSt
   InstanceFiles files(context, assignment, status);
   files.begin(now);
   EXPECT_EQ(files.step({.awaits_start = true}, files.deadline()), InstanceFiles::Action::None);
-  ASSERT_TRUE(std::holds_alternative<WriteFiles>(effects.at(0)));
+  ASSERT_TRUE(holds_alternative<WriteFiles>(effects.at(0)));
   EXPECT_NE(files.why_not_ready(), "");
   FilesWritten done;
   done.written.complete = true;

@@ -45,7 +45,7 @@ struct SupervisorTest : testing::Test {
   std::vector<T> only() {
     std::vector<T> found;
     for (const InstanceEffect& effect : effects) {
-      if (const auto* one = std::get_if<T>(&effect)) found.push_back(*one);
+      if (const auto* one = get_if<T>(&effect)) found.push_back(*one);
     }
     return found;
   }

@@ -52,7 +52,7 @@ struct SupervisorLeases : SupervisorTest {
   bool in_order() {
     const auto at = [&]<class T>(T*) {
       return std::find_if(effects.begin(), effects.end(),
-                          [](const auto& one) { return std::holds_alternative<T>(one); });
+                          [](const auto& one) { return holds_alternative<T>(one); });
     };
     const auto second = at(static_cast<Second*>(nullptr));
     return at(static_cast<First*>(nullptr)) < second && second != effects.end();

@@ -136,7 +136,7 @@ TEST_F(MasterClassesTest, ATokenExpiresByTheCoordinatorsClock) {
   Command command{put, wall};
   const CommandPreparation preparation({options, state, electorate, *options.alerts.document, ""});
   ASSERT_TRUE(preparation.prepare(command, {}, wall + 5min));
-  EXPECT_EQ(std::get<PutToken>(command.body).token.expires, wall + 65min);
+  EXPECT_EQ(get<PutToken>(command.body).token.expires, wall + 65min);
 }
 
 TEST_F(MasterClassesTest, NoOlderNodeIsHandedAnAlertingConfigurationThatItCannotRead) {

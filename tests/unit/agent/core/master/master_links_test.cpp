@@ -12,7 +12,7 @@ struct LinksTest : testing::Test {
   std::vector<T> only() {
     std::vector<T> found;
     for (const LinkEffect& effect : effects) {
-      if (const auto* one = std::get_if<T>(&effect)) found.push_back(*one);
+      if (const auto* one = get_if<T>(&effect)) found.push_back(*one);
     }
     return found;
   }
@@ -60,10 +60,10 @@ TEST_F(LinksTest, TheHelloOfAMasterComesFirstThenWhatWaitedInOrder) {
   take();
   const auto sent = only<SendFrame>();
   ASSERT_EQ(sent.size(), 3U);
-  EXPECT_EQ(std::get<rpc::Hello>(sent[0].frame).purpose, rpc::Purpose::Master);
+  EXPECT_EQ(get<rpc::Hello>(sent[0].frame).purpose, rpc::Purpose::Master);
   for (const raft::Term term : {1U, 2U}) {
-    const auto& message = std::get<rpc::Consensus>(sent[term].frame).message;
-    EXPECT_EQ(std::get<raft::TimeoutNow>(message).term, term);
+    const auto& message = get<rpc::Consensus>(sent[term].frame).message;
+    EXPECT_EQ(get<raft::TimeoutNow>(message).term, term);
   }
   send(3);
   EXPECT_EQ(only<SendFrame>().size(), 1U);
@@ -77,8 +77,8 @@ TEST_F(LinksTest, TheQueueIsShortAndTheOldestIsDropped) {
   take();
   const auto sent = only<SendFrame>();
   ASSERT_EQ(sent.size(), 65U);
-  const auto& last = std::get<rpc::Consensus>(sent.back().frame).message;
-  EXPECT_EQ(std::get<raft::TimeoutNow>(last).term, 99U);
+  const auto& last = get<rpc::Consensus>(sent.back().frame).message;
+  EXPECT_EQ(get<raft::TimeoutNow>(last).term, 99U);
 }
 
 TEST_F(LinksTest, ABrokenStreamIsALossAndIsReopenedWithBackOff) {

@@ -37,7 +37,7 @@ struct LonelyMaster : testing::Test {
     while (now - started <= at_most) {
       for (const MasterEffect& effect : master->take_effects()) {
         const auto* other = std::get_if<Effect>(&effect);
-        const auto* deliver = other == nullptr ? nullptr : std::get_if<alerting::Deliver>(other);
+        const auto* deliver = other == nullptr ? nullptr : get_if<alerting::Deliver>(other);
         if (deliver == nullptr) continue;
         alert = deliver->notification.alerts.at(0).alert;
         return now - started;

@@ -13,16 +13,16 @@ struct RelaysTest : testing::Test {
   std::uint64_t ask(StreamId to) {
     const Effect sent = relays.pass_on({2, 0, {77, "/v1/nodes/n5/logs", "", "secret"}}, "n5", to,
                                        ClusterState{}, Instant{});
-    const auto& frame = std::get<SendFrame>(sent);
-    const auto* read = std::get_if<rpc::Read>(&frame.frame);
+    const auto& frame = get<SendFrame>(sent);
+    const auto* read = get_if<rpc::Read>(&frame.frame);
     if (read == nullptr) return 0;
     EXPECT_EQ(frame.stream, to);
     EXPECT_EQ(read->authorization, "");
     return read->id;
   }
   static ApiResponse told(const Effect& effect) {
-    const auto& frame = std::get<SendFrame>(effect);
-    const auto& reply = std::get<rpc::ReadReply>(frame.frame);
+    const auto& frame = get<SendFrame>(effect);
+    const auto& reply = get<rpc::ReadReply>(frame.frame);
     EXPECT_EQ(frame.stream, 2U);
     EXPECT_EQ(reply.id, 77U);
     return unpacked(reply.status, reply.body);

@@ -41,13 +41,13 @@ struct AgentTest : testing::Test {
   void happen(const Event& event) {
     node->handle(event, now);
     for (Effect& effect : node->take_effects()) {
-      if (const auto* open = std::get_if<OpenStream>(&effect)) stream = open->stream;
-      if (const auto* notice = std::get_if<Notice>(&effect)) lines.push_back(*notice);
-      if (const auto* halt = std::get_if<Halt>(&effect)) ended = halt->exit_code;
-      const auto* sent = std::get_if<SendFrame>(&effect);
+      if (const auto* open = get_if<OpenStream>(&effect)) stream = open->stream;
+      if (const auto* notice = get_if<Notice>(&effect)) lines.push_back(*notice);
+      if (const auto* halt = get_if<Halt>(&effect)) ended = halt->exit_code;
+      const auto* sent = get_if<SendFrame>(&effect);
       if (sent == nullptr) continue;
-      if (std::holds_alternative<Parting>(sent->frame)) ++partings;
-      const auto* said = std::get_if<rpc::Register>(&sent->frame);
+      if (holds_alternative<Parting>(sent->frame)) ++partings;
+      const auto* said = get_if<rpc::Register>(&sent->frame);
       if (said != nullptr) registrations.push_back(*said);
     }
   }

@@ -30,17 +30,17 @@ rpc::WriteReply done(std::uint64_t id) {
 }
 
 Code code_of(const std::optional<Effect>& effect) {
-  return std::get<WriteDone>(effect.value()).result.error().code;
+  return get<WriteDone>(effect.value()).result.error().code;
 }
 bool is_done(const std::optional<Effect>& effect) {
-  return std::get<WriteDone>(effect.value()).result.has_value();
+  return get<WriteDone>(effect.value()).result.has_value();
 }
 
 TEST(Questions, WhatWasAskedIsAnsweredOnce) {
   Questions questions;
   questions.sent(1, 11, write_of(1, "a"), kLater);
   const auto heard = questions.answer(done(1));
-  EXPECT_EQ(std::get<WriteDone>(heard.value()).request, 11U);
+  EXPECT_EQ(get<WriteDone>(heard.value()).request, 11U);
   EXPECT_TRUE(is_done(heard));
   EXPECT_FALSE(questions.answer(done(1)));
   EXPECT_EQ(questions.deadline(), kNever);
@@ -69,7 +69,7 @@ TEST(Questions, AReadEndsWithItsCoordinator) {
   questions.sent(1, 11, rpc::Read{1, "/v1/nodes", ""}, kLater);
   const auto heard = questions.coordinator_lost("gone");
   ASSERT_EQ(heard.size(), 1U);
-  EXPECT_EQ(std::get<ReadDone>(heard[0]).status, 503);
+  EXPECT_EQ(get<ReadDone>(heard[0]).status, 503);
 }
 
 TEST(Questions, ACoordinatorThatDoesNotKnowAnyMoreIsLikeOneThatIsLost) {
@@ -93,8 +93,7 @@ TEST(Questions, AMasterThatIsGoneAtTheSecondTimeWasRemovedAtTheFirst) {
     const auto told = questions.answer(refusal(1, code));
     EXPECT_TRUE(is_done(told));
     const bool removed = change == rpc::MasterChange::Remove;
-    EXPECT_EQ(std::get<WriteDone>(*told).result->text,
-              removed ? "n3 is no master" : "n3 is a master");
+    EXPECT_EQ(get<WriteDone>(*told).result->text, removed ? "n3 is no master" : "n3 is a master");
   }
 }
 
@@ -155,7 +154,7 @@ TEST(Questions, NobodyWaitsForEver) {
   EXPECT_EQ(questions.deadline(), kStart + seconds(1));
   const auto first = questions.tick(kStart + seconds(1));
   ASSERT_EQ(first.size(), 1U);
-  EXPECT_EQ(std::get<ReadDone>(first[0]).status, 504);
+  EXPECT_EQ(get<ReadDone>(first[0]).status, 504);
   EXPECT_TRUE(questions.coordinator_lost("gone").empty());
   const auto second = questions.tick(kLater);
   ASSERT_EQ(second.size(), 1U);

@@ -20,7 +20,7 @@ struct SessionTest : testing::Test {
   std::vector<T> only() {
     std::vector<T> found;
     for (const SessionEffect& effect : effects) {
-      if (const auto* one = std::get_if<T>(&effect)) found.push_back(*one);
+      if (const auto* one = get_if<T>(&effect)) found.push_back(*one);
     }
     return found;
   }
@@ -80,7 +80,7 @@ struct SessionTest : testing::Test {
   std::vector<rpc::Heartbeat> beats() {
     std::vector<rpc::Heartbeat> found;
     for (const SendFrame& sent : only<SendFrame>()) {
-      if (const auto* beat = std::get_if<rpc::Heartbeat>(&sent.frame)) found.push_back(*beat);
+      if (const auto* beat = get_if<rpc::Heartbeat>(&sent.frame)) found.push_back(*beat);
     }
     return found;
   }

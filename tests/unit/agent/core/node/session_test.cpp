@@ -13,7 +13,7 @@ TEST_F(SessionTest, AsksAMasterAtOnceAndSaysHelloFirst) {
   session.on_opened(stream, now);
   take();
   ASSERT_EQ(only<SendFrame>().size(), 1U);
-  EXPECT_TRUE(std::holds_alternative<rpc::Hello>(only<SendFrame>()[0].frame));
+  EXPECT_TRUE(holds_alternative<rpc::Hello>(only<SendFrame>()[0].frame));
 }
 
 TEST_F(SessionTest, RegistersWhereTheCoordinatorIs) {

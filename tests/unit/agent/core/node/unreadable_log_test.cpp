@@ -34,15 +34,15 @@ TEST(UnreadableLog, IsLeftToTheOperator) {
     for (int turn = 0; turn < 100 && !halt; ++turn) {
       std::uint64_t ticket = 0;  // what is to be written is on the disk at once
       for (const Effect& effect : node.take_effects()) {
-        if (const auto* vote = std::get_if<failover::SaveVote>(&effect)) {
+        if (const auto* vote = get_if<failover::SaveVote>(&effect)) {
           ticket = vote->ticket;
           disk.consensus.term = vote->term;
         }
-        if (const auto* log = std::get_if<failover::AppendLog>(&effect)) {
+        if (const auto* log = get_if<failover::AppendLog>(&effect)) {
           ticket = log->ticket;
           std::ranges::copy(log->entries, std::back_inserter(disk.consensus.entries));
         }
-        if (const auto* one = std::get_if<Halt>(&effect)) halt = *one;
+        if (const auto* one = get_if<Halt>(&effect)) halt = *one;
       }
       if (ticket == 0) now = std::max(now, node.deadline());
       node.handle(ticket == 0 ? Event(Tick{}) : Event(LogDurable{ticket}), now);

@@ -22,9 +22,9 @@ struct WitnessTest : testing::Test {
       request.targets.push_back({name, address_of(name), over_tcp});
     witness.on_request(request, now);
     for (const health::SwimEffect& effect : swim.take_effects()) {
-      if (const auto* ping = std::get_if<health::StartStreamPing>(&effect))
+      if (const auto* ping = get_if<health::StartStreamPing>(&effect))
         connections.push_back(ping->sequence);
-      datagrams += std::holds_alternative<health::SendPacket>(effect) ? 1 : 0;
+      datagrams += holds_alternative<health::SendPacket>(effect) ? 1 : 0;
     }
   }
   std::vector<rpc::WitnessReport> after(Duration time) {

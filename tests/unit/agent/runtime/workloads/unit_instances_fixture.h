@@ -48,7 +48,7 @@ struct UnitCopiesTest : testing::Test {
   std::vector<T> ordered() {
     std::vector<T> found;
     for (const UnitOrder& order : orders) {
-      if (const auto* one = std::get_if<T>(&order)) found.push_back(*one);
+      if (const auto* one = get_if<T>(&order)) found.push_back(*one);
     }
     return found;
   }
@@ -56,7 +56,7 @@ struct UnitCopiesTest : testing::Test {
   std::vector<T> told() {
     std::vector<T> found;
     for (const Event& event : events) {
-      if (const auto* one = std::get_if<T>(&event)) found.push_back(*one);
+      if (const auto* one = get_if<T>(&event)) found.push_back(*one);
     }
     return found;
   }

@@ -8,6 +8,7 @@ option(MUSTER_TESTS "build the tests" ON)
 option(MUSTER_PAGE "embed the page that agents serve at /; needs esbuild" ON)
 option(MUSTER_BATCHES "compile sources in batches: all of them sooner, one that changed later" OFF)
 option(MUSTER_PRECOMPILE "precompile the headers of libraries; needs clang" OFF)
+option(MUSTER_WERROR "treat compiler warnings as errors" OFF)
 
 # A compiler cache makes a second clean build cheap; without one nothing else changes.
 find_program(CCACHE_PROGRAM ccache)
@@ -69,7 +70,7 @@ endif()
 # Warnings are for our own code only: libraries come in as system headers.
 add_library(muster_options INTERFACE)
 target_compile_options(muster_options INTERFACE -Wall -Wextra -Wpedantic -Wconversion -Wshadow
-                                                -Werror)
+                                                $<$<BOOL:${MUSTER_WERROR}>:-Werror>)
 if(MUSTER_BATCHES)  # as if each source were the main file and saw no other: builds without it check
   target_compile_options(muster_options INTERFACE -Wno-shadow
                                                   $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
@@ -139,7 +140,6 @@ endfunction()
 function(muster_batches target)
   if(MUSTER_BATCHES)
     set_property(GLOBAL APPEND PROPERTY MUSTER_BATCHED_TARGETS ${target})
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
   endif()
 endfunction()
 
@@ -150,15 +150,15 @@ function(muster_assign_batches)
   foreach(target IN LISTS targets)
     get_target_property(sources ${target} SOURCES)
     string(APPEND lines "${target};${sources}\n")
+    set_property(TARGET ${target} PROPERTY SOURCES)
   endforeach()
   file(WRITE ${PROJECT_BINARY_DIR}/batched_sources.txt "${lines}")
-  execute_process(COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/batches.py
+  execute_process(COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/batches.py ${PROJECT_BINARY_DIR}/batches
                   INPUT_FILE ${PROJECT_BINARY_DIR}/batched_sources.txt
                   OUTPUT_VARIABLE places OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   foreach(place IN LISTS places)
-    string(REGEX MATCH "^([^=]+)=([0-9]+)=(.+)$" place ${place})
-    set_source_files_properties(${CMAKE_MATCH_3} TARGET_DIRECTORY ${CMAKE_MATCH_1}
-                                PROPERTIES UNITY_GROUP ${CMAKE_MATCH_2})
+    string(REGEX MATCH "^([^=]+)=(.+)$" place ${place})
+    target_sources(${CMAKE_MATCH_1} PRIVATE ${CMAKE_MATCH_2})
   endforeach()
 endfunction()
 

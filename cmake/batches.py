@@ -1,13 +1,17 @@
 #!/usr/bin/env python3
-"""Which sources can be compiled as one?
+"""Groups C++ sources into batches that compile as one unit.
 
-Reads a line "TARGET;SOURCE;..." for each target and prints the CMake list "TARGET=BATCH=SOURCE;...".
-A source that has to stay alone is left out.
+    batches.py DIRECTORY
 
-Most of the time that a compiler needs goes into headers, and sources of one batch read them once. But
-what each keeps for itself in an unnamed namespace is then seen by all, so sources that would
-misunderstand each other are kept apart. Names are found by the layout that clang-format gives:
-whatever a namespace declares begins its line. What escapes that is an error of the compiler.
+Reads a line "TARGET;SOURCE;..." for each target, writes the batches to DIRECTORY/TARGET/, and prints the CMake list
+"TARGET=FILE;..." of the files to compile instead.
+
+Most of a compiler's time goes into headers and templates, and a batch pays for them once. But its sources also see
+each other's unnamed namespaces. A macro gives such a private name a unique suffix where that is safe. Sources whose
+names still conflict go into different batches.
+
+Names are found by the layout that clang-format gives: every declaration in a namespace begins its line. A conflict
+that this misses is a compile error.
 """
 from __future__ import annotations
 
@@ -15,7 +19,7 @@ import functools
 import pathlib
 import re
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SOURCES_MAX = 40  # each batch costs as much as ten sources, but a changed source recompiles its whole batch
@@ -23,12 +27,17 @@ WORD = r"[A-Za-z_]\w*"
 TYPE = re.compile(rf"(?:struct|class|enum class|enum|union|concept)\s+({WORD})")
 OTHER = re.compile(rf"[^=({{]*?\b({WORD})(?:\[[^\]]*\])*\s*(?:[=({{;]|$)")
 PREFIX = re.compile(r"(?:\[\[nodiscard\]\] |inline |template <.*> )+")
+NO_CODE = re.compile(r"""//.*|R"(\w*)\((?s:.*?)\)\1"|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\])'""")
+FOUND_BY_LIBRARIES = ("operator", "PrintTo", "to_json", "from_json", "swap", "begin", "end", "get")
 NO_DECLARATION = ("template", "using", "namespace", "TEST", "INSTANTIATE", "static_assert", "}", "#")
 
 
 @dataclass(frozen=True)
 class Source:
     name: str
+    includes: list[str]
+    words: frozenset[str]  # all its identifiers
+    renamable: frozenset[str]  # private names that a macro can replace without reaching anything else
     own: frozenset[str]  # what its unnamed namespaces declare
     aliases: dict[str, str]  # by name: the whole using-declaration
     used: frozenset[str]  # what it calls, builds or reads without saying of whom
@@ -37,6 +46,11 @@ class Source:
     visible: frozenset[str]  # what those headers of the project declare
     folder: str
     engine: bool  # of consensus: `./run sim mutants` links another one in its place, which must replace it whole
+
+    def renamed(self) -> Source:
+        """The source as others see it when its renamable names are unique."""
+        return replace(self, own=self.own - self.renamable, used=self.used - self.renamable,
+                       aliases={name: text for name, text in self.aliases.items() if name not in self.renamable})
 
     def hides_from(self, other: Source) -> bool:
         """Would `other` take one of these names for another thing than it does alone?"""
@@ -54,7 +68,7 @@ class Source:
 def declared(lines: list[str]) -> frozenset[str]:
     names = set(re.findall(r"\bk[A-Z]\w*", "".join(
         re.findall(r"^enum \w[^{]*{([^}]*)}", "\n".join(lines), re.MULTILINE))))
-    for line in (PREFIX.sub("", one) for one in lines):
+    for line in (PREFIX.sub("", one) for one in lines if one[:1] not in " /"):
         if re.match(r"[A-Za-z_]", line) and not line.startswith(NO_DECLARATION):
             found = TYPE.match(line) or OTHER.match(line)
             names.update(found.groups() if found else ())
@@ -68,43 +82,71 @@ def unnamed(text: str) -> list[str]:
 
 
 @functools.cache
+def text_of(name: str) -> str:
+    """Empty for a file that the build generates."""
+    path = ROOT / name
+    return path.read_text(encoding="utf-8") if path.exists() else ""
+
+
+def includes_of(name: str) -> list[str]:
+    """What a file includes, as <library> or as "path". A header in the same folder gets its path from the root."""
+    folder = pathlib.Path(name).parent
+    return [f'"{folder / one[1:-1]}"' if one[0] == '"' and "/" not in one and text_of(str(folder / one[1:-1])) else one
+            for one in re.findall(r'\n#include ([<"][^>"]+[>"])', "\n" + text_of(name))]
+
+
+@functools.cache
 def headers_of(name: str) -> frozenset[str]:
     """The project's headers that a file includes, and those that they include."""
-    path = ROOT / name
-    direct = re.findall(r'^#include "([^"]+)"', path.read_text(encoding="utf-8"),
-                        re.MULTILINE) if path.exists() else []
+    direct = [one[1:-1] for one in includes_of(name) if one[0] == '"']
     return frozenset(direct).union(*(headers_of(one) for one in direct))
 
 
 @functools.cache
 def libraries_of(name: str) -> frozenset[str]:
     """By the first word of each library's header, as in <asio/ip/tcp.hpp>; what C and C++ have is cheap."""
-    path = ROOT / name
-    text = path.read_text(encoding="utf-8") if path.exists() else ""
-    return frozenset(re.findall(r"^#include <(\w+)[\w/]*\.hpp>", text, re.MULTILINE))
+    return frozenset(re.findall(r"#include <(\w+)[\w/]*\.hpp>", text_of(name)))
 
 
 @functools.cache
 def names_of(header: str) -> frozenset[str]:
     """What one of the project's headers declares."""
-    path = ROOT / header
-    return declared(path.read_text(encoding="utf-8").split("\n")) if path.exists() else frozenset()
+    return declared(text_of(header).split("\n"))
+
+
+def identifiers(text: str) -> frozenset[str]:
+    return frozenset(re.findall(WORD, NO_CODE.sub(" ", text)))
+
+
+@functools.cache
+def words_of(header: str) -> frozenset[str]:
+    return identifiers(text_of(header))
+
+
+def renamable(names: frozenset[str], text: str, headers: frozenset[str]) -> frozenset[str]:
+    """Those private names whose every occurrence in the source refers to something that the source declares."""
+    code = NO_CODE.sub(" ", text)
+    members = re.findall(rf"(?:\.|->|::)\s*({WORD})", code)
+    test_names = re.findall(rf"^(?:TEST|INSTANTIATE)\w*\(\s*({WORD}),\s*({WORD})", code, re.MULTILINE)
+    return names.difference(members, FOUND_BY_LIBRARIES, *test_names, *(words_of(one) for one in headers))
 
 
 def read(name: str) -> Source | None:
     """None: it has to stay alone."""
-    text = pathlib.Path(name).read_text(encoding="utf-8")
+    path = pathlib.Path(name).resolve().relative_to(ROOT)
+    text = text_of(str(path))
     if re.search(r"^#define", text, re.MULTILINE):
         return None  # a macro reaches into whatever follows
     code = re.sub(r"//.*", "", text)
     aliases = {one[2] or one[3]: one[0] for one in re.finditer(
         rf"^using (?:([\w:]+::)({WORD})|({WORD}) =[^;]*);", code, re.MULTILINE)}
-    path = pathlib.Path(name).resolve().relative_to(ROOT)
-    used = re.findall(rf"(?<![\w.>:])(k[A-Z]\w*|{WORD}(?=\s*[({{<]))", code)
+    used = re.findall(rf"(?<![\w.>:])(k[A-Z]\w*|{WORD}\b(?=\s*[({{<]))", code)
     known = headers_of(str(path)) | {str(path)}
     folder = path.parts[2] if path.parts[0] == "tests" else path.parts[0]  # tests/unit/agent/..., agent/...
     headers = frozenset(one for one in known if one.startswith((f"{folder}/", "tests/")))
-    return Source(name, declared(unnamed(text)), aliases, frozenset(used), headers,
+    own = declared(unnamed(text))
+    return Source(name, includes_of(str(path)), identifiers(text),
+                  renamable(own.union(aliases), text, headers_of(str(path))), own, aliases, frozenset(used), headers,
                   libraries=frozenset().union(*(libraries_of(one) for one in known)),
                   visible=frozenset().union(*(names_of(one) for one in headers)),
                   folder=str(path.parent), engine=path.name.startswith("raft_"))
@@ -132,13 +174,45 @@ def batches(sources: list[Source]) -> list[list[Source]]:
     return found
 
 
+def batch_text(batch: list[Source]) -> str:
+    """Includes each source between the macros that rename its private names."""
+    lines = []
+    in_headers = frozenset().union(*(words_of(header) for one in batch for header in one.headers))
+    for number, source in enumerate(sorted(batch, key=lambda one: one.name)):
+        taken = in_headers.union(*(other.words for other in batch if other is not source))
+        names = sorted(source.renamable & taken)
+        if names:  # the macros must not reach its headers
+            lines += [f"#include {one}" for one in source.includes]
+        lines += [f"#define {name} {name}_in_{number}" for name in names]
+        lines.append(f'#include "{source.name}"')
+        lines += [f"#undef {name}" for name in names]
+    return "\n".join([*lines, ""])
+
+
+def write_batches(names: list[str], directory: pathlib.Path) -> list[str]:
+    """Returns the files to compile. An unchanged batch keeps its time stamp."""
+    sources = {name: read(name) for name in names}
+    files = [name for name, source in sources.items() if source is None]
+    directory.mkdir(parents=True, exist_ok=True)
+    for number, batch in enumerate(batches([one.renamed() for one in sources.values() if one is not None])):
+        if len(batch) < 2:
+            files += [one.name for one in batch]
+            continue
+        file, text = directory / f"batch_{number}.cpp", batch_text(batch)
+        if not file.exists() or file.read_text(encoding="utf-8") != text:
+            file.write_text(text, encoding="utf-8")
+        files.append(str(file))
+    for file in directory.iterdir():
+        if str(file) not in files:
+            file.unlink()
+    return files
+
+
 def main() -> None:
     places: list[str] = []
     for line in sys.stdin.read().splitlines():
         target, *names = line.split(";")
-        sources = [source for name in names if (source := read(name)) is not None]
-        places += (f"{target}={number}={one.name}" for number, batch in enumerate(batches(sources))
-                   if len(batch) > 1 for one in batch)
+        places += (f"{target}={file}" for file in write_batches(names, pathlib.Path(sys.argv[1], target)))
     print(";".join(places))
 
 

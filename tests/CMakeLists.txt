@@ -11,7 +11,6 @@ foreach(warning array-bounds free-nonheap-object maybe-uninitialized nonnull res
 endforeach()
 if(MUSTER_PRECOMPILE)
   set(MUSTER_TEST_OPTIONS -O0)
-  add_compile_options(-w)  # the warnings that count for tests are those of g++, in the other presets
 endif()
 
 # tests/unit/<room>/<file>_test.cpp: virtual time, no IO, links the pure half of the folder.
@@ -57,9 +56,9 @@ add_dependencies(driver_workloads output_relay)
 target_compile_definitions(driver_workloads PRIVATE OUTPUT_RELAY="$<TARGET_FILE:output_relay>")
 target_compile_definitions(driver_collector PRIVATE FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/fixtures")
 # The examples are read where they lie; __FILE__ may be relative to a directory of the compiler's.
-set_source_files_properties(
-  driver/agent/config/yaml_config_test.cpp driver/workloads/spec/yaml_workload_test.cpp
-  PROPERTIES COMPILE_DEFINITIONS EXAMPLES="${PROJECT_SOURCE_DIR}/systemd")
+foreach(target driver_agent driver_workloads)
+  target_compile_definitions(${target} PRIVATE EXAMPLES="${PROJECT_SOURCE_DIR}/systemd")
+endforeach()
 # The built-in rules are held against Prometheus' own.
 target_compile_definitions(driver_agent PRIVATE PROMETHEUS_RULES="${PROJECT_SOURCE_DIR}/dashboards/prometheus")
 # The table of roles is held against the routes.
@@ -203,6 +202,7 @@ set_target_properties(other-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_
 # The client that loads masters, muster's and others', in ./run bench masters.
 file(GLOB sources CONFIGURE_DEPENDS bench/load*.cpp)
 add_executable(muster-load ${sources} ${PROJECT_SOURCE_DIR}/agent/net/posix_clock.cpp)
+muster_batches(muster-load)
 target_link_libraries(muster-load PRIVATE agent_core base health identity OpenSSL::SSL)
 # GCC 12 takes Asio's frames of coroutines for mismatched where -fsanitize=address is on.
 target_compile_options(muster-load PRIVATE -Wno-mismatched-new-delete)
@@ -258,6 +258,11 @@ set(template_libraries configuration_core)
 set(template_drivers ${PROJECT_SOURCE_DIR}/configuration/mustache_render.cpp)
 set(web_config_drivers ${PROJECT_SOURCE_DIR}/agent/config/posix_file_stamp.cpp
                        ${PROJECT_SOURCE_DIR}/agent/config/yaml_web_config.cpp)
+if(NOT MUSTER_FUZZ)
+  add_library(replay_main OBJECT fuzz/replay_main.cpp)
+  target_link_libraries(replay_main PRIVATE muster_options)
+  target_compile_options(replay_main PRIVATE ${MUSTER_TEST_OPTIONS})
+endif()
 file(GLOB sources CONFIGURE_DEPENDS fuzz/*_fuzz.cpp)
 foreach(source IN LISTS sources)
   get_filename_component(fuzzer ${source} NAME_WE)
@@ -273,8 +278,8 @@ foreach(source IN LISTS sources)
     target_link_libraries(${fuzzer} PRIVATE ${libraries})
     target_link_options(${fuzzer} PRIVATE -fsanitize=fuzzer)
   else()
-    add_executable(replay_${name} ${parts} fuzz/replay_main.cpp)
-    target_link_libraries(replay_${name} PRIVATE ${libraries})
+    add_executable(replay_${name} ${parts})
+    target_link_libraries(replay_${name} PRIVATE replay_main ${libraries})
     target_compile_options(replay_${name} PRIVATE ${MUSTER_TEST_OPTIONS})
     add_test(NAME fuzz.${name}
              COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${name})
@@ -282,7 +287,23 @@ foreach(source IN LISTS sources)
   endif()
 endforeach()
 if(NOT MUSTER_FUZZ)
-  add_executable(fuzz_seeds fuzz/seeds.cpp fuzz/seeds_collectors.cpp fuzz/seeds_metrics.cpp)
+  file(GLOB sources CONFIGURE_DEPENDS fuzz/seeds*.cpp)
+  add_executable(fuzz_seeds ${sources})
+  muster_batches(fuzz_seeds)
   target_link_libraries(fuzz_seeds PRIVATE agent_core collector health identity)
   target_compile_options(fuzz_seeds PRIVATE ${MUSTER_TEST_OPTIONS})
 endif()
+
+# `./run test` builds tests in two presets. The tests with the label `sim` need optimized code, or they take hours.
+# Every other target of this file is built without optimization, which compiles sooner.
+set(simulators muster-sim sim_tests muster-property)
+add_custom_target(sim-tests DEPENDS ${simulators})
+add_custom_target(other-tests DEPENDS muster)
+get_directory_property(targets BUILDSYSTEM_TARGETS)
+list(REMOVE_ITEM targets ${simulators} sim_world sim-tests other-tests)
+foreach(target IN LISTS targets)
+  get_target_property(excluded ${target} EXCLUDE_FROM_ALL)
+  if(NOT excluded)
+    add_dependencies(other-tests ${target})
+  endif()
+endforeach()

@@ -19,7 +19,8 @@ import cluster as harness  # noqa: E402
 import shared  # noqa: E402
 import used  # noqa: E402
 
-FILES = ("run_script_test", "test_bad_input", "test_web_config", "test_workloads", "test_units", "test_agent",
+FILES = ("run_script_test", "build_test",
+         "test_bad_input", "test_web_config", "test_workloads", "test_units", "test_agent",
          "test_commands", "test_restarts", "test_ladder", "test_placement", "test_forgotten", "test_released",
          "test_processes", "test_limits", "test_containers", "test_podman", "test_failover", "test_alerts",
          "test_probes", "test_busy", "test_kernels", "test_silences", "test_metrics", "test_hung_mount",
@@ -47,6 +48,7 @@ FILES = ("run_script_test", "test_bad_input", "test_web_config", "test_workloads
 class Result(unittest.TextTestResult):
     """One line a test, with its duration, as it ends."""
 
+    total = 0
     began = time.monotonic()  # of what fails before the first test
 
     def startTest(self, test):
@@ -55,12 +57,17 @@ class Result(unittest.TextTestResult):
 
     def line(self, word, test):
         seconds = time.monotonic() - self.began
-        self.stream.writeln(f"{word:<5} {seconds:6.2f} s  {test.id()}")
+        count = f"[{self.testsRun}/{self.total}] " if word == "ok" else ""  # ./run shows these as progress
+        self.stream.writeln(f"{count}{word:<5} {seconds:6.2f} s  {test.id()}")
         self.stream.flush()
 
     def addSuccess(self, test):
         unittest.TestResult.addSuccess(self, test)
         self.line("ok", test)
+
+    def addSkip(self, test, reason):
+        unittest.TestResult.addSkip(self, test, reason)
+        self.stream.writeln(f"skipped: {test.id()}: {reason}")
 
     def addError(self, test, err):
         unittest.TestResult.addError(self, test, err)
@@ -97,7 +104,7 @@ def last_lines(text):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--binaries", help="where muster and muster-hello lie")
-    parser.add_argument("--counts", help="file for the two numbers")
+    parser.add_argument("--counts", help="file for the numbers of passed, failed and skipped tests")
     parser.add_argument("--failures", help="file for what failed, in short")
     parser.add_argument("--list", action="store_true", help="print the tests' names only")
     parser.add_argument("words", nargs="*")
@@ -112,6 +119,7 @@ def main():
     if options.list:
         print("\n".join(test.id() for test in chosen))
         return 0
+    Result.total = len(chosen)
     try:
         runner = unittest.TextTestRunner(stream=sys.stdout, resultclass=Result, verbosity=0)
         result = runner.run(unittest.TestSuite(chosen))
@@ -131,7 +139,7 @@ def main():
     failed = len(broken) + len(findings)
     passed = max(0, result.testsRun - len(broken) - skipped)
     if options.counts:
-        pathlib.Path(options.counts).write_text(f"{passed} {failed}\n")
+        pathlib.Path(options.counts).write_text(f"{passed} {failed} {skipped}\n")
     left_out = f", {skipped} skipped" if skipped else ""
     print(f"{passed} passed, {failed} failed{left_out}", flush=True)
     return 1 if failed or not chosen else 0

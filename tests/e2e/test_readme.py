@@ -35,8 +35,7 @@ def steps(text):
 
 class SingleNode(unittest.TestCase):
     # `./run test` builds and runs this file, the demo has a test below, and tests/systemd installs the package.
-    RUN_ELSEWHERE = ("./run build && PATH=$PWD/build/release:$PATH", "./run demo", "./run test",
-                     "./run package && sudo apt install ./build/muster_*.deb")
+    RUN_ELSEWHERE = ("./run demo", "./run test", "./run package && sudo apt install ./build/muster_*.deb")
 
     def follow(self, text):
         """What the commands of `text` print, run in one shell."""
@@ -48,7 +47,10 @@ class SingleNode(unittest.TestCase):
         self.addCleanup(machine.close)
         own = [step for step in steps(text) if step[0].split("  #")[0].strip() not in self.RUN_ELSEWHERE]
         # Without the trap, the agent keeps the output open after a failed command, and hides it behind a timeout.
-        script = ["set -ex", "trap 'kill %1' ERR", *(command for command, _ in own), "wait %1"]
+        script = ["set -ex", "trap 'kill %1' ERR", *(command for command, _ in own), "wait %1",
+                  '[ "$(command -v muster)" = "$PWD/build/quick/muster" ]']
+        (directory / "build").mkdir()
+        (directory / "build/quick").symlink_to(harness.binary("muster", "MUSTER_BINARY").parent)
         (directory / "steps").write_text("\n".join(script))
         output = machine.shell(f"cd {directory} && TMPDIR={directory} bash steps && ! pgrep -f 'slee[p] 1h|http[.]server'",
                                timeout=60)

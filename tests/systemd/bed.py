@@ -133,5 +133,7 @@ def main():
     """Runs the tests of the file that calls it and sums them up."""
     result = unittest.main(verbosity=2, exit=False).result
     failed = len(result.failures) + len(result.errors)
-    print(f"{max(0, result.testsRun - failed)} passed, {failed} failed")
+    for test, reason in result.skipped:
+        print(f"skipped: {test.id()}: {reason}")
+    print(f"{max(0, result.testsRun - failed - len(result.skipped))} passed, {failed} failed")
     sys.exit(failed > 0)

@@ -1,0 +1,228 @@
+#!/usr/bin/env python3
+"""Runs the linters on the files that they apply to. `./run check` calls it.
+
+    lint.py scripts                        flake8, mypy and shellcheck
+    lint.py sources BUILD [REVISION | all] clang-tidy, and each header compiled alone
+
+`sources` covers the product's files that differ from REVISION, by default the last release. BUILD is a configured
+build directory that compiles each source separately. Files that existed in the first release, under any name, get
+only the compiler's warnings.
+"""
+from __future__ import annotations
+
+import concurrent.futures
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+import batches
+
+ROOT = batches.ROOT
+FIRST_RELEASE = "2e9f99a"
+LAST_RELEASE = "90484a98"
+EXCEPTIONS = "cmake/lint_exceptions.txt"
+FINDING = re.compile(r"^(/.+?):(\d+):\d+: (?:error|warning): (.*?) \[([\w.,-]+)\]$", re.MULTILINE)
+# clang-tidy refuses to run without a check of its own.
+WARNINGS_ONLY = "--checks=-*,clang-diagnostic-*,misc-unused-alias-decls"
+# Asio 1.22 does not detect coroutines when clang is used with libstdc++.
+CLANG_FLAGS = ("-DASIO_HAS_CO_AWAIT", "-DASIO_HAS_STD_COROUTINE", "-Wno-unknown-warning-option",
+               "-Wno-unused-command-line-argument")
+# The static analyzer explores each function up to a number of nodes. Its default costs about 40 s per source, so many
+# sources share a budget. All other checks are complete for any number of files.
+ANALYZER_NODES_DEFAULT = 225_000
+ANALYZER_NODES_LEAST = 20_000
+ANALYZER_NODES_BUDGET = 3_000_000
+
+
+def git(*arguments: str) -> list[str]:
+    return subprocess.run(["git", "-c", "core.quotePath=false", *arguments], cwd=ROOT, check=True, text=True,
+                          stdout=subprocess.PIPE).stdout.splitlines()
+
+
+def is_commit(revision: str) -> bool:
+    return shutil.which("git") is not None and subprocess.run(
+        ["git", "cat-file", "-e", f"{revision}^{{commit}}"], cwd=ROOT, capture_output=True, check=False).returncode == 0
+
+
+def files_since(revision: str | None) -> set[str]:
+    """The files that differ from a revision, committed or not. All files for None."""
+    known = git("diff", "--name-only", revision, "--") if revision else git("ls-files")
+    return {name for name in known + git("ls-files", "--others", "--exclude-standard") if (ROOT / name).is_file()}
+
+
+def old_files() -> set[str]:
+    """Today's names of the first release's files."""
+    old = set(git("ls-tree", "-r", "--name-only", FIRST_RELEASE))
+    moves = ("-M", "-l0", "--name-status", "--diff-filter=RD")
+    for line in git("log", "--reverse", "--format=", *moves, f"{FIRST_RELEASE}..") + git("diff", *moves, "HEAD"):
+        _, before, *after = line.split("\t")
+        if before in old:
+            old.remove(before)
+            old.update(after)
+    return old
+
+
+def succeeds(*command: str) -> bool:
+    return subprocess.run(command, cwd=ROOT, check=False).returncode == 0
+
+
+def lint_scripts() -> bool:
+    """Tests need no type annotations."""
+    new = sorted(files_since(None) - old_files())
+    python = [name for name in new if name.endswith(".py")]
+    commands = ((("flake8", "--max-line-length", "120"), python),
+                (("mypy", "--strict", "--follow-imports=silent", "--cache-dir=/dev/null"),
+                 [name for name in python if not name.startswith("tests/")]),
+                (("shellcheck",), [name for name in new if name.endswith(".sh")]))
+    return all([succeeds(*command, *files) for command, files in commands if files])
+
+
+# --- exceptions ---
+
+def parse_exceptions(lines: Iterable[str]) -> set[str]:
+    return {line for line in lines if line and not line.startswith("#")}
+
+
+def added_exceptions(exceptions: set[str]) -> set[str]:
+    """Those that some earlier version of the list did not have."""
+    commits = git("log", "--format=%H", "--diff-filter=AM", "--", EXCEPTIONS)
+    return {one for commit in commits for one in exceptions - parse_exceptions(git("show", f"{commit}:{EXCEPTIONS}"))}
+
+
+# --- clang-tidy ---
+
+@dataclass(frozen=True)
+class Job:
+    """Files that one run of clang-tidy reads."""
+    files: tuple[str, ...]
+    flags: tuple[str, ...]
+    old: bool
+
+
+@dataclass(frozen=True)
+class Finding:
+    key: str  # as in the list of exceptions: it has no line number
+    text: str
+
+
+def compile_flags(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
+    """By source. The product's own target comes before any test that compiles a source again."""
+    flags: dict[str, tuple[str, ...]] = {}
+    for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
+        words = [word.replace("-Werror", "-Wno-error") for word in shlex.split(entry["command"])]
+        first = next(at for at, word in enumerate(words) if word.startswith("-"))
+        flags.setdefault(os.path.relpath(entry["file"], ROOT), (*words[first:words.index("-o")], *CLANG_FLAGS))
+    return flags
+
+
+def plan_jobs(files: set[str], old: set[str], flags: dict[str, tuple[str, ...]]) -> list[Job]:
+    """A batch costs little more than one source, because most of the time goes into the libraries' headers."""
+    groups: dict[tuple[str, tuple[str, ...], bool], list[str]] = {}
+    for name in sorted(files):
+        groups.setdefault((name.split("/")[0], flags.get(name, flags["agent/main.cpp"]), name in old), []).append(name)
+    analyzed = sum(name.endswith(".cpp") for name in files - old)
+    nodes = max(ANALYZER_NODES_LEAST, min(ANALYZER_NODES_DEFAULT, ANALYZER_NODES_BUDGET // max(1, analyzed)))
+    depth = ("-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={nodes}")
+    jobs = []
+    for (_, options, is_old), names in groups.items():
+        sources = {name: batches.read(str(ROOT / name)) for name in names if name.endswith(".cpp")}
+        together = batches.batches([one for one in sources.values() if one is not None])
+        parts = [[os.path.relpath(one.name, ROOT) for one in batch] for batch in together]
+        parts += [[name] for name, source in sources.items() if source is None]
+        parts.append([name for name in names if name.endswith(".h")])
+        jobs += [Job(tuple(part), options + depth, is_old) for part in parts if part]
+    return sorted(jobs, key=lambda job: -len(job.files))
+
+
+def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], bool]:
+    """The findings with their files, and whether the unit compiled.
+
+    The sources are copied into the unit, not included: the analyzer and some checks skip included files.
+    """
+    owners: list[tuple[str, int]] = []  # the file and line of each line of the unit
+    lines: list[str] = []
+    for name in job.files:
+        own = [f'#include "{name}"'] if name.endswith(".h") else batches.text_of(name).split("\n")
+        owners += [(name, number) for number in range(1, len(own) + 1)]
+        lines += own
+    unit.write_text("\n".join(lines), encoding="utf-8")
+    headers = "|".join(re.escape(f"/{name}") for name in job.files if name.endswith(".h"))
+    command = [shutil.which("clang-tidy-14") or "clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy",
+               f"--header-filter=({headers or '^'})$", *([WARNINGS_ONLY] if job.old else [])]
+    done = subprocess.run([*command, unit, "--", *job.flags], text=True, capture_output=True, check=False)
+    found = []
+    for path, line, message, checks in FINDING.findall(done.stdout):
+        name, number = owners[int(line) - 1] if path == str(unit) else (os.path.relpath(path, ROOT), int(line))
+        check = checks.split(",")[0]
+        found.append((name, Finding(f"{name}: {message} [{check}]", f"{name}:{number}: {message} [{check}]")))
+    if done.returncode != 0 and not found:
+        return [(job.files[0], Finding("", f"clang-tidy failed on {job.files[0]}: {done.stdout}{done.stderr}"))], False
+    return found, "[clang-diagnostic-error]" not in done.stdout
+
+
+def findings_of(job: Job, unit: pathlib.Path) -> list[Finding]:
+    """Only what a file shows alone counts: in a batch, it also sees the private names of other files."""
+    found, compiled = run_tidy(job, unit)
+    if len(job.files) > 1:
+        named = {name for name, _ in found}
+        suspects = named if compiled and named <= set(job.files) else set(job.files)
+        found = [one for name in sorted(suspects) for one in run_tidy(Job((name,), job.flags, job.old), unit)[0]]
+    return [finding for _, finding in found]
+
+
+def tidy(files: set[str], build: pathlib.Path) -> bool:
+    exceptions = parse_exceptions(batches.text_of(EXCEPTIONS).splitlines())
+    excepted = {one.split(":")[0] for one in exceptions}
+    files = files | {name for name in excepted if (ROOT / name).exists()}
+    jobs = plan_jobs(files, old_files(), compile_flags(build))
+    print(f"check: clang-tidy on {len(files)} files in {len(jobs)} batches", flush=True)
+    (build / "lint").mkdir(exist_ok=True)
+    units = [build / f"lint/batch_{number}.cpp" for number in range(len(jobs))]
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        findings = {finding for some in pool.map(findings_of, jobs, units) for finding in some}
+    problems = sorted(finding.text for finding in findings if finding.key not in exceptions)
+    problems += [f"{EXCEPTIONS}: remove this line, because the finding is gone: {one}"
+                 for one in sorted(exceptions - {finding.key for finding in findings})]
+    problems += [f"{EXCEPTIONS}: the list may only shrink, so fix this finding: {one}"
+                 for one in sorted(added_exceptions(exceptions))]
+    for problem in problems:
+        print(problem)
+    return not problems
+
+
+def headers_compile_alone(files: set[str], build: pathlib.Path) -> bool:
+    listed = subprocess.run(["ninja", "-C", build, "-t", "targets", "all"], check=True, text=True,
+                            stdout=subprocess.PIPE).stdout
+    targets = [found[1] for found in re.finditer(r"^(.*_verify_interface_header_sets/(.*)\.cxx\.o): ", listed,
+                                                 re.MULTILINE) if found[2] in files]
+    print(f"check: {len(targets)} headers compile alone", flush=True)
+    return not targets or succeeds("ninja", "-C", str(build), "--quiet", "-k", "0", *targets)
+
+
+def lint_sources(build: pathlib.Path, revision: str) -> bool:
+    if revision != "all" and not is_commit(revision):
+        sys.exit(f"check: '{revision}' is not a commit of this clone")
+    folders = {room["room"].split("/")[0] for room in json.loads(batches.text_of("cmake/rooms.json"))["rooms"]}
+    files = {name for name in files_since(None if revision == "all" else revision)
+             if name.split("/")[0] in folders and name.endswith((".h", ".cpp"))}
+    return all([headers_compile_alone(files, build), tidy(files, build)])
+
+
+def main(arguments: list[str]) -> bool:
+    if not is_commit(FIRST_RELEASE):
+        print(f"skipped: the linters of {arguments[0]}: they need a clone with the history back to {FIRST_RELEASE}")
+        return True
+    if arguments == ["scripts"]:
+        return lint_scripts()
+    return lint_sources(pathlib.Path(arguments[1]).resolve(), arguments[2] if arguments[2:] else LAST_RELEASE)
+
+
+if __name__ == "__main__":
+    sys.exit(0 if main(sys.argv[1:]) else 1)

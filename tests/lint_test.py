@@ -1,0 +1,106 @@
+"""Runs cmake/lint.py with the real clang-tidy on a small repository. `./run check` runs this file."""
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+GOOD = "int fine() { return 1; }\n"
+BAD = "int BadName() { return 1; }\n"
+EXCEPTION = "base/new.cpp: invalid case style for function 'BadName' [readability-identifier-naming]\n"
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(sample CXX)
+file(GLOB sources agent/*.cpp base/*.cpp)
+file(GLOB headers base/*.h)
+add_library(sample STATIC ${sources})
+target_sources(sample PUBLIC FILE_SET HEADERS FILES ${headers})
+target_compile_options(sample PUBLIC -Wall -Wshadow -Werror)
+"""
+
+
+class Lint(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(tempfile.mkdtemp(prefix="muster-lint-")).resolve()
+        self.addCleanup(shutil.rmtree, self.root)
+        self.git("init", "-q")
+        self.write({name: (ROOT / name).read_text()
+                    for name in (".clang-tidy", ".gitignore", "cmake/lint.py", "cmake/batches.py", "cmake/rooms.json")})
+        self.first = self.commit({"CMakeLists.txt": PROJECT, "agent/main.cpp": GOOD, "base/old.cpp": BAD + 9 * "//\n",
+                                  "base/old.h": "#pragma once\n"})
+        self.last = self.commit({"base/released.cpp": "int OtherBadName() { return 2; }\n"})
+
+    def git(self, *arguments):
+        return subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.org", *arguments],
+                              cwd=self.root, check=True, capture_output=True, text=True).stdout.strip()
+
+    def write(self, files):
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(exist_ok=True)
+            (self.root / name).write_text(text)
+
+    def commit(self, files):
+        self.write(files)
+        self.git("add", "-A")
+        self.git("commit", "-qm", "change")
+        return self.git("rev-parse", "HEAD")
+
+    def lint(self, *arguments, passes):
+        subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON",
+                        "-DCMAKE_VERIFY_INTERFACE_HEADER_SETS=ON"], cwd=self.root, check=True, capture_output=True)
+        script = (f"import lint, sys; lint.FIRST_RELEASE, lint.LAST_RELEASE = {self.first!r}, {self.last!r}; "
+                  "sys.exit(not lint.main(sys.argv[1:]))")
+        done = subprocess.run(["/usr/bin/python3", "-Bc", script, "sources", "../build", *arguments], text=True,
+                              cwd=self.root / "cmake", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        self.assertEqual(done.returncode == 0, passes, done.stdout)
+        self.assertNotIn("Traceback", done.stdout)
+        return done.stdout
+
+    def test_every_commit_since_the_release_counts(self):
+        self.commit({"base/new.cpp": "\n" + BAD})
+        self.commit({"base/later.cpp": GOOD})
+        output = self.lint(passes=False)
+        self.assertIn("base/new.cpp:2: invalid case style for function 'BadName'", output)
+        self.assertNotIn("OtherBadName", output)
+        self.lint("HEAD~1", passes=True)
+        self.assertIn("OtherBadName", self.lint("all", passes=False))
+
+    def test_the_analyzer_reads_every_source_of_a_batch(self):
+        self.write({"base/a.cpp": GOOD, "base/b.cpp": "int crash() {\n  int* p = nullptr;\n  return *p;\n}\n"})
+        self.assertIn("base/b.cpp:3: Dereference of null pointer", self.lint(passes=False))
+
+    def test_what_only_a_batch_shows_is_no_finding(self):
+        self.write({"base/a.cpp": "static int level;\nint first() { return level; }\n",
+                    "base/b.cpp": "int second(int x) {\n  int level = x;\n  return level;\n}\n"})
+        self.lint(passes=True)
+
+    def test_a_header_without_a_source_is_linted_and_compiled_alone(self):
+        self.write({"base/alone.h": "#pragma once\ninline " + BAD})
+        self.assertIn("base/alone.h:2: invalid case style", self.lint(passes=False))
+        self.write({"base/a.h": "#pragma once\nstruct A {};\n", "base/alone.h": "#pragma once\nA make();\n"})
+        self.assertIn("FAILED", self.lint(passes=False))
+
+    def test_a_moved_file_of_the_first_release_gets_only_compiler_warnings(self):
+        self.git("mv", "base/old.cpp", "base/moved.cpp")
+        self.commit({})
+        self.commit({"base/moved.cpp": BAD})
+        self.lint(passes=True)
+        self.write({"base/moved.cpp": "void f() { int unused; }\n"})
+        self.assertIn("base/moved.cpp:1: unused variable", self.lint(passes=False))
+
+    def test_the_list_of_exceptions_may_only_shrink(self):
+        self.commit({"base/new.cpp": BAD, "cmake/lint_exceptions.txt": EXCEPTION})
+        self.lint(passes=True)
+        self.commit({"base/new.cpp": GOOD})
+        self.assertIn("the finding is gone", self.lint(passes=False))
+        self.commit({"cmake/lint_exceptions.txt": "# none\n"})
+        self.commit({"base/new.cpp": BAD, "cmake/lint_exceptions.txt": EXCEPTION})
+        self.assertIn("may only shrink", self.lint(passes=False))
+
+    def test_a_clone_without_history_says_what_it_skips(self):
+        self.first = "0123456"
+        self.assertRegex(self.lint(passes=True), r"^skipped: ")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -28,7 +28,8 @@ pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22.1)
 find_library(RAFT_ARCHIVE libraft.a REQUIRED)  # nodes need no package of it: Debian 12 has an older one
 # Its sprintf overruns a buffer: failover/consensus/raft_library.cpp has what it calls instead.
 execute_process(COMMAND ${CMAKE_OBJCOPY} -D --redefine-sym __sprintf_chk=muster_raft_sprintf ${RAFT_ARCHIVE}
-                        ${PROJECT_BINARY_DIR}/libraft.a COMMAND_ERROR_IS_FATAL ANY)
+                        ${PROJECT_BINARY_DIR}/libraft.a.new COMMAND_ERROR_IS_FATAL ANY)
+file(COPY_FILE ${PROJECT_BINARY_DIR}/libraft.a.new ${PROJECT_BINARY_DIR}/libraft.a ONLY_IF_DIFFERENT)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${RAFT_ARCHIVE})
 set_target_properties(PkgConfig::RAFT PROPERTIES INTERFACE_LINK_LIBRARIES ${PROJECT_BINARY_DIR}/libraft.a)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
@@ -151,7 +152,12 @@ function(muster_assign_batches)
     get_target_property(sources ${target} SOURCES)
     string(APPEND lines "${target};${sources}\n")
     set_property(TARGET ${target} PROPERTY SOURCES)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
   endforeach()
+  # Batches depend on the names and includes in the files, so every edit assigns them again.
+  list(TRANSFORM MUSTER_FOLDERS APPEND "/*.h" OUTPUT_VARIABLE patterns)
+  file(GLOB_RECURSE headers ${patterns} tests/*.h)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/batches.py ${headers})
   file(WRITE ${PROJECT_BINARY_DIR}/batched_sources.txt "${lines}")
   execute_process(COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/batches.py ${PROJECT_BINARY_DIR}/batches
                   INPUT_FILE ${PROJECT_BINARY_DIR}/batched_sources.txt

@@ -78,7 +78,7 @@ void CowTree<Key>::Node::prefetch_counts() const {
 }
 
 template <class Key>
-std::size_t CowTree<Key>::Node::child_of(KeyView key) const {
+inline std::size_t CowTree<Key>::Node::child_of(KeyView key) const {
   const std::uint64_t head = key_head(key);
   const auto above = std::partition_point(lows.begin() + 1, lows.end(), [&](const Headed& low) {
     return low.head != head ? low.head < head : !low || !(key < *low);
@@ -87,7 +87,7 @@ std::size_t CowTree<Key>::Node::child_of(KeyView key) const {
 }
 
 template <class Key>
-std::size_t CowTree<Key>::Node::entry_of(KeyView key) const {
+inline std::size_t CowTree<Key>::Node::entry_of(KeyView key) const {
   const std::uint64_t head = key_head(key);
   // A search would wait for one cache line after the other. Two entries are smaller than a line.
   for (std::size_t i = 0; i < entries.size(); i += 2) __builtin_prefetch(&entries[i]);
@@ -98,7 +98,7 @@ std::size_t CowTree<Key>::Node::entry_of(KeyView key) const {
 }
 
 template <class Key>
-bool CowTree<Key>::Node::has_at(std::size_t at, KeyView key) const {
+inline bool CowTree<Key>::Node::has_at(std::size_t at, KeyView key) const {
   return at < entries.size() && entries[at].head == key_head(key) && !(key < *entries[at]);
 }
 

@@ -6,7 +6,9 @@
 //
 // get, get_if, holds_alternative and visit work as for std::variant; call them without `std::`.
 // Unlike std::variant, Variant converts only from the exact type of an alternative, and always has
-// a value. Copying, moving, comparing and destroying can be compiled in a single source:
+// a value. get and visit treat an rvalue as const.
+//
+// Copying, moving, comparing and destroying can be compiled in a single source:
 //
 //   using CommandBody = Variant<...>;
 //   extern template struct muster::VariantOperations<CommandBody>;  // at the end of the header

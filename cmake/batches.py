@@ -11,7 +11,8 @@ each other's unnamed namespaces. A macro gives such a private name a unique suff
 names still conflict go into different batches.
 
 Names are found by the layout that clang-format gives: every declaration in a namespace begins its line. A conflict
-that this misses is a compile error.
+that this misses is nearly always a compile error. The exception is overloading, so a private function should not have
+the name of a library's function, and a source should define no private operator for a shared type.
 """
 from __future__ import annotations
 
@@ -137,14 +138,14 @@ def read(name: str) -> Source | None:
     text = text_of(str(path))
     if re.search(r"^#define", text, re.MULTILINE):
         return None  # a macro reaches into whatever follows
-    code = re.sub(r"//.*", "", text)
+    code = NO_CODE.sub(lambda found: "" if found[0].startswith("//") else found[0], text)
     aliases = {one[2] or one[3]: one[0] for one in re.finditer(
         rf"^using (?:([\w:]+::)({WORD})|({WORD}) =[^;]*);", code, re.MULTILINE)}
     used = re.findall(rf"(?<![\w.>:])(k[A-Z]\w*|{WORD}\b(?=\s*[({{<]))", code)
     known = headers_of(str(path)) | {str(path)}
     folder = path.parts[2] if path.parts[0] == "tests" else path.parts[0]  # tests/unit/agent/..., agent/...
     headers = frozenset(one for one in known if one.startswith((f"{folder}/", "tests/")))
-    own = declared(unnamed(text))
+    own = declared(unnamed(text) + re.findall(r"\n(static .*)", code))
     return Source(name, includes_of(str(path)), identifiers(text),
                   renamable(own.union(aliases), text, headers_of(str(path))), own, aliases, frozenset(used), headers,
                   libraries=frozenset().union(*(libraries_of(one) for one in known)),

@@ -2,7 +2,7 @@
 """Runs the linters on the files that they apply to. `./run check` calls it.
 
     lint.py scripts                        flake8, mypy and shellcheck
-    lint.py sources BUILD [REVISION | all] clang-tidy, and each header compiled alone
+    lint.py sources BUILD [REVISION | all] clang-tidy, and that files compile alone
 
 `sources` covers the product's files that differ from REVISION, by default the last release. BUILD is a configured
 build directory that compiles each source separately. Files that existed in the first release, under any name, get
@@ -20,7 +20,7 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import batches
 
@@ -28,17 +28,20 @@ ROOT = batches.ROOT
 FIRST_RELEASE = "2e9f99a"
 LAST_RELEASE = "90484a98"
 EXCEPTIONS = "cmake/lint_exceptions.txt"
+NO_HISTORY = 77  # the exit status that .ci/run reports as skipped
+CORES = len(os.sched_getaffinity(0))
 FINDING = re.compile(r"^(/.+?):(\d+):\d+: (?:error|warning): (.*?) \[([\w.,-]+)\]$", re.MULTILINE)
 # clang-tidy refuses to run without a check of its own.
 WARNINGS_ONLY = "--checks=-*,clang-diagnostic-*,misc-unused-alias-decls"
 # Asio 1.22 does not detect coroutines when clang is used with libstdc++.
 CLANG_FLAGS = ("-DASIO_HAS_CO_AWAIT", "-DASIO_HAS_STD_COROUTINE", "-Wno-unknown-warning-option",
-               "-Wno-unused-command-line-argument")
+               "-Wno-unused-command-line-argument", "-Wno-error")  # an error would stop the analyzer
 # The static analyzer explores each function up to a number of nodes. Its default costs about 40 s per source, so many
 # sources share a budget. All other checks are complete for any number of files.
 ANALYZER_NODES_DEFAULT = 225_000
 ANALYZER_NODES_LEAST = 20_000
 ANALYZER_NODES_BUDGET = 3_000_000
+SOURCES_ALONE_MAX = 50  # compiling a source alone takes about 6 s
 
 
 def git(*arguments: str) -> list[str]:
@@ -47,8 +50,14 @@ def git(*arguments: str) -> list[str]:
 
 
 def is_commit(revision: str) -> bool:
-    return shutil.which("git") is not None and subprocess.run(
-        ["git", "cat-file", "-e", f"{revision}^{{commit}}"], cwd=ROOT, capture_output=True, check=False).returncode == 0
+    return subprocess.run(["git", "cat-file", "-e", f"{revision}^{{commit}}"], cwd=ROOT, capture_output=True,
+                          check=False).returncode == 0
+
+
+def has_history() -> bool:
+    """False in an unpacked archive, and in a shallow clone that ends after the first release."""
+    return (ROOT / ".git").exists() and (git("rev-parse", "--is-shallow-repository") == ["false"]
+                                         or is_commit(FIRST_RELEASE))
 
 
 def files_since(revision: str | None) -> set[str]:
@@ -104,6 +113,7 @@ class Job:
     files: tuple[str, ...]
     flags: tuple[str, ...]
     old: bool
+    headers: tuple[str, ...]  # whose findings count; a template shows some only where it is used
 
 
 @dataclass(frozen=True)
@@ -116,9 +126,9 @@ def compile_flags(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
     """By source. The product's own target comes before any test that compiles a source again."""
     flags: dict[str, tuple[str, ...]] = {}
     for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
-        words = [word.replace("-Werror", "-Wno-error") for word in shlex.split(entry["command"])]
+        words = shlex.split(entry["command"])
         first = next(at for at, word in enumerate(words) if word.startswith("-"))
-        flags.setdefault(os.path.relpath(entry["file"], ROOT), (*words[first:words.index("-o")], *CLANG_FLAGS))
+        flags.setdefault(os.path.relpath(entry["file"], ROOT), tuple(words[first:words.index("-o")]))
     return flags
 
 
@@ -130,6 +140,7 @@ def plan_jobs(files: set[str], old: set[str], flags: dict[str, tuple[str, ...]])
     analyzed = sum(name.endswith(".cpp") for name in files - old)
     nodes = max(ANALYZER_NODES_LEAST, min(ANALYZER_NODES_DEFAULT, ANALYZER_NODES_BUDGET // max(1, analyzed)))
     depth = ("-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={nodes}")
+    headers = tuple(sorted(name for name in files - old if name.endswith(".h")))
     jobs = []
     for (_, options, is_old), names in groups.items():
         sources = {name: batches.read(str(ROOT / name)) for name in names if name.endswith(".cpp")}
@@ -137,7 +148,8 @@ def plan_jobs(files: set[str], old: set[str], flags: dict[str, tuple[str, ...]])
         parts = [[os.path.relpath(one.name, ROOT) for one in batch] for batch in together]
         parts += [[name] for name, source in sources.items() if source is None]
         parts.append([name for name in names if name.endswith(".h")])
-        jobs += [Job(tuple(part), options + depth, is_old) for part in parts if part]
+        jobs += [Job(tuple(part), options + depth, is_old, tuple(part) if is_old else headers)
+                 for part in parts if part]
     return sorted(jobs, key=lambda job: -len(job.files))
 
 
@@ -153,10 +165,13 @@ def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], b
         owners += [(name, number) for number in range(1, len(own) + 1)]
         lines += own
     unit.write_text("\n".join(lines), encoding="utf-8")
-    headers = "|".join(re.escape(f"/{name}") for name in job.files if name.endswith(".h"))
+    headers = "|".join(re.escape(f"/{name}") for name in job.headers)
     command = [shutil.which("clang-tidy-14") or "clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy",
                f"--header-filter=({headers or '^'})$", *([WARNINGS_ONLY] if job.old else [])]
-    done = subprocess.run([*command, unit, "--", *job.flags], text=True, capture_output=True, check=False)
+    # By default, the analyzer sees a function that another source of the batch calls only with that call's arguments.
+    every_function = ("-Xclang", "-analyzer-inlining-mode=all") if len(job.files) > 1 else ()
+    done = subprocess.run([*command, unit, "--", *job.flags, *CLANG_FLAGS, *every_function], text=True,
+                          capture_output=True, check=False)
     found = []
     for path, line, message, checks in FINDING.findall(done.stdout):
         name, number = owners[int(line) - 1] if path == str(unit) else (os.path.relpath(path, ROOT), int(line))
@@ -171,21 +186,22 @@ def findings_of(job: Job, unit: pathlib.Path) -> list[Finding]:
     """Only what a file shows alone counts: in a batch, it also sees the private names of other files."""
     found, compiled = run_tidy(job, unit)
     if len(job.files) > 1:
-        named = {name for name, _ in found}
-        suspects = named if compiled and named <= set(job.files) else set(job.files)
-        found = [one for name in sorted(suspects) for one in run_tidy(Job((name,), job.flags, job.old), unit)[0]]
+        suspects = {name for name, _ in found if name in job.files} if compiled else set(job.files)
+        found = [one for one in found if compiled and one[0] not in job.files]
+        found += [one for name in sorted(suspects) for one in run_tidy(replace(job, files=(name,)), unit)[0]]
     return [finding for _, finding in found]
 
 
 def tidy(files: set[str], build: pathlib.Path) -> bool:
     exceptions = parse_exceptions(batches.text_of(EXCEPTIONS).splitlines())
     excepted = {one.split(":")[0] for one in exceptions}
-    files = files | {name for name in excepted if (ROOT / name).exists()}
+    siblings = {name.removesuffix(".h") + ".cpp" for name in files if name.endswith(".h")}
+    files = files | {name for name in excepted | siblings if (ROOT / name).exists()}
     jobs = plan_jobs(files, old_files(), compile_flags(build))
     print(f"check: clang-tidy on {len(files)} files in {len(jobs)} batches", flush=True)
     (build / "lint").mkdir(exist_ok=True)
     units = [build / f"lint/batch_{number}.cpp" for number in range(len(jobs))]
-    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
         findings = {finding for some in pool.map(findings_of, jobs, units) for finding in some}
     problems = sorted(finding.text for finding in findings if finding.key not in exceptions)
     problems += [f"{EXCEPTIONS}: remove this line, because the finding is gone: {one}"
@@ -197,13 +213,17 @@ def tidy(files: set[str], build: pathlib.Path) -> bool:
     return not problems
 
 
-def headers_compile_alone(files: set[str], build: pathlib.Path) -> bool:
-    listed = subprocess.run(["ninja", "-C", build, "-t", "targets", "all"], check=True, text=True,
-                            stdout=subprocess.PIPE).stdout
-    targets = [found[1] for found in re.finditer(r"^(.*_verify_interface_header_sets/(.*)\.cxx\.o): ", listed,
-                                                 re.MULTILINE) if found[2] in files]
-    print(f"check: {len(targets)} headers compile alone", flush=True)
-    return not targets or succeeds("ninja", "-C", str(build), "--quiet", "-k", "0", *targets)
+def compile_alone(files: list[str], build: pathlib.Path) -> bool:
+    """Batches and precompiled headers hide a missing #include."""
+    flags = compile_flags(build)
+
+    def compiles(name: str) -> bool:
+        command = ["g++", *flags.get(name, flags["agent/main.cpp"]), "-fsyntax-only"]
+        return succeeds(*command, *(("-include", name, "-x", "c++", os.devnull) if name.endswith(".h") else (name,)))
+
+    print(f"check: {len(files)} files compile alone", flush=True)
+    with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
+        return all(list(pool.map(compiles, files)))
 
 
 def lint_sources(build: pathlib.Path, revision: str) -> bool:
@@ -212,13 +232,19 @@ def lint_sources(build: pathlib.Path, revision: str) -> bool:
     folders = {room["room"].split("/")[0] for room in json.loads(batches.text_of("cmake/rooms.json"))["rooms"]}
     files = {name for name in files_since(None if revision == "all" else revision)
              if name.split("/")[0] in folders and name.endswith((".h", ".cpp"))}
-    return all([headers_compile_alone(files, build), tidy(files, build)])
+    sources = sorted(name for name in files if name.endswith(".cpp"))
+    if revision != "all":
+        latest = [*sorted(files_since("HEAD")), *git("log", "--format=", "--name-only", f"{revision}..")]
+        sources = [name for name in dict.fromkeys(latest) if name in sources][:SOURCES_ALONE_MAX]
+    return all([compile_alone([name for name in sorted(files) if name.endswith(".h")] + sources, build),
+                tidy(files, build)])
 
 
 def main(arguments: list[str]) -> bool:
-    if not is_commit(FIRST_RELEASE):
-        print(f"skipped: the linters of {arguments[0]}: they need a clone with the history back to {FIRST_RELEASE}")
-        return True
+    if not has_history():
+        print(f"the linters need the history back to {FIRST_RELEASE}: use a clone, and in a shallow one run "
+              "`git fetch --unshallow`")
+        sys.exit(NO_HISTORY)
     if arguments == ["scripts"]:
         return lint_scripts()
     return lint_sources(pathlib.Path(arguments[1]).resolve(), arguments[2] if arguments[2:] else LAST_RELEASE)

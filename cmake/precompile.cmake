@@ -1,7 +1,7 @@
 # Precompiled headers, used when MUSTER_PRECOMPILE is on.
 #
-# They hold library headers only, so a change in the project never rebuilds them. They hide a missing #include: the
-# release build and `./run check` find that.
+# They hold library headers only, so a change in the project never rebuilds them. They hide a missing #include, as
+# batches do: `./run check` finds that.
 
 set(precompiled_core
     <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <condition_variable> <deque> <filesystem> <fstream>

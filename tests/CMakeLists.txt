@@ -283,7 +283,7 @@ foreach(source IN LISTS sources)
     target_compile_options(replay_${name} PRIVATE ${MUSTER_TEST_OPTIONS})
     add_test(NAME fuzz.${name}
              COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${name})
-    set_tests_properties(fuzz.${name} PROPERTIES LABELS driver TIMEOUT 60)
+    set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT ${patience})
   endif()
 endforeach()
 if(NOT MUSTER_FUZZ)

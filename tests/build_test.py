@@ -86,6 +86,8 @@ class Progress(InDirectory):
 
 
 class ContinuousIntegration(InDirectory):
+    PASSING = "part test echo 3 passed, 0 failed, 0 skipped"
+
     def last_lines(self, parts, status):
         self.copy(".ci/run", "run", "debian/control", "cmake/rooms.json")
         output = self.bash(f"source .ci/run; mkdir -p $LOGS; {parts}; echo END; summary", status)
@@ -95,13 +97,18 @@ class ContinuousIntegration(InDirectory):
         parts = ("part promises promises; part fleet sh -c 'echo no namespaces; exit 77'; "
                  r"part test printf 'skipped: one: needs root\n3 passed, 0 failed, 1 skipped\n'")
         self.assertEqual(self.last_lines(parts, 0), [
-            "skipped in promises: all of it: the data of earlier releases is not here",
-            "skipped in fleet: all of it: no namespaces", "skipped in test: one: needs root",
+            "skipped in promises: the data of earlier releases is not here",
+            "skipped in fleet: no namespaces", "skipped in test: one: needs root",
             "3 passed, 0 failed, 1 skipped"])
 
     def test_a_compile_error_of_the_demo_fails_the_run(self):
-        parts = "part demo sh -c 'echo a.cpp:1:1: error: bad; exit 1'; part test echo 3 passed, 0 failed"
-        self.assertEqual(self.last_lines(parts, 1)[:2], ["FAILED: demo", "a.cpp:1:1: error: bad"])
+        parts = "part demo sh -c 'echo a.cpp:1:1: error: bad; exit 1'; " + self.PASSING
+        self.assertEqual(self.last_lines(parts, 1),
+                         ["FAILED: demo", "a.cpp:1:1: error: bad", "3 passed, 1 failed, 0 skipped"])
+
+    def test_the_failed_tests_are_repeated_at_the_end(self):
+        parts = "part test sh -c 'echo Failures:; echo test_one; echo 3 passed, 1 failed, 0 skipped; exit 1'"
+        self.assertEqual(self.last_lines(parts, 1), ["FAILED: test", "test_one", "3 passed, 1 failed, 0 skipped"])
 
 
 if __name__ == "__main__":

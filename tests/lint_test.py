@@ -12,9 +12,8 @@ EXCEPTION = "base/new.cpp: invalid case style for function 'BadName' [readabilit
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(sample CXX)
 file(GLOB sources agent/*.cpp base/*.cpp)
-file(GLOB headers base/*.h)
 add_library(sample STATIC ${sources})
-target_sources(sample PUBLIC FILE_SET HEADERS FILES ${headers})
+target_include_directories(sample PUBLIC .)
 target_compile_options(sample PUBLIC -Wall -Wshadow -Werror)
 """
 
@@ -46,8 +45,8 @@ class Lint(unittest.TestCase):
         return self.git("rev-parse", "HEAD")
 
     def lint(self, *arguments, passes):
-        subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON",
-                        "-DCMAKE_VERIFY_INTERFACE_HEADER_SETS=ON"], cwd=self.root, check=True, capture_output=True)
+        subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON"], cwd=self.root,
+                       check=True, capture_output=True)
         script = (f"import lint, sys; lint.FIRST_RELEASE, lint.LAST_RELEASE = {self.first!r}, {self.last!r}; "
                   "sys.exit(not lint.main(sys.argv[1:]))")
         done = subprocess.run(["/usr/bin/python3", "-Bc", script, "sources", "../build", *arguments], text=True,
@@ -66,7 +65,8 @@ class Lint(unittest.TestCase):
         self.assertIn("OtherBadName", self.lint("all", passes=False))
 
     def test_the_analyzer_reads_every_source_of_a_batch(self):
-        self.write({"base/a.cpp": GOOD, "base/b.cpp": "int crash() {\n  int* p = nullptr;\n  return *p;\n}\n"})
+        self.write({"base/a.cpp": "int pick(bool bad);\nint safe() { return pick(false); }\n",
+                    "base/b.cpp": "int pick(bool bad) {\n  int* p = nullptr;\n  return bad ? *p : 0;\n}\n"})
         self.assertIn("base/b.cpp:3: Dereference of null pointer", self.lint(passes=False))
 
     def test_what_only_a_batch_shows_is_no_finding(self):
@@ -78,7 +78,17 @@ class Lint(unittest.TestCase):
         self.write({"base/alone.h": "#pragma once\ninline " + BAD})
         self.assertIn("base/alone.h:2: invalid case style", self.lint(passes=False))
         self.write({"base/a.h": "#pragma once\nstruct A {};\n", "base/alone.h": "#pragma once\nA make();\n"})
-        self.assertIn("FAILED", self.lint(passes=False))
+        self.assertRegex(self.lint(passes=False), "alone.h:2:1: error")
+
+    def test_a_source_may_not_borrow_an_include_from_its_batch(self):
+        self.write({"base/a.h": "#pragma once\nint first();\n", "base/a.cpp": '#include "base/a.h"\n',
+                    "base/b.cpp": "int second() { return first(); }\n"})
+        self.assertRegex(self.lint(passes=False), "b.cpp:1:.*error")
+
+    def test_a_template_in_a_header_is_linted_where_it_is_used(self):
+        self.write({"base/t.h": "#pragma once\ntemplate <class T>\ndouble half(T x) {\n  return 1.0 * (x / 2);\n}\n",
+                    "base/a.cpp": GOOD, "base/b.cpp": '#include "base/t.h"\ndouble use() { return half(3); }\n'})
+        self.assertIn("base/t.h:4: result of integer division", self.lint(passes=False))
 
     def test_a_moved_file_of_the_first_release_gets_only_compiler_warnings(self):
         self.git("mv", "base/old.cpp", "base/moved.cpp")
@@ -97,9 +107,9 @@ class Lint(unittest.TestCase):
         self.commit({"base/new.cpp": BAD, "cmake/lint_exceptions.txt": EXCEPTION})
         self.assertIn("may only shrink", self.lint(passes=False))
 
-    def test_a_clone_without_history_says_what_it_skips(self):
-        self.first = "0123456"
-        self.assertRegex(self.lint(passes=True), r"^skipped: ")
+    def test_a_clone_without_history_fails_and_says_why(self):
+        shutil.rmtree(self.root / ".git")
+        self.assertIn("git fetch --unshallow", self.lint(passes=False))
 
 
 if __name__ == "__main__":

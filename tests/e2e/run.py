@@ -49,6 +49,7 @@ class Result(unittest.TextTestResult):
     """One line a test, with its duration, as it ends."""
 
     total = 0
+    passes = 0  # testsRun lacks the tests of a class that skips or fails as a whole
     began = time.monotonic()  # of what fails before the first test
 
     def startTest(self, test):
@@ -63,6 +64,7 @@ class Result(unittest.TextTestResult):
 
     def addSuccess(self, test):
         unittest.TestResult.addSuccess(self, test)
+        self.passes += 1
         self.line("ok", test)
 
     def addSkip(self, test, reason):
@@ -137,7 +139,7 @@ def main():
         pathlib.Path(options.failures).write_text("\n".join([*told, *map(str, findings), ""]))
     skipped = len(result.skipped)
     failed = len(broken) + len(findings)
-    passed = max(0, result.testsRun - len(broken) - skipped)
+    passed = result.passes
     if options.counts:
         pathlib.Path(options.counts).write_text(f"{passed} {failed} {skipped}\n")
     left_out = f", {skipped} skipped" if skipped else ""

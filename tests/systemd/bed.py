@@ -133,7 +133,8 @@ def main():
     """Runs the tests of the file that calls it and sums them up."""
     result = unittest.main(verbosity=2, exit=False).result
     failed = len(result.failures) + len(result.errors)
+    skipped = sum(isinstance(test, unittest.TestCase) for test, _ in result.skipped)  # not whole classes
     for test, reason in result.skipped:
         print(f"skipped: {test.id()}: {reason}")
-    print(f"{max(0, result.testsRun - failed - len(result.skipped))} passed, {failed} failed")
+    print(f"{max(0, result.testsRun - failed - skipped)} passed, {failed} failed")
     sys.exit(failed > 0)

@@ -5,6 +5,7 @@
 
 #include "base/hosts.h"
 #include "base/ids.h"
+#include "base/problem.h"
 
 namespace muster::workloads {
 namespace {

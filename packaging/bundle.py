@@ -41,6 +41,7 @@ class Sysroot:
     def field(self, package: str, fields: str) -> str:
         return self.query("--show", f"--showformat={fields}\n", package).splitlines()[0]
 
+    @functools.cache  # a search reads the file lists of all packages
     def library(self, name: str, machine: str) -> tuple[pathlib.Path, str]:
         """Its file and its package."""
         for line in self.query("--search", f"*/{name}").splitlines():

@@ -1,5 +1,6 @@
 #include "agent/config/yaml_api.h"
 
+#include <cstdlib>
 #include <mutex>
 #include <utility>
 
@@ -13,13 +14,21 @@ namespace {
 
 constexpr std::size_t kLargeBytes = std::size_t{64} << 10;
 
+// malloc_trim() merges small free chunks into the top of a thread's heap, but does not return that
+// top to the system. Freeing 64 KiB or more does both, unless the chunk was mapped by itself.
+void return_free_memory() {
+  void* volatile chunk = std::malloc(std::size_t{96} << 10);  // volatile: the call must stay
+  std::free(chunk);
+  malloc_trim(0);
+}
+
 // A large body takes many times its size while it is read. So one is read after the other, and what
 // it took goes back to the system: the threads of the HTTP server would each keep it for ever.
 Result<workloads::Manifest> parse_large(std::string_view body) {
   static std::mutex turn;
   const std::lock_guard lock(turn);
   auto specs = workloads::parse_manifest(body, "body");
-  malloc_trim(0);
+  return_free_memory();
   return specs;
 }
 

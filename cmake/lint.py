@@ -36,12 +36,10 @@ WARNINGS_ONLY = "--checks=-*,clang-diagnostic-*,misc-unused-alias-decls"
 # Asio 1.22 does not detect coroutines when clang is used with libstdc++.
 CLANG_FLAGS = ("-DASIO_HAS_CO_AWAIT", "-DASIO_HAS_STD_COROUTINE", "-Wno-unknown-warning-option",
                "-Wno-unused-command-line-argument", "-Wno-error")  # an error would stop the analyzer
-# The static analyzer explores each function up to a number of nodes. Its default costs about 40 s per source, so many
-# sources share a budget. All other checks are complete for any number of files.
-ANALYZER_NODES_DEFAULT = 225_000
-ANALYZER_NODES_LEAST = 20_000
-ANALYZER_NODES_BUDGET = 3_000_000
-SOURCES_ALONE_MAX = 50  # compiling a source alone takes about 6 s
+# Checking a source alone, with the static analyzer at its full depth, takes about a minute. Only the sources that
+# changed last get that. The others get the same checks in batches, with a tenth of the analyzer's depth.
+LATEST_SOURCES = 5
+BATCH_DEPTH = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=22500")
 
 
 def git(*arguments: str) -> list[str]:
@@ -132,25 +130,30 @@ def compile_flags(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
     return flags
 
 
-def plan_jobs(files: set[str], old: set[str], flags: dict[str, tuple[str, ...]]) -> list[Job]:
+def plan_jobs(files: set[str], latest: list[str], flags: dict[str, tuple[str, ...]]) -> list[Job]:
     """A batch costs little more than one source, because most of the time goes into the libraries' headers."""
-    groups: dict[tuple[str, tuple[str, ...], bool], list[str]] = {}
-    for name in sorted(files):
-        groups.setdefault((name.split("/")[0], flags.get(name, flags["agent/main.cpp"]), name in old), []).append(name)
-    analyzed = sum(name.endswith(".cpp") for name in files - old)
-    nodes = max(ANALYZER_NODES_LEAST, min(ANALYZER_NODES_DEFAULT, ANALYZER_NODES_BUDGET // max(1, analyzed)))
-    depth = ("-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={nodes}")
+    old = old_files()
     headers = tuple(sorted(name for name in files - old if name.endswith(".h")))
-    jobs = []
-    for (_, options, is_old), names in groups.items():
+
+    def job(names: list[str], depth: tuple[str, ...]) -> Job:
+        is_old = names[0] in old
+        return Job(tuple(names), flags.get(names[0], flags["agent/main.cpp"]) + depth, is_old,
+                   tuple(names) if is_old else headers)
+
+    alone = [name for name in latest if name not in old]
+    groups: dict[tuple[str, tuple[str, ...], bool], list[str]] = {}
+    for name in sorted(files.difference(alone)):
+        folder = "" if name.endswith(".h") else name.split("/")[0]
+        groups.setdefault((folder, flags.get(name, ()), name in old), []).append(name)
+    parts = []
+    for names in groups.values():
         sources = {name: batches.read(str(ROOT / name)) for name in names if name.endswith(".cpp")}
         together = batches.batches([one for one in sources.values() if one is not None])
-        parts = [[os.path.relpath(one.name, ROOT) for one in batch] for batch in together]
+        parts += [[os.path.relpath(one.name, ROOT) for one in batch] for batch in together]
         parts += [[name] for name, source in sources.items() if source is None]
         parts.append([name for name in names if name.endswith(".h")])
-        jobs += [Job(tuple(part), options + depth, is_old, tuple(part) if is_old else headers)
-                 for part in parts if part]
-    return sorted(jobs, key=lambda job: -len(job.files))
+    return [job([name], ()) for name in alone] + [job(part, BATCH_DEPTH)
+                                                  for part in sorted(parts, key=len, reverse=True) if part]
 
 
 def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], bool]:
@@ -192,12 +195,12 @@ def findings_of(job: Job, unit: pathlib.Path) -> list[Finding]:
     return [finding for _, finding in found]
 
 
-def tidy(files: set[str], build: pathlib.Path) -> bool:
+def tidy(files: set[str], latest: list[str], build: pathlib.Path) -> bool:
     exceptions = parse_exceptions(batches.text_of(EXCEPTIONS).splitlines())
     excepted = {one.split(":")[0] for one in exceptions}
     siblings = {name.removesuffix(".h") + ".cpp" for name in files if name.endswith(".h")}
     files = files | {name for name in excepted | siblings if (ROOT / name).exists()}
-    jobs = plan_jobs(files, old_files(), compile_flags(build))
+    jobs = plan_jobs(files, latest, compile_flags(build))
     print(f"check: clang-tidy on {len(files)} files in {len(jobs)} batches", flush=True)
     (build / "lint").mkdir(exist_ok=True)
     units = [build / f"lint/batch_{number}.cpp" for number in range(len(jobs))]
@@ -232,12 +235,10 @@ def lint_sources(build: pathlib.Path, revision: str) -> bool:
     folders = {room["room"].split("/")[0] for room in json.loads(batches.text_of("cmake/rooms.json"))["rooms"]}
     files = {name for name in files_since(None if revision == "all" else revision)
              if name.split("/")[0] in folders and name.endswith((".h", ".cpp"))}
-    sources = sorted(name for name in files if name.endswith(".cpp"))
-    if revision != "all":
-        latest = [*sorted(files_since("HEAD")), *git("log", "--format=", "--name-only", f"{revision}..")]
-        sources = [name for name in dict.fromkeys(latest) if name in sources][:SOURCES_ALONE_MAX]
-    return all([compile_alone([name for name in sorted(files) if name.endswith(".h")] + sources, build),
-                tidy(files, build)])
+    changes = [*sorted(files_since("HEAD")), *git("log", "--format=", "--name-only", "-n", "1000")]
+    latest = [name for name in dict.fromkeys(changes) if name in files and name.endswith(".cpp")][:LATEST_SOURCES]
+    alone = [name for name in sorted(files) if name.endswith(".h") or name in latest or revision != LAST_RELEASE]
+    return all([compile_alone(alone, build), tidy(files, latest, build)])
 
 
 def main(arguments: list[str]) -> bool:

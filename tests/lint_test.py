@@ -44,11 +44,11 @@ class Lint(unittest.TestCase):
         self.git("commit", "-qm", "change")
         return self.git("rev-parse", "HEAD")
 
-    def lint(self, *arguments, passes):
+    def lint(self, *arguments, passes, latest=0):
         subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON"], cwd=self.root,
                        check=True, capture_output=True)
         script = (f"import lint, sys; lint.FIRST_RELEASE, lint.LAST_RELEASE = {self.first!r}, {self.last!r}; "
-                  "sys.exit(not lint.main(sys.argv[1:]))")
+                  f"lint.LATEST_SOURCES = {latest}; sys.exit(not lint.main(sys.argv[1:]))")
         done = subprocess.run(["/usr/bin/python3", "-Bc", script, "sources", "../build", *arguments], text=True,
                               cwd=self.root / "cmake", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         self.assertEqual(done.returncode == 0, passes, done.stdout)
@@ -83,7 +83,8 @@ class Lint(unittest.TestCase):
     def test_a_source_may_not_borrow_an_include_from_its_batch(self):
         self.write({"base/a.h": "#pragma once\nint first();\n", "base/a.cpp": '#include "base/a.h"\n',
                     "base/b.cpp": "int second() { return first(); }\n"})
-        self.assertRegex(self.lint(passes=False), "b.cpp:1:.*error")
+        self.assertRegex(self.lint(passes=False, latest=2), "b.cpp:1:.*error")
+        self.assertRegex(self.lint("HEAD", passes=False), "b.cpp:1:.*error")
 
     def test_a_template_in_a_header_is_linted_where_it_is_used(self):
         self.write({"base/t.h": "#pragma once\ntemplate <class T>\ndouble half(T x) {\n  return 1.0 * (x / 2);\n}\n",

@@ -10,10 +10,10 @@ option(MUSTER_BATCHES "compile sources in batches: all of them sooner, one that 
 option(MUSTER_PRECOMPILE "precompile the headers of libraries; needs clang" OFF)
 option(MUSTER_WERROR "treat compiler warnings as errors" OFF)
 
-# A compiler cache makes a second clean build cheap; without one nothing else changes.
+# A compiler cache makes a second clean build cheap, also in another clone; without one nothing else changes.
 find_program(CCACHE_PROGRAM ccache)
-if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
+if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER AND NOT MUSTER_PRECOMPILE)  # it does not cache those
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})
 endif()
 
 find_package(Threads REQUIRED)

@@ -185,7 +185,7 @@ def batch_text(batch: list[Source]) -> str:
         if names:  # the macros must not reach its headers
             lines += [f"#include {one}" for one in source.includes]
         lines += [f"#define {name} {name}_in_{number}" for name in names]
-        lines.append(f'#include "{source.name}"')
+        lines.append(f'#include "{pathlib.Path(source.name).resolve().relative_to(ROOT)}"')  # equal in every clone
         lines += [f"#undef {name}" for name in names]
     return "\n".join([*lines, ""])
 

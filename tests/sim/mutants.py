@@ -51,7 +51,7 @@ MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120"), "rollouts": (R
 
 def with_its_batch(build, file, text):
     """The other sources of its batch may have inlined its functions, so they are compiled again too."""
-    line = f'#include "{ROOT / file}"'
+    line = f'#include "{file}"'
     batches = (batch.read_text() for batch in build.glob("batches/*/batch_*.cpp"))
     return next((batch.replace(line, text) for batch in batches if line in batch), text)
 

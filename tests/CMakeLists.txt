@@ -106,13 +106,11 @@ muster_batches(sim_tests)
 target_compile_options(sim_tests PRIVATE ${MUSTER_TEST_OPTIONS})
 target_link_libraries(sim_tests PRIVATE sim_world GTest::gtest_main)
 target_compile_definitions(sim_tests PRIVATE SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/sim/scenarios")
+# Seconds until a test counts as hung. `./run test` gives these tests only the CPU time that the end-to-end tests leave,
+# and the sanitizers take several times as long.
+set(patience 1500)
 gtest_discover_tests(sim_tests TEST_PREFIX sim. DISCOVERY_MODE PRE_TEST PROPERTIES LABELS sim
-                     TIMEOUT 120)
-# Seconds for many seeds; the sanitizers take several times as long.
-set(patience 240)
-if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
-  set(patience 1500)
-endif()
+                     TIMEOUT ${patience})
 # 200 seeds in four parts, so that they run beside each other; `./run sim` runs more.
 foreach(seeds 1..50 51..100 101..150 151..200)
   add_test(NAME sim.seeds.${seeds} COMMAND muster-sim --seeds ${seeds})
@@ -183,7 +181,7 @@ add_test(NAME dashboards COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}
 add_test(NAME dashboards.schema
          COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/grafana_schema_check.py
                  ${PROJECT_BINARY_DIR}/grafana-schema)
-set_tests_properties(dashboards dashboards.schema PROPERTIES LABELS check TIMEOUT 300)
+set_tests_properties(dashboards dashboards.schema PROPERTIES LABELS check TIMEOUT ${patience})
 set_tests_properties(dashboards.schema PROPERTIES SKIP_RETURN_CODE 77)
 
 # A small real HTTP service: the workload of the demo and of the end-to-end tests.

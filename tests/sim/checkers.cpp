@@ -198,6 +198,14 @@ void ConsensusChecker::begins_anew(HostId host, MasterId as) {
   std::erase_if(votes_, [host](const auto& vote) { return vote.first.first == host; });
 }
 
+void ConsensusChecker::begins_again(HostId host, MasterId as, raft::Index index) {
+  begins_anew(host, as);
+  restored_ = index;
+  committed_.clear();
+  configurations_.clear();
+  acknowledged_.clear();  // a restore loses what came after its snapshot
+}
+
 void ConsensusChecker::leads(HostId host, raft::Term term, Instant now) {
   const auto [reign, fresh] = leaders_.emplace(term, host);
   if (fresh || reign->second == host) return;
@@ -321,12 +329,12 @@ void ConsensusChecker::check_vote(HostId host, HostId to, raft::Term term,
 void ConsensusChecker::compare_committed(HostId host, raft::Index commit, Instant now) {
   Log& log = logs_[host];
   const raft::Index last = std::min(commit, log.first + log.entries.size() - 1);
-  if (committed_.size() < last) committed_.resize(last, 0);
+  if (committed() < last) committed_.resize(last - restored_, 0);
   for (; log.compared < last; ++log.compared) {
     const raft::Index index = log.compared + 1;
     if (index < log.first) continue;
     const std::uint64_t mine = log.entries[index - log.first].hash;
-    std::uint64_t& agreed = committed_[index - 1];
+    std::uint64_t& agreed = committed_[index - restored_ - 1];
     if (agreed == 0) agreed = mine;
     if (agreed == mine) continue;
     found_.add({now,

@@ -33,6 +33,8 @@ class ConsensusChecker {
   void configured(HostId host, raft::Index index, const std::vector<raft::Server>& servers,
                   Instant now);
   void begins_anew(HostId host, MasterId as);  // after it was removed, with an empty disk
+  // The cluster was restored at `index`, with this one as its only master.
+  void begins_again(HostId host, MasterId as, raft::Index index);
   // What it says to another master, and what its disk holds at that moment. `waited`: for a
   // connection, so that the disk may have held less when it was written.
   void said(HostId host, HostId to, const raft::Message& message, const raft::Stored& durable,
@@ -50,7 +52,7 @@ class ConsensusChecker {
   // need not know what later ones were told.
   void check_acknowledged(const ClusterState& state, HostId host, raft::Term term, Instant now);
 
-  [[nodiscard]] raft::Index committed() const { return committed_.size(); }
+  [[nodiscard]] raft::Index committed() const { return restored_ + committed_.size(); }
   [[nodiscard]] std::size_t acknowledged() const { return acknowledged_.size(); }
   [[nodiscard]] std::size_t reigns() const { return leaders_.size(); }
 
@@ -84,7 +86,8 @@ class ConsensusChecker {
   std::map<MasterId, HostId> masters_;
   Violations& found_;
   std::map<HostId, Log> logs_;
-  std::vector<std::uint64_t> committed_;          // hash by index - 1; 0: not seen yet
+  raft::Index restored_ = 0;                      // the log begins after this index
+  std::vector<std::uint64_t> committed_;          // hash of each entry in it; 0: not seen yet
   std::map<raft::Index, std::uint64_t> applied_;  // digest of the state, by its index
   std::map<raft::Term, HostId> leaders_;
   std::map<raft::Index, std::vector<raft::Server>> configurations_;  // that are agreed on

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <optional>
+#include <set>
 #include <string>
 
 #include <CLI/App.hpp>
@@ -14,6 +15,7 @@
 
 #include "crowd_run.h"
 #include "jobs.h"
+#include "operation_pairs.h"
 #include "quorum_run.h"
 #include "report.h"
 #include "scenario.h"
@@ -78,6 +80,25 @@ std::string run_one(SeedOptions options, std::uint64_t seed, bool json, bool& fa
   return json ? to_json(report, effort, command) + "\n" : to_text(report, effort, command);
 }
 
+void print_violations(std::uint64_t seed, const nlohmann::json& report) {
+  for (const auto& line : report["tail"]) std::printf("  %s\n", line.get<std::string>().c_str());
+  for (const auto& one : report["violations"]) {
+    std::printf("VIOLATION in seed %llu at %.6f s: %s: %s\n", static_cast<unsigned long long>(seed),
+                one["at"].get<double>(), one["rule"].get<std::string>().c_str(),
+                one["text"].get<std::string>().c_str());
+  }
+  std::printf("repeat with: %s\n", report["repeat"].get<std::string>().c_str());
+}
+
+// False: some were not reached.
+bool print_coverage(const std::set<std::string>& reached, std::FILE* to) {
+  const std::vector<std::string> missed = missed_pairs(reached);
+  for (const std::string& pair : missed) std::fprintf(to, "NEVER REACHED: %s\n", pair.c_str());
+  std::fprintf(to, "%zu of %zu pairs of a command and a situation were reached\n", reached.size(),
+               all_pairs().size());
+  return missed.empty();
+}
+
 int run_seeds(const SeedOptions& options, std::uint64_t first, std::uint64_t last,
               const Arguments& arguments) {
   const Stopwatch watch;
@@ -87,6 +108,7 @@ int run_seeds(const SeedOptions& options, std::uint64_t first, std::uint64_t las
   double slowest = 0;
   double members_slowest = 0;
   std::uint64_t slowest_seed = first;
+  std::set<std::string> reached;
   run_jobs(
       first, last, arguments.jobs,
       [&](std::uint64_t seed) {
@@ -111,21 +133,13 @@ int run_seeds(const SeedOptions& options, std::uint64_t first, std::uint64_t las
           slowest = report["converged_after"].get<double>();
           slowest_seed = seed;
         }
+        for (const auto& pair : report["pairs"]) reached.insert(pair.get<std::string>());
         const bool failed = !report["violations"].empty();
         if (failed) ++bad;
         if (arguments.json) {
           std::fputs(output.c_str(), stdout);
         } else if (failed) {
-          for (const auto& line : report["tail"]) {
-            std::printf("  %s\n", line.get<std::string>().c_str());
-          }
-          for (const auto& one : report["violations"]) {
-            std::printf("VIOLATION in seed %llu at %.6f s: %s: %s\n",
-                        static_cast<unsigned long long>(seed), one["at"].get<double>(),
-                        one["rule"].get<std::string>().c_str(),
-                        one["text"].get<std::string>().c_str());
-          }
-          std::printf("repeat with: %s\n", report["repeat"].get<std::string>().c_str());
+          print_violations(seed, report);
         }
         std::fflush(stdout);
       },
@@ -140,7 +154,9 @@ int run_seeds(const SeedOptions& options, std::uint64_t first, std::uint64_t las
         node_seconds, watch.effort().wall_seconds, cpu > 0 ? node_seconds / cpu : 0,
         members_slowest, slowest, static_cast<unsigned long long>(slowest_seed));
   }
-  return bad == 0 ? 0 : 1;
+  const bool covered =
+      options.mode != Mode::Operations || print_coverage(reached, arguments.json ? stderr : stdout);
+  return bad == 0 && covered ? 0 : 1;
 }
 
 int run_scenario(const Arguments& arguments) {
@@ -200,6 +216,7 @@ int run(const Arguments& arguments) {
   if (arguments.mode == "config") options.mode = Mode::Config;
   if (arguments.mode == "rollouts") options.mode = Mode::Rollouts;
   if (arguments.mode == "everything") options.mode = Mode::Everything;
+  if (arguments.mode == "operations") options.mode = Mode::Operations;
   if (arguments.mode == "leases") options.mode = Mode::Leases;
   options.without_margin = arguments.without_margin;
   options.thaws_unconfirmed = arguments.thaws_unconfirmed;
@@ -258,10 +275,11 @@ int main(int argc, char** argv) {
                  "config: with versions that go out in steps, and copies with files;\n"
                  "rollouts: with revisions, good and bad, and a job;\n"
                  "everything: all features and commands at once, with sick nodes;\n"
+                 "operations: every command against a leased workload in every situation;\n"
                  "week: what an operator's week costs so many whole agents;\n"
                  "consensus: of masters nothing but that, and much more of it")
       ->check(CLI::IsMember({"agents", "leases", "alerts", "services", "config", "rollouts",
-                             "everything", "week", "consensus"}))
+                             "everything", "operations", "week", "consensus"}))
       ->capture_default_str();
   app.add_option("--copies", arguments.copies, "of a week's workloads, for each node")
       ->check(CLI::Range(1, 100))

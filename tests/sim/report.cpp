@@ -37,6 +37,7 @@ std::string command_of(const SeedOptions& options) {
   if (options.mode == Mode::Config) command += " --mode config";
   if (options.mode == Mode::Rollouts) command += " --mode rollouts";
   if (options.mode == Mode::Everything) command += " --mode everything";
+  if (options.mode == Mode::Operations) command += " --mode operations";
   if (options.without_margin) command += " --without-margin";
   if (options.thaws_unconfirmed) command += " --thaw-unconfirmed";
   command += " --seed " + std::to_string(options.seed);
@@ -97,6 +98,7 @@ std::string to_json(const SeedReport& report, const Effort& effort, const std::s
               {"installs", report.installs},
               {"members_after", report.members_after},
               {"converged_after", report.converged_after},
+              {"pairs", report.pairs},
               {"violations", violations},
               {"tail", report.tail},
               {"repeat", command}}

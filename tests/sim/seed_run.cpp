@@ -6,6 +6,7 @@
 #include "alarms.h"
 #include "configurer.h"
 #include "everything.h"
+#include "operations.h"
 #include "releaser.h"
 
 namespace muster::sim {
@@ -114,6 +115,10 @@ class SeedRun {
       world.masters = 3;
       world.nodes = std::max<std::size_t>(world.nodes, 6);
     }
+    if (options_.mode == Mode::Operations) {
+      world.masters = 3;
+      world.nodes = std::max<std::size_t>(options_.nodes, 7);
+    }
     world.skewed_clocks = kinds_.contains(Fault::ClockSkew);
     world.small_snapshots = kinds_.contains(Fault::SmallSnapshots);
     world.without_margin = options_.without_margin;
@@ -133,6 +138,7 @@ class SeedRun {
   }
 
   SeedReport run() {
+    if (options_.mode == Mode::Operations) return run_operations();
     Faults faults(*world_, kinds_, rng_.next());
     Client client(*world_, rng_.next(), options_.mode);
     const Instant begun = world_->now();
@@ -164,6 +170,16 @@ class SeedRun {
   }
 
  private:
+  SeedReport run_operations() {
+    const Instant begun = world_->now();
+    Operations operations(*world_, options_.seed);
+    operations.run();
+    report_.pairs = operations.reached();
+    finish(begun);
+    for (Violation& one : report_.violations) one.text += " (" + operations.doing() + ")";
+    return std::move(report_);
+  }
+
   // It ends when the two rules of AvailabilityChecker have had nothing to wait for for a while.
   SeedReport run_everything(Faults& faults) {
     const Instant begun = world_->now();
@@ -198,7 +214,8 @@ class SeedRun {
       drawn.erase(Fault::ClockJump);
       std::erase_if(drawn, [&](Fault /*kind*/) { return rng_.chance(60); });
     }
-    if (options_.mode == Mode::Rollouts) drawn.clear();  // it has its own
+    if (options_.mode == Mode::Rollouts || options_.mode == Mode::Operations)
+      drawn.clear();  // they have their own
     return options_.faults ? *options_.faults : drawn;
   }
 

@@ -23,6 +23,7 @@ enum class Mode {
   Config,    // whole agents with versions that go out in steps, and copies with files: configurer.h
   Rollouts,  // whole agents with revisions, good and bad, and a job: releaser.h
   Everything,  // whole agents with all features, commands and sick nodes at once: everything.h
+  Operations,  // operators' commands against a leased workload in a crisis: operations.h
   Consensus,   // masters, of which nothing runs but their consensus: quorum_run.h
 };
 
@@ -48,13 +49,14 @@ struct SeedReport {
   double node_seconds = 0;
   std::uint64_t events = 0;
   std::uint64_t trace_hash = 0;
-  std::size_t reigns = 0;        // coordinators that were elected
-  std::size_t acknowledged = 0;  // writes
-  std::size_t reads = 0;         // answered, linearizable ones
-  std::size_t changes = 0;       // of who is a master
-  std::size_t installs = 0;      // of snapshots on masters that lagged
-  double members_after = 0;      // all tables agreed, seconds after the last fault
-  double converged_after = 0;    // ... and the masters, and what should run was ready
+  std::size_t reigns = 0;          // coordinators that were elected
+  std::size_t acknowledged = 0;    // writes
+  std::size_t reads = 0;           // answered, linearizable ones
+  std::size_t changes = 0;         // of who is a master
+  std::size_t installs = 0;        // of snapshots on masters that lagged
+  double members_after = 0;        // all tables agreed, seconds after the last fault
+  double converged_after = 0;      // ... and the masters, and what should run was ready
+  std::vector<std::string> pairs;  // of Mode::Operations: those that were reached
   std::vector<Violation> violations;
   std::vector<std::string> tail;  // of the trace; only when it was wanted
 };

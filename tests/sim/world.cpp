@@ -175,6 +175,7 @@ std::uint64_t World::write(const NodeName& node, CommandBody body) {
 std::uint64_t World::change_masters(const NodeName& node, rpc::MasterChange change,
                                     const NodeName& master) {
   const std::uint64_t request = ++last_request_;
+  master_changes_.insert(request);
   arrive(id_of(node), host(node).life, agent::MastersChangeRequested{request, change, master});
   return request;
 }
@@ -186,7 +187,8 @@ std::optional<Result<Outcome>> World::write_result(std::uint64_t request) const 
 }
 
 void World::act(HostId /*id*/, Host& /*host*/, agent::WriteDone& effect) {
-  if (effect.result) consensus_.acknowledged("request-" + std::to_string(effect.request));
+  if (effect.result && !master_changes_.contains(effect.request))
+    consensus_.acknowledged("request-" + std::to_string(effect.request));
   write_results_.emplace(effect.request, effect.result);
 }
 void World::act(HostId /*id*/, Host& /*host*/, agent::ReadDone& /*effect*/) {}
@@ -242,8 +244,10 @@ void World::act(HostId id, Host& host, alerting::Deliver& effect) {
 // Whoever wants rules to fire says so with happen().
 void World::act(HostId /*id*/, Host& /*host*/, agent::RunRules& /*effect*/) {}
 void World::act(HostId /*id*/, Host& /*host*/, agent::TakeSamples& /*effect*/) {}
-void World::act(HostId /*id*/, Host& /*host*/, agent::BeginLeaving& /*effect*/) {
-  CHECK(false);  // no client of the simulator removes a node
+void World::act(HostId id, Host& host, agent::BeginLeaving& /*effect*/) {
+  at(now(), [this, id, life = host.life] {
+    if (hosts_[id].life == life) leave(names_[id]);
+  });
 }
 
 // --- questions ---

@@ -84,6 +84,11 @@ class World {
   void slow(const NodeName& name, Duration cost);  // of each event; zero: as fast as usual
   void kill_process(const NodeName& node, std::int64_t pid);  // SIGKILL to one workload process
 
+  // --- after the loss of all masters: world_restore.cpp ---
+  [[nodiscard]] ClusterState state_on_disk(const NodeName& name) const;
+  // Starts `name` as the only master. Pre: no master runs, and the others never do again.
+  void begin_again(const NodeName& name, ClusterState state);
+
   // --- clocks ---
   void set_clock_rate(const NodeName& name, int ppm);  // Pre: its agent does not run
   void jump_wall_clock(const NodeName& name, std::chrono::milliseconds by);
@@ -329,6 +334,7 @@ class World {
   EndChecker ends_of_processes_;
   std::uint64_t last_request_ = 0;
   std::map<std::uint64_t, Result<Outcome>> write_results_;
+  std::set<std::uint64_t> master_changes_;  // requests that the replicated state does not record
   std::vector<Delivered> delivered_;
   std::vector<std::string> halts_;
   std::uint64_t trace_hash_ = kFnvOffset;

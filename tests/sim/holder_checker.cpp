@@ -1,0 +1,63 @@
+#include "holder_checker.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/model/instance_index.h"
+
+namespace muster::sim {
+
+std::optional<Holder> holder_of(const World& world, const WorkloadSpec& spec) {
+  const bool by_address = !spec.exclusive && !spec.group;
+  for (const NodeName& node :
+       by_address ? world.holders_of(spec.floating_address->ip) : world.names()) {
+    for (const auto& [pid, process] : world.processes_on(node)) {
+      const bool acts = process.paused_since == kNever && (!spec.group || process.promoted);
+      if (process.workload == spec.name && acts && !process.killed) return Holder{node, process};
+    }
+  }
+  return std::nullopt;
+}
+
+void HolderChecker::watch(const WorkloadSpec& spec, Holder holder) {
+  spec_ = spec;
+  holder_ = std::move(holder);
+}
+
+bool HolderChecker::is_another_chosen() const {
+  const NodeName leader = world_.coordinator();
+  if (leader.empty()) return false;
+  return std::ranges::any_of(
+      placements_of(world_.node(leader).master()->state(), spec_.name), [&](const Placement* one) {
+        return one->leased() && one->wanted == Wanted::Run && one->node != holder_->node;
+      });
+}
+
+void HolderChecker::complain(const std::string& what) {
+  world_.report({world_.now(),
+                 "a member that was healthy and active throughout is not demoted",
+                 "instance " + std::to_string(holder_->process.instance) + " of " + spec_.name +
+                     " on " + holder_->node + " " + what,
+                 {holder_->node, world_.coordinator()}});
+  excuse();
+}
+
+void HolderChecker::look() {
+  if (!holder_) return;
+  const auto& processes = world_.processes_on(holder_->node);
+  const auto found = processes.find(holder_->process.pid);
+  if (found == processes.end()) return complain("has ended");
+  const Process& process = found->second;
+  if (!spec_.exclusive && !spec_.group) {
+    const std::vector<NodeName> holders = world_.holders_of(spec_.floating_address->ip);
+    if (holders == std::vector{holder_->node}) return;
+    // Replicas that are cut off lose their address to whoever gets no answer to an ARP probe.
+    const bool has = std::ranges::count(holders, holder_->node) != 0;
+    return !has && is_another_chosen() ? complain("has lost its address") : excuse();
+  }
+  if (is_another_chosen()) return complain("is replaced");
+  if (spec_.group && !process.promoted) return complain("is demoted");
+  if (process.paused_since != kNever || process.killed) excuse();  // its lease has expired
+}
+
+}  // namespace muster::sim

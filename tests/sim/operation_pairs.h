@@ -1,0 +1,58 @@
+// The pairs of an operator's command and a situation that the simulator has to reach.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace muster::sim {
+
+enum class Operation {
+  Apply,
+  Scale,
+  Restart,
+  Stop,
+  Rollback,
+  Unmanage,
+  Acknowledge,
+  ReleaseBrake,
+  Rebalance,
+  TransferLead,
+  RemoveMaster,
+  Recover,
+  Restore,
+  // From here on, a command is aimed at a node.
+  Switch,
+  Cordon,
+  Drain,
+  Label,
+  RemoveNode,
+  ReplaceNode,
+  ForgetNode,
+  StopAgent,
+  RestartAgent,
+};
+
+enum class Situation {
+  Failsafe,    // the members reach each other, but no master
+  NoQuorum,    // two of three masters are off
+  Paused,      // the holder's lease has expired
+  Extended,    // the holder's agent restarts
+  Switchover,  // a standby is chosen, and is not active yet
+  Healing,     // a cut has just ended
+};
+
+enum class Target { Cluster, Holder, Standby, Bystander };
+
+struct OperationPair {
+  Operation operation = Operation::Apply;
+  Situation situation = Situation::Failsafe;
+  Target target = Target::Cluster;
+};
+
+[[nodiscard]] std::string to_text(const OperationPair& pair);  // "apply while paused"
+[[nodiscard]] const std::vector<OperationPair>& all_pairs();
+// The texts of all pairs that are not among `reached`.
+[[nodiscard]] std::vector<std::string> missed_pairs(const std::set<std::string>& reached);
+
+}  // namespace muster::sim

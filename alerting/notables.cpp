@@ -11,7 +11,8 @@ bool is_notable(const Placement& copy) {
   const InstanceStatus& status = copy.status;
   if (status.phase == Phase::Done || status.standing == Standing::Active) return true;
   if (copy.lost || copy.wanted != Wanted::Run) return false;
-  return status.phase != Phase::Ready || status.restarts != 0 || !copy.given_up_on.empty();
+  return !status.address_conflict.empty() || status.phase != Phase::Ready || status.restarts != 0 ||
+         !copy.given_up_on.empty();
 }
 
 bool is_firing_for_workload(const AlertRecord& record) {

@@ -77,6 +77,7 @@ class Evaluation {
              const Notables& notables)
       : state_(state), now_(now), options_(options), notables_(notables) {}
 
+  void address_conflict();
   void brake_engaged();
   void configuration_reverted();
   void coordinator_changed();
@@ -350,6 +351,17 @@ void Evaluation::add_each(const char* name, const char* severity, const Troubles
   }
 }
 
+void Evaluation::address_conflict() {
+  Troubles conflicts;
+  for (const auto& [id, copy] : notables_.copies()) {
+    if (copy->lost || copy->status.address_conflict.empty()) continue;
+    conflicts[copy->workload].push_back(
+        {since_of(*copy), where_of(*copy) + "has it, but " + copy->status.address_conflict});
+  }
+  add_each("AddressConflict", "warning", conflicts, ": another host answers for its floating IP",
+           "; remove the address from that host, or silence this if the network itself answers");
+}
+
 void Evaluation::workload_failing() {
   Troubles failing;
   for (const auto& [id, copy] : notables_.copies()) {
@@ -419,6 +431,7 @@ std::vector<Alert> evaluate(const ClusterState& state, WallTime now, const RuleO
   Notables& notables = known != nullptr ? *known : own;
   notables.follow(state);
   Evaluation evaluation(state, now, options, notables);
+  evaluation.address_conflict();
   evaluation.brake_engaged();
   evaluation.configuration_reverted();
   evaluation.coordinator_changed();

@@ -18,15 +18,23 @@
 namespace muster::alerting {
 
 // Every alert, its severities, and every label that an alert may have.
-inline constexpr std::array<std::string_view, 16> kAlertNames{
-    "BrakeEngaged",       "ConfigurationReverted",
-    "CoordinatorChanged", "GroupFailedOver",
-    "JobFailed",          "JobLate",
-    "NoActiveCopy",       "NodeFailed",
-    "NodeFlapping",       "PlannerSuspended",
-    "QuorumLost",         "RolloutFailed",
-    "WorkloadFailing",    "WorkloadFlapping",
-    "WorkloadGivenUp",    "WorkloadUnplaceable"};
+inline constexpr std::array<std::string_view, 17> kAlertNames{"AddressConflict",
+                                                              "BrakeEngaged",
+                                                              "ConfigurationReverted",
+                                                              "CoordinatorChanged",
+                                                              "GroupFailedOver",
+                                                              "JobFailed",
+                                                              "JobLate",
+                                                              "NoActiveCopy",
+                                                              "NodeFailed",
+                                                              "NodeFlapping",
+                                                              "PlannerSuspended",
+                                                              "QuorumLost",
+                                                              "RolloutFailed",
+                                                              "WorkloadFailing",
+                                                              "WorkloadFlapping",
+                                                              "WorkloadGivenUp",
+                                                              "WorkloadUnplaceable"};
 inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warning"};
 inline constexpr std::array<std::string_view, 8> kAlertLabels{
     "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
@@ -48,6 +56,7 @@ struct RuleOptions {
 };
 
 // Everything that fires now, ordered by alertname, then by what it is about:
+//   AddressConflict     another host answers for a floating IP that an instance has
 //   BrakeEngaged        so many nodes have failed that their work is not moved
 //   ConfigurationReverted  a version of the agents' was taken back, and none was put since
 //   CoordinatorChanged  for a while after an election that changed the coordinator

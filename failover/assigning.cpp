@@ -17,7 +17,8 @@ namespace {
 auto assigned(const Placement& copy) {
   return std::make_tuple(copy.lost, copy.wanted, copy.status.phase == Phase::Done, copy.token,
                          copy.revision, copy.active, copy.released, copy.exclusive, copy.lease,
-                         copy.turn, copy.index, copy.status.newest_peer, std::cref(copy.pins));
+                         copy.turn, copy.index, copy.status.newest_peer, std::cref(copy.pins),
+                         std::cref(copy.promisers));
 }
 
 // Likewise of a workload.

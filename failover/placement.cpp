@@ -6,6 +6,7 @@
 
 #include "failover/jobs/job_planner.h"
 #include "failover/leases/actives.h"
+#include "failover/leases/promisers.h"
 #include "failover/placement/placer.h"
 #include "failover/placement/rebalance.h"
 #include "failover/placement/relocation.h"
@@ -39,6 +40,8 @@ class PlanningRound {
   void plan_service(const WorkloadRecord& record);
   // Returns why no instance is active, for people; empty: one is.
   [[nodiscard]] std::string activate(const WorkloadRecord& record);
+  [[nodiscard]] std::string why_not_activated(const WorkloadRecord& record, const Activate& wanted);
+  void update_promisers(const WorkloadRecord& record);
 
   PlanDraft& draft_;
   Agenda& agenda_;
@@ -72,6 +75,7 @@ Plan PlanningRound::run() {
     if (postpones(*record)) continue;
     if (on_workload) on_workload(record->spec.name);
     plan_for(*record);
+    update_promisers(*record);
     for (const std::string& workload : draft_.take_affected()) reopen(workload);
     note_outcome(record->spec.name);
   }
@@ -196,19 +200,41 @@ std::string PlanningRound::activate(const WorkloadRecord& record) {
       succession(draft_.state(), record, copies, draft_.now(), draft_.circumstances().brakes);
   if (next.again != WallTime{}) draft_.look_again(next.again);
   if (!next.activate) return std::move(next.wait);
-  Activate& wanted = *next.activate;
-  for (const Placement* copy : copies) {
-    if (!copy->active || !wanted.forced) continue;
-    const NodeName& next =
-        (*std::ranges::find(copies, wanted.instance, &Placement::instance))->node;
-    std::string why = holds_.why_no_failover(record, *copy, next);
-    if (why.empty()) why = holds_.why_not_succeeded(*copy, next);
-    if (why.empty()) break;
-    draft_.wait(record, why);
-    return wanted.reason + ", and no standby takes over";
+  if (std::string why = why_not_activated(record, *next.activate); !why.empty()) {
+    draft_.wait(record, std::move(why));
+    return next.activate->reason + ", and no standby takes over";
   }
-  draft_.decide(std::move(wanted), copies);
+  draft_.decide(std::move(*next.activate), copies);
   return std::move(next.wait);
+}
+
+std::string PlanningRound::why_not_activated(const WorkloadRecord& record, const Activate& wanted) {
+  const Placements& copies = draft_.occupancy().copies_of(record.spec.name);
+  const Placement& next = **std::ranges::find(copies, wanted.instance, &Placement::instance);
+  const auto holder = std::ranges::find_if(copies, &Placement::active);
+  if (holder == copies.end()) return holds_.why_holder_is_awaited(record, next);
+  if (!wanted.forced) return "";
+  std::string why = holds_.why_no_failover(record, **holder, next.node);
+  if (why.empty()) why = holds_.why_not_succeeded(**holder, next.node);
+  if (!why.empty() || !may_stay_active(draft_.state(), **holder)) return why;
+  const HolderFence fence = fence_of(draft_.state(), **holder, next, copies);
+  return fence.node.empty() ? "" : holds_.why_not_succeeded(**holder, fence.node);
+}
+
+void PlanningRound::update_promisers(const WorkloadRecord& record) {
+  if (draft_.circumstances().version < kPromisersSince) return;
+  const auto copies = [&]() -> const Placements& {
+    return draft_.occupancy().copies_of(record.spec.name);
+  };
+  // A decision renews the list of instances, and keeps their order.
+  for (std::size_t at = 0; at < copies().size(); ++at) {
+    const Placement& copy = *copies()[at];
+    if (!copy.active && copy.status.newest_peer == 0 && !copy.promisers) continue;
+    BoxedOptional<Promisers> next =
+        next_promisers(draft_.state(), copy, copies(), draft_.circumstances().is_gone);
+    if (next != copy.promisers)
+      draft_.decide(SetPromisers{copy.instance, copy.token, std::move(next)}, {&copy});
+  }
 }
 
 }  // namespace

@@ -53,19 +53,51 @@ std::vector<std::string> other_members(const ClusterState& state, const Placemen
 void add_peers(const ClusterState& state, const Placement& self, rpc::Assignment& item) {
   if (state.version < kPausesSince || self.lease == Duration{0} || self.exclusive) return;
   const Placements all = placements_of(state, self.workload);
+  for (const Placement* other : all) {
+    if (other->active) item.active_token = other->token;
+  }
   // Promises from its own node would say nothing, and would keep a successor waiting for ever.
   const auto elsewhere =
       std::ranges::find_if(all, [&](const Placement* other) { return other->node != self.node; });
-  const bool has_peers = elsewhere != all.end() && all.size() <= rpc::kLeasePeersMax + 1;
-  if (has_peers && (*elsewhere)->instance <= self.status.newest_peer)
-    item.newest_peer = self.status.newest_peer;
-  for (const Placement* other : all) {
-    if (other->active) item.active_token = other->token;
-    if (other->instance == self.instance || !has_peers) continue;
-    const auto node = state.nodes.find(other->node);
+  if (elsewhere == all.end() || all.size() > rpc::kLeasePeersMax + 1) return;
+  const auto add = [&](InstanceId instance, const NodeName& name) {
+    const auto node = state.nodes.find(name);
     item.peers.push_back(
-        {other->instance, node == state.nodes.end() ? Address{} : node->second.info.gossip});
+        {instance, node == state.nodes.end() ? Address{} : node->second.info.gossip});
+  };
+  if (self.active && self.promisers && state.version >= kPromisersSince) {
+    item.peer_list = self.promisers->version;
+    for (const Promiser& one : self.promisers->members) {
+      if (item.peers.size() < rpc::kLeasePeersMax) add(one.instance, one.node);
+      if (one.is_required() && one.node != self.node && self.status.newest_peer != 0)
+        item.newest_peer = std::max(item.newest_peer, one.instance);
+    }
+    return;
   }
+  if ((*elsewhere)->instance <= self.status.newest_peer) item.newest_peer = self.status.newest_peer;
+  for (const Placement* other : all) {
+    if (other->instance != self.instance) add(other->instance, other->node);
+  }
+}
+
+// It has served without a break while the masters did not hear it, and no other has taken over.
+bool has_stayed_active(const ClusterState& state, const Placement& copy,
+                       const rpc::Register& registration) {
+  const auto record = state.workloads.find(copy.workload);
+  if (copy.active || copy.wanted == Wanted::Stop || record == state.workloads.end()) return false;
+  const auto said =
+      std::ranges::find(registration.instances, copy.instance, &InstanceStatus::instance);
+  if (said == registration.instances.end() || said->standing != Standing::Active || said->paused ||
+      said->took_over)
+    return false;
+  const auto node = state.nodes.find(copy.node);
+  const bool was_away = copy.lost || node == state.nodes.end() || node->second.cut_off;
+  const bool is_back = was_away && said->phase == Phase::Ready && said->newest_peer != 0 &&
+                       registration.info.state_version >= kPromisersSince;
+  return (is_back || record->second.holder_unknown) &&
+         std::ranges::none_of(placements_of(state, copy.workload), [](const Placement* one) {
+           return one->active && one->status.standing == Standing::Active;
+         });
 }
 
 }  // namespace
@@ -124,6 +156,11 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
   std::vector<InstanceStatus> fresh;
   for (InstanceStatus status : statuses) {
     if (state.version < kPausesSince) status.newest_peer = 0;  // an older master would drop it
+    if (state.version < kPromisersSince) {
+      status.peer_list = 0;
+      status.paused = false;
+      status.address_conflict.clear();
+    }
     if (state.version < kConditionsSince) {
       status.cannot_start = status.was_ready = false;
       status.blind.clear();
@@ -160,6 +197,8 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
     const bool may_have_run = placement.unconfirmed && !runs && !ended;
     const bool done = (ended || may_have_run) && placement.wanted == Wanted::Run;
     if ((runs || done) && placement.lost) commands.emplace_back(KeepInstance{id});
+    if (placement.lease != Duration{0} && has_stayed_active(state, placement, registration))
+      commands.emplace_back(Activate{id, "it has stayed active without the masters"});
     const bool over = placement.lost || placement.wanted == Wanted::Stop;
     if (!runs && !done && over) {
       commands.emplace_back(ForgetInstance{id, "its node is back and does not run it"});

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "failover/leases/promisers.h"
+
 namespace muster::failover {
 namespace {
 
@@ -29,7 +31,7 @@ Removals removals(const ClusterState& state, WallTime at) {
     if (!gone && (at >= node.drain_by || is_drained(state, name))) out.dismissed.insert(name);
     if ((gone || at >= overdue) && state.certificates.contains(name))
       out.commands.emplace_back(RevokeNode{name});
-    if (gone) out.commands.emplace_back(ForgetNode{name});
+    if (gone && !has_possible_holder(state, name)) out.commands.emplace_back(ForgetNode{name});
     const WallTime next = at < node.drain_by ? node.drain_by : overdue;
     if (!gone && next > at && (out.again == WallTime{} || next < out.again)) out.again = next;
   }

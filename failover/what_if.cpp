@@ -8,6 +8,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "failover/leases/lease.h"
+#include "failover/leases/promisers.h"
 #include "failover/reconcile.h"
 #include "failover/state/commands.h"
 #include "failover/state/revisions.h"
@@ -193,9 +194,11 @@ class Rehearsal {
   }
 
   [[nodiscard]] bool stays_in_failsafe(const Placement& copy) const {
-    return copy.status.newest_peer != 0 &&
-           std::ranges::none_of(placements_of(state(), copy.workload), [&](const Placement* one) {
-             return one->lost || out_.failed.contains(one->node);
+    const Placements all = placements_of(state(), copy.workload);
+    return may_stay_active(state(), copy) &&
+           std::ranges::all_of(promisers_of(state(), copy, all), [&](const Promiser& one) {
+             const auto peer = std::ranges::find(all, one.instance, &Placement::instance);
+             return peer != all.end() && !(*peer)->lost && !out_.failed.contains(one.node);
            });
   }
 

@@ -128,6 +128,8 @@ add_test(NAME sim.leases.without_margin COMMAND muster-sim --mode leases --seeds
                                                 --without-margin --until-violation)
 add_test(NAME sim.leases.thaw_unconfirmed COMMAND muster-sim --mode leases --seeds 1..200 --seconds 60
                                                   --thaw-unconfirmed --until-violation)
+# Twice as many seeds as there are pairs of a command and a situation.
+add_test(NAME sim.operations COMMAND muster-sim --mode operations --seeds 1..480)
 add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
 add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
 add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
@@ -150,7 +152,7 @@ foreach(seed 559 1675 2824 4858)
   set_tests_properties(sim.alerts.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 set_tests_properties(sim.alerts sim.services sim.config sim.config.4740 sim.rollouts sim.rollouts.796
-                     sim.rollouts.3268 sim.everything sim.week
+                     sim.rollouts.3268 sim.everything sim.operations sim.week
                      sim.leases sim.leases.without_margin sim.leases.thaw_unconfirmed
                      PROPERTIES LABELS sim TIMEOUT ${patience})
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")

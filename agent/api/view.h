@@ -137,12 +137,13 @@ struct View {
   std::string cluster_id;  // empty: not known yet
   NodeInfo self;
   bool insecure = false;
-  bool joined = false;         // it has exchanged tables with another member, or is alone by design
-  bool registered = false;     // with the coordinator
-  std::string refusal;         // why a master refused this agent; empty: none did, or it is over
-  bool state_failing = false;  // it cannot write what it runs: it starts nothing new
-  NodeConditions conditions;   // that this agent has found
-  std::string blocked;         // rpc::NodeHealth::blocked
+  bool joined = false;      // it has exchanged tables with another member, or is alone by design
+  bool registered = false;  // with the coordinator
+  Instant alone_since = kNever;  // it has heard no coordinator; kNever: it is registered
+  std::string refusal;           // why a master refused this agent; empty: none did, or it is over
+  bool state_failing = false;    // it cannot write what it runs: it starts nothing new
+  NodeConditions conditions;     // that this agent has found
+  std::string blocked;           // rpc::NodeHealth::blocked
   std::vector<NodeName> unreached_by_udp;
   NodeName coordinator;  // empty: none known
   WallTime now{};

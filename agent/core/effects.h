@@ -13,6 +13,7 @@
 #include "agent/core/streams.h"
 #include "alerting/delivery.h"
 #include "base/error.h"
+#include "base/ip_address.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 #include "base/model/raft_types.h"
@@ -83,6 +84,10 @@ struct SetDownloads {  // these alone from now on; not answered
   DownloadSecrets secrets{};  // of those, and of the instances of this node
   bool operator==(const SetDownloads&) const = default;
 };
+struct EndConnections {  // of this node, to a floating IP that has moved; not answered
+  IpAddress ip;
+  Duration moved_ago{};  // at least: a connection that has heard its peer since then is spared
+};
 struct BeginLeaving {};  // as if it had been told to stop; answered by LeaveRequested
 
 enum class Level { Info, Warning, Error };
@@ -121,7 +126,7 @@ using Effect =
             Unguard, HoldAddress, DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies,
             configuration::KeepTrial, configuration::UseAgentsConfig, TakeSamples, BeginLeaving,
             WatchLinks, CheckStart, health::RunProbe, health::RunAction, health::KeepChecks,
-            SetDownloads>;
+            SetDownloads, EndConnections>;
 
 }  // namespace muster::agent
 

@@ -9,7 +9,8 @@ std::string_view to_text(Hook hook) {
     case Hook::Promote: return "promote";
     case Hook::Demote: return "demote";
     case Hook::Acquire: return "onAcquire";
-    case Hook::Release: return "onRelease";
+    case Hook::Release:
+    case Hook::LateRelease: return "onRelease";
   }
   return "";
 }
@@ -19,7 +20,7 @@ const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook) 
   if (hook == Hook::PostStart) return spec.post_start;
   if (hook == Hook::PreStop) return spec.pre_stop;
   if (hook == Hook::Acquire) return spec.on_acquire;
-  if (hook == Hook::Release) return spec.on_release;
+  if (hook == Hook::Release || hook == Hook::LateRelease) return spec.on_release;
   if (!spec.group) return none;
   return hook == Hook::Promote ? spec.group->promote : spec.group->demote;
 }

@@ -71,8 +71,11 @@ struct RunCheck {  // answered by CheckEnded; an answer after give_up_at does no
   // Only for exec, and with secrets: user and working directory of the workload, and its variables.
   WorkloadSpec spec;
   std::map<std::string, std::string> env;
+  bool on_node = false;  // what the program mounts is mounted on the node
+  bool offline = false;  // it cannot open IP sockets
 };
-enum class Hook { PostStart, PreStop, Promote, Demote, Acquire, Release };
+// LateRelease: onRelease after the lease was lost. It cannot open IP sockets.
+enum class Hook { PostStart, PreStop, Promote, Demote, Acquire, Release, LateRelease };
 [[nodiscard]] std::string_view to_text(Hook hook);  // "postStart", "promote", ...: their keys
 // Empty: it has none.
 [[nodiscard]] const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook);

@@ -18,6 +18,10 @@ namespace {
 constexpr Duration kConsulStepPatience = std::chrono::seconds(6);
 // Consul's clients count on their agent to bridge an election.
 constexpr Duration kConsulRetryFor = std::chrono::seconds(4);
+// Without a coordinator, a read is tried until this long after one was last heard. So the holder of
+// a lock survives a short silence, and learns of a long one before its session ends
+// (failover::kFailedNodeGrace).
+constexpr Duration kConsulSilenceMax = std::chrono::seconds(8);
 constexpr Duration kConsulRetryPause = std::chrono::milliseconds(100);
 constexpr std::size_t kConsulBytesInUseMax = std::size_t{128} << 20;
 constexpr std::size_t kConsulCallBytes = std::size_t{16} << 10;  // besides its body
@@ -230,7 +234,10 @@ void AsioConsulCall::try_read(const ReadRequest& request,
 
 bool AsioConsulCall::may_retry() {
   if (!retry_until_) retry_until_ = now() + kConsulRetryFor;
-  return connection_ != nullptr && now() < *retry_until_;
+  Instant until = *retry_until_;
+  if (const Instant alone_since = view().alone_since; alone_since != kNever)
+    until = std::min(writes() ? until : kNever, alone_since + kConsulSilenceMax);
+  return connection_ != nullptr && now() < until;
 }
 
 void AsioConsulCall::retry(std::function<void()> step) {

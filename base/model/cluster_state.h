@@ -38,8 +38,10 @@ namespace muster {
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
 // kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
 // before kLimitsSince, kTypedEventsSince, kPausesSince, kConditionsSince, kChecksSince,
-// kSitesSince and kSessionsSince.
-inline constexpr std::uint32_t kStateVersion = 11;
+// kSitesSince and kSessionsSince; 11: before kPromisersSince.
+inline constexpr std::uint32_t kStateVersion = 12;
+// kStateVersion: Promisers, conflicts and moves of floating IPs, and holders after a restore.
+inline constexpr std::uint32_t kPromisersSince = 12;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.
@@ -166,6 +168,9 @@ struct WorkloadRecord {
   // These two: since kConditionsSince.
   std::vector<StartFailure> start_failures{};  // oldest first
   bool after_met = false;  // this revision was placed, so what it starts `after` was there once
+  // It has a lease, and no instance has had that since the state was restored. Since
+  // kPromisersSince.
+  bool holder_unknown = false;
   // How many copies it wants, unless it is a job or on every node.
   [[nodiscard]] std::uint32_t replicas() const { return count ? count->copies : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;
@@ -218,7 +223,32 @@ struct InstanceStatus {
   bool cannot_start = false;  // for a fault of its node; Phase::Refused says the same
   bool was_ready = false;     // with Phase::Running: its present process has been ready
   std::string blind{};        // why a probe has not been run for a minute; empty: they are run
+  // These three: since kPromisersSince.
+  std::uint64_t peer_list = 0;     // the Promisers::version whose instances it asks
+  bool paused = false;             // its lease has run out
+  std::string address_conflict{};  // another host answers for its floating IP; for people
   bool operator==(const InstanceStatus&) const = default;
+};
+
+// An instance whose promise the active one needs in failsafe mode (failover/leases/promisers.h).
+struct Promiser {
+  enum class State {
+    Added,     // the holder has not confirmed that it asks this one
+    Asked,     // it has
+    Leaving,   // it cannot promise now, and is removed once the holder has confirmed the list again
+    Withheld,  // likewise, and there is evidence that it never promises again
+  };
+  InstanceId instance = 0;
+  NodeName node;
+  State state = State::Added;
+  [[nodiscard]] bool is_required() const { return state != State::Added; }
+  bool operator==(const Promiser&) const = default;
+};
+struct Promisers {
+  std::uint64_t version = 0;  // raised by each change that the holder has to confirm
+  std::vector<Promiser> members{};
+  std::vector<std::string> addresses{};  // the holder's floating IPs: its spec may be deleted
+  bool operator==(const Promisers&) const = default;
 };
 
 enum class Wanted { Run, Stop };
@@ -261,6 +291,7 @@ struct Placement {
   // These two: since kSitesSince.
   NamedPorts ports{};  // all that it holds, if they are named; `port` is the first
   std::optional<std::uint32_t> index{};  // MUSTER_INDEX; nothing: it has none
+  BoxedOptional<Promisers> promisers{};  // while it may be active; since kPromisersSince
   // Restarts here, and moves: each was after one restart or more.
   [[nodiscard]] std::uint32_t setbacks() const {
     return status.restarts + static_cast<std::uint32_t>(given_up_on.size());

@@ -351,6 +351,14 @@ struct SwitchOver {  // the same for an operator: Conflict unless the copy there
   NodeName node;
   bool operator==(const SwitchOver&) const = default;
 };
+struct SetPromisers {  // Placement::promisers; Conflict unless the instance still has this token
+  static constexpr CommandKind kKind{
+      .field = 87, .name = "set-promisers", .since = kPromisersSince};
+  InstanceId instance = 0;
+  std::uint64_t token = 0;
+  BoxedOptional<Promisers> promisers{};
+  bool operator==(const SetPromisers&) const = default;
+};
 struct MaintainNode {  // NodeRecord::maintenance
   static constexpr CommandKind kKind{
       .field = 49, .name = "maintain-node", .role = Role::Operator, .since = 6};
@@ -418,7 +426,7 @@ using CommandBody =
             Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance,
             StepRebalance, KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck,
             DeleteCheck, PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession,
-            DestroySession, ExpireSessions, ResizeDecisionLog>;
+            DestroySession, ExpireSessions, ResizeDecisionLog, SetPromisers>;
 extern template struct VariantOperations<CommandBody>;
 
 template <class... Bodies>

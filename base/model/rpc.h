@@ -104,6 +104,8 @@ struct LeaseAnswer {
   std::uint64_t token =
       0;  // of a grant: the copy's fencing token, which Assignments may bring later
   std::uint32_t extension_ms = 0;  // of a grant to an agent that restarts: it lasts so much longer
+  // Of a grant: an earlier holder may still have the floating IP. Since kPromisersSince.
+  bool unproven = false;
   bool operator==(const LeaseAnswer&) const = default;
 };
 // Before a working instance is stopped for a successor, the successor's node prepares its start.
@@ -189,6 +191,8 @@ struct Assignment {
   InstanceId newest_peer = 0;            // InstanceStatus::newest_peer, as the masters have it
   bool released = false;                 // Placement::released
   std::optional<std::uint32_t> index{};  // Placement::index
+  std::uint64_t peer_list =
+      0;  // Promisers::version, if `peers` is that list; since kPromisersSince
   bool operator==(const Assignment&) const = default;
 };
 struct RemovedAssignment {
@@ -368,13 +372,24 @@ struct WitnessReport {  // a target that is in neither list could not be judged
   std::vector<NodeName> missed{};
   bool operator==(const WitnessReport&) const = default;
 };
+struct AddressHolder {
+  std::string ip;  // a floating one, without the length of its prefix
+  NodeName node;
+  Duration held_for{0};  // at least
+  bool operator==(const AddressHolder&) const = default;
+};
+// Coordinator to agents of kPromisersSince: all after a registration, then those that move.
+struct AddressHolders {
+  std::vector<AddressHolder> items{};
+  bool operator==(const AddressHolders&) const = default;
+};
 // Parting: agent to coordinator, and back when the masters know.
 using Frame = Variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport,
                       Assignments, Write, WriteReply, Read, ReadReply, Consensus, ChangeMasters,
                       Facts, FactsInstalled, Join, Renew, Rotate, CertifyUser, Parting, AlertRules,
                       NodeAlerts, ServiceUpdate, ConfigUpdate, AgentsConfig, AgentsReport,
                       SamplesWanted, Readings, Dismissal, StartChecks, CheckOrders, CheckReports,
-                      IdleRules, NodeUpdate, WitnessRequest, WitnessReport>;
+                      IdleRules, NodeUpdate, WitnessRequest, WitnessReport, AddressHolders>;
 
 }  // namespace muster::rpc
 

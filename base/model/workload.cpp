@@ -1,6 +1,7 @@
 #include "base/model/workload.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/hosts.h"
 #include "base/ip_address.h"
@@ -152,6 +153,32 @@ std::string_view to_text(WithoutQuorum rule) {
     case WithoutQuorum::Stay: return "stay";
     case WithoutQuorum::Release: return "release";
     case WithoutQuorum::Takeover: return "takeover";
+  }
+  return "";
+}
+
+bool escapes_pause(std::string_view program) {
+  constexpr std::array<std::string_view, 9> kPrograms{"docker", "docker-compose", "nerdctl",
+                                                      "podman", "podman-remote",  "ssh",
+                                                      "su",     "sudo",           "systemd-run"};
+  return std::ranges::count(kPrograms, program) != 0;
+}
+
+std::string program_in(const std::vector<std::string>& command, bool (*wanted)(std::string_view)) {
+  constexpr std::array<std::string_view, 12> kRunOthers{"ash",   "bash",   "busybox", "dash",
+                                                        "env",   "flock",  "ionice",  "nice",
+                                                        "nohup", "setsid", "sh",      "timeout"};
+  const auto file_name = [](std::string_view path) { return path.substr(path.rfind('/') + 1); };
+  if (command.empty()) return "";
+  const std::string_view first = file_name(command.front());
+  if (wanted(first)) return std::string(first);
+  if (std::ranges::count(kRunOthers, first) == 0) return "";
+  for (std::string_view rest : command) {
+    while (!rest.empty()) {
+      const std::string_view word = rest.substr(0, rest.find_first_of(" \t\n;&|()`'\""));
+      if (wanted(file_name(word))) return std::string(file_name(word));
+      rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+    }
   }
   return "";
 }

@@ -231,6 +231,10 @@ inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on ev
 [[nodiscard]] inline bool has_active(const WorkloadSpec& spec) {
   return spec.group || (spec.floating_address && !spec.exclusive);
 }
+// Its instances are plain replicas: the active one differs only in having the floating IP.
+[[nodiscard]] inline bool only_shares_address(const WorkloadSpec& spec) {
+  return has_active(spec) && !spec.group;
+}
 // For how long one renewal lets an exclusive copy run, or a copy be active; 0: it has neither.
 [[nodiscard]] inline Duration lease_of(const WorkloadSpec& spec) {
   if (!spec.exclusive && !has_active(spec)) return Duration{0};
@@ -242,6 +246,12 @@ inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on ev
   if (spec.never_pauses || spec.without_quorum == WithoutQuorum::Takeover) return Duration{0};
   return spec.max_pause == Duration{0} ? kDefaultMaxPause : spec.max_pause;
 }
+// The program with this file name runs others where a pause does not reach them, as `podman` does.
+[[nodiscard]] bool escapes_pause(std::string_view program);
+// The first program that `command` runs, also through a shell or `env`, whose file name is
+// `wanted`. Empty: none. It does not read scripts.
+[[nodiscard]] std::string program_in(const std::vector<std::string>& command,
+                                     bool (*wanted)(std::string_view));
 [[nodiscard]] std::vector<FloatingAddress> floating_addresses(const WorkloadSpec& spec);
 
 // Of those that `port: auto` gives out: below the ones that Linux takes for outgoing connections.

@@ -82,6 +82,11 @@ MESSAGE(ForgetInstance,
         "forget_instance",
         field(1, "instance", &T::instance),
         field(2, "reason", &T::reason, Text{kTextBytesMax}));
+MESSAGE(SetPromisers,
+        "set_promisers",
+        field(1, "instance", &T::instance),
+        field(2, "token", &T::token),
+        field(3, "promisers", &T::promisers));
 MESSAGE(KeepInstance, "keep_instance", field(1, "instance", &T::instance));
 MESSAGE(ReportInstances, "report_instances", list(1, "statuses", &T::statuses, kInstancesMax));
 MESSAGE(MarkUnplaceable,

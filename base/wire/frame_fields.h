@@ -76,7 +76,8 @@ MESSAGE(rpc::LeaseAnswer,
         field(2, "refusal", &T::refusal, Text{kLabelBytesMax}),
         field(3, "taken", &T::taken),
         field(4, "token", &T::token),
-        field(5, "extension_ms", &T::extension_ms));
+        field(5, "extension_ms", &T::extension_ms),
+        field(6, "unproven", &T::unproven));
 
 MESSAGE(rpc::StartCheck,
         "start_check",
@@ -143,7 +144,8 @@ MESSAGE(rpc::Assignment,
         field(14, "active_token", &T::active_token),
         field(15, "newest_peer", &T::newest_peer),
         field(16, "released", &T::released),
-        field(17, "index", &T::index));
+        field(17, "index", &T::index),
+        field(18, "peer_list", &T::peer_list));
 
 struct StoredAssignment {};  // its key is the version of its format
 MESSAGE(StoredAssignment,
@@ -367,6 +369,13 @@ MESSAGE(ServiceUpdate,
 
 MESSAGE(rpc::Dismissal, "dismissal", field(1, "why", &T::why, Text{kTextBytesMax}));
 
+MESSAGE(rpc::AddressHolder,
+        "address_holder",
+        field(1, "ip", &T::ip, Text{kHostBytesMax}),
+        field(2, "node", &T::node, Name{}),
+        field(3, "held_for_ns", &T::held_for));
+MESSAGE(rpc::AddressHolders, "address_holders", list(1, "items", &T::items, kPlacementRecordsMax));
+
 inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(nullptr),
                                                  as<rpc::Heartbeat>(1),
                                                  as<rpc::HeartbeatAck>(2),
@@ -403,7 +412,8 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<rpc::IdleRules>(33),
                                                  as<NodeUpdate>(40),
                                                  as<rpc::WitnessRequest>(41),
-                                                 as<rpc::WitnessReport>(42));
+                                                 as<rpc::WitnessReport>(42),
+                                                 as<rpc::AddressHolders>(43));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

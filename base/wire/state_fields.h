@@ -130,7 +130,8 @@ MESSAGE(WorkloadRecord,
         field(11, "count", &T::count),
         field(12, "may_have_run", &T::may_have_run),
         list(13, "start_failures", &T::start_failures, 16 * kStartFailuresMax),
-        field(14, "after_met", &T::after_met));
+        field(14, "after_met", &T::after_met),
+        field(15, "holder_unknown", &T::holder_unknown));
 
 MESSAGE(InstanceStatus,
         "instance_status",
@@ -150,7 +151,22 @@ MESSAGE(InstanceStatus,
         field(14, "took_over", &T::took_over),
         field(15, "cannot_start", &T::cannot_start),
         field(16, "was_ready", &T::was_ready),
-        field(17, "blind", &T::blind, Text{kTextBytesMax}));
+        field(17, "blind", &T::blind, Text{kTextBytesMax}),
+        field(18, "peer_list", &T::peer_list),
+        field(19, "paused", &T::paused),
+        field(20, "address_conflict", &T::address_conflict, Text{kLabelBytesMax}));
+
+ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
+MESSAGE(Promiser,
+        "promiser",
+        field(1, "instance", &T::instance),
+        field(2, "node", &T::node, Name{}),
+        field(3, "state", &T::state));
+MESSAGE(Promisers,
+        "promisers",
+        field(1, "version", &T::version),
+        list(2, "members", &T::members, kServersMax),
+        list(3, "addresses", &T::addresses, kTextsMax, Text{kHostBytesMax}));
 
 MESSAGE(Placement,
         "placement",
@@ -185,7 +201,8 @@ MESSAGE(Placement,
         field(29, "unconfirmed", &T::unconfirmed),
         field(30, "released", &T::released),
         list(31, "ports", &T::ports, kTextsMax),
-        field(32, "index", &T::index));
+        field(32, "index", &T::index),
+        field(33, "promisers", &T::promisers));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,

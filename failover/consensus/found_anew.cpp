@@ -5,11 +5,14 @@
 #include <utility>
 #include <vector>
 
+#include "base/model/floating_ip.h"
 #include "base/model/instance_index.h"
+#include "base/model/rpc.h"
 #include "failover/consensus/raft_check.h"
 #include "failover/consensus/state_check.h"
 #include "failover/state/commands.h"
 #include "failover/state/event_writer.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {
@@ -66,6 +69,47 @@ void doubt_placements(ClusterState& state, const Founder& founder) {
   });
 }
 
+bool could_be_active(const Placement& copy) {
+  return !copy.exclusive && copy.lease != Duration{0} && copy.wanted == Wanted::Run && !copy.lost &&
+         may_run(copy.status.phase);
+}
+
+// Any member may have become the active one since, and may need the promises of all others.
+void suppose_failsafe(ClusterState& state, const WorkloadRecord& record) {
+  std::vector<Promiser> members;
+  for (const Placement* copy : placements_of(state, record.spec.name)) {
+    if (could_be_active(*copy))
+      members.push_back({copy->instance, copy->node, Promiser::State::Asked});
+  }
+  if (members.size() > rpc::kLeasePeersMax + 1) return;
+  for (const Promiser& member : members) {
+    Placement& holder = state.placements[member.instance];
+    const WorkloadSpec& spec = spec_of(record, holder.revision);
+    if (spec.without_quorum != WithoutQuorum::Stay || members.size() == 1) continue;
+    Promisers& list = holder.promisers.emplace();
+    list = {state.index, members};
+    std::erase(list.members, member);
+    for (const IpAddress& ip : floating_ips(spec)) list.addresses.push_back(ip.text());
+    holder.status.newest_peer = members.back().instance;
+  }
+}
+
+// Nobody knows who has had a lease since, or with which fencing token.
+void doubt_leases(ClusterState& state) {
+  state.placements.edit_if([](const Placement& copy) { return copy.lease != Duration{0}; },
+                           [&](Placement& copy) {
+                             copy.token = state.next_token++;
+                             copy.active = false;
+                             copy.status.standing = Standing::Standby;
+                             copy.status.address_conflict.clear();
+                           });
+  for (const auto workloads = state.workloads; const auto& [name, record] : workloads) {
+    if (lease_of(record.spec) == Duration{0}) continue;
+    state.workloads[name].holder_unknown = true;
+    suppose_failsafe(state, record);
+  }
+}
+
 }  // namespace
 
 std::uint64_t Ahead::of(std::uint64_t last, WallTime now) const {
@@ -83,6 +127,7 @@ ClusterState found_anew(ClusterState state, const Founder& founder) {
   state.masters[founder.name] = {founder.rpc, founder.id};
   index_placements(state);
   doubt_placements(state, founder);
+  doubt_leases(state);
   abandon_unstarted_tasks(state);
   hold_unstarted_workloads(state);
   state.restored_at = founder.now;

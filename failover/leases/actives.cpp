@@ -1,11 +1,13 @@
 #include "failover/leases/actives.h"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
 #include "base/model/fitness.h"
 #include "base/model/legacy_texts.h"
+#include "failover/leases/promisers.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/instances.h"
 #include "failover/state/revisions.h"
@@ -58,6 +60,16 @@ std::string why_no_candidate(const ClusterState& state, const Placement& copy) {
   return "";
 }
 
+// An earlier holder that nothing would keep from staying active beside `candidate`; null: none.
+const Placement* unfenced_holder(const ClusterState& state, const Placements& holders,
+                                 const Placement& candidate, const Placements& copies) {
+  const auto found = std::ranges::find_if(holders, [&](const Placement* holder) {
+    return holder != &candidate &&
+           fence_of(state, *holder, candidate, copies).kind == HolderFence::Kind::None;
+  });
+  return found == holders.end() ? nullptr : *found;
+}
+
 // And nothing has been said against it yet.
 bool first_starts(const ClusterState& state, const Placement& copy) {
   const InstanceStatus& status = copy.status;
@@ -100,29 +112,52 @@ const Placement* taken_over_by(const ClusterState& state, const WorkloadRecord& 
   return nullptr;
 }
 
+// The lowest is the best.
+auto rank_of(const ClusterState& state, const WorkloadRecord& record, const Placement& copy) {
+  const auto node = state.nodes.find(copy.node);
+  const bool is_preferred = record.spec.group && record.spec.group->prefer == copy.node;
+  return std::tuple(copy.failed_promotions, vacated(state, copy),
+                    node != state.nodes.end() && is_sick(node->second),
+                    rank_of_revision(record, copy), !is_preferred, copy.instance);
+}
+
+struct Field {  // each may be null
+  const Placement* active = nullptr;
+  const Placement* best = nullptr;      // of the candidates
+  const Placement* awaited = nullptr;   // the best of those that start for the first time
+  const Placement* unfenced = nullptr;  // an earlier holder that excludes a ready standby
+};
+
+Field field_of(const ClusterState& state, const WorkloadRecord& record, const Placements& copies) {
+  const auto keep_better = [&](const Placement*& best, const Placement* copy) {
+    if (best == nullptr || rank_of(state, record, *copy) < rank_of(state, record, *best))
+      best = copy;
+  };
+  Placements holders;
+  std::ranges::copy_if(copies, std::back_inserter(holders), [&](const Placement* copy) {
+    return may_stay_active(state, *copy) && is_out_of_reach(state, *copy);
+  });
+  Field field;
+  const Placement* on_trial = nullptr;  // the best of those that only an ARP probe could admit
+  for (const Placement* copy : copies) {
+    if (copy->active) field.active = copy;
+    if (first_starts(state, *copy)) keep_better(field.awaited, copy);
+    if (copy->active || !why_no_candidate(state, *copy).empty()) continue;
+    const Placement* unfenced = unfenced_holder(state, holders, *copy, copies);
+    if (unfenced != nullptr) field.unfenced = unfenced;
+    keep_better(unfenced == nullptr ? field.best : on_trial, copy);
+  }
+  if (field.best == nullptr && only_shares_address(record.spec)) field.best = on_trial;
+  return field;
+}
+
 }  // namespace
 
 Succession succession(const ClusterState& state, const WorkloadRecord& record,
                       const Placements& copies, WallTime at, const Brakes& brakes) {
   const WallTime calm_at = flapping_until(record.setbacks, brakes, at);
   const std::string preferred = record.spec.group ? record.spec.group->prefer : "";
-  const auto rank = [&](const Placement* copy) {
-    const auto node = state.nodes.find(copy->node);
-    return std::tuple(copy->failed_promotions, vacated(state, *copy),
-                      node != state.nodes.end() && is_sick(node->second),
-                      rank_of_revision(record, *copy), copy->node != preferred, copy->instance);
-  };
-  const Placement* active = nullptr;
-  const Placement* best = nullptr;
-  const Placement* awaited = nullptr;  // the best of those that start for the first time
-  for (const Placement* copy : copies) {
-    if (copy->active) active = copy;
-    if (first_starts(state, *copy) && (awaited == nullptr || rank(copy) < rank(awaited))) {
-      awaited = copy;
-    }
-    if (copy->active || !why_no_candidate(state, *copy).empty()) continue;
-    if (best == nullptr || rank(copy) < rank(best)) best = copy;
-  }
+  const auto [active, best, awaited, unfenced] = field_of(state, record, copies);
   if (const Placement* holder = taken_over_by(state, record, copies, active))
     return {Activate{holder->instance, "it took the floating IP over without a quorum"}, ""};
   const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
@@ -131,10 +166,13 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
       return {{}, "the instance on " + preferred + ", which is preferred, starts"};
     }
     const WallTime until = awaited->placed_at + kFirstInLineFor;
-    if (best != nullptr && rank(awaited) < rank(best) && at >= awaited->placed_at && at < until) {
+    if (best != nullptr && rank_of(state, record, *awaited) < rank_of(state, record, *best) &&
+        at >= awaited->placed_at && at < until) {
       return {{}, instance_text(*awaited) + ", which is first in line, starts", until};
     }
   }
+  if (best == nullptr && unfenced != nullptr && (active == nullptr || !trouble.empty()))
+    return {{}, unfenced_text(*unfenced)};
   if (best == nullptr && active == nullptr) {
     return {{}, record.replicas() == 0 ? "" : "no instance is ready to be made active"};
   }

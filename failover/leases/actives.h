@@ -31,7 +31,7 @@ inline constexpr std::chrono::milliseconds kOthersChangeWithin{500};
 // standby. It gives way in order (Activate::forced is false) when its node is vacated, when it is
 // of an earlier revision than a candidate, before it restarts for files, and for group.failback
 // unless the flap budget is spent; but to no standby whose promotion has failed, unless its node
-// leaves.
+// leaves. No member of a group is chosen beside a holder that nothing would fence.
 // The best candidate has failed the fewest promotions; then is of the wanted revision; is the
 // preferred one; is the oldest. `copies`: all of the workload. Pre: has_active(record.spec).
 [[nodiscard]] Succession succession(const ClusterState& state, const WorkloadRecord& record,

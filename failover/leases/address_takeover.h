@@ -1,10 +1,10 @@
 // `withoutQuorum: takeover`: the instances of a workload keep its floating IP among themselves
 // while they hear no coordinator, as VRRP routers do.
 //
-// A core; owned by an Instance. The holder renews its own lease and advertises that to the others.
-// One that hears no advertisement for a lease takes over, after the check for a duplicate address.
-// Of two holders that hear each other, the one with the lower number stays. Whoever gives the
-// address up says so, because a cloud provider may still route it there.
+// A core; owned by an Instance. The holder renews its own lease if no coordinator does, and always
+// advertises itself to the others. One that hears no advertisement for a lease takes over, after
+// the check for a duplicate address. Of two holders that hear each other, the one with a
+// coordinator's lease stays, or else the one with the lower number.
 #pragma once
 
 #include <algorithm>
@@ -30,24 +30,24 @@ class AddressTakeover {
   [[nodiscard]] std::vector<TellPeer> step(const Situation& situation,
                                            const std::vector<rpc::LeasePeer>& peers,
                                            WorkloadLease& lease, Instant now);
-  // After each step(). `has`: the address, or its onAcquire runs. Returns what is due likewise.
-  [[nodiscard]] std::vector<TellPeer> follow_address(bool has,
-                                                     const std::vector<rpc::LeasePeer>& peers,
-                                                     const WorkloadLease& lease, Instant now);
-  // True: it is no repetition.
-  [[nodiscard]] bool on_gave_up(const gossip::LeaseMessage& message) {
-    return std::exchange(heard_gave_up_, message.sent_at_ns) != message.sent_at_ns;
+  // After each step(). `has`: the address, or its onAcquire runs. True: it has just given up what
+  // it had without a coordinator's lease.
+  [[nodiscard]] bool has_given_up(bool has, const WorkloadLease& lease) {
+    return std::exchange(has_alone_, has && !lease.rests_on_coordinator()) && !has;
   }
   void on_assignment() { claim_ = Claim::None; }  // the coordinator decides again
-  void on_advertisement(InstanceId from, const WorkloadLease& lease, Instant now);
+  void on_advertisement(const gossip::LeaseMessage& message, const WorkloadLease& lease,
+                        Instant now);
 
   [[nodiscard]] bool shall_be_active(bool chosen) const {
     return claim_ == Claim::Taken || (chosen && claim_ != Claim::Yielded);
   }
-  [[nodiscard]] Instant deadline() const { return std::min(due_, tell_at_); }
+  [[nodiscard]] Instant deadline() const { return std::min(due_, advertise_at_); }
 
  private:
   enum class Claim { None, Taken, Yielded };
+  void renew(const Situation& situation, const std::vector<rpc::LeasePeer>& peers,
+             WorkloadLease& lease, Instant now);
 
   InstanceId instance_;
   LeaseTimes times_;
@@ -56,9 +56,7 @@ class AddressTakeover {
   Instant renewed_ = Instant::min();
   Instant due_ = kNever;
   bool has_alone_ = false;  // the address, without a coordinator's lease
-  Instant gave_up_{};
-  Instant tell_at_ = kNever;  // of that
-  std::int64_t heard_gave_up_ = 0;
+  Instant advertise_at_ = kNever;
 };
 
 }  // namespace muster::failover

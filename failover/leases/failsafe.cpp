@@ -16,6 +16,7 @@ Failsafe::Failsafe(InstanceId instance, Duration lease, Instant agent_started)
 
 void Failsafe::on_assignment(const rpc::Assignment& assignment) {
   assigned_ = true;
+  peer_list_ = assignment.peer_list;
   follows_ = std::max(follows_, assignment.active_token);
   if (std::exchange(peers_, assignment.peers) != assignment.peers) promises_.clear();
   enabled_ = std::ranges::any_of(
@@ -34,7 +35,8 @@ std::optional<TellPeer> Failsafe::promise(const LeaseMessage& request, Instant n
 
 std::vector<TellPeer> Failsafe::request(bool active, const WorkloadLease& lease, Instant now) {
   request_at_ = kNever;
-  if (!active || !enabled_ || !lease.held(now) || lease.token() == 0) {
+  const bool lasts = lease.held(now) || (lease.paused() && peer_list_ != 0);
+  if (!active || !enabled_ || !lasts || lease.token() == 0) {
     promises_.clear();
     return {};
   }
@@ -55,7 +57,7 @@ std::vector<TellPeer> Failsafe::request(bool active, const WorkloadLease& lease,
 void Failsafe::on_promise(const LeaseMessage& promise, WorkloadLease& lease, Instant now) {
   const Instant sent_at{Duration(promise.sent_at_ns)};
   const bool asked = request_at_ != kNever && sent_at <= requested_;
-  if (!asked || promise.token != lease.token()) return;
+  if (!asked || (lease.paused() && peer_list_ == 0) || promise.token != lease.token()) return;
   if (std::ranges::find(peers_, promise.from, &rpc::LeasePeer::instance) == peers_.end()) return;
   Instant& latest = promises_.try_emplace(promise.from, sent_at).first->second;
   latest = std::max(latest, sent_at);

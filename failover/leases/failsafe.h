@@ -2,7 +2,7 @@
 // instances of its workload promise not to take over.
 //
 // A core; owned by an Instance, which is both sides at different times. A promise counts like a
-// lease (failover/leases/lease.h), and only extends one that has not run out.
+// lease (failover/leases/lease.h). It extends one that has not run out, or ends a pause.
 // failover/leases/failsafe_gate.h is the coordinator's part; docs/reference/leases.md has the
 // proof.
 #pragma once
@@ -41,6 +41,10 @@ class Failsafe {
   void on_promise(const gossip::LeaseMessage& promise, WorkloadLease& lease, Instant now);
   // InstanceStatus::newest_peer of an instance that is promoted, and has said `before`.
   [[nodiscard]] InstanceId newest_peer(InstanceId before, const WorkloadLease& lease) const;
+  // InstanceStatus::peer_list likewise.
+  [[nodiscard]] std::uint64_t peer_list(std::uint64_t before, const WorkloadLease& lease) const {
+    return lease.rests_on_coordinator() ? peer_list_ : before;
+  }
   [[nodiscard]] Instant deadline() const { return request_at_; }
 
  private:
@@ -50,6 +54,7 @@ class Failsafe {
   Instant promised_until_;
   std::uint64_t follows_ = 0;
   std::vector<rpc::LeasePeer> peers_;
+  std::uint64_t peer_list_ = 0;  // 0: the masters do not expect it back from a pause
   bool assigned_ = false;
   bool enabled_ = false;                    // the masters know that it may use promises
   std::map<InstanceId, Instant> promises_;  // by peer: when the request was sent that it answered

@@ -2,49 +2,69 @@
 
 #include <algorithm>
 
+#include "base/model/floating_ip.h"
 #include "base/model/instance_index.h"
 #include "failover/leases/lease.h"
+#include "failover/leases/promisers.h"
+#include "failover/placement/instances.h"
+#include "failover/state/revisions.h"
 
 namespace muster::failover {
-namespace {
 
-bool never_promises(const ClusterState& state, const Placement& peer) {
-  const auto node = state.nodes.find(peer.node);
-  return peer.status.phase == Phase::Done ||
-         (node != state.nodes.end() && node->second.info.state_version < kPausesSince);
-}
-
-// One of the instances that the holder knows promises it nothing, or none on another node is left.
-bool is_promise_withheld(const ClusterState& state, const Placement& holder,
-                         const Placements& all) {
-  bool any_known = false;
-  for (const Placement* other : all) {
-    if (other->instance == holder.instance || other->instance > holder.status.newest_peer) continue;
-    if (other->status.follows > holder.token || never_promises(state, *other)) return true;
-    any_known = any_known || other->node != holder.node;
+void FailsafeGate::follow(const Placement* was, const Placement* is) {
+  if (was != nullptr && was->promisers) {
+    for (const std::string& ip : was->promisers->addresses) {
+      holders_[ip].erase(was->instance);
+      if (holders_[ip].empty()) holders_.erase(ip);
+    }
   }
-  return !any_known;
+  if (is == nullptr || !is->promisers) return;
+  for (const std::string& ip : is->promisers->addresses) holders_[ip].insert(is->instance);
 }
 
-}  // namespace
+// No lease excludes an instance that takes the address over by itself, or one of another workload.
+bool FailsafeGate::is_address_in_doubt(const ClusterState& state, const Placement& successor,
+                                       const WorkloadSpec& spec) const {
+  if (spec.without_quorum == WithoutQuorum::Takeover &&
+      std::ranges::any_of(placements_of(state, successor.workload),
+                          [&](const Placement* one) { return is_out_of_reach(state, *one); }))
+    return true;
+  return std::ranges::any_of(floating_ips(spec), [&](const IpAddress& ip) {
+    const auto holders = holders_.find(ip.text());
+    return holders != holders_.end() && std::ranges::any_of(holders->second, [&](InstanceId id) {
+             const auto holder = state.placements.find(id);
+             return holder != state.placements.end() &&
+                    holder->second.workload != successor.workload &&
+                    may_stay_active(state, holder->second);
+           });
+  });
+}
 
-std::string FailsafeGate::why_not(const ClusterState& state, const Placement& successor,
-                                  const rpc::LeaseAsk& ask, Instant now) {
+FailsafeGate::Verdict FailsafeGate::check(const ClusterState& state, const Placement& successor,
+                                          const rpc::LeaseAsk& ask, Instant now) {
+  using Kind = HolderFence::Kind;
+  const auto record = state.workloads.find(successor.workload);
+  if (record == state.workloads.end()) return {};
+  if (ask.promised && record->second.holder_unknown)
+    return {"an instance from before the restore may still be active"};
+  const WorkloadSpec& spec = spec_of(record->second, successor.revision);
+  Verdict verdict{.unproven = is_address_in_doubt(state, successor, spec)};
   const Placements all = placements_of(state, successor.workload);
   for (const Placement* holder : all) {
-    if (holder->instance == successor.instance || holder->status.newest_peer == 0) continue;
-    const std::string may_be_active = "instance " + std::to_string(holder->instance) + " on " +
-                                      holder->node + " may still be active";
-    if (ask.promised) return may_be_active;
-    if (successor.instance <= holder->status.newest_peer) continue;
-    if (!is_promise_withheld(state, *holder, all)) {
-      return may_be_active + ", and all instances that it knows are out of reach too: if " +
-             holder->node + " is off, run `muster node forget " + holder->node + "`";
+    if (holder->instance == successor.instance || !may_stay_active(state, *holder)) continue;
+    const Kind fence = fence_of(state, *holder, successor, all).kind;
+    if (fence == Kind::None && only_shares_address(spec) && !ask.promised) {
+      verdict.unproven = true;
+      continue;
     }
-    const Instant since = withheld_.try_emplace(holder->token, now).first->second;
-    if (now < since + LeaseTimes{holder->lease}.wait()) return may_be_active;
+    if (fence == Kind::None) return {unfenced_text(*holder)};
+    const bool has_ended =
+        fence == Kind::Successor ||
+        (fence == Kind::Withheld && now >= withheld_.try_emplace(holder->token, now).first->second +
+                                               LeaseTimes{holder->lease}.wait());
+    if (ask.promised || !has_ended) return {instance_text(*holder) + " may still be active"};
   }
-  return "";
+  return verdict;
 }
 
 }  // namespace muster::failover

@@ -1,11 +1,12 @@
 // May an instance take a free lease, although an earlier holder may be active in failsafe mode?
 //
-// A core; owned by LeaseTable. That holder needs the promises of all instances that it knows
-// (failover/leases/failsafe.h). So one of those has to stop promising, and its last promise has to
-// run out. An instance that the holder knows sees to that itself.
+// A core; owned by LeaseTable. That holder needs the promises of all instances on its list
+// (failover/leases/promisers.h). So one of those has to stop promising, and its last promise has to
+// run out. An instance on the list sees to that itself.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/model/cluster_state.h"
@@ -16,13 +17,22 @@ namespace muster::failover {
 
 class FailsafeGate {
  public:
-  // Empty: it may. Else the reason, for people.
-  [[nodiscard]] std::string why_not(const ClusterState& state, const Placement& successor,
-                                    const rpc::LeaseAsk& ask, Instant now);
+  struct Verdict {
+    std::string refusal{};  // for people; empty: it may
+    bool unproven = false;  // as in rpc::LeaseAnswer
+  };
+  [[nodiscard]] Verdict check(const ClusterState& state, const Placement& successor,
+                              const rpc::LeaseAsk& ask, Instant now);
+  // For each change of a placement. Null: it did not exist, or does not any more.
+  void follow(const Placement* was, const Placement* is);
 
  private:
+  [[nodiscard]] bool is_address_in_doubt(const ClusterState& state, const Placement& successor,
+                                         const WorkloadSpec& spec) const;
+
   // By the fencing token of a holder: since when one of its promises is known to be withheld.
   std::map<std::uint64_t, Instant> withheld_;
+  std::map<std::string, std::set<InstanceId>> holders_;  // by each of Promisers::addresses
 };
 
 }  // namespace muster::failover

@@ -19,6 +19,7 @@ LeaseGrantor::LeaseGrantor(const ClusterState& state, NodeName self, std::uint64
 }
 
 void LeaseGrantor::on_heard(const NodeName& node, Instant now) {
+  table_.on_registered(node, now);
   if (std::exchange(heard_[node], now) == kNever) lapse_check_ = now;
 }
 
@@ -53,6 +54,7 @@ void LeaseGrantor::on_state(const ClusterState& state) {
            copy.status.phase != Phase::Done && copy.node != self_;
   };
   state.placements.changes_since(seen_, [&](const auto* was, const auto* is) {
+    table_.follow(was != nullptr ? &was->second : nullptr, is != nullptr ? &is->second : nullptr);
     if (was != nullptr && needs_lease(was->second)) {
       std::multiset<Duration>& leases = needed_.at(was->second.node);
       leases.erase(leases.find(was->second.lease));

@@ -10,6 +10,9 @@
 namespace muster::failover {
 namespace {
 
+// A restored cluster does not know which leases were extended: the default of node.return_within.
+constexpr Duration kReportsAwaited = std::chrono::seconds(10);
+
 std::set<IpAddress> addresses_of(const ClusterState& state, const Placement& copy) {
   const auto record = state.workloads.find(copy.workload);
   if (record == state.workloads.end()) return {};
@@ -58,6 +61,15 @@ LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
     grant.addresses.merge(addresses_of(state, copy));
     if (may_have_lost_its_spec(state, copy)) grant.any_address_until = grant.until;
   }
+  if (state.restored_at == WallTime{}) return;
+  for (const auto& [name, node] : state.nodes) {
+    if (node.state == NodeState::Alive && node.info.takes_workloads) unreported_.insert(name);
+  }
+  reports_by_ = unreported_.empty() ? now : now + kReportsAwaited;
+}
+
+void LeaseTable::on_registered(const NodeName& node, Instant now) {
+  if (unreported_.erase(node) != 0 && unreported_.empty()) reports_by_ = std::min(reports_by_, now);
 }
 
 std::string LeaseTable::other_with(const IpAddress& ip, const std::string& workload,
@@ -83,7 +95,11 @@ std::string LeaseTable::why_not_taken(const ClusterState& state, const Placement
     const std::string other = other_with(ip, copy.workload, now);
     if (!other.empty()) return "an instance of " + other + " may still have " + ip.text();
   }
-  return resumes ? "" : failsafe_.why_not(state, copy, ask, now);
+  const auto record = state.workloads.find(copy.workload);
+  if (record != state.workloads.end() && record->second.holder_unknown &&
+      now < reports_by_ + LeaseTimes{copy.lease}.wait())
+    return "an instance from before the restore may have it";
+  return "";
 }
 
 rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& asker,
@@ -98,9 +114,10 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
   const bool free = now >= grant.until;
   const bool another = !free && grant.instance != 0 && grant.instance != copy.instance;
   if (another) {
+    // An unproven grant ends no lease: the ARP probe keeps its instance from the address.
     return {ask.instance,
             "instance " + std::to_string(grant.instance) + " on " + grant.holder.node + " has it",
-            true};
+            !grant.unproven || !ask.held};
   }
   // The next agent has given up the extension before it registered, if it knows the instance: it
   // has adopted its process, or counts a restart.
@@ -120,7 +137,15 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
     if (std::string why = why_not_taken(state, copy, asker, ask, now); !why.empty())
       return {ask.instance, std::move(why)};
   }
+  const bool is_new = !ask.held && ask.paused_token != copy.token;
+  FailsafeGate::Verdict gate;
+  if (is_new || grant.unproven || grant.instance == 0) {
+    gate = failsafe_.check(state, copy, ask, now);
+    if (is_new && !gate.refusal.empty()) return {ask.instance, std::move(gate.refusal)};
+    gate.unproven = gate.unproven || (grant.unproven && !gate.refusal.empty());
+  }
   if (free) grant = {};
+  grant.unproven = gate.unproven;
   grant.extended = extension != Duration{0};
   if (grant.extended) extensions_[asker.node] = {asker.boot, received + extension};
   grant.instance = copy.instance;
@@ -130,7 +155,8 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Asker& aske
   if (now < grant.any_address_until && may_have_lost_its_spec(state, copy))
     grant.any_address_until = grant.until;
   workloads_[asker.node].try_emplace(copy.instance, copy.workload);
-  return {ask.instance, "", false, copy.token, static_cast<std::uint32_t>(extension.count())};
+  return {ask.instance,  "", false, copy.token, static_cast<std::uint32_t>(extension.count()),
+          grant.unproven};
 }
 
 bool LeaseTable::keep_only(const Asker& asker, const std::vector<rpc::LeaseAsk>& asks) {

@@ -36,6 +36,14 @@ class LeaseTable {
   // Its newest heartbeat has these: what else it had is free. False: it had nothing else.
   bool keep_only(const Asker& asker, const std::vector<rpc::LeaseAsk>& asks);
 
+  // As FailsafeGate::follow().
+  void follow(const Placement* was, const Placement* is) { failsafe_.follow(was, is); }
+
+  // After a restore, the nodes that may have a lease have registered by then, or their extensions
+  // are over. A lease whose holder is unknown is free one lease later.
+  [[nodiscard]] Instant reports_by() const { return reports_by_; }
+  void on_registered(const NodeName& node, Instant now);
+
   // Until when the lease that this instance wants is another's, or nobody knows whose; the past:
   // free.
   [[nodiscard]] Instant free_at(const Placement& copy) const;
@@ -57,16 +65,19 @@ class LeaseTable {
     std::set<IpAddress> addresses{};  // that its holders may have
     Instant any_address_until{};      // so long it is not known which one an instance has
     bool extended = false;
+    bool unproven = false;  // as in rpc::LeaseAnswer
   };
   // Another workload whose instance may still have this address; empty: none.
   [[nodiscard]] std::string other_with(const IpAddress& ip, const std::string& workload,
                                        Instant now) const;
-  // For an instance that does not have the lease now; empty: it may take it.
+  // For an instance that does not have the lease now; empty: only the gate may still refuse it.
   [[nodiscard]] std::string why_not_taken(const ClusterState& state, const Placement& copy,
                                           const Asker& asker, const rpc::LeaseAsk& ask,
                                           Instant now);
 
   FailsafeGate failsafe_;
+  Instant reports_by_{};
+  std::set<NodeName> unreported_;  // that it waits for
   std::map<NodeName, Extension> extensions_;
   std::map<std::string, Grant> grants_;                              // by workload
   std::map<NodeName, std::map<InstanceId, std::string>> workloads_;  // that each node was granted

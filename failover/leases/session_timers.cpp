@@ -35,7 +35,13 @@ std::vector<std::string> SessionTimers::Deadlines::take_due(Instant now) {
 
 void SessionTimers::on_state(const ClusterState& state, Instant now) {
   const auto judge = [&](const std::string& id, const SessionRecord& session) {
-    failures_.set(id, why_session_invalid(state, session.spec).empty() ? kNever : now);
+    Instant ends = kNever;
+    if (!why_session_invalid(state, session.spec, true).empty()) {
+      ends = now;
+    } else if (!why_session_invalid(state, session.spec).empty()) {
+      ends = std::min(failures_.of(id), now + kFailedNodeGrace);
+    }
+    failures_.set(id, ends);
   };
   state.sessions.changes_since(sessions_, [&](const auto* was, const auto* is) {
     if (is == nullptr) {

@@ -19,6 +19,9 @@
 
 namespace muster::failover {
 
+// muster finds a failed node within a second, and Consul's clients expect to survive several.
+inline constexpr Duration kFailedNodeGrace = std::chrono::seconds(10);
+
 class SessionTimers {
  public:
   // This node is the coordinator from now on, and as long as this lives.
@@ -36,6 +39,10 @@ class SessionTimers {
    public:
     void set(const std::string& name, Instant at);  // kNever: it has none
     [[nodiscard]] std::vector<std::string> take_due(Instant now);
+    [[nodiscard]] Instant of(const std::string& name) const {
+      const auto found = by_name_.find(name);
+      return found == by_name_.end() ? kNever : found->second;
+    }
     [[nodiscard]] Instant first() const { return order_.empty() ? kNever : order_.begin()->first; }
 
    private:

@@ -31,6 +31,7 @@ void WorkloadLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, I
     }
     granted_ = std::max(granted_, sent_at);
     token_ = answer.token;
+    unproven_ = answer.unproven;
     if (held(now)) paused_until_.reset();
   }
   // Only where a clock has stood still: it has been over for long.
@@ -48,14 +49,21 @@ std::optional<AddressChanged> WorkloadLease::address() const {
   const auto worst = std::ranges::max_element(addresses_, {},
                                               [](const auto& entry) { return entry.second.state; });
   if (worst == addresses_.end()) return std::nullopt;
-  const bool all_held = worst->second.state == AddressChanged::State::Held;
-  if (all_held && addresses_.size() < address_count_) return std::nullopt;
+  const bool all_done = worst->second.state < AddressChanged::State::Waiting;
+  if (all_done && addresses_.size() < address_count_) return std::nullopt;
   return worst->second;
 }
 
-bool WorkloadLease::has_address() const {
+bool WorkloadLease::is_address(AddressChanged::State state) const {
   const std::optional<AddressChanged> worst = address();
-  return worst && worst->state == AddressChanged::State::Held;
+  return worst && worst->state == state;
+}
+
+std::string WorkloadLease::address_conflict() const {
+  for (const auto& [ip, one] : addresses_) {
+    if (one.state == AddressChanged::State::Held && !one.why.empty()) return one.why;
+  }
+  return "";
 }
 
 void WorkloadLease::doubt(Instant now) {
@@ -70,9 +78,11 @@ void WorkloadLease::end_extension(Instant now) {
 }
 
 void WorkloadLease::renew_by_promises(Instant sent_at, Instant now) {
-  if (!held(now) || sent_at <= std::max(*renewed_, void_until_)) return;
+  if ((!held(now) && !paused()) || sent_at <= std::max(*renewed_, void_until_)) return;
+  if (token_ == 0 || now >= sent_at + times_.terminate()) return;
   renewed_ = sent_at;
   source_ = Source::Promises;
+  paused_until_.reset();
 }
 
 void WorkloadLease::renew_alone(Instant now) {
@@ -98,7 +108,7 @@ void WorkloadLease::align_guard(const Needs& needs, bool address, const Workload
   const Duration pause = token_ == 0 ? Duration{0} : needs.pause;
   std::optional<Guarded> guarded;
   if (address || needs.processes || needs.hook)
-    guarded = Guarded{until, needs.processes, needs.pid, pause, paused()};
+    guarded = Guarded{until, needs.processes, needs.pid, pause, paused(), needs.frozen};
   if (guarded && guarded_ && !renewed_) guarded->until = guarded_->until;
   if (std::exchange(guarded_, guarded) == guarded) return;
   if (!guarded) {
@@ -106,7 +116,7 @@ void WorkloadLease::align_guard(const Needs& needs, bool address, const Workload
     return;
   }
   out.emplace_back(Guard{instance_, guarded->until, needs.processes, needs.pid, needs.start_time,
-                         spec, pause, paused(), token_});
+                         spec, pause, paused(), token_, needs.frozen});
 }
 
 std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const WorkloadSpec& spec,
@@ -123,14 +133,14 @@ std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const Workload
   const bool address = needs.address && aligned_held_ && spec.floating_address;
   if (!address && std::exchange(holding_, std::nullopt)) {
     for (FloatingAddress& one : floating_addresses(spec))
-      out.emplace_back(DropAddress{instance_, std::move(one)});
+      out.emplace_back(DropAddress{instance_, std::move(one), !paused()});
   }
   if (!address) addresses_.clear();
   align_guard(needs, address, spec, now, out);
   if (address && std::exchange(holding_, ends()) != ends()) {
     address_count_ = 1 + spec.more_addresses.size();
     for (FloatingAddress& one : floating_addresses(spec))
-      out.emplace_back(HoldAddress{instance_, std::move(one), ends()});
+      out.emplace_back(HoldAddress{instance_, std::move(one), ends(), needs.check, spec.port});
   }
   // Last: whoever hears that it is given back may start at once. An instance that only tries to
   // take the address over must not push its holder out of the coordinator's table.

@@ -38,9 +38,10 @@ struct Guard {
   std::int64_t pid = 0;    // 0: not known, or it is being started
   std::uint64_t start_time = 0;
   WorkloadSpec spec{};
-  Duration pause{};         // how long it stays frozen after `until` before it is killed
-  bool paused = false;      // it is frozen now, and thawed by a later Guard without this
-  std::uint64_t token = 0;  // with which it has the lease
+  Duration pause{};           // how long it stays frozen after `until` before it is killed
+  bool paused = false;        // it is frozen now, and thawed by a later Guard without this
+  std::uint64_t token = 0;    // with which it has the lease
+  bool stays_frozen = false;  // it has its lease again, and is not thawed yet
 };
 struct PauseFailed {  // it could not be frozen, and runs on
   InstanceId instance = 0;
@@ -56,24 +57,34 @@ struct Unguard {  // nothing of it has to be ended any more; not answered
 // Said again at every renewal. The first one checks for a duplicate, adds the address and announces
 // it; it is never added after `until`. Answered by AddressChanged whenever that has news.
 struct HoldAddress {
+  enum class Check {  // what it means when another host answers for the address
+    Delays,           // it is added after a bounded time all the same: no former holder has it
+    Decides,          // it is not added
+    Only,             // it is never added. The answer is Free once no host seems to have it
+  };
   InstanceId instance = 0;  // as in Guard
   FloatingAddress address;
   Instant until{};
+  Check check = Check::Delays;
+  std::uint16_t port = 0;  // for Check::Only: one that a holder would answer at; 0: not known
 };
 struct DropAddress {  // it is gone before the next effect is carried out; not answered
   InstanceId instance = 0;
   FloatingAddress address;
+  bool resets = true;  // its connections first; false: it may be back after a pause
 };
 struct AddressChanged {  // of a HoldAddress, until its DropAddress; repeats do nothing
   enum class State {
     Held,        // it is on its interface, and the neighbours are told
+    Free,        // as HoldAddress::Check::Only says
     Waiting,     // another host answers it, or the link is down: the driver tries on
     Impossible,  // no such interface, or this agent may not: likewise, but less often
   };
   InstanceId instance = 0;
   State state = State::Held;
-  std::string why{};  // for people; the same words for the same cause
-  std::string ip{};   // FloatingAddress::ip
+  // For people; the same words for the same cause. With Held: another host answers for it too.
+  std::string why{};
+  std::string ip{};  // FloatingAddress::ip
 };
 using LeaseEffect = std::variant<WantLease, Guard, Unguard, HoldAddress, DropAddress>;
 
@@ -90,18 +101,22 @@ class WorkloadLease {
   void end_extension(Instant now);
 
   // --- without a coordinator ---
-  // All others have promised not to take over, in answer to what was sent at `sent_at`. Too late
-  // for a lease that has run out.
+  // All others have promised not to take over, in answer to what was sent at `sent_at`. That ends a
+  // pause too, but it is too late for a lease that has run out otherwise.
   void renew_by_promises(Instant sent_at, Instant now);
   void renew_alone(Instant now);  // withoutQuorum: takeover
   [[nodiscard]] bool rests_on_coordinator() const { return source_ == Source::Coordinator; }
+  // No other instance can have the floating IPs of `spec`.
+  [[nodiscard]] bool is_proven(const WorkloadSpec& spec) const {
+    return !unproven_ && (rests_on_coordinator() || !only_shares_address(spec));
+  }
   // From then on the coordinator's renewal is overdue.
   [[nodiscard]] Instant overdue_at() const { return granted_ + times_.overdue(); }
   [[nodiscard]] std::uint64_t token() const { return token_; }  // 0: not known
 
   // --- the pause ---
-  // The lease has run out. It is held again only if the coordinator confirms that nobody else has
-  // had it. False: that cannot be, or `limit` is over.
+  // The lease has run out. It is held again only if the coordinator, or the promises of all other
+  // instances, confirm that nobody else has had it. False: that cannot be, or `limit` is over.
   [[nodiscard]] bool pause(Duration limit, Instant now);
   void end_pause();  // nothing that ran under it goes on
   [[nodiscard]] bool paused() const { return paused_until_.has_value(); }
@@ -115,6 +130,8 @@ class WorkloadLease {
     Duration pause{};          // for how long they may be paused as they are now
     Instant promised_until{};  // as in WantLease
     bool hook = false;         // one runs that must not outlast the lease
+    bool frozen = false;       // as Guard::stays_frozen
+    HoldAddress::Check check = HoldAddress::Check::Delays;
   };
   // What has to be said so that the world is as `needs` has it; after every change of either.
   [[nodiscard]] std::vector<LeaseEffect> align(const Needs& needs, const WorkloadSpec& spec,
@@ -135,7 +152,9 @@ class WorkloadLease {
   [[nodiscard]] const std::string& refusal() const { return refusal_; }  // the coordinator's last
   // Of all its addresses the one that is worst off; nothing: some are still being added.
   [[nodiscard]] std::optional<AddressChanged> address() const;
-  [[nodiscard]] bool has_address() const;
+  [[nodiscard]] bool has_address() const { return is_address(AddressChanged::State::Held); }
+  [[nodiscard]] bool is_address(AddressChanged::State state) const;
+  [[nodiscard]] std::string address_conflict() const;  // as in InstanceStatus
 
  private:
   enum class Source { Coordinator, Promises, Itself };  // of the last renewal
@@ -145,6 +164,7 @@ class WorkloadLease {
     std::int64_t pid = 0;
     Duration pause{};
     bool paused = false;
+    bool frozen = false;
     bool operator==(const Guarded&) const = default;
   };
   void align_guard(const Needs& needs, bool address, const WorkloadSpec& spec, Instant now,
@@ -156,6 +176,7 @@ class WorkloadLease {
   Source source_ = Source::Coordinator;
   Instant granted_{};  // the last renewal by a coordinator
   std::uint64_t token_ = 0;
+  bool unproven_ = false;  // by the last grant
   std::optional<Instant> paused_until_;
   Instant void_until_ = Instant::min();  // heartbeats that were sent until then renew nothing
   std::string refusal_;

@@ -72,10 +72,36 @@ std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const
          record.spec.name + "`";
 }
 
+// The cut that has kept `node` away may have kept the holder away too.
+bool PlacementHolds::has_only_just_reported(const NodeName& node, Duration wait) {
+  const auto& registered_at = draft_.circumstances().registered_at;
+  const WallTime until = registered_at ? registered_at(node) + in_ms(wait) : WallTime{};
+  if (until <= draft_.now()) return false;
+  draft_.look_again(until);
+  return true;
+}
+
 std::string PlacementHolds::why_not_succeeded(const Placement& holder, const NodeName& successor) {
-  if (!draft_.nodes().has_lost(holder) || !draft_.circumstances().silent.contains(successor))
-    return "";
-  return instance_text(holder) + " is out of reach, and so is " + successor;
+  if (!draft_.nodes().has_lost(holder)) return "";
+  if (draft_.circumstances().silent.contains(successor))
+    return instance_text(holder) + " is out of reach, and so is " + successor;
+  const ClusterState& state = draft_.state();
+  const auto node = state.nodes.find(holder.node);
+  if (node == state.nodes.end() || node->second.state == NodeState::Left) return "";
+  const Duration survives = holder.lease + max_pause_of(state.workloads.at(holder.workload).spec);
+  const bool may_be_back = holder.status.newest_peer != 0 || node->second.cut_off ||
+                           draft_.now() < node->second.since + in_ms(survives);
+  if (!may_be_back || !has_only_just_reported(successor, holder.lease - kSuccessorLead)) return "";
+  return instance_text(holder) + " may still report: " + successor + " has only just done so";
+}
+
+std::string PlacementHolds::why_holder_is_awaited(const WorkloadRecord& record,
+                                                  const Placement& successor) {
+  if (!record.holder_unknown) return "";
+  const WallTime until = draft_.circumstances().reports_by + in_ms(successor.lease);
+  if (until > draft_.now()) draft_.look_again(until);
+  if (until <= draft_.now() && !has_only_just_reported(successor.node, successor.lease)) return "";
+  return "the instance that was active before the restore may still report";
 }
 
 // What a wrong clock dated ahead does not count.

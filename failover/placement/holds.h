@@ -33,13 +33,18 @@ class PlacementHolds {
   // WorkloadSpec::after. What has run once does not wait again for a job, or for what was removed.
   [[nodiscard]] std::string why_not_yet(const WorkloadRecord& record);
   [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec, bool has_run);
-  // `holder` may only be paused, and would be killed for a successor that cannot be told either.
+  // `holder` may be well, and only cut off together with `successor`. It has one lease to report
+  // after that node has.
   [[nodiscard]] std::string why_not_succeeded(const Placement& holder, const NodeName& successor);
+  // Likewise after a restore, when nobody knows which instance is the holder.
+  [[nodiscard]] std::string why_holder_is_awaited(const WorkloadRecord& record,
+                                                  const Placement& successor);
   void count_move(WallTime at);
 
  private:
   [[nodiscard]] std::string why_not_given_up(const WorkloadRecord& record, const Placement& copy);
   [[nodiscard]] bool is_lease_honoured(const Placement& copy);
+  [[nodiscard]] bool has_only_just_reported(const NodeName& node, Duration wait);
   [[nodiscard]] bool serves(const WorkloadRecord& record) const;
 
   PlanDraft& draft_;

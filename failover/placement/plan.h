@@ -59,6 +59,11 @@ struct Circumstances {
   std::set<NodeName> silent{};  // whose heartbeats are overdue: the last choice for what was lost
   // Until when a lost instance may still have its lease; none: it has not.
   std::function<WallTime(const Placement&)> lease_ends{};
+  // When the agent of a node registered; now, if it has not. None: all did long ago.
+  std::function<WallTime(const NodeName&)> registered_at{};
+  WallTime reports_by{};  // as LeaseTable::reports_by()
+  // As IsGone (failover/leases/promisers.h). None: no agent has said so.
+  std::function<bool(const NodeName&, InstanceId)> is_gone{};
   // What a node has answered to Plan::start_checks; nothing: it has not yet. Without the function
   // every node can start everything.
   std::function<std::optional<rpc::StartChecked>(const NodeName&, const WorkloadRecord&)>

@@ -79,6 +79,7 @@ class Applying {
   // commands_failover.cpp
   Said operator()(const Activate& c);
   Said operator()(const SwitchOver& c);
+  Said operator()(const SetPromisers& c);
   Said operator()(const MaintainNode& c);
   Said operator()(const ManageWorkload& c);
   Said operator()(const SetBrake& c);
@@ -169,6 +170,7 @@ class Applying {
     return runs_the_same(one, other) && (keeps_conditions() || one.labels == other.labels);
   }
   void note_start(const Placement& copy);
+  void on_promoted(InstanceId instance, std::uint64_t token);
   [[nodiscard]] bool enforces_limits() const { return state_.version >= kLimitsSince; }
   // revising.cpp
   enum class Cause { Applied, Retried, Files, Restart, Revert };

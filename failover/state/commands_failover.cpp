@@ -7,6 +7,7 @@
 #include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
+#include "failover/state/revisions.h"
 #include "failover/state/workload_index.h"
 
 namespace muster::failover {
@@ -110,6 +111,11 @@ Applying::Said Applying::activate(InstanceId instance, const std::string& reason
       [](Placement& other) { other.active = false; });
   chosen.active = true;
   chosen.token = state_.next_token++;
+  if (chosen.promisers) {  // it has stayed active, and the evidence was about its former token
+    for (Promiser& one : chosen.promisers->members) {
+      if (one.state == Promiser::State::Withheld) one.state = Promiser::State::Leaving;
+    }
+  }
   return events_.announce("activated", chosen,
                           {{"reason", reason}, {"replaces", replaces}, {"lost_node", lost_node}},
                           std::move(grounds));
@@ -168,6 +174,40 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
     return activate(InstanceId{id}, "asked for", {});
   }
   return refuse(c.workload + " has no copy on " + c.node);
+}
+
+Applying::Said Applying::operator()(const SetPromisers& c) {
+  const auto found = std::as_const(state_).placements.find(c.instance);
+  if (found == state_.placements.end()) return gone(c.instance);
+  if (found->second.token != c.token)
+    return fail(Code::Conflict, about(found->second) + " has another token by now");
+  state_.placements[c.instance].promisers = c.promisers;
+  return "recorded";
+}
+
+// It got its lease only after the failsafe mode of all before it had ended, and that is for good.
+// Plain replicas get it without that proof too.
+void Applying::on_promoted(InstanceId instance, std::uint64_t token) {
+  const ClusterState& state = state_;
+  const Placement successor = state.placements.at(instance);
+  const auto record = state.workloads.find(successor.workload);
+  const bool is_new = state.version >= kPromisersSince;
+  if (is_new && (!successor.active || successor.status.paused)) return;
+  const bool may_lack_proof = is_new && record != state.workloads.end() &&
+                              only_shares_address(spec_of(record->second, successor.revision));
+  const auto is_fenced = [&](const Placement& holder) {
+    return holder.promisers && std::ranges::any_of(holder.promisers->members, [&](const auto& one) {
+             return one.state == Promiser::State::Withheld ||
+                    (one.is_required() && one.instance == instance);
+           });
+  };
+  edit_placements(
+      state_, placements_of(state_, successor.workload),
+      [&](const Placement& one) {
+        return one.status.newest_peer != 0 && one.token < token &&
+               (!may_lack_proof || is_fenced(one));
+      },
+      [](Placement& one) { one.status.newest_peer = 0; });
 }
 
 Applying::Said Applying::operator()(const MaintainNode& c) {

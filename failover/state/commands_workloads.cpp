@@ -30,6 +30,17 @@ void time_readiness(Placement& copy, const InstanceStatus& said, WallTime at) {
   if (copy.proof == Proof::Healthy) copy.proof = Proof::Lapsed;
 }
 
+// Keeps WorkloadRecord::holder_unknown.
+void note_holder(ClusterState& state, const Placement& copy) {
+  const InstanceStatus& status = copy.status;
+  const bool holds = copy.exclusive ? copy.wanted == Wanted::Run && status.pid != 0
+                                    : copy.active && status.standing == Standing::Active;
+  if (!holds || status.paused) return;
+  const auto record = std::as_const(state).workloads.find(copy.workload);
+  if (record != state.workloads.end() && record->second.holder_unknown)
+    state.workloads[copy.workload].holder_unknown = false;
+}
+
 std::string unless_unmanaged(const WorkloadRecord& record) {
   if (!record.unmanaged) return "";
   return "; it is not managed, so that waits for `muster manage " + record.spec.name + "`";
@@ -288,7 +299,7 @@ Applying::Said Applying::operator()(const KeepInstance& c) {
 Applying::Said Applying::operator()(const ReportInstances& c) {
   files_events(c.statuses);
   events_.expect(c.statuses);
-  std::vector<std::pair<std::string, std::uint64_t>> promoted;  // workloads, with the token
+  std::vector<std::pair<InstanceId, std::uint64_t>> promoted;  // with their tokens
   for (const InstanceStatus& status : c.statuses) {
     Placement* known = state_.placements.edit(status.instance);
     if (known == nullptr) continue;  // forgotten meanwhile
@@ -301,12 +312,13 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     if (keeps_revisions()) time_readiness(placement, status, at_);
     const InstanceStatus before = std::exchange(placement.status, status);
     if (keeps_conditions()) note_start(placement);
+    note_holder(state_, placement);
     const bool turned = before.standing != status.standing;
     // An agent that has just started knows less than the one before it.
     if (status.newest_peer != 0)
       placement.status.newest_peer = std::max(before.newest_peer, status.newest_peer);
     if (turned && (status.standing == Standing::Promoting || status.standing == Standing::Active))
-      promoted.emplace_back(placement.workload, placement.token);
+      promoted.emplace_back(placement.instance, placement.token);
     if (turned && status.standing == Standing::Unfit) ++placement.failed_promotions;
     if (turned && status.standing == Standing::Active) placement.failed_promotions = 0;
     if (turned) {
@@ -330,15 +342,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
          {"next_start", version_ >= kNextStartSince ? next_start_delay(status) : ""},
          {"given_up", given_up(state_, placement) == GivenUp::Everywhere ? "true" : ""}});
   }
-  // It got its lease only after the failsafe mode of all before it had ended, and that is for good.
-  for (const auto& successor : promoted) {
-    edit_placements(
-        state_, placements_of(state_, successor.first),
-        [&](const Placement& one) {
-          return one.status.newest_peer != 0 && one.token < successor.second;
-        },
-        [](Placement& one) { one.status.newest_peer = 0; });
-  }
+  for (const auto& [instance, token] : promoted) on_promoted(instance, token);
   return "reported";
 }
 

@@ -66,13 +66,17 @@ Status check_session_spec(const SessionSpec& spec) {
   return {};
 }
 
-std::string why_session_invalid(const ClusterState& state, const SessionSpec& spec) {
+std::string why_session_invalid(const ClusterState& state, const SessionSpec& spec,
+                                bool forgives_failure) {
+  const auto node = state.nodes.find(spec.node);
+  const bool is_forgiven =
+      forgives_failure && node != state.nodes.end() && node->second.state == NodeState::Failed;
   for (const auto* checks : {&spec.node_checks, &spec.service_checks}) {
     for (const std::string& id : *checks) {
+      if (id == kNodeAliveCheck && is_forgiven) continue;
       if (std::string why = why_session_check_fails(state, spec.node, id); !why.empty()) return why;
     }
   }
-  const auto node = state.nodes.find(spec.node);
   const bool gone = node == state.nodes.end() || node->second.state == NodeState::Left;
   return gone && spec.ttl == Duration{0} ? "Missing node registration" : "";
 }

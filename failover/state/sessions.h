@@ -21,6 +21,8 @@ namespace muster::failover {
 
 // Why such a session cannot exist in this state; empty: it can. A session that has a TTL and does
 // not watch its node outlives the node, because its client may count on the TTL.
-[[nodiscard]] std::string why_session_invalid(const ClusterState& state, const SessionSpec& spec);
+// `forgives_failure`: that its node has failed is no reason.
+[[nodiscard]] std::string why_session_invalid(const ClusterState& state, const SessionSpec& spec,
+                                              bool forgives_failure = false);
 
 }  // namespace muster::failover

@@ -177,20 +177,22 @@ class FloatingAddresses(unittest.TestCase):
             self.lan.remove(name)
         self.assertEqual({*wanted.values(), "10.81.0.4"} & set(host.addresses()), {"10.81.0.4"})
 
-    def test_an_address_that_another_host_answers_is_waited_for(self):
+    def test_another_host_that_answers_delays_a_leased_address_and_then_raises_an_alert(self):
         self.addCleanup(self.other.ip, "address flush dev eth0 to 10.80.0.48/28", "address flush dev eth0 to fd80::50")
         self.other.ip(f"address add {FOUR}/24 dev eth0", f"address add {SIX}/64 dev eth0 nodad")
-        askers = {"four": self.asker(FOUR), "six": self.asker(SIX)}
-        for name, asker in askers.items():
-            self.holder(asker)
-            self.place(name, asker.ip)
-        for name, asker in askers.items():
-            self.says(name, f"another host, {self.other.mac}, answers for {asker.ip} on eth0")
-        self.assertEqual(self.lan.processes(), [])
-        self.other.ip(f"address delete {FOUR}/24 dev eth0", f"address delete {SIX}/64 dev eth0")
-        for asker in askers.values():
-            self.answered_in_turn(asker, "other", self.holder(asker, besides="other"))
+        addresses = {"four": FOUR, "six": SIX}
+
+        def conflicts():
+            return {one["labels"]["workload"]: one["annotations"]["description"]
+                    for one in self.lan.get("/v1/alerts")["alerts"] if one["labels"]["alertname"] == "AddressConflict"}
+        for name, ip in addresses.items():
+            self.place(name, ip)
+            self.says(name, f"another host, {self.other.mac}, answers for {ip} on eth0")
         self.lan.wait_whole()
+        self.wait(lambda: set(conflicts()) == set(addresses), "both alerts")
+        self.assertIn(self.other.mac, conflicts()["four"])
+        self.other.ip(f"address delete {FOUR}/24 dev eth0", f"address delete {SIX}/64 dev eth0")
+        self.wait(lambda: not conflicts(), "the alerts to resolve")
 
     def test_a_missing_interface_and_a_link_that_is_down_are_named_until_they_are_mended(self):
         self.place("late", "10.81.0.1", interface="eth1", on="node == n4")

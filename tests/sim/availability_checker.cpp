@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/model/instance_index.h"
+#include "failover/leases/promisers.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/instances.h"
 #include "failover/state/revisions.h"
@@ -69,9 +70,10 @@ bool AvailabilityChecker::is_held_and_told(const ClusterState& state,
   // Only an operator can say that a member in failsafe mode is gone with all that it knows.
   const Placements copies = placements_of(state, record.spec.name);
   const bool may_be_active = std::ranges::any_of(copies, [&](const Placement* holder) {
-    return holder->status.newest_peer != 0 &&
+    return record.spec.group && failover::may_stay_active(state, *holder) &&
            std::ranges::all_of(copies, [&](const Placement* one) {
-             return one->lost || one->instance > holder->status.newest_peer;
+             return one->lost || failover::fence_of(state, *holder, *one, copies).kind ==
+                                     failover::HolderFence::Kind::None;
            });
   });
   return (flaps || may_be_active) && fires(state, "workload", record.spec.name);

@@ -273,6 +273,49 @@ TEST_F(Availability, AGroupThatIsLostAsAWholeReturnsWhenItsHolderIsForgotten) {
   EXPECT_TRUE(world->run_until([&] { return all_served(); }, 1s));
 }
 
+TEST_F(Availability, AGroupThatIsLostAsAWholeReturnsWhenAStandbysNodeDoes) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    SCOPED_TRACE(seed);
+    form(seed, {group()}, 3, 8);
+    const NodeName holder = server_of(specs.front());
+    NodeName standby;
+    for (const auto state = world->state(); const auto& [id, copy] : state->placements) {
+      world->power_off(copy.node);
+      if (copy.node != holder) standby = copy.node;
+    }
+    world->run_for(10s);
+    if (seed % 2 == 0) world->write(world->coordinator(), ForgetNode{standby});
+    EXPECT_FALSE(world->run_until([&] { return all_served(); }, 10s));
+    world->start(standby);
+    EXPECT_TRUE(world->run_until([&] { return all_served(); }, 5s));
+    EXPECT_EQ(world->violation(), "");
+  }
+}
+
+TEST_F(Availability, AStandbyThatWasReplacedNeedNotPromise) {
+  form(1, {group()});
+  const NodeName holder = server_of(specs.front());
+  for (const auto state = world->state(); const auto& [id, copy] : state->placements) {
+    if (copy.node != holder) world->power_off(copy.node);
+  }
+  EXPECT_TRUE(is_served_for(10s));
+  for (const NodeName& name : two_masters(1)) world->power_off(name);
+  EXPECT_TRUE(is_served_for(1min));
+}
+
+TEST_F(Availability, AThawedProcessHasItsAddress) {
+  WorkloadSpec spec = exclusive();
+  spec.floating_address = {kBareIp, "eth0"};
+  form(1, {spec});
+  silence_all();
+  world->run_for(4s);
+  world->heal();
+  ASSERT_TRUE(
+      world->run_until([&] { return world->processes("only").at(0).paused_since == kNever; }, 5s));
+  EXPECT_EQ(world->holders_of(kBareIp).size(), 1U);
+  expect_unharmed(0s);
+}
+
 TEST_F(Availability, TheCoordinatorIsCutFromAllWorkers) {
   for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
     SCOPED_TRACE(seed);

@@ -54,6 +54,7 @@ struct Floating {
   Instant until{};  // by the host's clock
   bool added = false;
   std::uint64_t life = 0;  // of the agent that was told
+  agent::HoldAddress::Check check = agent::HoldAddress::Check::Delays;
 };
 
 // One end of a stream.

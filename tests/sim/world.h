@@ -294,7 +294,8 @@ class World {
   void act(HostId id, Host& host, health::RunProbe& effect);
   void act(HostId id, Host& host, health::RunAction& effect);
   void act(HostId id, Host& host, health::KeepChecks& effect);
-  void act(HostId /*id*/, Host& /*host*/, agent::SetDownloads& /*effect*/) {}  // no cache here
+  void act(HostId /*id*/, Host& /*host*/, agent::SetDownloads& /*effect*/) {}    // no cache here
+  void act(HostId /*id*/, Host& /*host*/, agent::EndConnections& /*effect*/) {}  // nor clients
   void act(HostId id, Host& host, agent::WriteFiles& effect);
   void act(HostId id, Host& host, agent::NudgeProcess& effect);
   void act(HostId id, Host& host, agent::KeepSupplies& effect);

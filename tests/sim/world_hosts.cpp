@@ -79,7 +79,8 @@ agent::Recovered World::recover(const Host& host) const {
     // As the agent does: it may have died between starting a process and saving its id.
     for (const auto& [pid, process] : host.processes) {
       if (running || process.instance != instance) continue;
-      if (!has_active(found.assignment.spec) && process.token != found.assignment.token) continue;
+      if (lease_of(found.assignment.spec) == Duration{0} && process.token != found.assignment.token)
+        continue;
       found.assignment.active = false;
       found.pid = pid;
       found.start_time = static_cast<std::uint64_t>(pid);

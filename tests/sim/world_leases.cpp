@@ -1,6 +1,6 @@
 // What holds leased copies apart in the world beside their agents, and who sees whether they are.
 //
-// No host checks for a duplicate before it takes an address: the lease alone has to do.
+// A host checks for a duplicate only where its lease is no proof. Otherwise the lease has to do.
 #include <utility>
 
 #include "world.h"
@@ -54,7 +54,9 @@ void World::act(HostId id, Host& host, agent::Guard& effect) {
     if (holds) process.guarded_at = now();
     if (holds) process.was_pausable = effect.pause != Duration{0};
     if (effect.paused) pause(id, process);
-    if (!holds || process.killed || std::exchange(process.paused_since, kNever) == kNever) continue;
+    if (!holds || effect.stays_frozen || process.killed ||
+        std::exchange(process.paused_since, kNever) == kNever)
+      continue;
     check_only(id, process, process.acts_with);
   }
   const auto before = host.guards.find(instance);
@@ -115,6 +117,7 @@ void World::act(HostId id, Host& host, agent::HoldAddress& effect) {
   Floating& address = host.addresses[effect.instance];
   address.ip = effect.address.ip;
   address.until = effect.until;
+  address.check = effect.check;
   if (std::exchange(address.life, host.life) == host.life && address.added) return;
   at(now() + (address.added ? Duration{0} : kAddressTakes),
      [this, id, life = host.life, instance = effect.instance] { add_address(id, life, instance); });
@@ -126,7 +129,17 @@ void World::add_address(HostId id, std::uint64_t life, InstanceId instance) {
   if (host.life != life || host.frozen || found == host.addresses.end()) return;
   Floating& address = found->second;
   if (local(host, now()) >= address.until) return;
-  if (!address.added) {
+  using Check = agent::HoldAddress::Check;
+  using State = agent::AddressChanged::State;
+  if (!address.added && address.check != Check::Delays) {
+    const auto answers = [&](const NodeName& other) { return mutual(id, id_of(other)); };
+    if (std::ranges::any_of(holders_of(address.ip), answers))
+      return arrive(
+          id, life,
+          agent::AddressChanged{instance, State::Waiting, "another host answers", address.ip});
+    if (address.check == Check::Only)
+      return arrive(id, life, agent::AddressChanged{instance, State::Free, "", address.ip});
+  } else if (!address.added) {
     for (const NodeName& other : holders_of(address.ip)) {
       violations_.add({now(),
                        "never two hosts with one address",

@@ -148,6 +148,20 @@ class Pauses(Exclusive):
         self.assertIn(self.shell("systemctl show -P ActiveState stamp"), ("inactive\n", "failed\n"))
 
 
+class Mounts(bed.Bed):
+    def test_what_promote_mounts_is_mounted_on_the_node_and_seen_by_the_member(self):
+        for driver in ("process", "systemd"):
+            self.muster("apply", "-f", "-", input=json.dumps({
+                "name": driver, "driver": driver, "constraints": ["role == worker"],
+                "command": ["/bin/sh", "-c", f"until [ -e /srv/{driver}/mounted ]; do sleep 0.05; done; "
+                                             f"touch /srv/{driver}/seen; exec sleep 1d"],
+                "group": {"standbys": 1, "promote": ["/bin/sh", "-ec", (
+                    f"mkdir -p /srv/{driver}; mount -t tmpfs disk /srv/{driver}; touch /srv/{driver}/mounted")]}}))
+        for driver in ("process", "systemd"):
+            self.wait_for(f"a member of {driver} to write to the mount", lambda driver=driver: any(
+                "seen" in self.bed("sh", node, "sh", "-c", f"ls /srv/{driver} || true") for node in ("n2", "n3")))
+
+
 class Leases(Exclusive):
     def test_the_whole_service_is_frozen(self):
         # What `systemctl freeze` does, which wants all controllers in version 2.

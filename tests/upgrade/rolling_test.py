@@ -1,6 +1,7 @@
 """Is a rolling upgrade from the previous release safe for leased work? On a Lan, as root: `./run test-upgrade`.
 
-MUSTER_PREVIOUS names that release's binary, MUSTER_BINARIES the directory with the new ones (build/release).
+MUSTER_PREVIOUS names the binary of 0.9, MUSTER_LAST that of 0.10, and MUSTER_BINARIES the directory with the new ones
+(build/release).
 n1 to n3 are the masters. The workers n4 and n5 run an exclusive workload, a group and a workload with a shared address.
 """
 import copy
@@ -49,8 +50,8 @@ HOOKS = {key: ["sh", "-c", f"read pid <db-$MUSTER_NODE.pid; {script}"] for key, 
 class MixedLan(lan.Lan):
     """A node runs the previous release until it is in `upgraded`."""
 
-    def __init__(self):
-        self.previous, self.upgraded = pathlib.Path(os.environ["MUSTER_PREVIOUS"]).resolve(strict=True), set()
+    def __init__(self, variable):
+        self.previous, self.upgraded = pathlib.Path(os.environ[variable]).resolve(strict=True), set()
         super().__init__(settings="failover: {flaps: 0, brake_percent: 100}\n", label="rolling")
 
     def command(self, node):
@@ -79,9 +80,11 @@ class Addresses(harness.Background):
 
 
 @unittest.skipUnless(lan.possible() and HAS_FREEZER, "takes root, and control groups of version 2")
-class RollingUpgrade(unittest.TestCase):
+class Mixed(unittest.TestCase):
+    variable = "MUSTER_PREVIOUS"
+
     def setUp(self):
-        cluster = self.cluster = self.enterContext(MixedLan())
+        cluster = self.cluster = self.enterContext(MixedLan(self.variable))
         self.addresses = self.enterContext(Addresses(cluster))
         cluster.start().wait_whole()
         cluster.apply(self.spec("only", command=STAMPING, replicas=1, exclusive=True, floatingAddress=None))
@@ -193,6 +196,8 @@ class RollingUpgrade(unittest.TestCase):
             fault(holder)
             self.wait_served()
 
+
+class RollingUpgrade(Mixed):
     def assert_new_keys_refused(self, *nodes):
         """A new agent names the old master, and an old agent the key."""
         file = self.cluster.directory / "new.yaml"
@@ -240,6 +245,56 @@ class RollingUpgrade(unittest.TestCase):
 
     def test_faults_with_an_old_holder_and_with_an_old_standby_under_new_masters(self):
         self.upgrade(*MASTERS, "n4")
+        self.play("n5")
+        self.play("n4")
+
+
+class InFailsafeMode(Mixed):
+    """While the workers reach no master, `db` and `web` are in failsafe mode, and `only` is paused."""
+    variable = "MUSTER_LAST"
+
+    def cut_workers_off(self, parted=True):
+        for name in WORKERS:
+            self.cluster.part(name, MASTERS, parted)
+        if parted:
+            self.let_pass(LEASE + 1)
+            self.assertGreater(self.stamps("db")[-1][0], now() - 1)
+            self.assertLess(self.stamps("only")[-1][0], now() - 1)
+
+    def upgrade_at_once(self, name):
+        node = self.cluster.nodes[name]
+        node.agent.send_signal(signal.SIGUSR1)
+        node.agent.wait(10 * harness.SCALE)
+        self.cluster.upgraded.add(name)
+        self.cluster.start(name)
+        self.wait(lambda: self.cluster.status(name), f"the new agent of {name}")
+
+    def test_the_masters_are_upgraded_and_nothing_is_replaced(self):
+        self.let_pass(LEASE)
+        before = self.work()
+        self.cut_workers_off()
+        for name in MASTERS:
+            self.upgrade_at_once(name)
+            self.wait(lambda name=name: self.cluster.status(name)["registered"], f"{name} to register")
+        self.cut_workers_off(False)
+        self.wait_served()
+        self.assertEqual(self.work(), before, self.cluster.tail(*WORKERS, lines=25))
+        self.upgrade(*WORKERS)
+
+    def test_the_workers_are_upgraded_and_never_two_are_active(self):
+        for masters, worker in (((), "n4"), (MASTERS, "n5")):
+            self.upgrade(*masters)
+            self.let_pass(LEASE)
+            self.cut_workers_off()
+            self.upgrade_at_once(worker)
+            self.let_pass(2 * LEASE)
+            self.cut_workers_off(False)
+            self.wait_served()
+
+    def test_faults_with_an_old_holder_and_with_an_old_standby(self):
+        self.upgrade("n4")
+        self.play("n4")
+        self.upgrade(*MASTERS)
         self.play("n5")
         self.play("n4")
 

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <optional>
 #include <string_view>
+#include <tuple>
 
 #include <linux/ip.h>
 #include <linux/netlink.h>
@@ -57,6 +58,21 @@ int take_address_off(const PresentAddress& address, const std::vector<PresentAdd
   const int error =
       ask_rtnetlink(RTM_DELADDR, 0, address_message(address.interface, address.prefix));
   return error == EADDRNOTAVAIL || error == ENODEV || error == ENXIO ? 0 : error;
+}
+
+// Without that route the kernel delivers no packet for the address.
+int remove_local_route(const PresentAddress& address) {
+  const IpAddress& ip = address.prefix.ip;
+  rtmsg head{};
+  head.rtm_family = ip.six ? AF_INET6 : AF_INET;
+  head.rtm_dst_len = static_cast<std::uint8_t>(8 * ip.size());
+  head.rtm_table = RT_TABLE_LOCAL;
+  head.rtm_scope = RT_SCOPE_NOWHERE;
+  head.rtm_type = RTN_LOCAL;
+  return ask_rtnetlink(RTM_DELROUTE, 0,
+                       std::string(netlink_bytes(head)) +
+                           netlink_attribute(RTA_DST, netlink_bytes(ip)) +
+                           netlink_attribute(RTA_OIF, netlink_bytes(address.interface)));
 }
 
 // The kernel keeps one route for all IPv6 addresses of a network, and would give it the lifetime of
@@ -193,7 +209,7 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   return {};
 }
 
-Status remove_address(const FloatingAddress& address) {
+Status remove_address(const FloatingAddress& address, const std::function<void()>& last_words) {
   const std::optional<IpPrefix> prefix = parse_prefix(address.ip);
   if (!prefix) return {};
   const Result<Interface> interface = find_interface(address.interface);
@@ -203,6 +219,11 @@ Status remove_address(const FloatingAddress& address) {
   if (!present) return tl::unexpected(present.error());
   for (const PresentAddress& one : *present) {
     if (one.prefix.ip != prefix->ip || !one.floats) continue;
+    if (last_words) {
+      // Where this fails, a client that connects again at once may reach this host once more.
+      std::ignore = remove_local_route(one);
+      last_words();
+    }
     if (const int error = take_address_off(one, *present); error != 0) {
       return netlink_failure("cannot remove " + address.ip + " from " + address.interface, error);
     }

@@ -7,6 +7,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,8 @@ struct PresentAddress {
                                  const std::vector<PresentAddress>& present);
 
 // Success also where the address or its interface is not there, or it does not float and so stays.
-[[nodiscard]] Status remove_address(const FloatingAddress& address);
+// `last_words`: is called if it is there, when it can still send but receives nothing any more.
+[[nodiscard]] Status remove_address(const FloatingAddress& address,
+                                    const std::function<void()>& last_words = {});
 
 }  // namespace muster::workloads

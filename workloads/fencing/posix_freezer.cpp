@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
+#include <set>
 #include <system_error>
 
 #include <fcntl.h>
@@ -26,6 +27,25 @@ bool is_group_of(const GuardedCopy& copy, const std::string& name) {
   return name.starts_with("libpod-") && !name.starts_with("libpod-conmon-");
 }
 
+// For people; empty: a pause reaches all of its work.
+std::string what_escapes(const std::string& group) {
+  const std::vector<std::int64_t> listed = control_group_members(group);
+  const std::set<std::int64_t> members(listed.begin(), listed.end());
+  for (const std::int64_t pid : members) {
+    std::string name = read_proc("/proc/" + std::to_string(pid) + "/comm").value_or("");
+    if (name.ends_with('\n')) name.pop_back();
+    if (escapes_pause(name)) return "it runs " + name;
+  }
+  std::vector<std::int64_t> outside = children_of(members);
+  // One that was started as the group froze is in it.
+  for (const std::int64_t pid : control_group_members(group)) std::erase(outside, pid);
+  for (const std::int64_t pid : outside) {
+    if (const auto stat = read_stat(pid); stat && stat->runs())
+      return "its process " + std::to_string(pid) + " is outside of its control group";
+  }
+  return "";
+}
+
 }  // namespace
 
 Result<std::string> freezer_of(const GuardedCopy& copy) {
@@ -43,6 +63,15 @@ Result<std::string> freezer_of(const GuardedCopy& copy) {
     }
   }
   return fail(Code::NotFound, "it has no control group of version 2");
+}
+
+Status freeze_whole(const std::string& group) {
+  if (is_frozen(group)) return {};
+  if (Status frozen = set_frozen(group, true); !frozen) return frozen;
+  const std::string escapes = what_escapes(group);
+  if (escapes.empty()) return {};
+  if (Status thawed = set_frozen(group, false); !thawed) return thawed;
+  return fail(Code::Conflict, escapes);
 }
 
 Status set_frozen(const std::string& group, bool frozen) {

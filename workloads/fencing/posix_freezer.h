@@ -15,6 +15,10 @@ namespace muster::workloads {
 // ended, or is in no such group.
 [[nodiscard]] Result<std::string> freezer_of(const GuardedCopy& copy);
 
+// Fails, and leaves it thawed, if some of its work would go on: it runs a program that
+// escapes_pause(), or one of its processes has a child in another group. If it is frozen already,
+// it stays so.
+[[nodiscard]] Status freeze_whole(const std::string& group);
 Status set_frozen(const std::string& group, bool frozen);
 [[nodiscard]] bool is_frozen(const std::string& group);
 // SIGKILL for all in it. Then it is thawed, for whatever is started there next.

@@ -14,7 +14,7 @@ PausedInstances::Outcome PausedInstances::hold(const GuardTable::Entry& entry) {
   const Result<std::string> group = known != groups_.end() ? known->second : freezer_of(copy);
   if (!group) return Outcome::Failed;
   const bool was_frozen = is_frozen(*group);
-  if (!was_frozen && !set_frozen(*group, true)) return Outcome::Failed;
+  if (!was_frozen && !freeze_whole(*group)) return Outcome::Failed;
   if (known == groups_.end() && !copy.paused) remove_addresses(copy);
   held_.emplace(entry.sum, *group);
   return was_frozen ? Outcome::Unchanged : Outcome::Frozen;

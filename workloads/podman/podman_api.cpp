@@ -97,6 +97,7 @@ json mounts_of(const WorkloadSpec& spec, const std::map<std::string, std::string
     if (!volume) continue;
     json options = volume->options;
     options.push_back("rbind");
+    options.push_back("rslave");  // it sees what the node mounts there later
     if (files != env.end() && files->second == volume->source) options.push_back("exec");
     out.push_back({{"type", "bind"},
                    {"source", volume->source},

@@ -114,6 +114,16 @@ ControlGroupPaths control_group_paths(std::string_view cgroup) {
   return paths;
 }
 
+std::vector<MountPoint> mount_points(std::int64_t pid) {
+  std::vector<MountPoint> mounts;
+  const std::string process = pid == 0 ? "self" : std::to_string(pid);
+  for_lines(text_of("/proc/" + process + "/mountinfo"), [&](std::string_view line) {
+    const std::vector<std::string_view> words = words_of(line, ' ');
+    if (words.size() > 6) mounts.push_back({unescaped(words[4]), words[6].starts_with("shared:")});
+  });
+  return mounts;
+}
+
 ControlGroupPaths control_group_directories(const ControlGroupPaths& paths,
                                             std::string_view mountinfo) {
   ControlGroupPaths directories;

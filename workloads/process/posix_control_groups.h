@@ -27,6 +27,13 @@ inline constexpr const char* kNamed = "name=systemd";  // systemd's own of versi
 [[nodiscard]] ControlGroupPaths control_group_directories(const ControlGroupPaths& paths,
                                                           std::string_view mountinfo);
 
+struct MountPoint {
+  std::string path;
+  bool is_shared = false;  // what is mounted on it propagates to other mount namespaces
+};
+// Of the process `pid`, or of this one for 0; in the order in which they were mounted.
+[[nodiscard]] std::vector<MountPoint> mount_points(std::int64_t pid);
+
 // Below which directories this process may make groups and put processes into them, which it finds
 // out by making some named `name`. Empty: nowhere (a container, an agent that is not root).
 [[nodiscard]] ControlGroupPaths own_control_groups(const std::string& name);

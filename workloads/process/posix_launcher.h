@@ -34,6 +34,7 @@ class Launcher {
   void prepare(const Launch& copy);
   void forget_prepared_but(const std::set<InstanceId>& running);
 
+  [[nodiscard]] bool is_service() const { return !socket_.empty(); }  // keepers launch
   // Where this process makes groups; nowhere when keepers make them.
   [[nodiscard]] const ControlGroups& groups() const { return here_; }
 

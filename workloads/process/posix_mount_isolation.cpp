@@ -13,8 +13,11 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "workloads/process/posix_control_groups.h"
 
 namespace muster::workloads {
 namespace {
@@ -44,6 +47,16 @@ void show_again(int opened, const char* path) noexcept {
   ::mount(source.data(), path, nullptr, MS_BIND | MS_REC, nullptr);
 }
 
+// The mount that `path` is on; null: none is known.
+const MountPoint* mount_with(const std::vector<MountPoint>& mounts, const std::string& path) {
+  const MountPoint* found = nullptr;
+  for (const MountPoint& one : mounts) {
+    const bool has_it = one.path == "/" || one.path == path || is_below(path, one.path);
+    if (has_it && (found == nullptr || one.path.size() >= found->path.size())) found = &one;
+  }
+  return found;
+}
+
 }  // namespace
 
 bool is_mounted_noexec(const std::string& path) {
@@ -57,7 +70,8 @@ bool needs_exec(const MountIsolation& seclusion, const std::string& path) {
          is_mounted_noexec(path);
 }
 
-SecludedView::SecludedView(const MountIsolation& seclusion, const std::vector<std::string>& used) {
+SecludedView::SecludedView(const MountIsolation& seclusion, const std::vector<std::string>& used,
+                           bool is_unprivileged, std::int64_t mounts_of) {
   std::error_code error;
   for (const std::string& directory : seclusion.hidden) {
     // A cover over / would be in the way of everything.
@@ -80,6 +94,36 @@ SecludedView::SecludedView(const MountIsolation& seclusion, const std::vector<st
   // What is shown below something else that is shown comes after it.
   std::sort(shown_.begin(), shown_.end(),
             [](const Shown& a, const Shown& b) { return a.path < b.path; });
+  if (seclusion.sharing == MountSharing::AsNodeHas) return;
+  const std::vector<MountPoint> mounts = mount_points(mounts_of);
+  const MountPoint* root = mount_with(mounts, "/");
+  shares_root_ = root != nullptr && !root->is_shared;
+  if (seclusion.sharing != MountSharing::Both) return;
+  if (!is_unprivileged && std::ranges::none_of(shown_, &Shown::remount)) hidden_.clear();
+  for (const std::string& directory : hidden_) {
+    const MountPoint* base = mount_with(mounts, directory);
+    if (base != nullptr && std::ranges::count(bases_, base->path, &Base::path) == 0)
+      bases_.push_back({base->path});
+  }
+}
+
+// A view of its own that shares all mounts with the node, but for those that get a cover.
+int SecludedView::leave_bases() noexcept {
+  for (Base& base : bases_) base.on_node = ::open(base.path.c_str(), O_PATH | O_CLOEXEC);
+  if (::unshare(CLONE_NEWNS) != 0) return errno;
+  for (const Base& base : bases_) {
+    if (::mount(nullptr, base.path.c_str(), nullptr, MS_PRIVATE, nullptr) != 0) return errno;
+  }
+  return 0;
+}
+
+// The covers stay here. It fails for a base that is hidden itself, or that the node does not share.
+void SecludedView::rejoin_bases() noexcept {
+  constexpr unsigned kFromDescriptor = 0x4;  // MOVE_MOUNT_F_EMPTY_PATH
+  constexpr unsigned kSetGroup = 0x100;      // MOVE_MOUNT_SET_GROUP
+  for (const Base& base : bases_)
+    ::syscall(SYS_move_mount, base.on_node, "", AT_FDCWD, base.path.c_str(),
+              kFromDescriptor | kSetGroup);
 }
 
 void SecludedView::show(const std::string& path) {
@@ -102,7 +146,10 @@ void SecludedView::show(const std::string& path) {
 }
 
 int SecludedView::enter() noexcept {
-  if (const int error = leave_view(); error != 0) return error;
+  // Where that is not allowed, no program of this agent can mount anything either.
+  if (shares_root_) ::mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr);
+  if (hidden_.empty()) return 0;
+  if (const int error = bases_.empty() ? leave_view() : leave_bases(); error != 0) return error;
   for (Shown& one : shown_) one.tree = ::open(one.path.c_str(), O_PATH | O_CLOEXEC);
   for (const std::string& directory : hidden_) {
     const char* const path = directory.c_str();
@@ -124,6 +171,7 @@ int SecludedView::enter() noexcept {
     ::mount(nullptr, directory.c_str(), nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY | kCoverFlags,
             nullptr);
   }
+  rejoin_bases();
   // As systemd does: containers that the program begins get its mounts.
   ::mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr);
   return 0;

@@ -2,11 +2,12 @@
 //
 // A driver (Linux: mount_namespaces(7)). The program gets a view of the file system of its own, in
 // which empty directories lie over those that are hidden. Mounts that the machine makes later
-// appear there; those that the program makes, it sees alone. It keeps what is hidden from mistakes,
-// from programs that pass on what they find, and from whoever is not root. Root has ways around it:
-// docs/SECURITY.md names them.
+// appear there; those that the program makes, it sees alone, unless it acts for the node. It keeps
+// what is hidden from mistakes, from programs that pass on what they find, and from whoever is not
+// root. Root has ways around it: docs/SECURITY.md names them.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -14,12 +15,21 @@
 
 namespace muster::workloads {
 
+enum class MountSharing {
+  AsNodeHas,  // the node's later mounts appear, unless its / is a private mount
+  Inward,     // they do appear: a private / is made shared first
+  // What the program mounts is mounted on the node too. It gets a view only if it needs one to
+  // reach or run what is shown. With a view, this takes Linux 5.15.
+  Both,
+};
+
 struct MountIsolation {
   std::vector<std::string>
       hidden;  // directories, absolute and without links; that are missing: none
   std::vector<std::string> shown;  // what is seen nevertheless below them, and all that is in it
   // Beginnings of paths below them that no program is shown because it lies or works there.
   std::vector<std::string> kept;
+  MountSharing sharing = MountSharing::AsNodeHas;
 };
 
 // `path` is on a file system from which no program can be run.
@@ -32,12 +42,13 @@ class SecludedView {
  public:
   // `used`: paths without which the program cannot start. Where one is below a hidden directory,
   // what lies there at the top and holds it is shown, unless it is `kept`.
-  SecludedView(const MountIsolation& seclusion, const std::vector<std::string>& used);
+  // `is_unprivileged`: the program's user is not root. `mounts_of`: as in ProcessStart.
+  SecludedView(const MountIsolation& seclusion, const std::vector<std::string>& used,
+               bool is_unprivileged = false, std::int64_t mounts_of = 0);
 
   // In the child, between fork and exec: bare system calls only. 0, or the errno of what failed;
   // then something may be hidden, or nothing.
   int enter() noexcept;
-  [[nodiscard]] bool needed() const { return !hidden_.empty(); }
 
  private:
   struct Shown {
@@ -47,10 +58,18 @@ class SecludedView {
     int tree = -1;
     unsigned long remount = 0;  // the flags that let programs in it run; 0: they can already
   };
+  struct Base {  // a mount with a hidden directory on it
+    std::string path;
+    int on_node = -1;
+  };
   void show(const std::string& path);
+  [[nodiscard]] int leave_bases() noexcept;
+  void rejoin_bases() noexcept;
 
   std::vector<std::string> hidden_;
   std::vector<Shown> shown_;
+  std::vector<Base> bases_;  // only with MountSharing::Both
+  bool shares_root_ = false;
 };
 
 // Whether this process may give views; it tries with a child that ends at once.

@@ -6,6 +6,7 @@
 #include <ctime>
 #include <filesystem>
 #include <limits>
+#include <sstream>
 #include <system_error>
 #include <thread>
 
@@ -162,6 +163,28 @@ Duration age(std::uint64_t start_time) {
   const Duration since_boot =
       std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
   return std::max(since_boot - std::chrono::milliseconds(start_time * 1000 / ticks), Duration{0});
+}
+
+std::vector<std::int64_t> children_of(const std::set<std::int64_t>& parents) {
+  std::vector<std::int64_t> children;
+  if (!read_proc("/proc/thread-self/children")) {
+    for (const std::int64_t pid : process_ids()) {
+      const std::optional<ProcStat> stat = read_stat(pid);
+      if (stat && parents.contains(stat->parent)) children.push_back(pid);
+    }
+    return children;
+  }
+  for (const std::int64_t parent : parents) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator
+             thread("/proc/" + std::to_string(parent) + "/task", error),
+         end;
+         !error && thread != end; thread.increment(error)) {
+      std::istringstream ids(read_proc(thread->path() / "children").value_or(""));
+      for (std::int64_t pid = 0; ids >> pid;) children.push_back(pid);
+    }
+  }
+  return children;
 }
 
 int open_other_mounts(std::int64_t pid) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +43,9 @@ struct ProcStat {
 [[nodiscard]] Duration age(std::uint64_t start_time);
 
 [[nodiscard]] std::vector<std::int64_t> process_ids();
+
+// In a kernel without CONFIG_PROC_CHILDREN, this reads every process.
+[[nodiscard]] std::vector<std::int64_t> children_of(const std::set<std::int64_t>& parents);
 
 // Calls `take` with the name and value of each variable that the process was started with. False:
 // that may not be read, or it has ended.

@@ -25,6 +25,7 @@
 #include <unistd.h>
 
 #include "base/io/posix_file.h"
+#include "workloads/process/posix_offline.h"
 #include "workloads/process/posix_proc.h"
 #include "workloads/process/posix_processes.h"
 #include "workloads/process/posix_start_check.h"
@@ -42,6 +43,7 @@ enum class Step : int {
   Limits,
   Mounts,
   MountIsolation,
+  Offline,
   User,
   Directory,
   Late,
@@ -64,6 +66,7 @@ struct Plan {
   std::vector<int> limiting_groups;  // likewise
   bool spared = false;  // the kernel spares the agent when memory runs out, and so its children
   bool as_root = true;
+  bool offline = false;
   int input = -1;  // the three are 3 or more, so that no dup2 hits another
   int output = -1;
   int errors = -1;
@@ -271,10 +274,10 @@ void take_place(const Plan& plan) {
   }
   if (plan.mounts >= 0 && ::setns(plan.mounts, CLONE_NEWNS) != 0)
     give_up(plan, Step::Mounts, errno);
-  if (plan.view->needed()) {
-    const int error = plan.view->enter();
-    if (error != 0 && !plan.as_root) give_up(plan, Step::MountIsolation, error);
-  }
+  if (const int error = plan.view->enter(); error != 0 && !plan.as_root)
+    give_up(plan, Step::MountIsolation, error);
+  if (const int error = plan.offline ? forbid_network() : 0; error != 0)
+    give_up(plan, Step::Offline, error);
   if (!plan.as_root && ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
     give_up(plan, Step::MountIsolation, errno);
   }
@@ -357,6 +360,7 @@ tl::unexpected<Error> child_error(const ProcessStart& start, const Failure& fail
                          "allow_root_workloads is false on this node, and the agent may not hide "
                          "its own files from it",
                          failure.error);
+    case Step::Offline: return start_error(start, "cannot keep it from the network", failure.error);
     case Step::User:
       return start_error(start,
                          "cannot become the user " + start.user + " (only an agent of root can)",
@@ -451,7 +455,7 @@ Result<Process> start_process(const ProcessStart& start) {
   const std::vector<std::string> candidates = find_candidates(start);
   std::vector<std::string> used = candidates;
   used.push_back(start.working_dir);
-  SecludedView view(start.seclusion, used);
+  SecludedView view(start.seclusion, used, identity->change && identity->uid != 0, start.mounts_of);
   const Descriptor group = make_group(start.control_group);
   std::vector<Descriptor> limiting;
   for (const std::string& one : start.limiting_groups) {
@@ -472,6 +476,7 @@ Result<Process> start_process(const ProcessStart& start) {
   for (const Descriptor& one : limiting) plan.limiting_groups.push_back(one.get());
   plan.spared = read_proc(kOomScore).value_or("").starts_with('-');
   plan.as_root = start.as_root;
+  plan.offline = start.offline;
   plan.not_after = start.not_after;
   plan.input = input.get();
   plan.output = output->get();

@@ -43,6 +43,7 @@ struct ProcessStart {
   int errors = -1;           // as `output`, for its standard error alone
   int input = -1;            // likewise; -1: /dev/null. A terminal becomes its controlling terminal
   std::int64_t mounts_of = 0;  // it sees the mounts of this process; 0: those of the caller
+  bool offline = false;        // as forbid_network()
 };
 
 // Its value is the id of the process that it was made for: what that starts inherits it.

@@ -16,6 +16,7 @@ constexpr Range kAnyInt{0, std::numeric_limits<int>::max()};
 
 // clang-format off
 ENUMERATORS(workloads::CommandKind, Probe, Plugin, Action, Interactive);
+ENUMERATORS(workloads::MountSharing, AsNodeHas, Inward, Both);
 
 MESSAGE(workloads::Shortcomings, "shortcomings",
         pairs(1, "unkept", &T::unkept),
@@ -24,7 +25,8 @@ MESSAGE(workloads::Shortcomings, "shortcomings",
 MESSAGE(workloads::MountIsolation, "seclusion",
         list(1, "hidden", &T::hidden, kTextsMax, kAnyText),
         list(2, "shown", &T::shown, kTextsMax, kAnyText),
-        list(3, "kept", &T::kept, kTextsMax, kAnyText));
+        list(3, "kept", &T::kept, kTextsMax, kAnyText),
+        field(4, "sharing", &T::sharing));
 
 MESSAGE(workloads::ProcessStart, "start",
         field(1, "instance", &T::instance),
@@ -37,6 +39,7 @@ MESSAGE(workloads::ProcessStart, "start",
         field(8, "as_root", &T::as_root),
         field(9, "not_after_ns", &T::not_after),
         field(10, "mounts_of", &T::mounts_of, kAnyInt),
+        field(11, "offline", &T::offline),
         no_field(&T::output), no_field(&T::errors), no_field(&T::input),
         no_field(&T::control_group), no_field(&T::limiting_groups));
 

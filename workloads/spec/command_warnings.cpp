@@ -51,6 +51,12 @@ std::vector<std::string> command_warnings(const WorkloadSpec& spec) {
                        " has no command, so muster starts nothing and only probes it: add command, "
                        "or select the nodes of the program with constraints");
   }
+  const std::string wrapper = program_in(spec.command, escapes_pause);
+  if (!wrapper.empty() && (spec.exclusive || spec.group)) {
+    warnings.push_back("command of " + spec.name + " runs " + wrapper +
+                       ", whose work muster can neither pause nor kill, so fencing cannot be "
+                       "guaranteed: use `image`, `unit` or `user` instead");
+  }
   check("command", spec.command);
   check("postStart", spec.post_start);
   check("preStop", spec.pre_stop);

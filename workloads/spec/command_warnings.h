@@ -1,4 +1,5 @@
-// Finds shell syntax in commands, which muster runs without a shell.
+// Finds shell syntax in commands, which muster runs without a shell, and commands that escape
+// fencing.
 //
 // Pure. These are warnings and not problems: `>` is a valid argument.
 #pragma once
@@ -10,7 +11,7 @@
 
 namespace muster::workloads {
 
-// One line for each command of `spec` that was probably written for a shell.
+// One line for each command of `spec` that will probably not do what is meant.
 [[nodiscard]] std::vector<std::string> command_warnings(const WorkloadSpec& spec);
 
 }  // namespace muster::workloads

@@ -1,6 +1,9 @@
 #include "agent/core/coordinator/abort_breaker.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "base/quantity.h"
 
 namespace muster::agent {
 namespace {
@@ -13,6 +16,14 @@ bool is_operators_change(const Command& command) {
          !holds_alternative<DeleteSilence>(command.body);
 }
 
+Duration retry_delay(const AbortHistory& history) {
+  Duration delay = kFirstPlannerRetry;
+  for (auto count = kAbortsUntilSuspended; count < history.count && delay < kLongestPlannerRetry;
+       ++count)
+    delay *= 2;
+  return std::min(delay, kLongestPlannerRetry);
+}
+
 }  // namespace
 
 AbortBreaker::AbortBreaker(AbortHistory history, AbortRecorder recorder)
@@ -22,7 +33,7 @@ AbortBreaker::AbortBreaker(AbortHistory history, AbortRecorder recorder)
 
 void AbortBreaker::set_coordinating(bool coordinates, Instant now) {
   coordinates_ = coordinates;
-  planning_since_ = now;
+  since_ = now;
   if (recorder_.set_coordinating) recorder_.set_coordinating(coordinates);
 }
 
@@ -43,19 +54,23 @@ bool AbortBreaker::resume_after(std::uint64_t index, Instant now) {
   if (index <= history_.index) return false;  // the log is being replayed
   suspended_ = false;
   if (recorder_.set_count) recorder_.set_count(kAbortsUntilSuspended - 1);
-  planning_since_ = now;
+  since_ = now;
   return true;
 }
 
-void AbortBreaker::tick(Instant now) {
-  if (now < deadline()) return;
+// After the delay the count stays, so that the next abort has a longer one.
+bool AbortBreaker::tick(Instant now) {
+  if (now < deadline()) return false;
+  since_ = now;
+  if (std::exchange(suspended_, false)) return true;
   history_ = {};
   if (recorder_.set_count) recorder_.set_count(0);
+  return false;
 }
 
 Instant AbortBreaker::deadline() const {
-  const bool on_probation = coordinates_ && !suspended_ && history_.count != 0;
-  return on_probation ? planning_since_ + kAbortsForgottenAfter : kNever;
+  if (!coordinates_ || history_.count == 0) return kNever;
+  return since_ + (suspended_ ? retry_delay(history_) : kAbortsForgottenAfter);
 }
 
 std::string suspension_text(const NodeName& master, const AbortHistory& history) {
@@ -64,7 +79,9 @@ std::string suspension_text(const NodeName& master, const AbortHistory& history)
          " times in a row while it was the coordinator" +
          (named ? ", planning workload " + history.workload : "") +
          ". It places, moves and fails over nothing; running instances keep their leases. Planning "
-         "resumes after an operator's next change, such as `muster stop " +
+         "resumes after " +
+         duration_text(retry_delay(history)) +
+         ", or after an operator's next change, such as `muster stop " +
          (named ? history.workload : "NAME") +
          "`. Run `muster snapshot save` first, for a bug report";
 }

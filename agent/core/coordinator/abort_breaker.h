@@ -3,7 +3,7 @@
 // Core; owned by Master. A bug that aborts the planner on some state would abort each new
 // coordinator in turn, and no command could change that state. So a master that has aborted three
 // times in a row while it coordinated runs without its planner, until an operator changes
-// something.
+// something or a delay is over. The delay doubles with each further abort.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +18,8 @@
 namespace muster::agent {
 
 inline constexpr std::uint32_t kAbortsUntilSuspended = 3;
+inline constexpr Duration kFirstPlannerRetry = std::chrono::minutes(1);
+inline constexpr Duration kLongestPlannerRetry = std::chrono::hours(1);
 // A coordinator that has planned for this long has ended the series of aborts.
 inline constexpr Duration kAbortsForgottenAfter = std::chrono::seconds(60);
 
@@ -51,7 +53,7 @@ class AbortBreaker {
   bool on_accepted(const Command& command, std::uint64_t index, Instant now);
   // Another master's snapshot was installed, which may hold an operator's change. True: likewise.
   bool on_snapshot(std::uint64_t index, Instant now);
-  void tick(Instant now);
+  [[nodiscard]] bool tick(Instant now);  // true: likewise
   [[nodiscard]] Instant deadline() const;
 
  private:
@@ -61,7 +63,7 @@ class AbortBreaker {
   AbortRecorder recorder_;
   bool suspended_;
   bool coordinates_ = false;
-  Instant planning_since_{};
+  Instant since_{};  // it coordinates with its planner, or without
 };
 
 // "master n1 aborted 3 times in a row while it coordinated, ...", with the remedy.

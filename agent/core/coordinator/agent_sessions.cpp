@@ -13,6 +13,10 @@ namespace {
 constexpr std::size_t kInstancesOfNodeMax = 2 * kNodeInstancesMax;
 constexpr std::size_t kStatusesPerCommand = 2'000;  // so that each command fits into the log
 
+bool has_ended(const InstanceStatus& status) {
+  return status.phase == Phase::Stopped || status.phase == Phase::Done;
+}
+
 }  // namespace
 
 void AgentSessions::on_leader(const NodeName& leader, const Address& rpc, std::uint64_t term) {
@@ -212,7 +216,7 @@ void AgentSessions::take(StreamId stream, AgentSession& agent, const rpc::Regist
   registered_[agent.node] = stream;
   agent.admitting = 0;
   agent.admitted = false;
-  agent.last_heard = now;
+  agent.last_heard = agent.registered_at = now;
   agent.given_up = false;
   agent.info = registration.info;
   agent.master_id = registration.master_id;
@@ -367,8 +371,21 @@ void AgentSessions::confirm_partings(const ClusterState& state) {
 }
 
 void AgentSessions::prune_reports(StreamId stream, const ClusterState& state) {
-  std::erase_if(agents_.at(stream).said,
-                [&](const auto& one) { return !state.placements.contains(one.first); });
+  std::erase_if(agents_.at(stream).said, [&](const auto& one) {
+    const bool may_promise = one.second.follows != 0 && !has_ended(one.second);
+    return !state.placements.contains(one.first) && !may_promise;
+  });
+}
+
+bool AgentSessions::is_gone(const ClusterState& state, const NodeName& node,
+                            InstanceId instance) const {
+  const AgentSession* agent = of_node(node);
+  const auto record = state.nodes.find(node);
+  if (agent == nullptr || agent->admitting == 0 || record == state.nodes.end() ||
+      record->second.state != NodeState::Alive)
+    return false;
+  const auto said = agent->said.find(instance);
+  return said == agent->said.end() || has_ended(said->second);
 }
 
 AgentSession* AgentSessions::registered(StreamId stream) {

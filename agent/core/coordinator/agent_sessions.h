@@ -28,6 +28,7 @@ struct AgentSession {
   MasterId master_id = 0;
   std::uint64_t admitting = 0;  // the batch that takes it in; 0: none yet
   Instant last_heard{};
+  Instant registered_at{};
   // Its registration, while another agent is registered under its name at another address: it is
   // taken when that one is gone, and refused when that one is heard again.
   std::optional<rpc::Register> contends;
@@ -101,7 +102,8 @@ class AgentSessions {
   void add_reports(CommandBatch& batch);
   void on_batch_done(std::uint64_t id, bool failed);
   void confirm_partings(const ClusterState& state);
-  // What an agent said of instances that are forgotten by now is of no use any more.
+  // What an agent said of instances that are forgotten by now is of no use any more, unless they
+  // may still give promises.
   void prune_reports(StreamId stream, const ClusterState& state);
 
   // The last heartbeat of an agent that is no master.
@@ -111,6 +113,9 @@ class AgentSessions {
   [[nodiscard]] const AgentSession* of_node(const NodeName& node) const;  // likewise
   [[nodiscard]] NodeName registered_on(StreamId stream) const;            // empty: nobody is
   [[nodiscard]] StreamId stream_of(const NodeName& node) const;  // a registered one; 0: none
+  // The agent of this node is admitted, and has said that it does not run the instance.
+  [[nodiscard]] bool is_gone(const ClusterState& state, const NodeName& node,
+                             InstanceId instance) const;
   // As Coordinator's. `state_version`: what a candidate must be able to read.
   [[nodiscard]] std::map<NodeName, Candidate> candidates(std::uint32_t state_version) const;
   [[nodiscard]] std::map<NodeName, std::pair<Instant, rpc::Heartbeat>> vitals() const;

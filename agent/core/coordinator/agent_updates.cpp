@@ -19,6 +19,7 @@ void AgentUpdates::on_registered(StreamId stream, const rpc::Register& registrat
   sent.config.reset();
   supplier_.on_registered(stream, registration.supplies);
   services_.on_registered(stream, registration);
+  addresses_.on_registered(stream);
 }
 
 void AgentUpdates::on_admitting(StreamId stream) {

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/core/coordinator/address_feed.h"
 #include "agent/core/coordinator/agent_sessions.h"
 #include "agent/core/coordinator/service_feed.h"
 #include "base/pacer.h"
@@ -31,7 +32,8 @@ class AgentUpdates {
         sampling_(sampling),
         effects_(effects),
         supplier_(options.sends_secrets ? &options.vault : nullptr),
-        services_(sessions, effects) {}
+        services_(sessions, effects),
+        addresses_(sessions, effects) {}
 
   void on_registered(StreamId stream, const rpc::Register& registration);
   void on_admitting(StreamId stream);
@@ -42,7 +44,10 @@ class AgentUpdates {
   void push_assignments(
       const ClusterState& state);  // and settings, to the agents that are admitted
   void push_prefetches(const ClusterState& state, Instant now);  // that one call above left over
-  void push_services(const ClusterState& state, Instant now) { services_.push(state, now); }
+  void push_services(const ClusterState& state, Instant now) {
+    services_.push(state, now);
+    addresses_.push(state, now);
+  }
   void push_supplies(const ClusterState& state, WallTime wall, Instant now);
   void push_samples_wanted();
   // `wanted`: as failover::Plan::start_checks.
@@ -94,6 +99,7 @@ class AgentUpdates {
   configuration::Supplier supplier_;
   std::set<StreamId> owed_;  // supplies, and heard since they got some
   ServiceFeed services_;
+  AddressFeed addresses_;
 };
 
 }  // namespace muster::agent

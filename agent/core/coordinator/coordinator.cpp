@@ -241,6 +241,9 @@ void Coordinator::on_batch_done(std::uint64_t batch) {
 void Coordinator::grant_leases(const ClusterState& state, Instant now) {
   if (!term_->granting) {
     term_->granting.emplace(state, self_, sessions_.term(), options_.own_lease, now);
+    for (const auto& [stream, agent] : sessions_.all()) {
+      if (agent.registered) term_->granting->on_heard(agent.node, now);
+    }
     term_->granting->expect_others_by(now + time_to_register(state.nodes.size()));
   }
   failover::LeaseGrantor& granting = *term_->granting;
@@ -319,10 +322,10 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
                                   !is_clock_believed(batch.scratch(), batch.at(), now));
   failover::Plan timed = timed_plan(batch.scratch(), batch.at(), doubted);
   batch.add_all(std::move(timed.commands));
+  const auto wall_at = [&](Instant time) { return batch.at() + failover::in_ms(time - now); };
   const auto lease_ends = [&](const Placement& copy) {
-    const Instant until =
-        std::max({term_->granting->table().held_until(copy), verdicts_.patient_until(), now});
-    return batch.at() + failover::in_ms(until - now);
+    return wall_at(
+        std::max({term_->granting->table().held_until(copy), verdicts_.patient_until(), now}));
   };
   term_->silent = verdicts_.silent(now);
   term_->silent.insert(term_->witnesses.missed().begin(), term_->witnesses.missed().end());
@@ -337,6 +340,16 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
       .clock_doubted = doubted,
       .silent = term_->silent,
       .lease_ends = lease_ends,
+      .registered_at =
+          [&](const NodeName& node) {
+            const AgentSession* agent = sessions_.of_node(node);
+            return wall_at(agent != nullptr ? agent->registered_at : now);
+          },
+      .reports_by = wall_at(term_->granting->table().reports_by()),
+      .is_gone =
+          [&](const NodeName& node, InstanceId instance) {
+            return sessions_.is_gone(batch.scratch(), node, instance);
+          },
       .start_check =
           [&](const NodeName& node, const WorkloadRecord& record) {
             return term_->fitness.start_check(node, record);

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "agent/core/coordinator/agent_pacing.h"
-#include "base/model/instance_index.h"
+#include "failover/leases/promisers.h"
 #include "identity/joining.h"
 
 namespace muster::agent {
@@ -205,9 +205,7 @@ std::vector<NodeName> FailureVerdicts::forgettable(const ClusterState& state, Wa
   for (const auto& [name, record] : state.nodes) {
     const bool dead = record.state != NodeState::Alive && !state.masters.contains(name);
     if (!dead || wall - record.since < options_.forget_after) continue;
-    // Only an operator can know that an instance in failsafe mode has ended.
-    const auto in_failsafe = [](const Placement* one) { return one->status.newest_peer != 0; };
-    if (std::ranges::none_of(placements_on(state, name), in_failsafe)) names.push_back(name);
+    if (!failover::has_possible_holder(state, name)) names.push_back(name);
   }
   return names;
 }

@@ -18,30 +18,32 @@ AddressHooks::AddressHooks(InstanceContext& context, const rpc::Assignment& assi
 void AddressHooks::follow(bool wanted, const failover::WorkloadLease& lease, Instant now) {
   if (now >= hooks_.deadline()) on_ended(hooks_.kill_overdue(), "it did not end in time", now);
   if (!lease.held(now)) {
-    hooks_.drop();
     // A pause ends only if nobody else has had the address.
-    if (!lease.paused() || !acquired()) state_ = State::Idle;
-    acquire_failure_.clear();
+    if (lease.paused() && acquired()) return hooks_.drop();
+    if (!is_idle()) run(Hook::LateRelease, now);
     return;
   }
-  if (wanted && (state_ == State::Idle || (state_ == State::Failed && now >= retry_at_)))
+  if (wanted && (is_idle() || (state_ == State::Failed && now >= retry_at_)))
     return run(Hook::Acquire, now);
-  if (wanted || state_ == State::Idle || releasing()) return;
-  hooks_.drop();
-  acquire_failure_.clear();
-  run(Hook::Release, now);  // also after an onAcquire that failed: it may have done a part
-}
-
-void AddressHooks::acquire_again(Instant now) {
-  if (!acquired()) return;
-  hooks_.drop();
-  run(Hook::Acquire, now);
-  state_ = State::Acquired;
+  if (wanted && is_stale_ && acquired() && !hooks_.any()) {
+    run(Hook::Acquire, now);
+    state_ = State::Acquired;
+  }
+  // Also after an onAcquire that failed: it may have done a part.
+  if (!wanted && !is_idle() && !releasing()) run(Hook::Release, now);
 }
 
 void AddressHooks::run(Hook hook, Instant now) {
-  if (command_of(assignment_.spec, hook).empty()) return on_ended(hook, "", now);
-  state_ = hook == Hook::Acquire ? State::Acquiring : State::Releasing;
+  hooks_.drop();
+  is_stale_ = false;
+  if (hook != Hook::Acquire) acquire_failure_.clear();
+  if (command_of(assignment_.spec, hook).empty()) {
+    state_ = hook == Hook::Acquire ? State::Acquired : State::Idle;
+    return;
+  }
+  state_ = hook == Hook::Acquire   ? State::Acquiring
+           : hook == Hook::Release ? State::Releasing
+                                   : State::ReleasingLate;
   hooks_.begin(hook, environment_(), now + kAddressHookTimeout, now);
 }
 
@@ -53,11 +55,14 @@ bool AddressHooks::on(const HookEnded& event, Instant now) {
 }
 
 void AddressHooks::on_ended(Hook hook, const std::string& failure, Instant now) {
-  const std::string text =
-      failure.empty() ? "" : std::string(to_text(hook)) + " failed: " + failure;
-  if (hook == Hook::Release) {
+  const char* const failed = hook == Hook::LateRelease
+                                 ? " failed without the network, after the lease was lost: "
+                                 : " failed: ";
+  const std::string text = failure.empty() ? "" : std::string(to_text(hook)) + failed + failure;
+  if (hook != Hook::Acquire) {
     state_ = State::Idle;
     release_failure_ = text;
+    released_late_ = hook == Hook::LateRelease && failure.empty();
     return;
   }
   state_ = failure.empty() ? State::Acquired : State::Failed;

@@ -306,7 +306,7 @@ void Instance::on(const ProcessExited& event, Instant now) {
   if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
   probes_.drop();
   hooks_.drop();
-  if (is_paused()) lease_->term().end_pause();
+  if (is_paused()) end_pause();
   const auto* ending = std::get_if<Ending>(&stage_);
   const bool demoted = ending == nullptr && status_.standing == Standing::Demoting;  // by its hook
   step_back();
@@ -396,6 +396,7 @@ Instant Instance::deadline() const {
     next = std::min(next, waiting->restart_at);
   }
   if (lease_) next = std::min({next, lease_->deadline(), promoted_ ? kNever : fit_at_});
+  if (lease_ && !lease_->term().paused()) next = std::min(next, thaw_by_);
   return next;
 }
 

@@ -45,6 +45,8 @@ class Instance {
 
   // Ends it: preStop, SIGTERM, and SIGKILL after the grace of its spec. Repeats do nothing.
   void stop(Instant now);
+  // It had its floating IPs under an earlier agent, and its process has ended since.
+  void owe_release();
   // Takes what may change of its assignment.
   void reassign(const rpc::Assignment& assignment, Instant now);
   // Does what its lease asks for now. Before and after everything else that it is told.
@@ -159,10 +161,15 @@ class Instance {
   void adopt_lease(const std::optional<failover::ResumedGuard>& guard, bool may_be_active,
                    Instant now);
   void make_lease();
-  [[nodiscard]] bool is_paused() const { return lease_ && lease_->term().paused(); }
+  [[nodiscard]] bool is_paused() const {
+    return is_frozen() || (lease_ && lease_->term().paused());
+  }
+  [[nodiscard]] bool is_frozen() const { return thaw_by_ != kNever; }
   [[nodiscard]] Duration pause_limit() const;  // 0: as it is now, it cannot be paused
   [[nodiscard]] bool pause(Instant now);       // false: it cannot be, or no longer
+  [[nodiscard]] bool may_thaw(Instant now) const;
   void resume(Instant now);
+  void end_pause();  // nothing that ran under the lease goes on
   void fence(Instant now, const std::string& why = "its lease has run out");
   void heed_turn(Instant now);  // whether it shall be the active one
   void promote(Instant now);
@@ -194,6 +201,8 @@ class Instance {
   std::string lease_remark_;            // what status_.why last said of a lease that it waits for
   // It was promoted, or may have been, and is no standby before it is demoted or has ended.
   bool promoted_ = false;
+  // Its processes are frozen. With its lease back, it waits for its address until then.
+  Instant thaw_by_ = kNever;
   Instant fit_at_ = kNever;              // of one that is Unfit
   bool listed_ = false;                  // agents may take it for ready
   Instant drained_at_ = Instant::min();  // since it last was

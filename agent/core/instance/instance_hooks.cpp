@@ -14,6 +14,7 @@ constexpr Duration kDriverOwes = std::chrono::milliseconds(500);
 void InstanceHooks::begin(Hook hook, std::map<std::string, std::string> env, Instant by,
                           Instant now) {
   if (hook == Hook::Promote) env["MUSTER_ROLE"] = "standby";
+  if (hook == Hook::LateRelease) env["MUSTER_ADDRESS_LOST"] = "1";
   running_ = Running{hook, ++last_, by + kDriverOwes};
   context_.effects.emplace_back(
       RunHook{assignment_.instance, last_, hook, by - now, assignment_.spec, std::move(env)});

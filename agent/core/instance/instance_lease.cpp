@@ -28,11 +28,18 @@ InstanceLease::InstanceLease(InstanceContext& context, const rpc::Assignment& as
 }
 
 void InstanceLease::adopt(const std::optional<failover::ResumedGuard>& guard) {
+  if (assignment_.spec.exclusive || assignment_.active) hooks_.adopt();
   if (!guard) return;
   lease_.resume(*guard);
-  if (assignment_.spec.exclusive || assignment_.active) hooks_.adopt();
   if (may_use_failsafe(assignment_.spec))
     status_.newest_peer = 1;  // it may have, and knows no peer
+}
+
+// With a new token, another instance was chosen in between, and may have run its hooks.
+void InstanceLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
+  const std::uint64_t before = lease_.token();
+  lease_.on_answer(answer, sent_at, now);
+  if (before != 0 && lease_.token() > before) hooks_.acquire_again();
 }
 
 void InstanceLease::on_assignment(const rpc::Assignment& assignment) {
@@ -43,15 +50,15 @@ void InstanceLease::on_assignment(const rpc::Assignment& assignment) {
 void InstanceLease::on(const gossip::LeaseMessage& message, bool promoted, Instant now) {
   switch (message.kind) {
     case gossip::LeaseMessageKind::Request:
-      if (promoted || shall_be_active() || takeover_) return;
+      if (promoted || shall_be_active() || takeover_ || status_.phase == Phase::Stopping) return;
       if (auto promise = failsafe_.promise(message, now)) tell({std::move(*promise)});
       return;
     case gossip::LeaseMessageKind::Promise: return failsafe_.on_promise(message, lease_, now);
     case gossip::LeaseMessageKind::Advertisement:
-      if (takeover_) takeover_->on_advertisement(message.from, lease_, now);
+      if (takeover_) takeover_->on_advertisement(message, lease_, now);
       return;
     case gossip::LeaseMessageKind::GaveUp:
-      if (takeover_ && takeover_->on_gave_up(message) && lease_.held(now)) acquire_again_ = true;
+      if (notice_.is_news(message)) hooks_.acquire_again();
       return;
   }
 }
@@ -76,12 +83,18 @@ void InstanceLease::tell(std::vector<TellPeer> messages) {
 void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, Instant now) {
   std::vector<InstanceEffect>& effects = context_.effects;
   const std::ptrdiff_t first = std::ssize(effects);
-  hooks_.follow(needs.address, lease_, now);
-  if (std::exchange(acquire_again_, false)) hooks_.acquire_again(now);
+  const bool has_hook = !assignment_.spec.on_acquire.empty();
+  const bool is_proven = lease_.is_proven(assignment_.spec);
+  // onAcquire would take the route from a holder that is well.
+  const bool probes_first = needs.address && has_hook && !is_proven && hooks_.is_idle() &&
+                            !lease_.is_address(AddressChanged::State::Free);
+  hooks_.follow(needs.address && !probes_first, lease_, now);
   const std::ptrdiff_t after_hooks = std::ssize(effects);
   needs.hook = hooks_.running();
   if (needs.hook) needs.pause = Duration{0};
-  needs.address = needs.address && hooks_.acquired();
+  needs.address = probes_first || (needs.address && hooks_.acquired());
+  using Check = HoldAddress::Check;
+  needs.check = probes_first ? Check::Only : is_proven || has_hook ? Check::Delays : Check::Decides;
   needs.lease = needs.lease || hooks_.releasing();
   if (has_active(assignment_.spec)) needs.promised_until = failsafe_.promised_until();
   for (failover::LeaseEffect& effect : lease_.align(needs, assignment_.spec, now)) {
@@ -89,17 +102,29 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   }
   // A hook begins when the lease keeper knows of the instance, and its addresses are gone.
   std::rotate(effects.begin() + first, effects.begin() + after_hooks, effects.end());
-  if (takeover_) {
-    const bool has = hooks_.acquired() || (hooks_.running() && !hooks_.releasing());
-    tell(takeover_->follow_address(has, assignment_.peers, lease_, now));
-  }
+  announce_release(now);
   report(promoted, now);
 }
 
+void InstanceLease::announce_release(Instant now) {
+  const bool has = hooks_.acquired() || (hooks_.running() && !hooks_.releasing());
+  if (takeover_ && takeover_->has_given_up(has, lease_)) notice_.begin(now);
+  if (hooks_.take_late_release()) notice_.begin(now);
+  if (has) notice_.cancel();
+  tell(notice_.step(assignment_.peers, context_.alone_since != kNever, now));
+}
+
 void InstanceLease::report(bool promoted, Instant now) {
-  const auto told = std::tuple(status_.newest_peer, status_.follows, status_.took_over);
+  const auto reported = [this] {
+    return std::tuple(status_.newest_peer, status_.peer_list, status_.follows, status_.took_over,
+                      status_.paused, status_.address_conflict);
+  };
+  const auto told = reported();
   const bool failsafe = promoted && may_use_failsafe(assignment_.spec);
   status_.newest_peer = failsafe ? failsafe_.newest_peer(status_.newest_peer, lease_) : 0;
+  status_.peer_list = failsafe ? failsafe_.peer_list(status_.peer_list, lease_) : 0;
+  status_.paused = lease_.paused();
+  status_.address_conflict = lease_.address_conflict();
   status_.follows = failsafe_.follows();
   status_.took_over = shall_be_active() && !assignment_.active && lease_.has_address();
   const std::string failure = hooks_.take_release_failure();
@@ -108,8 +133,7 @@ void InstanceLease::report(bool promoted, Instant now) {
                      context_.alone_since != kNever && context_.alone_since != context_.started;
   const bool says = alone ? status_.why.empty() : status_.why == kAloneText;
   if (says) status_.why = alone ? kAloneText : "";
-  if (says || !failure.empty() ||
-      told != std::tuple(status_.newest_peer, status_.follows, status_.took_over))
+  if (says || !failure.empty() || told != reported())
     context_.effects.emplace_back(
         StatusChanged{status_, assignment_.spec.name, failure.empty() && !says});
 }
@@ -121,7 +145,7 @@ std::optional<AddressChanged> InstanceLease::address() const {
 }
 
 Instant InstanceLease::deadline() const {
-  return std::min({lease_.deadline(), failsafe_.deadline(), hooks_.deadline(),
+  return std::min({lease_.deadline(), failsafe_.deadline(), hooks_.deadline(), notice_.deadline(),
                    takeover_ ? takeover_->deadline() : kNever});
 }
 

@@ -11,6 +11,7 @@
 #include "agent/core/instance_effects.h"
 #include "failover/leases/address_takeover.h"
 #include "failover/leases/failsafe.h"
+#include "failover/leases/release_notice.h"
 #include "failover/leases/workload_lease.h"
 
 namespace muster::agent {
@@ -23,6 +24,8 @@ class InstanceLease {
 
   // Its instance was active, or ran as an exclusive one, under an earlier agent.
   void adopt(const std::optional<failover::ResumedGuard>& guard);
+  void owe_release() { hooks_.adopt(); }  // it had its addresses before this node restarted
+  void on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void on_assignment(const rpc::Assignment& assignment);  // from a coordinator
   void on(const gossip::LeaseMessage& message, bool promoted, Instant now);
   [[nodiscard]] bool on(const HookEnded& event, Instant now) { return hooks_.on(event, now); }
@@ -41,10 +44,11 @@ class InstanceLease {
   }
   [[nodiscard]] std::optional<AddressChanged> address() const;  // as WorkloadLease's
   [[nodiscard]] bool runs_hook() const { return hooks_.running(); }
-  [[nodiscard]] bool is_releasing() const { return hooks_.releasing(); }
+  [[nodiscard]] bool is_releasing() const { return hooks_.releasing() || hooks_.is_late(); }
 
  private:
   void tell(std::vector<TellPeer> messages);
+  void announce_release(Instant now);
   void report(bool promoted, Instant now);
 
   InstanceContext& context_;
@@ -54,7 +58,7 @@ class InstanceLease {
   failover::Failsafe failsafe_;
   std::optional<failover::AddressTakeover> takeover_;
   AddressHooks hooks_;
-  bool acquire_again_ = false;
+  failover::ReleaseNotice notice_{assignment_.instance};
 };
 
 }  // namespace muster::agent

@@ -3,7 +3,7 @@
 // An exclusive instance: lease, address, start. One of a group: start as a standby; when it is
 // ready and its turn has come, lease, promote, address; and back again in the reverse order. A
 // member of which nobody knows what it is, is ended: every start makes a standby. When the lease
-// runs out, the instance is paused until the coordinator says whether it may go on.
+// runs out, the instance is paused until it is known whether it may go on.
 #include <algorithm>
 #include <utility>
 
@@ -82,9 +82,11 @@ void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant
   if (!lease_) return;
   // Another's turn may have come and gone since its assignment.
   assignment_.token = std::max(assignment_.token, answer.token);
-  const bool was_paused = is_paused();
-  lease_->term().on_answer(answer, sent_at, now);
-  if (was_paused && !is_paused()) resume(now);
+  lease_->on_answer(answer, sent_at, now);
+}
+
+void Instance::owe_release() {
+  if (lease_) lease_->owe_release();
 }
 
 void Instance::doubt_lease(Instant now) {
@@ -105,7 +107,7 @@ void Instance::on(const gossip::LeaseMessage& message, Instant now) {
 
 void Instance::on(const PauseFailed& event, Instant now) {
   if (!is_paused()) return;
-  lease_->term().end_pause();
+  end_pause();
   fence(now, "its lease has run out, and it cannot be paused: " + event.why);
 }
 
@@ -148,7 +150,9 @@ void Instance::align(Instant now) {
 }
 
 void Instance::align(const failover::WorkloadLease::Needs& wanted, Instant now) {
-  lease_->align(wanted, promoted_, now);
+  failover::WorkloadLease::Needs all = wanted;
+  all.frozen = is_frozen();
+  lease_->align(all, promoted_, now);
 }
 
 void Instance::heed_lease(Instant now) {
@@ -164,6 +168,7 @@ void Instance::heed_lease(Instant now) {
       save();
     }
   }
+  if (is_frozen() && may_thaw(now)) resume(now);
   if (std::holds_alternative<Awaiting>(stage_)) launch(now);
   if (!spec().exclusive && is_up() && !is_paused()) heed_turn(now);
   if (spec().group) note_listed(now);
@@ -179,9 +184,10 @@ Duration Instance::pause_limit() const {
 
 // Its phase stays as it is: an instance that is not ready would be failed over.
 bool Instance::pause(Instant now) {
-  const bool begins = !is_paused();
+  const bool begins = !lease_->term().paused();
   if (!lease_->term().pause(pause_limit(), now)) return false;
   if (!begins || !needs().processes) return true;
+  thaw_by_ = now + pause_limit();
   probes_.drop();
   if (status_.why == kAdopted) return true;  // the masters go by what they knew of it
   status_.why = kPausedText;
@@ -189,8 +195,22 @@ bool Instance::pause(Instant now) {
   return true;
 }
 
+// A process that runs without its address may fail to send, and exit.
+bool Instance::may_thaw(Instant now) const {
+  if (lease_->term().paused() || !lease_->term().held(now)) return false;
+  const std::optional<AddressChanged> address = lease_->address();
+  const bool waits = spec().floating_address && (spec().exclusive || assignment_.active) &&
+                     (!address || address->state == AddressChanged::State::Waiting);
+  return !waits || now >= thaw_by_;
+}
+
+void Instance::end_pause() {
+  lease_->term().end_pause();
+  thaw_by_ = kNever;
+}
+
 void Instance::resume(Instant now) {
-  if (!needs().processes) return;
+  thaw_by_ = kNever;
   align(now);  // it is thawed before it is probed
   begin_probes(now, true);
   if (status_.phase == Phase::Ready) probes_.assume_ready();
@@ -202,7 +222,7 @@ void Instance::resume(Instant now) {
 // No hook delays it, and no renewal that comes late takes it back.
 void Instance::fence(Instant now, const std::string& why) {
   const bool frozen = is_paused();
-  lease_->term().end_pause();
+  end_pause();
   const auto* ending = std::get_if<Ending>(&stage_);
   if (ending != nullptr && ending->fenced) return;
   Ending fenced = ending != nullptr ? *ending : Ending{kNever, why};

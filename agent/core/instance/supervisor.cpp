@@ -18,6 +18,13 @@ bool starts_without_quorum(const rpc::Assignment& assignment) {
          !assignment.unmanaged;
 }
 
+// Its onAcquire has run, and its onRelease has not.
+bool owes_release(const workloads::StoredInstance& stored) {
+  const WorkloadSpec& spec = stored.assignment.spec;
+  const bool ran = stored.pid != 0 || stored.ran_before_reboot;
+  return !spec.on_release.empty() && (spec.exclusive ? ran : stored.assignment.active);
+}
+
 }  // namespace
 
 Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
@@ -53,6 +60,7 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
   start_alone_at_ = kNever;
   if (!assignments.partial) listed_.clear();
   for (const rpc::RemovedAssignment& removed : assignments.removed) listed_.erase(removed.instance);
+  std::set<InstanceId> stopped;
   for (const rpc::Assignment& item : assignments.items) {
     listed_.insert(item.instance);
     const auto found = instances_.find(item.instance);
@@ -66,6 +74,7 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
       continue;
     }
     if (item.wanted == Wanted::Stop) {
+      stopped.insert(item.instance);
       InstanceStatus status;
       status.instance = item.instance;
       status.phase = Phase::Stopped;
@@ -78,6 +87,15 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
     instances_.try_emplace(item.instance, context_, item, restarts, now);
   }
   for (const auto& [id, stored] : std::exchange(remembered_, {})) {
+    if (owes_release(stored)) {  // one that is not wanted any more is stopped before it starts
+      rpc::Assignment former = stored.assignment;
+      former.active = false;
+      Instance& instance =
+          instances_.try_emplace(id, context_, std::move(former), stored.restarts, now)
+              .first->second;
+      instance.owe_release();
+      if (stopped.contains(id)) instance.stop(now);
+    }
     if (!instances_.contains(id)) effects_.emplace_back(ForgetStored{id});
   }
   for (auto& [id, instance] : instances_) {
@@ -205,13 +223,16 @@ void Supervisor::start_alone(Instant now) {
       ++it;
       continue;
     }
+    const bool owes = owes_release(it->second);
     rpc::Assignment assignment = std::move(it->second.assignment);
     assignment.active = false;
     assignment.active_token = 0;  // it may be out of date: nothing is promised by it
     const std::uint32_t restarts = it->second.restarts + 1;
-    changed(instances_.try_emplace(it->first, context_, std::move(assignment), restarts, now)
-                .first->second,
-            now);
+    Instance& instance =
+        instances_.try_emplace(it->first, context_, std::move(assignment), restarts, now)
+            .first->second;
+    if (owes) instance.owe_release();
+    changed(instance, now);
     it = remembered_.erase(it);
   }
 }

@@ -70,6 +70,7 @@ class Supervisor {
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] std::vector<InstanceEffect> take_effects();
 
+  [[nodiscard]] Instant alone_since() const { return context_.alone_since; }
   [[nodiscard]] bool heard() const { return heard_; }  // what is wanted here
   [[nodiscard]] const std::map<InstanceId, Instance>& instances() const { return instances_; }
   // Everything that runs here, for a registration.

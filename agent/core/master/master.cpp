@@ -210,7 +210,7 @@ void Master::tick(Instant now) {
   if (leader_.take_knock(now)) links_.knock(leader_.name(), now);
   if (formation_ && now >= formation_->deadline()) follow(formation_->tick(now), now);
   watch_disk(now);
-  breaker_.tick(now);
+  if (breaker_.tick(now)) resume_planner();
   if (coordinating_ && disks_.is_due(now)) disks_.look(servers_view(), now);
   watch_leader(now);
   watch_workers(now);

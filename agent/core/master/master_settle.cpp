@@ -266,7 +266,7 @@ void Master::on(const failover::Restore& restore, Instant now) {
 
 void Master::resume_planner() {
   coordinator_.suspend_planner(false);
-  emit(Notice{Level::Info, "the state has changed since this master aborted: it may plan again"});
+  emit(Notice{Level::Info, "the suspension after this master's aborts is over: it may plan again"});
 }
 
 void Master::on(const failover::WantSnapshot& want) {

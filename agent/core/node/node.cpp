@@ -286,6 +286,7 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->insecure = options_.insecure;
   view->joined = swim_.joined();
   view->registered = session_.registered();
+  view->alone_since = supervisor_.alone_since();
   view->refusal = session_.refusal();
   view->state_failing = supervisor_.unsaved();
   view->conditions = session_.health().conditions;

@@ -211,6 +211,7 @@ class Node {
   void on(const MastersAnnounced& event, Instant now);
   void on(const PartChanged& event, Instant now);
   void on_services(const ServiceUpdate& news, Instant now);
+  void on_address_holders(const rpc::AddressHolders& holders);
   void heed_in_services(const health::MemberChanged& change, Instant now);
   void join_masters(Instant now);  // in gossip: those that were last known
 
@@ -274,6 +275,7 @@ class Node {
   health::CheckRunner checks_{wall_};
   BlockedPorts blocked_;
   discovery::Directory directory_;
+  std::map<IpAddress, NodeName> address_holders_;  // of floating IPs, as last heard
   configuration::Trial trial_;
   Instant last_heard_{};  // of any other member, by gossip
   discovery::Announcements announcements_;

@@ -11,6 +11,16 @@ void Node::on_services(const ServiceUpdate& news, Instant now) {
   supervisor_.on_services(directory_.list(), now);
 }
 
+void Node::on_address_holders(const rpc::AddressHolders& holders) {
+  if (address_holders_.size() > kPlacementRecordsMax) address_holders_.clear();
+  for (const rpc::AddressHolder& holder : holders.items) {
+    const std::optional<IpAddress> ip = parse_ip(holder.ip);
+    if (!ip) continue;
+    const NodeName before = std::exchange(address_holders_[*ip], holder.node);
+    if (!before.empty() && before != holder.node) emit(EndConnections{*ip, holder.held_for});
+  }
+}
+
 void Node::heed_in_services(const health::MemberChanged& change, Instant now) {
   const health::Member& member = change.now;
   discovery::MemberNews news{member.name(), member.state, change.before && is_live(*change.before)};

@@ -244,6 +244,7 @@ void Node::on_leases(const LeasesAnswered& answered, Instant now) {
   if (ends) going_->by = now;
   for (rpc::LeaseAnswer answer : answered.answers) {
     if (!ends) answer.extension_ms = 0;
+    if (session_.peer_reads() < kPromisersSince) answer.unproven = true;  // it would not say so
     if (answer.instance != 0) supervisor_.on_lease(answer, answered.sent_at, now);
     if (answer.instance == 0 && own_address_)
       own_address_->on_answer(answer, answered.sent_at, now);

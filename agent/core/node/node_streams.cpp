@@ -315,6 +315,8 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     emit(RunRules{rules->text});
   } else if (const auto* news = get_if<ServiceUpdate>(&frame)) {
     on_services(*news, now);
+  } else if (const auto* holders = get_if<rpc::AddressHolders>(&frame)) {
+    on_address_holders(*holders);
   } else if (const auto* nodes = get_if<NodeUpdate>(&frame)) {
     directory_.on_nodes(*nodes, wall_.wall_at(now));
   } else if (const auto* supplies = get_if<ConfigUpdate>(&frame)) {

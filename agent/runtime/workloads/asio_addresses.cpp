@@ -18,7 +18,8 @@
 #include "agent/runtime/host/posix_urgency.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "workloads/addresses/posix_addresses.h"
-#include "workloads/addresses/posix_neighbours.h"
+#include "workloads/addresses/posix_connections.h"
+#include "workloads/addresses/posix_duplicate_check.h"
 
 namespace muster::agent {
 
@@ -38,17 +39,19 @@ class AsioAddresses::Impl {
   // On that thread, as all below.
   void hold(const HoldAddress& order);
   void drop(const DropAddress& order);
+  void end_connections(const EndConnections& order);
 
  private:
   using State = AddressChanged::State;
   using Ms = std::chrono::milliseconds;
   using Present = std::vector<workloads::PresentAddress>;
 
-  // An address is free when so many probes in a row had no answer.
-  static constexpr int kProbes = 3;
   static constexpr Ms kProbeEvery{50};
-  // A former holder's kernel has let go by then: who still answers means to stay.
-  static constexpr int kQuickTries = 100;
+  // A former holder's kernel has let go by then: who still answers is no holder, or means to stay.
+  static constexpr Ms kAnswerDelays{2000};
+  static constexpr Ms kProbeQuicklyFor{5000};
+  static constexpr Ms kResetsWithin{100};  // the control thread waits for them
+  static constexpr std::uint16_t kDiscardPort = 9;
   static constexpr Ms kLookEvery{1000};
   static constexpr Ms kLinkLookEvery{100};  // while it is down
   static constexpr Ms kImpossibleFor{2000};
@@ -64,9 +67,9 @@ class AsioAddresses::Impl {
     bool owns = false;   // no other claim here may touch the address
     bool there = false;  // on its interface, at the last look
     workloads::Interface interface;
-    Descriptor listener;  // while it is checked
-    int unanswered = 0;
-    int answered = 0;
+    // Before it is added, and afterwards for as long as another host answers for it.
+    std::optional<workloads::DuplicateCheck> check;
+    Instant probe_at{};  // likewise afterwards
     std::size_t announced = 0;
     Instant announce_at{};
     std::optional<std::pair<State, std::string>> told;
@@ -74,9 +77,10 @@ class AsioAddresses::Impl {
   using Held = std::shared_ptr<Claim>;
 
   void look(const Held& claim);
-  // These three say when to look again.
+  // These four say when to look again.
   Result<Duration> advance(const Held& claim);
   Result<Duration> check(const Held& claim, const Present& present);
+  Result<Duration> admit(const Held& claim, const Present& present);
   Result<Duration> keep(const Held& claim, const Present& present);
   Result<Present> survey(Claim& claim);
   void end_check(Claim& claim);
@@ -88,7 +92,7 @@ class AsioAddresses::Impl {
   asio::thread_pool thread_{1};
   std::map<std::pair<InstanceId, FloatingAddress>, Held> claims_;
   workloads::NeighbourVoice voice_;
-  std::optional<asio::thread_pool> closing_;  // of listeners, which blocks
+  std::optional<asio::thread_pool> closing_;  // of checks and connections, which blocks
 };
 
 void AsioAddresses::Impl::hold(const HoldAddress& order) {
@@ -96,7 +100,7 @@ void AsioAddresses::Impl::hold(const HoldAddress& order) {
   if (claims_.empty()) std::ignore = take_precedence();
   Held& claim = claims_[{order.instance, order.address}];
   if (!claim) claim = std::make_shared<Claim>(thread_, order);
-  claim->order.until = order.until;
+  claim->order = order;
   const std::optional<IpPrefix> prefix = parse_prefix(order.address.ip);
   if (!prefix) return tell(claim, State::Impossible, "floatingAddress.ip is no address");
   claim->prefix = *prefix;
@@ -108,9 +112,34 @@ void AsioAddresses::Impl::drop(const DropAddress& order) {
   const std::optional<IpPrefix> prefix = parse_prefix(order.address.ip);
   if (!prefix || owned(prefix->ip)) return;
   // Also without a claim: an earlier agent may have added it.
-  if (const Status removed = workloads::remove_address(order.address); !removed) {
+  const auto reset = [&] {
+    const auto uses_it = [&](const workloads::TcpConnection& one) {
+      return one.local_ip == prefix->ip || one.remote_ip == prefix->ip;
+    };
+    if (const auto ended = workloads::end_tcp_connections(uses_it, kResetsWithin); !ended)
+      say(Level::Warning, "clients of " + prefix->ip.text() + " may hang: " + ended.error().text);
+  };
+  if (const Status removed =
+          workloads::remove_address(order.address, order.resets ? reset : std::function<void()>());
+      !removed) {
     say(Level::Warning, removed.error().text + "; it stays until its lifetime ends");
   }
+}
+
+void AsioAddresses::Impl::end_connections(const EndConnections& order) {
+  if (!closing_) closing_.emplace(1);
+  asio::post(*closing_, [order, told_at = control_now()] {
+    // The new holder has probed for the address, so the former one has been silent for that long.
+    const Duration probing = workloads::DuplicateCheck::kProbes * kProbeEvery - Ms{10};
+    const auto is_dead = [&](const workloads::TcpConnection& one) {
+      return one.remote_ip == order.ip && !one.is_connecting &&
+             one.silent_for - probing - (control_now() - told_at) >= order.moved_ago;
+    };
+    if (const auto ended = workloads::end_tcp_connections(is_dead, std::chrono::seconds(10));
+        !ended)
+      say(Level::Warning,
+          order.ip.text() + " has moved, and its clients here may hang: " + ended.error().text);
+  });
 }
 
 bool AsioAddresses::Impl::owned(const IpAddress& ip) const {
@@ -153,6 +182,7 @@ Result<Duration> AsioAddresses::Impl::advance(const Held& claim) {
                              [&](const auto& one) { return one.prefix.ip == ip; });
   if (was_there && !claim->there) {
     say(Level::Warning, ip.text() + " has gone from " + claim->interface.name + ": it is put back");
+    end_check(*claim);
   }
   if (!claim->there || !claim->interface.up) claim->announced = 0;
   if (!claim->interface.up) {
@@ -160,8 +190,8 @@ Result<Duration> AsioAddresses::Impl::advance(const Held& claim) {
     tell(claim, State::Waiting, "the link of " + claim->interface.name + " is down");
     if (!claim->there) return kLinkLookEvery;
   }
-  return claim->there || !claim->interface.neighbours ? keep(claim, *present)
-                                                      : check(claim, *present);
+  if (!claim->there && claim->interface.neighbours) return check(claim, *present);
+  return admit(claim, *present);
 }
 
 // What its interface has.
@@ -175,7 +205,7 @@ Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::survey(Claim& claim) {
   }
   claim.interface = *found;
   const IpAddress& ip = claim.prefix.ip;
-  const bool anew = found->up && !claim.there && !claim.listener.good();
+  const bool anew = found->up && !claim.there && !claim.check;
   Result<Present> present = workloads::read_addresses(ip.six, anew ? 0 : found->index);
   if (!present) return present;
   for (const workloads::PresentAddress& one : *present) {
@@ -187,30 +217,42 @@ Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::survey(Claim& claim) {
 }
 
 Result<Duration> AsioAddresses::Impl::check(const Held& claim, const Present& present) {
-  const IpAddress& ip = claim->prefix.ip;
-  if (!claim->listener.good()) {
-    Result<Descriptor> listener = workloads::listen_to_neighbours(claim->interface, ip);
-    if (!listener) return tl::unexpected(listener.error());
-    claim->listener = std::move(*listener);
+  using Check = HoldAddress::Check;
+  if (!claim->check) {
+    auto begun = workloads::DuplicateCheck::begin(claim->interface, claim->prefix.ip);
+    if (!begun) return tl::unexpected(begun.error());
+    claim->check = std::move(*begun);
   }
-  if (const auto rival = workloads::rival_heard(claim->listener, claim->interface, ip)) {
-    const bool has = rival->interest == workloads::Interest::Has;
-    tell(claim, State::Waiting,
-         "another host, " + workloads::mac_text(rival->mac) +
-             (has ? ", answers for " : ", is about to take ") + ip.text() + " on " +
-             claim->interface.name);
-    claim->unanswered = 0;
-    claim->answered = std::min(claim->answered + 1, kQuickTries);
+  workloads::DuplicateCheck& check = *claim->check;
+  const Instant now = control_now();
+  const HoldAddress& order = claim->order;
+  check.step(voice_, now);
+  if (check.is_free()) {
+    end_check(*claim);
+    return admit(claim, present);
   }
-  if (claim->unanswered == kProbes) return keep(claim, present);
-  // One that a full queue has dropped counts for nothing.
-  if (voice_.probe(claim->interface, ip)) ++claim->unanswered;
-  return claim->answered == kQuickTries && claim->unanswered <= 1 ? kLookEvery : kProbeEvery;
+  if (check.rival().empty()) return kProbeEvery;
+  if (order.check == Check::Only) check.try_port(order.port != 0 ? order.port : kDiscardPort, now);
+  const Duration contested = now - check.contested_since();
+  if (order.check != Check::Decides && contested >= kAnswerDelays && check.is_answered())
+    return admit(claim, present);
+  tell(claim, State::Waiting, check.rival());
+  return contested >= kProbeQuicklyFor && check.is_answered() ? kLookEvery : kProbeEvery;
+}
+
+Result<Duration> AsioAddresses::Impl::admit(const Held& claim, const Present& present) {
+  if (claim->order.check != HoldAddress::Check::Only) return keep(claim, present);
+  tell(claim, State::Free, "onAcquire runs");
+  return kLookEvery;
 }
 
 Result<Duration> AsioAddresses::Impl::keep(const Held& claim, const Present& present) {
-  end_check(*claim);
   const Instant now = control_now();
+  if (claim->check && now >= claim->probe_at) {
+    claim->probe_at = now + kLookEvery;
+    claim->check->step(voice_, now);
+    if (claim->check->is_free()) end_check(*claim);
+  }
   if (now >= claim->order.until) return Duration::zero();
   const auto lifetime = std::chrono::ceil<std::chrono::seconds>(claim->order.until - now);
   const Status put = workloads::put_address(claim->interface, claim->prefix, lifetime, present);
@@ -229,21 +271,22 @@ Result<Duration> AsioAddresses::Impl::keep(const Held& claim, const Present& pre
     }
     ++claim->announced;
   }
-  tell(claim, State::Held, "");
+  tell(claim, State::Held, claim->check ? claim->check->rival() : "");
   return owed() ? std::min<Duration>(claim->announce_at - now, kLookEvery) : kLookEvery;
 }
 
 void AsioAddresses::Impl::end_check(Claim& claim) {
-  claim.unanswered = 0;
-  claim.answered = 0;
-  if (!claim.listener.good()) return;
+  if (!claim.check) return;
   if (!closing_) closing_.emplace(1);
-  asio::post(*closing_, [listener = std::move(claim.listener)]() mutable { listener.reset(); });
+  asio::post(*closing_,
+             [check = std::exchange(claim.check, std::nullopt)]() mutable { check.reset(); });
 }
 
 void AsioAddresses::Impl::tell(const Held& claim, State state, const std::string& why) {
   if (claim->told == std::pair(state, why)) return;
-  if (claim->told && claim->told->first == State::Held) {
+  if (state == State::Held && !why.empty())
+    say(Level::Warning, why + ": this node has added it all the same");
+  if (state != State::Held && claim->told && claim->told->first == State::Held) {
     say(Level::Warning,
         "no client can reach " + claim->prefix.ip.text() + " here any more: " + why);
   }
@@ -262,6 +305,10 @@ AsioAddresses::~AsioAddresses() = default;
 
 void AsioAddresses::hold(const HoldAddress& order) {
   asio::post(impl_->thread(), [impl = impl_.get(), order] { impl->hold(order); });
+}
+
+void AsioAddresses::end_connections(const EndConnections& order) {
+  asio::post(impl_->thread(), [impl = impl_.get(), order] { impl->end_connections(order); });
 }
 
 void AsioAddresses::drop(const DropAddress& order) {

@@ -7,6 +7,7 @@
 
 #include <memory>
 
+#include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "failover/leases/workload_lease.h"
 
@@ -24,6 +25,7 @@ class AsioAddresses {
   void hold(const failover::HoldAddress& order);
   // Waits until the address is gone, for its lease is given back next.
   void drop(const failover::DropAddress& order);
+  void end_connections(const EndConnections& order);
 
  private:
   class Impl;

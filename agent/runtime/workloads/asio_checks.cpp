@@ -147,6 +147,7 @@ void AsioChecks::run_action(const health::RunAction& effect) {
                                 [ended](const ProbeResult& result) { ended(result.message); });
   }
   RunCheck order = program_of(spec, spec.on_failure->run, kActionTimeout);
+  order.on_node = true;
   order.env["MUSTER_CHECK_MESSAGE"] = effect.message;
   actions_.run(order, workloads::CommandKind::Action,
                [ended, probe = order.probe](const Result<workloads::CommandEnd>& end) {

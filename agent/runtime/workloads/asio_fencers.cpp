@@ -94,6 +94,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     const failover::LeaseTimes times{lease_of(order.spec)};
     own.ends = order.processes ? order.until - (times.guard() - times.terminate()) : kNever;
     own.copy = std::move(copy);
+    own.stays_frozen = order.stays_frozen;
     if (order.paused && order.processes) freeze(own);
     is_to_thaw(own) ? thaw(own) : write(own);
     if (fresh && own.written) supersede(own.copy);
@@ -166,6 +167,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     workloads::GuardedCopy copy{};
     Instant ends = kNever;
     bool written = true;
+    bool stays_frozen = false;
     std::string frozen{};           // the directory of its control group, while that is frozen
     Instant may_be_frozen_until{};  // by a keeper, without this agent knowing
   };
@@ -174,8 +176,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
 
   void freeze(Own& own) {
     Result<std::string> group = own.frozen.empty() ? workloads::freezer_of(own.copy) : own.frozen;
-    const Status frozen =
-        group ? workloads::set_frozen(*group, true) : tl::unexpected(group.error());
+    const Status frozen = group.and_then(workloads::freeze_whole);
     if (frozen) {
       own.frozen = std::move(*group);
       // An older keeper would not notice when systemd restarts a unit: it shall kill that in time.
@@ -201,7 +202,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
   static bool is_to_thaw(Own& own) {
     if (own.copy.paused || own.copy.driver.empty() || control_now() >= own.ends) return false;
     find_frozen(own);
-    return !own.frozen.empty();
+    return !own.frozen.empty() && !own.stays_frozen;
   }
 
   // Should this agent stall before the thaw, the keeper must kill: it could not keep it frozen.

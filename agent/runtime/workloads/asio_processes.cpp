@@ -121,6 +121,8 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     what.working_dir = order.spec.working_dir;
     what.output_path = log_of(order.instance);
     what.seclusion = seclusion_for(around_, order.env);
+    if (order.spec.group || !order.spec.on_acquire.empty())
+      what.seclusion.sharing = workloads::MountSharing::Inward;
     what.as_root = around_.as_root;
     if (order.not_after != kNever) {
       what.not_after = std::max(order.not_after.time_since_epoch(), Duration{1});
@@ -461,8 +463,8 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
       (void)workloads::signal_group(instance.pid, instance.start_time, SIGKILL);
       // The agent may have died between starting a process and saving its id.
       Lineage lineage = lineage_of(around, id, {instance.pid, instance.start_time});
-      // An instance that takes turns gets higher tokens, which may not have been saved either.
-      if (!has_active(instance.assignment.spec)) {
+      // A leased instance gets higher tokens, which may not have been saved either.
+      if (lease_of(instance.assignment.spec) == Duration{0}) {
         lineage.marks["MUSTER_TOKEN"] = std::to_string(instance.assignment.token);
       }
       const std::vector<ProcStat> left = workloads::members_of(lineage);

@@ -20,6 +20,11 @@ namespace {
 
 constexpr std::size_t kHooksMax = 1024;  // at once: as many as instances that are told to end
 
+// It cannot work inside a container.
+bool needs_the_node(std::string_view program) {
+  return program == "mount" || program == "umount" || program == "nsenter";
+}
+
 }  // namespace
 
 AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, Happened happened,
@@ -274,9 +279,13 @@ void AsioWorkloads::run_hook(RunHook effect) {
   order.spec = std::move(effect.spec);
   order.env = std::move(effect.env);
   add_volumes(order.spec, order.env);
-  // These two are about the node's network, and may run while there is no container.
-  const bool for_address = effect.hook == Hook::Acquire || effect.hook == Hook::Release;
-  if (for_address && order.spec.driver == "podman") {
+  // These are about the node's network, and may run while there is no container.
+  order.offline = effect.hook == Hook::LateRelease;
+  const bool for_address =
+      effect.hook == Hook::Acquire || effect.hook == Hook::Release || order.offline;
+  order.on_node = for_address || effect.hook == Hook::Promote || effect.hook == Hook::Demote;
+  if (order.spec.driver == "podman" && order.on_node &&
+      (for_address || !program_in(order.probe.command, needs_the_node).empty())) {
     order.spec.driver = "process";
     order.spec.user.clear();
     order.spec.working_dir.clear();
@@ -287,6 +296,7 @@ void AsioWorkloads::run_hook(RunHook effect) {
   // A hook in a container ends with the container, and has no group of its own.
   const auto group = std::make_shared<std::string>();
   const auto guard = [&](const std::string& name) {
+    if (order.offline) return;  // it may outlast the lease
     *group = name;
     if (for_address) return fencers_.guard_address_hook(order.instance, name);
     fencers_.guard_hook(order.instance, name, promotes);

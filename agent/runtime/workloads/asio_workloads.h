@@ -50,6 +50,7 @@ class AsioWorkloads {
   void act(CheckStart& effect);
   void act(SetDownloads& effect);
   void act(DropAddress& effect) { addresses_.drop(effect); }
+  void act(EndConnections& effect) { addresses_.end_connections(effect); }
 
   // Fetches what the command needs, and then does as AsioFileValidator::validate().
   void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,

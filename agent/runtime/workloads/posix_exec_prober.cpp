@@ -51,6 +51,12 @@ workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surro
   start.env.insert(around.env.begin(), around.env.end());
   start.seclusion = seclusion_for(around, order.env);
   start.as_root = around.as_root;
+  start.offline = order.offline;
+  if (order.on_node && around.as_root) {  // any other cannot mount, and must be isolated
+    start.seclusion.sharing = workloads::MountSharing::Both;
+    // Under systemd, the launcher's own mount namespace is not the node's.
+    if (around.launcher && around.launcher->is_service()) start.mounts_of = 1;
+  }
   workloads::Launch launch{std::move(start),
                            group_of(id, around),
                            order.spec.limits,
@@ -68,7 +74,7 @@ workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surro
 // The unit's file may name what the workload does not. Reading /proc may wait for that process.
 Result<workloads::Launch> like_its_unit(workloads::Launch launch) {
   ProcessStart& start = launch.start;
-  if (start.mounts_of == 0) return launch;
+  if (start.mounts_of == 0 || launch.kind != workloads::CommandKind::Interactive) return launch;
   const std::optional<std::uint32_t> user = workloads::user_of(start.mounts_of);
   if (!user) return fail(Code::NotFound, "the main process of its unit has ended");
   start.user = std::to_string(*user);

@@ -50,6 +50,7 @@ class Examples {
     sessions();
     registrations();
     add(ResizeDecisionLog{kDecisionLogSizeMin}, {}, {}, 0, kLimitsSince);
+    promisers();
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -299,6 +300,27 @@ class Examples {
     spec.max_pause = {};
     spec.never_pauses = true;
     add(PutWorkload{spec}, {}, ann_, 0, kPausesSince);  // its second address is taken
+  }
+
+  void promisers() {
+    using State = Promiser::State;
+    constexpr InstanceId kEdgeInstance = 19;
+    constexpr std::uint64_t kEdgeToken = 25;
+    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kPromisersSince); };
+    now(PlaceInstance{"edge", 1, "n20", 0, "room"});
+    now(SetPromisers{kEdgeInstance, kEdgeToken,
+                     Promisers{9,
+                               {{1, "n1", State::Added},
+                                {2, "n2", State::Asked},
+                                {3, "n3", State::Leaving},
+                                {4, "n4", State::Withheld}},
+                               {"10.0.9.1"}}});
+    now(SetPromisers{kEdgeInstance, 1, {}});  // it has another token
+    InstanceStatus status{.instance = kEdgeInstance, .phase = Phase::Ready, .why = ""};
+    status.peer_list = 9;
+    status.paused = true;
+    status.address_conflict = "another host answers";
+    now(ReportInstances{{status}});
   }
 
   void conditions() {

@@ -62,6 +62,29 @@ TEST_F(FailsafeTest, PromisesBringNoLeaseBackThatHasRunOut) {
   EXPECT_FALSE(lease.held(now));
 }
 
+TEST_F(FailsafeTest, OnlyPromisesThatWereAskedForInThePauseEndIt) {
+  rpc::Assignment listed = told({2, 3});
+  listed.peer_list = 7;
+  active.on_assignment(listed);
+  now += 1400ms;
+  const LeaseMessage early = request();
+  now += 200ms;
+  ASSERT_TRUE(lease.pause(30s, now));
+  const LeaseMessage fresh = request();
+  promise_from(2, early);
+  promise_from(3, fresh);
+  EXPECT_TRUE(lease.paused());
+  promise_from(2, fresh);
+  EXPECT_FALSE(lease.paused());
+  EXPECT_TRUE(lease.held(now));
+}
+
+TEST_F(FailsafeTest, OlderMastersExpectNoPauseToEndByPromises) {
+  now += 2s;
+  ASSERT_TRUE(lease.pause(30s, now));
+  EXPECT_TRUE(active.request(true, lease, now).empty());
+}
+
 TEST_F(FailsafeTest, NothingIsAskedBeforeTheMastersKnowOfIt) {
   rpc::Assignment unrecorded = told({2, 3});
   unrecorded.newest_peer = 0;
@@ -106,6 +129,7 @@ TEST_F(FailsafeTest, ANewAgentPromisesNothingForOneLease) {
 struct FailsafeGateTest : StateTest {
   void SetUp() override {
     WorkloadSpec lb = spec("lb", 3);
+    lb.group.emplace();
     lb.floating_address = FloatingAddress{"10.0.0.50/24", "eth0"};
     for (const char* name : {"n1", "n2", "n3"}) {
       node(name);
@@ -118,8 +142,10 @@ struct FailsafeGateTest : StateTest {
     state.placements[1].status.newest_peer = 2;
   }
   bool lets_in(InstanceId instance, bool promised = false) {
-    return gate.why_not(state, state.placements.at(instance), {instance, false, 0, promised}, now)
-        .empty();
+    return check(instance, promised).refusal.empty();
+  }
+  FailsafeGate::Verdict check(InstanceId instance, bool promised = false) {
+    return gate.check(state, state.placements.at(instance), {instance, false, 0, promised}, now);
   }
   Instant now{100s};
   FailsafeGate gate;
@@ -147,6 +173,22 @@ TEST_F(FailsafeGateTest, AKnownInstanceThatWasGivenUpPromisesNothing) {
   EXPECT_FALSE(lets_in(3));
   now += 2020ms;
   EXPECT_TRUE(lets_in(3));
+}
+
+TEST_F(FailsafeGateTest, WithoutProofOnlyAPlainReplicaMayTry) {
+  for (const char* name : {"n1", "n2"}) ASSERT_TRUE(put(NodeFailed{name, "silent"}));
+  EXPECT_FALSE(lets_in(3));
+  state.workloads["lb"].spec.group.reset();
+  EXPECT_TRUE(lets_in(3));
+  EXPECT_TRUE(check(3).unproven);
+  EXPECT_FALSE(check(2).unproven);
+}
+
+TEST_F(FailsafeGateTest, AfterARestoreAPromiseToAnUnknownInstanceIsHonoured) {
+  state.placements[1].status.newest_peer = 0;
+  EXPECT_TRUE(lets_in(2, true));
+  state.workloads["lb"].holder_unknown = true;
+  EXPECT_FALSE(lets_in(2, true));
 }
 
 TEST_F(FailsafeGateTest, APromotionEndsTheFailsafeModeOfAllBeforeIt) {

@@ -41,15 +41,22 @@ TEST_F(AbortBreakerTest, AMinuteOfPlanningEndsTheSeries) {
   AbortBreaker breaker = after(2);
   EXPECT_EQ(breaker.deadline(), kNever) << "a follower proves nothing";
   breaker.set_coordinating(true, now);
-  breaker.tick(now + kAbortsForgottenAfter / 2);
+  EXPECT_FALSE(breaker.tick(now + kAbortsForgottenAfter / 2));
   EXPECT_EQ(stored, Counts{});
-  breaker.tick(breaker.deadline());
+  EXPECT_FALSE(breaker.tick(breaker.deadline()));
   EXPECT_EQ(stored, Counts{0});
   EXPECT_EQ(breaker.deadline(), kNever);
+}
 
-  AbortBreaker suspended = after(3);
-  suspended.set_coordinating(true, now);
-  EXPECT_EQ(suspended.deadline(), kNever);
+TEST_F(AbortBreakerTest, ASuspendedPlannerTriesAgainAfterADelayThatDoubles) {
+  for (const auto& [aborts, minutes] : {std::pair{3U, 1}, {4U, 2}, {5U, 4}, {4'000'000'000U, 60}}) {
+    AbortBreaker breaker = after(aborts);
+    breaker.set_coordinating(true, now);
+    ASSERT_EQ(breaker.deadline(), now + std::chrono::minutes(minutes));
+    EXPECT_TRUE(breaker.tick(breaker.deadline()));
+    EXPECT_EQ(breaker.suspension(), nullptr);
+    EXPECT_EQ(stored, Counts{}) << "the next abort continues the series";
+  }
 }
 
 }  // namespace

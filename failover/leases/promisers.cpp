@@ -1,0 +1,181 @@
+#include "failover/leases/promisers.h"
+
+#include <algorithm>
+
+#include "base/model/floating_ip.h"
+#include "base/model/rpc.h"
+#include "failover/placement/instances.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+namespace {
+
+using State = Promiser::State;
+
+const Placement* find_instance(const Placements& all, InstanceId instance) {
+  const auto found = std::ranges::find(all, instance, &Placement::instance);
+  return found == all.end() ? nullptr : *found;
+}
+
+bool is_older(const ClusterState& state, const NodeName& name, std::uint32_t version) {
+  const auto node = state.nodes.find(name);
+  return node != state.nodes.end() && node->second.info.state_version < version;
+}
+
+bool has_list(const ClusterState& state, const Placement& holder) {
+  return holder.promisers && state.version >= kPromisersSince;
+}
+
+bool can_promise(const ClusterState& state, const Placement* peer) {
+  return peer != nullptr && peer->wanted == Wanted::Run && !done(*peer) &&
+         !is_out_of_reach(state, *peer) && !is_older(state, peer->node, kPausesSince);
+}
+
+// An older agent confirms its list by the newest instance ID, so that list must have no gaps.
+bool belongs_on_list(const ClusterState& state, const Placement& holder, const Placement* peer) {
+  return is_older(state, holder.node, kPromisersSince) ? peer != nullptr : can_promise(state, peer);
+}
+
+// A promise from the holder's own node is lost together with the holder.
+bool counts_for(const Placement& holder, const Promiser& one) {
+  return one.is_required() && one.node != holder.node;
+}
+
+// The holder has the whole list, and its lease rests on the coordinator.
+bool has_confirmed(const ClusterState& state, const Placement& holder, const Promisers& list) {
+  if (!holder.active || holder.status.newest_peer == 0 || is_out_of_reach(state, holder))
+    return false;
+  if (!is_older(state, holder.node, kPromisersSince))
+    return list.version != 0 && holder.status.peer_list == list.version;
+  return std::ranges::all_of(
+      list.members, [&](const Promiser& one) { return one.instance <= holder.status.newest_peer; });
+}
+
+// An instance leaves the list only for one that can promise in its place. Until then it is the
+// only way to fence a holder that is out of reach.
+void take_confirmation(const ClusterState& state, const Placement& holder, const Placements& all,
+                       std::vector<Promiser>& members) {
+  for (Promiser& one : members) {
+    if (one.state == State::Added) one.state = State::Asked;
+  }
+  const bool has_another = std::ranges::any_of(members, [&](const Promiser& one) {
+    return one.state == State::Asked && one.node != holder.node &&
+           can_promise(state, find_instance(all, one.instance));
+  });
+  std::erase_if(members, [&](const Promiser& one) {
+    return has_another && one.state != State::Asked &&
+           !belongs_on_list(state, holder, find_instance(all, one.instance));
+  });
+}
+
+void follow_instances(const ClusterState& state, const Placement& holder, const Placements& all,
+                      const IsGone& is_gone, std::vector<Promiser>& members) {
+  std::erase_if(members, [&](const Promiser& one) {
+    return !one.is_required() && !belongs_on_list(state, holder, find_instance(all, one.instance));
+  });
+  for (Promiser& one : members) {
+    if (!one.is_required() || one.state == State::Withheld) continue;
+    const Placement* peer = find_instance(all, one.instance);
+    const bool never_again =
+        peer == nullptr || (peer->wanted == Wanted::Stop && peer->status.phase == Phase::Stopped);
+    one.state = never_again && is_gone && is_gone(one.node, one.instance) ? State::Withheld
+                : can_promise(state, peer)                                ? State::Asked
+                                                                          : State::Leaving;
+  }
+}
+
+// The holder has to confirm the list again.
+bool has_news(const std::vector<Promiser>& before, const std::vector<Promiser>& now) {
+  return std::ranges::any_of(now, [&](const Promiser& one) {
+    return one.state != State::Asked && std::ranges::find(before, one) == before.end();
+  });
+}
+
+}  // namespace
+
+bool is_out_of_reach(const ClusterState& state, const Placement& copy) {
+  const auto node = state.nodes.find(copy.node);
+  return copy.lost || node == state.nodes.end() || node->second.cut_off;
+}
+
+bool may_stay_active(const ClusterState& state, const Placement& holder) {
+  if (holder.status.newest_peer == 0) return false;
+  return !has_list(state, holder) ||
+         std::ranges::any_of(holder.promisers->members,
+                             [&](const Promiser& one) { return counts_for(holder, one); });
+}
+
+bool has_possible_holder(const ClusterState& state, const NodeName& node) {
+  return std::ranges::any_of(placements_on(state, node),
+                             [&](const Placement* one) { return may_stay_active(state, *one); });
+}
+
+std::vector<Promiser> promisers_of(const ClusterState& state, const Placement& holder,
+                                   const Placements& all) {
+  std::vector<Promiser> members;
+  if (has_list(state, holder)) {
+    members = holder.promisers->members;
+  } else {  // it was sent all other instances, and has reported the newest
+    for (const Placement* other : all) {
+      if (other->instance != holder.instance && other->instance <= holder.status.newest_peer)
+        members.push_back({other->instance, other->node, State::Asked});
+    }
+  }
+  for (Promiser& one : members) {
+    const Placement* peer = find_instance(all, one.instance);
+    if (peer == nullptr || !one.is_required()) continue;
+    if (peer->status.follows > holder.token || done(*peer)) one.state = State::Withheld;
+  }
+  return members;
+}
+
+HolderFence fence_of(const ClusterState& state, const Placement& holder, const Placement& successor,
+                     const Placements& all) {
+  using Kind = HolderFence::Kind;
+  HolderFence fence;
+  if (!is_out_of_reach(state, holder)) fence = {Kind::Reachable, holder.node};
+  for (const Promiser& one : promisers_of(state, holder, all)) {
+    if (!one.is_required()) continue;
+    if (one.instance == successor.instance) return {Kind::Successor};
+    const Placement* peer = find_instance(all, one.instance);
+    if (one.state == State::Withheld || is_older(state, one.node, kPausesSince))
+      fence = {Kind::Withheld};
+    if (fence.kind == Kind::None && peer != nullptr && !is_out_of_reach(state, *peer))
+      fence = {Kind::Reachable, peer->node};
+  }
+  return fence;
+}
+
+std::string unfenced_text(const Placement& holder) {
+  return instance_text(holder) +
+         " may still be active, and all instances that it knows are out of reach too: if " +
+         holder.node + " is off, run `muster node forget " + holder.node + "`";
+}
+
+BoxedOptional<Promisers> next_promisers(const ClusterState& state, const Placement& holder,
+                                        const Placements& all, const IsGone& is_gone) {
+  const bool is_promoted = holder.status.newest_peer != 0;
+  const WorkloadSpec& spec = spec_of(state.workloads.at(holder.workload), holder.revision);
+  if (!is_promoted && (!holder.active || spec.without_quorum != WithoutQuorum::Stay)) return {};
+  const Promisers before = holder.promisers.value_or({});
+  Promisers next = before;
+  next.members = is_promoted ? promisers_of(state, holder, all) : std::vector<Promiser>();
+  if (next.members.size() > rpc::kLeasePeersMax) next.members.resize(rpc::kLeasePeersMax);
+  if (next.members == before.members && has_confirmed(state, holder, before))
+    take_confirmation(state, holder, all, next.members);
+  follow_instances(state, holder, all, is_gone, next.members);
+  for (const Placement* other : all) {
+    if (!holder.active || next.members.size() == rpc::kLeasePeersMax) break;
+    if (other->instance != holder.instance && belongs_on_list(state, holder, other) &&
+        std::ranges::count(next.members, other->instance, &Promiser::instance) == 0)
+      next.members.push_back({other->instance, other->node});
+  }
+  if (before.version == 0 || has_news(before.members, next.members))
+    next.version = std::max(before.version, state.index) + 1;
+  if (next.addresses.empty()) {
+    for (const IpAddress& ip : floating_ips(spec)) next.addresses.push_back(ip.text());
+  }
+  return next;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,26 @@
+#include "failover/leases/release_notice.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr Duration kTellEvery = std::chrono::milliseconds(500);
+constexpr Duration kTellFor = std::chrono::seconds(5);
+
+}  // namespace
+
+std::vector<TellPeer> ReleaseNotice::step(const std::vector<rpc::LeasePeer>& peers, bool alone,
+                                          Instant now) {
+  if (now < tell_at_) return {};
+  if (alone) repeats_from_ = now;
+  tell_at_ = now < repeats_from_ + kTellFor ? now + kTellEvery : kNever;
+  std::vector<TellPeer> messages;
+  messages.reserve(peers.size());
+  for (const rpc::LeasePeer& peer : peers) {
+    messages.push_back({peer.gossip,
+                        {gossip::LeaseMessageKind::GaveUp, instance_, peer.instance, 0,
+                         gave_up_.time_since_epoch().count()}});
+  }
+  return messages;
+}
+
+}  // namespace muster::failover

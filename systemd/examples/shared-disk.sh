@@ -1,0 +1,30 @@
+#!/bin/sh
+# The command and the hooks of shared-disk.yaml: runs a program only on the node that has mounted a shared disk.
+# DEVICE, DIRECTORY and MOUNT_OPTIONS come from the workload's `env`.
+set -eu
+state=${STATE_DIRECTORY:-/run/shared-disk}/$MUSTER_WORKLOAD-$MUSTER_NODE
+action=$1
+shift
+case $action in
+  run) # Every start is a standby, which waits for `promote`.
+    mkdir -p "$state"
+    rm -f "$state/active"
+    echo $$ >"$state/pid"
+    until [ -e "$state/active" ]; do sleep 0.1; done
+    exec "$@"
+    ;;
+  check)
+    kill -0 "$(cat "$state/pid")"
+    ;;
+  promote)
+    mountpoint -q "$DIRECTORY" || mount -o "${MOUNT_OPTIONS:-defaults}" "$DEVICE" "$DIRECTORY"
+    touch "$state/active"
+    ;;
+  release) # The disk is busy until muster has ended the program.
+    while mountpoint -q "$DIRECTORY" && ! umount "$DIRECTORY"; do sleep 0.1; done
+    ;;
+  *)
+    echo "usage: $0 run PROGRAM [ARGUMENT...] | check | promote | release" >&2
+    exit 2
+    ;;
+esac

@@ -1,0 +1,96 @@
+#include "workloads/addresses/posix_connections.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <vector>
+
+#include <linux/inet_diag.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include "base/io/posix_netlink.h"
+
+namespace muster::workloads {
+namespace {
+
+constexpr std::uint32_t kOpenStates = 1U << TCP_SYN_SENT | 1U << TCP_ESTABLISHED |
+                                      1U << TCP_FIN_WAIT1 | 1U << TCP_FIN_WAIT2 |
+                                      1U << TCP_CLOSE_WAIT;
+
+// A socket of IPv6 may speak IPv4, as those of Java do.
+IpAddress socket_ip(std::uint8_t family, const __be32 (&address)[4]) {
+  const bool mapped =
+      family == AF_INET6 && address[0] == 0 && address[1] == 0 && address[2] == htonl(0xffff);
+  IpAddress ip{family == AF_INET6 && !mapped, {}};
+  std::memcpy(ip.bytes.data(), &address[mapped ? 3 : 0], ip.size());
+  return ip;
+}
+
+TcpConnection connection_in(std::string_view message) {
+  const auto socket = netlink_value<inet_diag_msg>(message);
+  const auto info = netlink_value<tcp_info>(attribute_in<inet_diag_msg>(message, INET_DIAG_INFO));
+  return {socket_ip(socket.idiag_family, socket.id.idiag_src),
+          ntohs(socket.id.idiag_sport),
+          socket_ip(socket.idiag_family, socket.id.idiag_dst),
+          ntohs(socket.id.idiag_dport),
+          socket.idiag_state == TCP_SYN_SENT,
+          std::chrono::milliseconds(std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv))};
+}
+
+}  // namespace
+
+Result<std::size_t> end_tcp_connections(const std::function<bool(const TcpConnection&)>& is_doomed,
+                                        Duration patience) {
+  const auto began = std::chrono::steady_clock::now();
+  std::size_t ended = 0;
+  for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
+    inet_diag_req_v2 ask{family, IPPROTO_TCP, 1U << (INET_DIAG_INFO - 1), 0, kOpenStates, {}};
+    std::vector<inet_diag_sockid> doomed;
+    const auto each = [&](std::string_view message) {
+      if (is_doomed(connection_in(message)))
+        doomed.push_back(netlink_value<inet_diag_msg>(message).id);
+    };
+    int error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP,
+                            std::string(netlink_bytes(ask)), each);
+    if (error != 0) return netlink_failure("cannot list connections", error);
+    for (const inet_diag_sockid& id : doomed) {
+      ask.id = id;  // with its cookie: not another that has its ports by now
+      error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DESTROY, 0, std::string(netlink_bytes(ask)));
+      if (error == 0) ++ended;
+      if (error != 0 && error != ENOENT && error != ESTALE)
+        return netlink_failure("cannot end connections", error);
+      if (std::chrono::steady_clock::now() - began > patience)
+        return fail(Code::Timeout,
+                    "only " + std::to_string(ended) + " connections were ended in time");
+    }
+  }
+  return ended;
+}
+
+Result<Descriptor> begin_connecting(const IpAddress& ip, std::uint16_t port) {
+  Descriptor connection(
+      ::socket(ip.six ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!connection.good()) return netlink_failure("cannot open a socket", errno);
+  sockaddr_in four{AF_INET, htons(port), {}, {}};
+  sockaddr_in6 six{AF_INET6, htons(port), 0, {}, 0};
+  std::memcpy(ip.six ? static_cast<void*>(&six.sin6_addr) : &four.sin_addr, ip.bytes.data(),
+              ip.size());
+  const auto* to =
+      ip.six ? reinterpret_cast<const sockaddr*>(&six) : reinterpret_cast<const sockaddr*>(&four);
+  if (::connect(connection.get(), to, ip.six ? sizeof six : sizeof four) != 0 &&
+      errno != EINPROGRESS && errno != ECONNREFUSED)
+    return netlink_failure("cannot connect to " + ip.text(), errno);
+  return connection;
+}
+
+bool is_answered(const Descriptor& connection) {
+  pollfd one{connection.get(), POLLOUT, 0};
+  return ::poll(&one, 1, 0) == 1;
+}
+
+}  // namespace muster::workloads

@@ -139,8 +139,11 @@ std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const Workload
   align_guard(needs, address, spec, now, out);
   if (address && std::exchange(holding_, ends()) != ends()) {
     address_count_ = 1 + spec.more_addresses.size();
+    // A takeover cannot wait for an operator, and must work on networks that answer ARP themselves.
+    constexpr std::uint16_t kDiscardPort = 9;
+    const std::uint16_t port = source_ != Source::Itself ? 0 : spec.port ? spec.port : kDiscardPort;
     for (FloatingAddress& one : floating_addresses(spec))
-      out.emplace_back(HoldAddress{instance_, std::move(one), ends(), needs.check, spec.port});
+      out.emplace_back(HoldAddress{instance_, std::move(one), ends(), needs.check, port});
   }
   // Last: whoever hears that it is given back may start at once. An instance that only tries to
   // take the address over must not push its holder out of the coordinator's table.

@@ -51,7 +51,6 @@ class AsioAddresses::Impl {
   static constexpr Ms kAnswerDelays{2000};
   static constexpr Ms kProbeQuicklyFor{5000};
   static constexpr Ms kResetsWithin{100};  // the control thread waits for them
-  static constexpr std::uint16_t kDiscardPort = 9;
   static constexpr Ms kLookEvery{1000};
   static constexpr Ms kLinkLookEvery{100};  // while it is down
   static constexpr Ms kImpossibleFor{2000};
@@ -232,9 +231,11 @@ Result<Duration> AsioAddresses::Impl::check(const Held& claim, const Present& pr
     return admit(claim, present);
   }
   if (check.rival().empty()) return kProbeEvery;
-  if (order.check == Check::Only) check.try_port(order.port != 0 ? order.port : kDiscardPort, now);
+  const bool tries_port = order.check == Check::Only && order.port != 0;
+  if (tries_port) check.try_port(order.port, now);
   const Duration contested = now - check.contested_since();
-  if (order.check != Check::Decides && contested >= kAnswerDelays && check.is_answered())
+  const bool only_delays = tries_port || order.check == Check::Delays;
+  if (only_delays && contested >= kAnswerDelays && check.is_answered())
     return admit(claim, present);
   tell(claim, State::Waiting, check.rival());
   return contested >= kProbeQuicklyFor && check.is_answered() ? kLookEvery : kProbeEvery;

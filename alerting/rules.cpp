@@ -470,32 +470,4 @@ Labels node_failed_labels(const std::string& cluster, const NodeInfo& node) {
   return labels;
 }
 
-Alert planner_suspended(const std::string& cluster, const std::string& workload,
-                        std::string description, WallTime since) {
-  Alert alert;
-  alert.labels = {
-      {"alertname", "PlannerSuspended"}, {"severity", "critical"}, {"cluster", cluster}};
-  if (!workload.empty()) alert.labels.set("workload", workload);
-  const std::string cause = workload.empty() ? "" : " while it planned workload " + workload;
-  alert.annotations = {{"summary", "failover is suspended: the coordinator kept aborting" + cause},
-                       {"description", std::move(description)}};
-  alert.starts_at = since;
-  return alert;
-}
-
-Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since) {
-  Alert alert;
-  alert.labels = {{"alertname", "QuorumLost"},
-                  {"severity", "critical"},
-                  {"cluster", cluster},
-                  {"node", master}};
-  alert.annotations = {
-      {"summary", "master " + master + " reaches no quorum"},
-      {"description",
-       "no coordinator can act: workloads run on as they are, nothing is moved or changed until a "
-       "majority of the masters reach each other again"}};
-  alert.starts_at = since;
-  return alert;
-}
-
 }  // namespace muster::alerting

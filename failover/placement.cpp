@@ -41,6 +41,7 @@ class PlanningRound {
   // Returns why no instance is active, for people; empty: one is.
   [[nodiscard]] std::string activate(const WorkloadRecord& record);
   [[nodiscard]] std::string why_not_activated(const WorkloadRecord& record, const Activate& wanted);
+  [[nodiscard]] bool is_holder_away(const WorkloadRecord& record);
   void update_promisers(const WorkloadRecord& record);
 
   PlanDraft& draft_;
@@ -141,8 +142,10 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
     EveryNodePlanner(draft_, holds_, placer_, limits).cover_nodes(record);
   } else {
     trimmer.vacate(record);
-    surges ? surge.retire(record) : trimmer.stop_replaced(record);
-    trimmer.trim(record);
+    if (!is_holder_away(record)) {
+      surges ? surge.retire(record) : trimmer.stop_replaced(record);
+      trimmer.trim(record);
+    }
   }
   grant_turns(draft_, limits, record);
   draft_.watch(record);
@@ -151,6 +154,16 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   draft_.keep_on_agenda();
   std::string& why = draft_.plan().waits[record.spec.name];
   why = why.empty() || why == inactive ? inactive : inactive + "; " + why;
+}
+
+// It may stay active by the promise of a standby that is back, so no standby is surplus yet.
+bool PlanningRound::is_holder_away(const WorkloadRecord& record) {
+  if (!has_active(record.spec) || record.replicas() == 0) return false;
+  const Placements& copies = draft_.occupancy().copies_of(record.spec.name);
+  return std::ranges::any_of(copies, [&](const Placement* one) {
+    return one->active && one->wanted == Wanted::Run && may_stay_active(draft_.state(), *one) &&
+           is_out_of_reach(draft_.state(), *one);
+  });
 }
 
 PlanningRound::Turn PlanningRound::turn_of(const WorkloadRecord& record) const {

@@ -5,6 +5,7 @@
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
 #include "base/quantity.h"
+#include "failover/leases/promisers.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
@@ -60,15 +61,11 @@ void add_peers(const ClusterState& state, const Placement& self, rpc::Assignment
   const auto elsewhere =
       std::ranges::find_if(all, [&](const Placement* other) { return other->node != self.node; });
   if (elsewhere == all.end() || all.size() > rpc::kLeasePeersMax + 1) return;
-  const auto add = [&](InstanceId instance, const NodeName& name) {
-    const auto node = state.nodes.find(name);
-    item.peers.push_back(
-        {instance, node == state.nodes.end() ? Address{} : node->second.info.gossip});
-  };
   if (self.active && self.promisers && state.version >= kPromisersSince) {
     item.peer_list = self.promisers->version;
     for (const Promiser& one : self.promisers->members) {
-      if (item.peers.size() < rpc::kLeasePeersMax) add(one.instance, one.node);
+      if (one.instance != 0 && item.peers.size() < rpc::kLeasePeersMax)
+        item.peers.push_back({one.instance, one.gossip});
       if (one.is_required() && one.node != self.node && self.status.newest_peer != 0)
         item.newest_peer = std::max(item.newest_peer, one.instance);
     }
@@ -76,7 +73,8 @@ void add_peers(const ClusterState& state, const Placement& self, rpc::Assignment
   }
   if ((*elsewhere)->instance <= self.status.newest_peer) item.newest_peer = self.status.newest_peer;
   for (const Placement* other : all) {
-    if (other->instance != self.instance) add(other->instance, other->node);
+    if (other->instance != self.instance)
+      item.peers.push_back({other->instance, promiser_of(state, *other, {}).gossip});
   }
 }
 

@@ -58,6 +58,19 @@ int ask_netlink(int family, std::uint16_t type, int flags, const std::string& bo
   }
 }
 
+int tell_netlink(int family, std::uint16_t type, std::span<const std::string> bodies) {
+  const Descriptor kernel(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, family));
+  if (!kernel.good()) return errno;
+  std::string requests;
+  for (const std::string& body : bodies) {
+    const auto size = static_cast<std::uint32_t>(NLMSG_LENGTH(body.size()));
+    requests += netlink_bytes(nlmsghdr{size, type, NLM_F_REQUEST, 1, 0});
+    requests += body;
+    requests.resize(NLMSG_ALIGN(requests.size()));
+  }
+  return ::send(kernel.get(), requests.data(), requests.size(), 0) < 0 ? errno : 0;
+}
+
 tl::unexpected<Error> netlink_failure(const std::string& what, int error) {
   if (error == EPERM) return fail(Code::PermissionDenied, what + ": that takes CAP_NET_ADMIN");
   return fail(Code::Internal, what + ": " + std::generic_category().message(error));

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <cstring>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -51,6 +52,9 @@ inline int ask_rtnetlink(std::uint16_t type, int flags, const std::string& body,
                          const EachMessage& each = {}) {
   return ask_netlink(NETLINK_ROUTE, type, flags, body, each);
 }
+
+// Sends many requests at once, and reads no answer. 0, or an errno if they were not sent.
+int tell_netlink(int family, std::uint16_t type, std::span<const std::string> bodies);
 
 // `what` could not be done, for this errno.
 [[nodiscard]] tl::unexpected<Error> netlink_failure(const std::string& what, int error);

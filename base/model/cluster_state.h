@@ -238,9 +238,10 @@ struct Promiser {
     Leaving,   // it cannot promise now, and is removed once the holder has confirmed the list again
     Withheld,  // likewise, and there is evidence that it never promises again
   };
-  InstanceId instance = 0;
+  InstanceId instance = 0;  // 0: the holder asks instances of which there is no record
   NodeName node;
   State state = State::Added;
+  Address gossip{};  // where the holder asks it: another machine may be given the node's name
   [[nodiscard]] bool is_required() const { return state != State::Added; }
   bool operator==(const Promiser&) const = default;
 };

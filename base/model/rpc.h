@@ -375,7 +375,8 @@ struct WitnessReport {  // a target that is in neither list could not be judged
 struct AddressHolder {
   std::string ip;  // a floating one, without the length of its prefix
   NodeName node;
-  Duration held_for{0};  // at least
+  Duration held_for{0};    // at least
+  bool has_moved = false;  // another node is known to have had it until then
   bool operator==(const AddressHolder&) const = default;
 };
 // Coordinator to agents of kPromisersSince: all after a registration, then those that move.

@@ -158,29 +158,60 @@ std::string_view to_text(WithoutQuorum rule) {
 }
 
 bool escapes_pause(std::string_view program) {
-  constexpr std::array<std::string_view, 9> kPrograms{"docker", "docker-compose", "nerdctl",
-                                                      "podman", "podman-remote",  "ssh",
-                                                      "su",     "sudo",           "systemd-run"};
+  constexpr std::array<std::string_view, 10> kPrograms{
+      "docker", "docker-compose", "nerdctl",    "podman", "podman-remote", "runuser", "ssh",
+      "su",     "sudo",           "systemd-run"};
   return std::ranges::count(kPrograms, program) != 0;
 }
 
+namespace {
+
+std::string_view file_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }
+
+bool runs_others(std::string_view word) {
+  constexpr std::array<std::string_view, 26> kWords{
+      "!",    "{",    "ash",    "bash",    "busybox", "chrt",    "command", "dash",  "do",
+      "else", "env",  "exec",   "flock",   "if",      "ionice",  "nice",    "nohup", "setsid",
+      "sh",   "sudo", "stdbuf", "taskset", "then",    "timeout", "until",   "while"};
+  return std::ranges::count(kWords, file_name(word)) != 0;
+}
+
+// An option, a number or an assignment: the name of a program may still follow.
+bool is_setting(std::string_view word) {
+  return word.front() == '-' || (word.front() >= '0' && word.front() <= '9') ||
+         word.find('=') != std::string_view::npos;
+}
+
+}  // namespace
+
 std::string program_in(const std::vector<std::string>& command, bool (*wanted)(std::string_view)) {
-  constexpr std::array<std::string_view, 12> kRunOthers{"ash",   "bash",   "busybox", "dash",
-                                                        "env",   "flock",  "ionice",  "nice",
-                                                        "nohup", "setsid", "sh",      "timeout"};
-  const auto file_name = [](std::string_view path) { return path.substr(path.rfind('/') + 1); };
   if (command.empty()) return "";
   const std::string_view first = file_name(command.front());
   if (wanted(first)) return std::string(first);
-  if (std::ranges::count(kRunOthers, first) == 0) return "";
+  if (!runs_others(first)) return "";
+  constexpr std::string_view kSeparators = "\n;&|(`";
+  int operands = 0;  // that may come before the name of a program; below 0: that name has come
   for (std::string_view rest : command) {
     while (!rest.empty()) {
       const std::string_view word = rest.substr(0, rest.find_first_of(" \t\n;&|()`'\""));
-      if (wanted(file_name(word))) return std::string(file_name(word));
-      rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+      if (operands >= 0 && word == "-o") ++operands;  // as in `bash -o pipefail`
+      if (!word.empty() && operands >= 0 && !is_setting(word)) {
+        if (wanted(file_name(word))) return std::string(file_name(word));
+        operands = file_name(word) == "flock" ? 1 : runs_others(word) ? 0 : operands - 1;
+      }
+      rest.remove_prefix(word.size());
+      if (rest.empty()) break;
+      if (kSeparators.find(rest.front()) != std::string_view::npos) operands = 0;
+      rest.remove_prefix(1);
     }
   }
   return "";
+}
+
+Duration max_pause_of(const WorkloadSpec& spec) {
+  if (spec.never_pauses || spec.without_quorum == WithoutQuorum::Takeover) return Duration{0};
+  if (!program_in(spec.command, escapes_pause).empty()) return Duration{0};
+  return spec.max_pause == Duration{0} ? kDefaultMaxPause : spec.max_pause;
 }
 
 std::vector<FloatingAddress> floating_addresses(const WorkloadSpec& spec) {

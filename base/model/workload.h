@@ -242,10 +242,7 @@ inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on ev
 }
 
 // For how long an instance whose lease has run out is paused before it is killed; 0: not at all.
-[[nodiscard]] inline Duration max_pause_of(const WorkloadSpec& spec) {
-  if (spec.never_pauses || spec.without_quorum == WithoutQuorum::Takeover) return Duration{0};
-  return spec.max_pause == Duration{0} ? kDefaultMaxPause : spec.max_pause;
-}
+[[nodiscard]] Duration max_pause_of(const WorkloadSpec& spec);
 // The program with this file name runs others where a pause does not reach them, as `podman` does.
 [[nodiscard]] bool escapes_pause(std::string_view program);
 // The first program that `command` runs, also through a shell or `env`, whose file name is

@@ -373,7 +373,8 @@ MESSAGE(rpc::AddressHolder,
         "address_holder",
         field(1, "ip", &T::ip, Text{kHostBytesMax}),
         field(2, "node", &T::node, Name{}),
-        field(3, "held_for_ns", &T::held_for));
+        field(3, "held_for_ns", &T::held_for),
+        field(4, "has_moved", &T::has_moved));
 MESSAGE(rpc::AddressHolders, "address_holders", list(1, "items", &T::items, kPlacementRecordsMax));
 
 inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(nullptr),

@@ -160,8 +160,9 @@ ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,
         "promiser",
         field(1, "instance", &T::instance),
-        field(2, "node", &T::node, Name{}),
-        field(3, "state", &T::state));
+        field(2, "node", &T::node, NameOrNone{}),
+        field(3, "state", &T::state),
+        field(4, "gossip", &T::gossip, Optional{}));
 MESSAGE(Promisers,
         "promisers",
         field(1, "version", &T::version),

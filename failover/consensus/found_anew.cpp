@@ -78,8 +78,10 @@ bool could_be_active(const Placement& copy) {
 void suppose_failsafe(ClusterState& state, const WorkloadRecord& record) {
   std::vector<Promiser> members;
   for (const Placement* copy : placements_of(state, record.spec.name)) {
-    if (could_be_active(*copy))
-      members.push_back({copy->instance, copy->node, Promiser::State::Asked});
+    if (!could_be_active(*copy)) continue;
+    const auto node = std::as_const(state).nodes.find(copy->node);
+    members.push_back({copy->instance, copy->node, Promiser::State::Asked,
+                       node == state.nodes.end() ? Address{} : node->second.info.gossip});
   }
   if (members.size() > rpc::kLeasePeersMax + 1) return;
   for (const Promiser& member : members) {
@@ -101,6 +103,7 @@ void doubt_leases(ClusterState& state) {
                              copy.token = state.next_token++;
                              copy.active = false;
                              copy.status.standing = Standing::Standby;
+                             copy.status.follows = 0;
                              copy.status.address_conflict.clear();
                            });
   for (const auto workloads = state.workloads; const auto& [name, record] : workloads) {

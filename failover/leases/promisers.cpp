@@ -22,6 +22,12 @@ bool is_older(const ClusterState& state, const NodeName& name, std::uint32_t ver
   return node != state.nodes.end() && node->second.info.state_version < version;
 }
 
+bool is_in_reach(const ClusterState& state, const NodeName& name) {
+  const auto node = state.nodes.find(name);
+  return node != state.nodes.end() && node->second.state == NodeState::Alive &&
+         !node->second.cut_off;
+}
+
 bool has_list(const ClusterState& state, const Placement& holder) {
   return holder.promisers && state.version >= kPromisersSince;
 }
@@ -55,6 +61,7 @@ bool has_confirmed(const ClusterState& state, const Placement& holder, const Pro
 // only way to fence a holder that is out of reach.
 void take_confirmation(const ClusterState& state, const Placement& holder, const Placements& all,
                        std::vector<Promiser>& members) {
+  std::erase_if(members, [](const Promiser& one) { return one.instance == 0; });
   for (Promiser& one : members) {
     if (one.state == State::Added) one.state = State::Asked;
   }
@@ -74,14 +81,28 @@ void follow_instances(const ClusterState& state, const Placement& holder, const 
     return !one.is_required() && !belongs_on_list(state, holder, find_instance(all, one.instance));
   });
   for (Promiser& one : members) {
-    if (!one.is_required() || one.state == State::Withheld) continue;
     const Placement* peer = find_instance(all, one.instance);
+    if (can_promise(state, peer)) one = promiser_of(state, *peer, one.state);
+    if (!one.is_required() || one.state == State::Withheld) continue;
     const bool never_again =
         peer == nullptr || (peer->wanted == Wanted::Stop && peer->status.phase == Phase::Stopped);
-    one.state = never_again && is_gone && is_gone(one.node, one.instance) ? State::Withheld
-                : can_promise(state, peer)                                ? State::Asked
-                                                                          : State::Leaving;
+    const auto node = state.nodes.find(one.node);
+    const bool is_same_machine =
+        node != state.nodes.end() && node->second.info.gossip == one.gossip;
+    const bool has_ended =
+        never_again && is_same_machine && is_gone && is_gone(one.node, one.instance);
+    one.state = has_ended                  ? State::Withheld
+                : can_promise(state, peer) ? State::Asked
+                                           : State::Leaving;
   }
+}
+
+// After a restore the list is supposed, and the holder may have dropped an instance from it since.
+// It has not dropped one that has gone on running.
+bool is_only_supposed(const ClusterState& state, const Placement& holder, const Placement* peer) {
+  const auto record = state.workloads.find(holder.workload);
+  return record != state.workloads.end() && record->second.holder_unknown &&
+         (peer == nullptr || peer->status.follows == 0);
 }
 
 // The holder has to confirm the list again.
@@ -110,6 +131,12 @@ bool has_possible_holder(const ClusterState& state, const NodeName& node) {
                              [&](const Placement* one) { return may_stay_active(state, *one); });
 }
 
+Promiser promiser_of(const ClusterState& state, const Placement& peer, Promiser::State as) {
+  const auto node = state.nodes.find(peer.node);
+  return {peer.instance, peer.node, as,
+          node == state.nodes.end() ? Address{} : node->second.info.gossip};
+}
+
 std::vector<Promiser> promisers_of(const ClusterState& state, const Placement& holder,
                                    const Placements& all) {
   std::vector<Promiser> members;
@@ -118,8 +145,10 @@ std::vector<Promiser> promisers_of(const ClusterState& state, const Placement& h
   } else {  // it was sent all other instances, and has reported the newest
     for (const Placement* other : all) {
       if (other->instance != holder.instance && other->instance <= holder.status.newest_peer)
-        members.push_back({other->instance, other->node, State::Asked});
+        members.push_back(promiser_of(state, *other, State::Asked));
     }
+    if (std::ranges::none_of(members, [&](const Promiser& one) { return counts_for(holder, one); }))
+      members.insert(members.begin(), {0, "", State::Leaving});
   }
   for (Promiser& one : members) {
     const Placement* peer = find_instance(all, one.instance);
@@ -135,11 +164,11 @@ HolderFence fence_of(const ClusterState& state, const Placement& holder, const P
   HolderFence fence;
   if (!is_out_of_reach(state, holder)) fence = {Kind::Reachable, holder.node};
   for (const Promiser& one : promisers_of(state, holder, all)) {
-    if (!one.is_required()) continue;
-    if (one.instance == successor.instance) return {Kind::Successor};
     const Placement* peer = find_instance(all, one.instance);
+    if (!one.is_required() || is_only_supposed(state, holder, peer)) continue;
+    if (one.instance == successor.instance) return {Kind::Successor};
     if (one.state == State::Withheld || is_older(state, one.node, kPausesSince))
-      fence = {Kind::Withheld};
+      fence = {Kind::Withheld, is_in_reach(state, one.node) ? one.node : ""};
     if (fence.kind == Kind::None && peer != nullptr && !is_out_of_reach(state, *peer))
       fence = {Kind::Reachable, peer->node};
   }
@@ -168,7 +197,7 @@ BoxedOptional<Promisers> next_promisers(const ClusterState& state, const Placeme
     if (!holder.active || next.members.size() == rpc::kLeasePeersMax) break;
     if (other->instance != holder.instance && belongs_on_list(state, holder, other) &&
         std::ranges::count(next.members, other->instance, &Promiser::instance) == 0)
-      next.members.push_back({other->instance, other->node});
+      next.members.push_back(promiser_of(state, *other, State::Added));
   }
   if (before.version == 0 || has_news(before.members, next.members))
     next.version = std::max(before.version, state.index) + 1;

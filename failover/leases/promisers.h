@@ -21,6 +21,10 @@ namespace muster::failover {
 // ended, so the node is not forgotten by itself.
 [[nodiscard]] bool has_possible_holder(const ClusterState& state, const NodeName& node);
 
+// `peer` as an entry of a list.
+[[nodiscard]] Promiser promiser_of(const ClusterState& state, const Placement& peer,
+                                   Promiser::State as);
+
 // The holder's list, with the evidence that the instances on it have reported.
 [[nodiscard]] std::vector<Promiser> promisers_of(const ClusterState& state, const Placement& holder,
                                                  const Placements& all);
@@ -37,7 +41,7 @@ struct HolderFence {
     None,
   };
   Kind kind = Kind::None;
-  NodeName node{};  // with Reachable: of the instance that can be told
+  NodeName node{};  // of the instance that withholds or can be told; empty: it is out of reach
 };
 [[nodiscard]] HolderFence fence_of(const ClusterState& state, const Placement& holder,
                                    const Placement& successor, const Placements& all);

@@ -1,10 +1,13 @@
 #include "failover/leases/release_notice.h"
 
+#include <utility>
+
 namespace muster::failover {
 namespace {
 
 constexpr Duration kTellEvery = std::chrono::milliseconds(500);
 constexpr Duration kTellFor = std::chrono::seconds(5);
+constexpr std::size_t kSendersMax = 2 * rpc::kLeasePeersMax;
 
 }  // namespace
 
@@ -21,6 +24,11 @@ std::vector<TellPeer> ReleaseNotice::step(const std::vector<rpc::LeasePeer>& pee
                          gave_up_.time_since_epoch().count()}});
   }
   return messages;
+}
+
+bool ReleaseNotice::is_news(const gossip::LeaseMessage& message) {
+  if (!heard_.contains(message.from) && heard_.size() == kSendersMax) heard_.erase(heard_.begin());
+  return std::exchange(heard_[message.from], message.sent_at_ns) != message.sent_at_ns;
 }
 
 }  // namespace muster::failover

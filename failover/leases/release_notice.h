@@ -5,7 +5,7 @@
 // A core; owned by InstanceLease, which is both sides at different times.
 #pragma once
 
-#include <utility>
+#include <map>
 #include <vector>
 
 #include "base/model/rpc.h"
@@ -26,16 +26,14 @@ class ReleaseNotice {
   [[nodiscard]] Instant deadline() const { return tell_at_; }
 
   // True: another instance's notice is no repetition.
-  [[nodiscard]] bool is_news(const gossip::LeaseMessage& message) {
-    return std::exchange(heard_, message.sent_at_ns) != message.sent_at_ns;
-  }
+  [[nodiscard]] bool is_news(const gossip::LeaseMessage& message);
 
  private:
   InstanceId instance_;
   Instant gave_up_{};
   Instant repeats_from_{};
   Instant tell_at_ = kNever;
-  std::int64_t heard_ = 0;
+  std::map<InstanceId, std::int64_t> heard_;  // LeaseMessage::sent_at_ns, by sender
 };
 
 }  // namespace muster::failover

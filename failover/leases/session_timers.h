@@ -20,7 +20,8 @@
 namespace muster::failover {
 
 // muster finds a failed node within a second, and Consul's clients expect to survive several.
-inline constexpr Duration kFailedNodeGrace = std::chrono::seconds(10);
+// `consul lock` gives up about 11 s after a cut, and then allows its program 5 s to end.
+inline constexpr Duration kFailedNodeGrace = std::chrono::seconds(16);
 
 class SessionTimers {
  public:

@@ -66,7 +66,8 @@ struct HoldAddress {
   FloatingAddress address;
   Instant until{};
   Check check = Check::Delays;
-  std::uint16_t port = 0;  // for Check::Only: an answer counts while this port answers too; 0: always
+  std::uint16_t port =
+      0;  // for Check::Only: an answer counts while this port answers too; 0: always
 };
 struct DropAddress {  // it is gone before the next effect is carried out; not answered
   InstanceId instance = 0;

@@ -11,6 +11,7 @@ case $action in
     rm -f "$state/active"
     echo $$ >"$state/pid"
     until [ -e "$state/active" ]; do sleep 0.1; done
+    echo $$ >"$state/user"
     exec "$@"
     ;;
   check)
@@ -20,7 +21,9 @@ case $action in
     mountpoint -q "$DIRECTORY" || mount -o "${MOUNT_OPTIONS:-defaults}" "$DEVICE" "$DIRECTORY"
     touch "$state/active"
     ;;
-  release) # The disk is busy until muster has ended the program.
+  release) # The program may still write while muster ends it.
+    while [ -e "$state/user" ] && kill -0 "$(cat "$state/user")" 2>/dev/null; do sleep 0.1; done
+    rm -f "$state/user"
     while mountpoint -q "$DIRECTORY" && ! umount "$DIRECTORY"; do sleep 0.1; done
     ;;
   *)

@@ -1,6 +1,8 @@
 """Is there never a second active member, and does the one that is active stay so? On a Lan, as root."""
 import json
+import os
 import pathlib
+import signal
 import socket
 import subprocess
 import sys
@@ -131,15 +133,40 @@ class Holders(unittest.TestCase):
 
     def test_a_program_that_a_pause_would_not_reach_gets_sigterm(self):
         (self.here / "ssh").write_text("#!/bin/sh\ntrap 'echo TERM >said; exit' TERM\nwhile :; do sleep 0.02; done\n")
-        (self.here / "ssh").chmod(0o755)
+        (self.here / "start").write_text("#!/bin/sh\nexec ./ssh\n")
+        for script in ("ssh", "start"):
+            (self.here / script).chmod(0o755)
         file = self.here / "db.yaml"
         file.write_text(self.spec(replicas=1, exclusive=True, command=[str(self.here / "ssh")]))
         self.assertIn("fencing cannot be guaranteed", self.cluster.muster("apply", "-f", file).stderr)
+        self.cluster.remove("db")
+        self.cluster.apply(self.spec(replicas=1, exclusive=True, command=[str(self.here / "start")]))
         one, = self.wait(lambda: self.cluster.settled("db") and self.cluster.instances("db"), "it to run")
+        (self.here / "said").unlink(missing_ok=True)
         self.cut_off(one["node"])
         self.wait(lambda: not runs(one["pid"]), "it to end")
         self.assertEqual((self.here / "said").read_text(), "TERM\n")
         self.assertIn("it cannot be paused: it runs ssh", self.cluster.nodes[one["node"]].log.read_text())
+
+    def test_a_daemon_in_another_control_group_keeps_an_instance_from_being_paused(self):
+        (self.here / "start").write_text("#!/bin/sh\n(setsid sleep 1d & echo $! >daemon)\nexec sleep 1d\n")
+        self.cluster.apply(self.spec(replicas=1, exclusive=True, command=["sh", "start"]))
+        one, = self.wait(lambda: self.cluster.settled("db") and self.cluster.instances("db"), "it to run")
+        daemon = self.wait(lambda: int((self.here / "daemon").read_text() or 0), "the daemon")
+        self.addCleanup(os.kill, daemon, signal.SIGKILL)
+        unified = subprocess.check_output(["findmnt", "-fnt", "cgroup2", "-o", "TARGET"], text=True).strip()
+        own = pathlib.Path("/proc/self/cgroup").read_text().rpartition("0::")[2].strip()
+        pathlib.Path(f"{unified}{own}/cgroup.procs").write_text(str(daemon))
+        self.cluster.part(one["node"], ["n1", "n2", "n3"], True)
+        self.addCleanup(self.cluster.part, one["node"], ["n1", "n2", "n3"], False)
+        self.wait(lambda: not runs(one["pid"]), "it to end")
+        self.assertIn(f"its process {daemon} is outside", self.cluster.nodes[one["node"]].log.read_text())
+
+    def test_on_release_undoes_a_promotion_that_has_failed(self):
+        promote = ["sh", "-c", "echo promote $MUSTER_NODE >>hooks; test -e tried || { touch tried; exit 1; }"]
+        holder, standby = self.place(replicas=None, group={"standbys": 1, "promote": promote},
+                                     onRelease=["sh", "-c", "echo release $MUSTER_NODE >>hooks"])
+        self.assertEqual(self.hooks(), [f"promote {standby}", f"release {standby}", f"promote {holder}"])
 
     def test_on_release_runs_without_the_network_after_the_lease_was_lost(self):
         release = ("import os, socket\ntry: socket.socket(); said = 'online'\nexcept OSError: said = 'offline'\n"

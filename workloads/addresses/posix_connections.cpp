@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <span>
 #include <vector>
 
 #include <linux/inet_diag.h>
@@ -21,6 +22,8 @@ namespace {
 constexpr std::uint32_t kOpenStates = 1U << TCP_SYN_SENT | 1U << TCP_ESTABLISHED |
                                       1U << TCP_FIN_WAIT1 | 1U << TCP_FIN_WAIT2 |
                                       1U << TCP_CLOSE_WAIT;
+
+constexpr std::size_t kEndedAtOnce = 256;
 
 // A socket of IPv6 may speak IPv4, as those of Java do.
 IpAddress socket_ip(std::uint8_t family, const __be32 (&address)[4]) {
@@ -50,21 +53,27 @@ Result<std::size_t> end_tcp_connections(const std::function<bool(const TcpConnec
   std::size_t ended = 0;
   for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
     inet_diag_req_v2 ask{family, IPPROTO_TCP, 1U << (INET_DIAG_INFO - 1), 0, kOpenStates, {}};
-    std::vector<inet_diag_sockid> doomed;
+    std::vector<std::string> doomed;
     const auto each = [&](std::string_view message) {
-      if (is_doomed(connection_in(message)))
-        doomed.push_back(netlink_value<inet_diag_msg>(message).id);
+      if (!is_doomed(connection_in(message))) return;
+      inet_diag_req_v2 one = ask;
+      one.id = netlink_value<inet_diag_msg>(message).id;  // its cookie tells it from a later one
+      doomed.emplace_back(netlink_bytes(one));
     };
     int error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP,
                             std::string(netlink_bytes(ask)), each);
     if (error != 0) return netlink_failure("cannot list connections", error);
-    for (const inet_diag_sockid& id : doomed) {
-      ask.id = id;  // with its cookie: not another that has its ports by now
-      error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DESTROY, 0, std::string(netlink_bytes(ask)));
-      if (error == 0) ++ended;
-      if (error != 0 && error != ENOENT && error != ESTALE)
-        return netlink_failure("cannot end connections", error);
-      if (std::chrono::steady_clock::now() - began > patience)
+    for (std::span<const std::string> rest = doomed; !rest.empty();) {
+      // The answer to the first shows whether the kernel allows it at all.
+      const auto batch = rest.first(std::min(rest.size(), kEndedAtOnce));
+      error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DESTROY, 0, batch.front());
+      if (error == ENOENT || error == ESTALE) error = 0;
+      if (error == 0 && batch.size() > 1)
+        error = tell_netlink(NETLINK_SOCK_DIAG, SOCK_DESTROY, batch.subspan(1));
+      if (error != 0) return netlink_failure("cannot end connections", error);
+      ended += batch.size();
+      rest = rest.subspan(batch.size());
+      if (!rest.empty() && std::chrono::steady_clock::now() - began > patience)
         return fail(Code::Timeout,
                     "only " + std::to_string(ended) + " connections were ended in time");
     }
@@ -88,9 +97,14 @@ Result<Descriptor> begin_connecting(const IpAddress& ip, std::uint16_t port) {
   return connection;
 }
 
-bool is_answered(const Descriptor& connection) {
+bool take_answer(Descriptor& connection) {
   pollfd one{connection.get(), POLLOUT, 0};
-  return ::poll(&one, 1, 0) == 1;
+  if (!connection.good() || ::poll(&one, 1, 0) != 1) return false;
+  int error = 0;
+  socklen_t size = sizeof error;
+  const bool is_known = ::getsockopt(connection.get(), SOL_SOCKET, SO_ERROR, &error, &size) == 0;
+  connection.reset();
+  return !is_known || error == 0 || error == ECONNREFUSED || error == ECONNRESET;
 }
 
 }  // namespace muster::workloads

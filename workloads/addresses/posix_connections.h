@@ -30,7 +30,7 @@ struct TcpConnection {
 
 // Begins a connection, and does not wait for it.
 [[nodiscard]] Result<Descriptor> begin_connecting(const IpAddress& ip, std::uint16_t port);
-// A host has accepted or refused it.
-[[nodiscard]] bool is_answered(const Descriptor& connection);
+// A host has accepted or refused it. It is closed once it has any outcome.
+[[nodiscard]] bool take_answer(Descriptor& connection);
 
 }  // namespace muster::workloads

@@ -33,10 +33,7 @@ void DuplicateCheck::step(NeighbourVoice& voice, Instant now) {
 
 void DuplicateCheck::try_port(std::uint16_t port, Instant now) {
   if (rival_.empty()) return;
-  if (connection_.good() && workloads::is_answered(connection_)) {
-    contested_since_ = now;
-    connection_.reset();
-  }
+  if (take_answer(connection_)) contested_since_ = now;
   if (now < connect_at_) return;
   connect_at_ = now + kConnectEvery;
   Result<Descriptor> connection = begin_connecting(ip_, port);

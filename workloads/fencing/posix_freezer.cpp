@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
+#include <optional>
 #include <set>
 #include <system_error>
 
@@ -10,6 +11,7 @@
 
 #include "workloads/process/posix_control_groups.h"
 #include "workloads/process/posix_proc.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::workloads {
 namespace {
@@ -27,6 +29,36 @@ bool is_group_of(const GuardedCopy& copy, const std::string& name) {
   return name.starts_with("libpod-") && !name.starts_with("libpod-conmon-");
 }
 
+// What a started program passes on to its descendants, and to no other process; empty: nothing.
+std::string mark_of(std::int64_t pid) {
+  std::string leader;
+  std::string instance;
+  read_environment(pid, [&](std::string_view name, std::string_view value) {
+    if (name == kLeaderVariable) leader = value;
+    if (name == "MUSTER_INSTANCE_ID") instance = value;
+  });
+  return leader.empty() || instance.empty() ? "" : leader + "/" + instance;
+}
+
+// Descendants whose parent has ended, as a daemon's has. The kernel has given them a new one.
+std::vector<std::int64_t> orphans_of(const std::set<std::int64_t>& members) {
+  std::optional<ProcStat> first;
+  for (const std::int64_t pid : members) {
+    const std::optional<ProcStat> stat = read_stat(pid);
+    if (stat && (!first || stat->start_time < first->start_time)) first = stat;
+  }
+  const std::string mark = first ? mark_of(first->pid) : "";
+  if (mark.empty()) return {};
+  std::vector<std::int64_t> orphans = children_of({1, first->parent});
+  std::erase_if(orphans, [&](std::int64_t pid) {
+    // The environment of a process that waits for a disk may not be readable before that answers.
+    const std::optional<ProcStat> stat = read_stat(pid);
+    return members.contains(pid) || !stat || stat->start_time < first->start_time ||
+           stat->state == 'D' || mark_of(pid) != mark;
+  });
+  return orphans;
+}
+
 // For people; empty: a pause reaches all of its work.
 std::string what_escapes(const std::string& group) {
   const std::vector<std::int64_t> listed = control_group_members(group);
@@ -37,6 +69,7 @@ std::string what_escapes(const std::string& group) {
     if (escapes_pause(name)) return "it runs " + name;
   }
   std::vector<std::int64_t> outside = children_of(members);
+  for (const std::int64_t pid : orphans_of(members)) outside.push_back(pid);
   // One that was started as the group froze is in it.
   for (const std::int64_t pid : control_group_members(group)) std::erase(outside, pid);
   for (const std::int64_t pid : outside) {

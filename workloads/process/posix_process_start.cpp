@@ -29,6 +29,7 @@
 #include "workloads/process/posix_proc.h"
 #include "workloads/process/posix_processes.h"
 #include "workloads/process/posix_start_check.h"
+#include "workloads/process/posix_start_errors.h"
 #include "workloads/process/posix_user.h"
 
 namespace muster::workloads {
@@ -75,61 +76,6 @@ struct Plan {
   rlim_t descriptors_max = 0;
   Duration not_after{0};
 };
-
-std::string system_text(int error) {
-  return std::error_code(error, std::generic_category()).message();
-}
-
-Code code_of(int error) {
-  switch (error) {
-    case ENOENT:
-    case ENOTDIR: return Code::NotFound;
-    case EACCES:
-    case EPERM:
-    case EROFS:
-    case ELOOP: return Code::PermissionDenied;
-    case EAGAIN:
-    case ENOMEM:
-    case EMFILE:
-    case ENFILE:
-    case ENOSPC:
-    case EDQUOT: return Code::Exhausted;
-    case ENOEXEC:
-    case E2BIG:
-    case EISDIR: return Code::InvalidArgument;
-    default: return Code::Internal;
-  }
-}
-
-tl::unexpected<Error> start_error(const ProcessStart& start, Code code, const std::string& why) {
-  if (start.instance == 0) return fail(code, why);
-  return fail(code, "cannot start instance " + std::to_string(start.instance) + ": " + why);
-}
-
-tl::unexpected<Error> start_error(const ProcessStart& start, const std::string& what, int error) {
-  return start_error(start, code_of(error), what + ": " + system_text(error));
-}
-
-bool has_nul(const std::string& text) { return text.find('\0') != std::string::npos; }
-
-Status check(const ProcessStart& start) {
-  const auto bad = [&](const std::string& why) {
-    return start_error(start, Code::InvalidArgument, why);
-  };
-  if (start.command.empty() || start.command[0].empty()) return bad("its command is empty");
-  for (const std::string& word : start.command) {
-    if (has_nul(word)) return bad("its command holds a zero byte");
-  }
-  for (const auto& [name, value] : start.env) {
-    if (name.empty() || name.find('=') != std::string::npos || has_nul(name) || has_nul(value)) {
-      return bad("its environment variable \"" + name + "\" has no valid name or value");
-    }
-  }
-  if (has_nul(start.working_dir) || has_nul(start.output_path)) {
-    return bad("a path of it holds a zero byte");
-  }
-  return {};
-}
 
 constexpr std::size_t kIdDigits = 20;
 
@@ -428,7 +374,7 @@ std::vector<std::string> find_candidates(const ProcessStart& start) {
 }
 
 Result<Process> start_process(const ProcessStart& start) {
-  if (Status valid = check(start); !valid) return tl::unexpected(valid.error());
+  if (Status valid = check_words(start); !valid) return tl::unexpected(valid.error());
   const Result<User> identity = find_user(start.user);
   if (!identity) return start_error(start, identity.error().code, identity.error().text);
   if (Status allowed = may_run(start, *identity); !allowed) {

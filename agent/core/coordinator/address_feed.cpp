@@ -18,6 +18,7 @@ bool has_its_addresses(const Placement& copy) {
 
 rpc::AddressHolders AddressFeed::take_moves(const ClusterState& state, Instant now) {
   rpc::AddressHolders moves;
+  if (!own_.ip.empty()) holders_.try_emplace(own_.ip, Holder{own_.node, now});
   state.placements.changes_since(seen_, [&](const auto* /*was*/, const auto* is) {
     if (is == nullptr || !has_its_addresses(is->second)) return;
     const Placement& copy = is->second;
@@ -26,8 +27,8 @@ rpc::AddressHolders AddressFeed::take_moves(const ClusterState& state, Instant n
     for (const IpAddress& ip : floating_ips(failover::spec_of(record->second, copy.revision))) {
       Holder& holder = holders_[ip.text()];
       if (holder.node == copy.node) continue;
-      holder = {copy.node, now};
-      moves.items.push_back({ip.text(), copy.node});
+      holder = {copy.node, now, !holder.node.empty()};
+      moves.items.push_back({ip.text(), copy.node, Duration{0}, holder.has_moved});
     }
   });
   seen_ = state.placements;
@@ -44,7 +45,7 @@ void AddressFeed::push(const ClusterState& state, Instant now) {
   if (ungreeted.empty() || holders_.empty()) return;
   rpc::AddressHolders all;
   for (const auto& [ip, holder] : holders_)
-    all.items.push_back({ip, holder.node, now - holder.since});
+    all.items.push_back({ip, holder.node, now - holder.since, holder.has_moved});
   for (const StreamId stream : ungreeted) send(stream, all);
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "agent/core/coordinator/agent_sessions.h"
 
@@ -14,9 +15,9 @@ namespace muster::agent {
 
 class AddressFeed {
  public:
-  // Pre: the references outlive it.
-  AddressFeed(const AgentSessions& sessions, CoordinatorEffects& effects)
-      : sessions_(sessions), effects_(effects) {}
+  // Pre: the references outlive it. `own`: the coordinator's floating IP, if it has one.
+  AddressFeed(rpc::AddressHolder own, const AgentSessions& sessions, CoordinatorEffects& effects)
+      : own_(std::move(own)), sessions_(sessions), effects_(effects) {}
 
   void on_registered(StreamId stream) { ungreeted_.insert(stream); }
   void push(const ClusterState& state, Instant now);
@@ -25,10 +26,12 @@ class AddressFeed {
   struct Holder {
     NodeName node;
     Instant since{};
+    bool has_moved = false;
   };
   [[nodiscard]] rpc::AddressHolders take_moves(const ClusterState& state, Instant now);
   void send(StreamId stream, const rpc::AddressHolders& frame);
 
+  rpc::AddressHolder own_;
   const AgentSessions& sessions_;
   CoordinatorEffects& effects_;
   CowMap<InstanceId, Placement> seen_;

@@ -26,14 +26,14 @@ namespace muster::agent {
 class AgentUpdates {
  public:
   // Pre: the references outlive it.
-  AgentUpdates(const CoordinatorOptions& options, AgentSessions& sessions,
+  AgentUpdates(const CoordinatorOptions& options, const NodeName& self, AgentSessions& sessions,
                const failover::Sampling& sampling, CoordinatorEffects& effects)
       : sessions_(sessions),
         sampling_(sampling),
         effects_(effects),
         supplier_(options.sends_secrets ? &options.vault : nullptr),
         services_(sessions, effects),
-        addresses_(sessions, effects) {}
+        addresses_({options.own_ip, self}, sessions, effects) {}
 
   void on_registered(StreamId stream, const rpc::Register& registration);
   void on_admitting(StreamId stream);

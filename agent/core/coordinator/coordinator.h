@@ -142,7 +142,7 @@ class Coordinator {
   struct Term {
     Term(const CoordinatorOptions& options, const NodeName& self, AgentSessions& sessions,
          const Sightings& sightings, CoordinatorEffects& effects, Instant now)
-        : updates(options, sessions, sampling, effects),
+        : updates(options, self, sessions, sampling, effects),
           fitness(sessions, sightings),
           witnesses(options, self, sightings, sessions, effects),
           checks(options, sessions, effects),

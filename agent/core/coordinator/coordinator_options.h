@@ -48,6 +48,7 @@ struct CoordinatorOptions {
   Brakes brakes{};
   std::uint32_t decision_log_size = kDefaultDecisionLogSize;
   Duration own_lease = kLeaseUsual;  // of the coordinator's address
+  std::string own_ip{};              // the coordinator's floating IP; empty: it has none
   configuration::Vault vault{};
   bool sends_secrets = true;                // false: streams are plain, and others may listen
   configuration::ReadLayers read_layers{};  // none: no version of kAgentsSet is taken

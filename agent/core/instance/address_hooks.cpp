@@ -15,12 +15,14 @@ AddressHooks::AddressHooks(InstanceContext& context, const rpc::Assignment& assi
       hooks_(context, assignment, kAddressHookIds),
       environment_(std::move(environment)) {}
 
-void AddressHooks::follow(bool wanted, const failover::WorkloadLease& lease, Instant now) {
+void AddressHooks::follow(bool wanted, bool promoted, const failover::WorkloadLease& lease,
+                          Instant now) {
   if (now >= hooks_.deadline()) on_ended(hooks_.kill_overdue(), "it did not end in time", now);
+  if (!std::exchange(was_promoted_, promoted) && promoted) owes_release_ = true;
   if (!lease.held(now)) {
     // A pause ends only if nobody else has had the address.
     if (lease.paused() && acquired()) return hooks_.drop();
-    if (!is_idle()) run(Hook::LateRelease, now);
+    if (!is_idle() || owes_release_) run(Hook::LateRelease, now);
     return;
   }
   if (wanted && (is_idle() || (state_ == State::Failed && now >= retry_at_)))
@@ -30,12 +32,22 @@ void AddressHooks::follow(bool wanted, const failover::WorkloadLease& lease, Ins
     state_ = State::Acquired;
   }
   // Also after an onAcquire that failed: it may have done a part.
-  if (!wanted && !is_idle() && !releasing()) run(Hook::Release, now);
+  if (wanted || releasing() || (is_idle() && (promoted || !owes_release_))) return;
+  // After a takeover, a ReleaseNotice repairs the route. Here the other holder may be unknown.
+  const WorkloadSpec& spec = assignment_.spec;
+  const bool may_have_rival = spec.without_quorum == WithoutQuorum::Stay && !lease.is_proven(spec);
+  run(may_have_rival ? Hook::LateRelease : Hook::Release, now);
+}
+
+void AddressHooks::cancel_late_release() {
+  if (!is_late()) return;
+  hooks_.drop();
+  state_ = State::Idle;
 }
 
 void AddressHooks::run(Hook hook, Instant now) {
   hooks_.drop();
-  is_stale_ = false;
+  is_stale_ = owes_release_ = false;
   if (hook != Hook::Acquire) acquire_failure_.clear();
   if (command_of(assignment_.spec, hook).empty()) {
     state_ = hook == Hook::Acquire ? State::Acquired : State::Idle;

@@ -24,8 +24,10 @@ class AddressHooks {
   void adopt() { state_ = State::Acquired; }  // an earlier agent has run onAcquire
   // Another node may have run a hook since onAcquire began here. The address stays.
   void acquire_again() { is_stale_ = true; }
-  // `wanted`: the instance is to have the addresses now.
-  void follow(bool wanted, const failover::WorkloadLease& lease, Instant now);
+  void cancel_late_release();
+  // `wanted`: the instance is to have the addresses now. `promoted`: its `promote` has begun, and
+  // it has not stepped back. What that hook has set up is for onRelease to undo too.
+  void follow(bool wanted, bool promoted, const failover::WorkloadLease& lease, Instant now);
   [[nodiscard]] bool on(const HookEnded& event, Instant now);  // false: it is another hook
   [[nodiscard]] Instant deadline() const;
 
@@ -51,6 +53,8 @@ class AddressHooks {
   State state_ = State::Idle;
   Instant retry_at_{};  // of State::Failed
   bool is_stale_ = false;
+  bool was_promoted_ = false;
+  bool owes_release_ = false;  // although onAcquire has not begun
   bool released_late_ = false;
   std::string acquire_failure_;
   std::string release_failure_;

@@ -47,6 +47,8 @@ class Instance {
   void stop(Instant now);
   // It had its floating IPs under an earlier agent, and its process has ended since.
   void owe_release();
+  void cancel_late_release();  // it would undo what an instance on this node is about to do
+  [[nodiscard]] bool has_lease(Instant now) const { return lease_ && lease_->term().held(now); }
   // Takes what may change of its assignment.
   void reassign(const rpc::Assignment& assignment, Instant now);
   // Does what its lease asks for now. Before and after everything else that it is told.

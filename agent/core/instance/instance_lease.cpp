@@ -88,7 +88,9 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   // onAcquire would take the route from a holder that is well.
   const bool probes_first = needs.address && has_hook && !is_proven && hooks_.is_idle() &&
                             !lease_.is_address(AddressChanged::State::Free);
-  hooks_.follow(needs.address && !probes_first, lease_, now);
+  const bool runs_promote =
+      promoted && assignment_.spec.group && !assignment_.spec.group->promote.empty();
+  hooks_.follow(needs.address && !probes_first, runs_promote, lease_, now);
   const std::ptrdiff_t after_hooks = std::ssize(effects);
   needs.hook = hooks_.running();
   if (needs.hook) needs.pause = Duration{0};

@@ -25,6 +25,7 @@ class InstanceLease {
   // Its instance was active, or ran as an exclusive one, under an earlier agent.
   void adopt(const std::optional<failover::ResumedGuard>& guard);
   void owe_release() { hooks_.adopt(); }  // it had its addresses before this node restarted
+  void cancel_late_release() { hooks_.cancel_late_release(); }
   void on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void on_assignment(const rpc::Assignment& assignment);  // from a coordinator
   void on(const gossip::LeaseMessage& message, bool promoted, Instant now);

@@ -89,6 +89,10 @@ void Instance::owe_release() {
   if (lease_) lease_->owe_release();
 }
 
+void Instance::cancel_late_release() {
+  if (lease_) lease_->cancel_late_release();
+}
+
 void Instance::doubt_lease(Instant now) {
   if (lease_) lease_->term().doubt(now);
 }

@@ -67,6 +67,10 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
     if (found != instances_.end()) {
       found->second.heed_lease(now);
       found->second.reassign(item, now);
+      const Phase phase = found->second.status().phase;
+      wanted_again_.erase(item.instance);
+      if (item.wanted == Wanted::Run && (phase == Phase::Stopping || phase == Phase::Stopped))
+        wanted_again_.emplace(item.instance, item);
       if (item.wanted == Wanted::Stop) found->second.stop(now);
       if (item.wanted == Wanted::Stop && found->second.over()) {
         effects_.emplace_back(StatusChanged{found->second.status(), found->second.spec().name});
@@ -102,7 +106,7 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
     if (!listed_.contains(id)) instance.stop(now);
     changed(instance, now);
   }
-  sweep();
+  sweep(now);
 }
 
 void Supervisor::begin(configuration::Stock stock, const discovery::Naming& naming, Instant now) {
@@ -130,22 +134,30 @@ void Supervisor::tell_stock(WallTime at, Instant now) {
   }
 }
 
-void Supervisor::sweep() {
+void Supervisor::sweep(Instant now) {
   if (!heard_) return;
   for (auto it = instances_.begin(); it != instances_.end();) {
-    if (listed_.contains(it->first) || !it->second.finished()) {
+    const InstanceId id = it->first;
+    const bool is_listed = listed_.contains(id);
+    if (!it->second.finished() || (is_listed && !wanted_again_.contains(id))) {
       ++it;
       continue;
     }
-    effects_.emplace_back(ForgetStored{it->first});
-    const auto due = due_of_.extract(it->first);
-    due_.erase({due.mapped(), it->first});
+    const auto due = due_of_.extract(id);
+    due_.erase({due.mapped(), id});
     it = instances_.erase(it);
+    const auto again = wanted_again_.extract(id);
+    if (is_listed) {
+      changed(instances_.try_emplace(id, context_, again.mapped(), 0U, now).first->second, now);
+    } else {
+      effects_.emplace_back(ForgetStored{id});
+    }
   }
 }
 
 Instant Supervisor::stop_all(Instant now) {
   Duration slowest{};
+  wanted_again_.clear();
   start_alone_at_ = kNever;
   for (auto& [id, instance] : instances_) {
     instance.stop(now);
@@ -175,7 +187,7 @@ void Supervisor::tell(const Event& event, Instant now, More... more) {
   found->second.heed_lease(now);
   found->second.on(event, more..., now);
   changed(found->second, now);
-  if (found->second.over()) sweep();
+  if (found->second.over()) sweep(now);
 }
 
 void Supervisor::on(const InstanceSaved& event, Instant now) { tell(event, now); }
@@ -241,7 +253,15 @@ void Supervisor::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Insta
   const auto found = instances_.find(answer.instance);
   if (found == instances_.end()) return;
   found->second.heed_lease(now);
+  const bool had_lease = found->second.has_lease(now);
   found->second.on_lease(answer, sent_at, now);
+  if (!had_lease && found->second.has_lease(now)) {
+    for (auto& [id, other] : instances_) {
+      if (other.spec().name != found->second.spec().name) continue;
+      other.cancel_late_release();
+      if (id != found->first) changed(other, now);
+    }
+  }
   changed(found->second, now);
 }
 

@@ -86,7 +86,7 @@ class Supervisor {
   void tell(const Event& event, Instant now, More... more);
   void tell_stock(WallTime at, Instant now);
   void start_alone(Instant now);
-  void sweep();  // drops what is over and no longer asked for
+  void sweep(Instant now);  // drops what is over and no longer asked for, or starts it again
   // A deadline passed long ago: this agent was stalled.
   [[nodiscard]] bool late(Instant now) const;
 
@@ -101,6 +101,8 @@ class Supervisor {
   std::uint64_t epoch_ = 0;                                     // of the newest coordinator heard
   bool heard_ = false;                                          // listed_ means something
   std::set<InstanceId> listed_;                                 // by the coordinator, last
+  // Stopped here, but wanted by a cluster that was restored from before that.
+  std::map<InstanceId, rpc::Assignment> wanted_again_;
 };
 
 }  // namespace muster::agent

@@ -75,6 +75,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
       conditions_.watch_always(options_.master.own_interface, own_lease);
       const auto prefix = parse_prefix(options_.coordinator_address->ip);
       if (prefix) options_.master.own_address = prefix->ip;
+      if (prefix) options_.master.coordinator.own_ip = prefix->ip.text();
     }
     master_ = std::make_unique<Master>(
         options_.master, options_.info, hello_of(options_, cluster_id_),

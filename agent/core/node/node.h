@@ -212,6 +212,7 @@ class Node {
   void on(const PartChanged& event, Instant now);
   void on_services(const ServiceUpdate& news, Instant now);
   void on_address_holders(const rpc::AddressHolders& holders);
+  void note_takeover(const InstanceStatus& status);
   void heed_in_services(const health::MemberChanged& change, Instant now);
   void join_masters(Instant now);  // in gossip: those that were last known
 

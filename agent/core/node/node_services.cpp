@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/core/node/node.h"
+#include "base/model/floating_ip.h"
 
 namespace muster::agent {
 
@@ -17,7 +18,22 @@ void Node::on_address_holders(const rpc::AddressHolders& holders) {
     const std::optional<IpAddress> ip = parse_ip(holder.ip);
     if (!ip) continue;
     const NodeName before = std::exchange(address_holders_[*ip], holder.node);
-    if (!before.empty() && before != holder.node) emit(EndConnections{*ip, holder.held_for});
+    if (before != holder.node && (holder.has_moved || !before.empty()))
+      emit(EndConnections{*ip, holder.held_for});
+  }
+}
+
+// No coordinator tells of a takeover.
+void Node::note_takeover(const InstanceStatus& status) {
+  const auto instance = supervisor_.instances().find(status.instance);
+  if (instance == supervisor_.instances().end()) return;
+  const WorkloadSpec& spec = instance->second.spec();
+  if (spec.without_quorum != WithoutQuorum::Takeover) return;
+  const NodeName& self = options_.info.name;
+  for (const IpAddress& ip : floating_ips(spec)) {
+    if (status.took_over) on_address_holders({{{ip.text(), self, Duration{0}, true}}});
+    const bool has_lost_it = !status.took_over && status.standing == Standing::Standby;
+    if (has_lost_it && address_holders_[ip] == self) address_holders_.erase(ip);
   }
 }
 

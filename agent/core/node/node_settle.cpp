@@ -282,6 +282,7 @@ bool Node::drain_supervisor(Instant now) {
               [&](StatusChanged& changed) {
                 reports_[changed.status.instance] = changed.status;
                 if (!changed.quiet) emit(notice_of(changed));
+                note_takeover(changed.status);
               },
               [&](TellPeer& order) { tell_peer(std::move(order)); },
               [&](FilesTold& told) { tell_files(told, now); },

@@ -50,7 +50,7 @@ class AsioAddresses::Impl {
   // A former holder's kernel has let go by then: who still answers is no holder, or means to stay.
   static constexpr Ms kAnswerDelays{2000};
   static constexpr Ms kProbeQuicklyFor{5000};
-  static constexpr Ms kResetsWithin{100};  // the control thread waits for them
+  static constexpr Ms kResetsWithin{200};  // the control thread waits for them
   static constexpr Ms kLookEvery{1000};
   static constexpr Ms kLinkLookEvery{100};  // while it is down
   static constexpr Ms kImpossibleFor{2000};

@@ -121,8 +121,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     what.working_dir = order.spec.working_dir;
     what.output_path = log_of(order.instance);
     what.seclusion = seclusion_for(around_, order.env);
-    if (order.spec.group || !order.spec.on_acquire.empty())
-      what.seclusion.sharing = workloads::MountSharing::Inward;
+    what.seclusion.sharing = workloads::MountSharing::Inward;
     what.as_root = around_.as_root;
     if (order.not_after != kNever) {
       what.not_after = std::max(order.not_after.time_since_epoch(), Duration{1});

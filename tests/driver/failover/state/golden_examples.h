@@ -311,7 +311,7 @@ class Examples {
     now(SetPromisers{kEdgeInstance, kEdgeToken,
                      Promisers{9,
                                {{1, "n1", State::Added},
-                                {2, "n2", State::Asked},
+                                {2, "n2", State::Asked, {"10.0.0.2", 7946}},
                                 {3, "n3", State::Leaving},
                                 {4, "n4", State::Withheld}},
                                {"10.0.9.1"}}});

@@ -134,5 +134,30 @@ TEST_F(PromisersTest, AfterARestoreEveryMemberMayBeActiveAndHasANewToken) {
   }
 }
 
+TEST_F(PromisersTest, AfterARestoreOnlyAStandbyThatHasGoneOnRunningCounts) {
+  state = found_anew(state, {"n3", 1, {"10.0.0.3", 7947}, {}, "a snapshot"});
+  ASSERT_TRUE(put(NodeFailed{"n1", "silent"}));
+  EXPECT_EQ(fence_for(2), Fence::None);
+  state.placements[2].status.follows = 3;
+  EXPECT_EQ(fence_for(2), Fence::Successor);
+}
+
+TEST_F(PromisersTest, AnotherMachineWithTheStandbysNameProvesNothing) {
+  lose_both();
+  ASSERT_TRUE(put(ForgetInstance{2, "its node is back and does not run it"}));
+  state.nodes["n2"].info.gossip = {"10.9.9.9", 7946};
+  gone = {2};
+  update();
+  EXPECT_EQ(fence_for(3), Fence::None);
+}
+
+TEST_F(PromisersTest, AStandbyThatWasForgottenBeforeTheUpgradeProvesNothing) {
+  state.placements[1].promisers = {};
+  ASSERT_TRUE(put(ForgetInstance{2, "its node left"}));
+  lose_both();
+  EXPECT_TRUE(may_stay_active(state, holder()));
+  EXPECT_EQ(fence_for(3), Fence::None);
+}
+
 }  // namespace
 }  // namespace muster::failover

@@ -128,5 +128,53 @@ TEST_F(SupervisorPauses, OnAcquireComesBeforeAllAddressesAndOnReleaseBeforeTheLe
   EXPECT_TRUE(supervisor->idle());
 }
 
+TEST_F(SupervisorPauses, ACommandThatStartsWorkElsewhereGetsSigterm) {
+  const auto is_paused = [&](const char* script) {
+    rpc::Assignment item = exclusive();
+    item.spec.command = {"sh", "-c", script};
+    paused(item);
+    return only<SignalProcess>().empty();
+  };
+  for (const char* script : {"cd /; A=1 exec /usr/bin/podman run -d db", "flock -n /run/db ssh db"})
+    EXPECT_FALSE(is_paused(script)) << script;
+  for (const char* script : {"exec db --keys /etc/ssh", "echo sudo && db"})
+    EXPECT_TRUE(is_paused(script)) << script;
+}
+
+TEST_F(SupervisorPauses, ALateOnReleaseEndsWhenAnotherInstanceOnTheNodeGetsTheLease) {
+  rpc::Assignment former = exclusive();
+  former.spec.floating_address = {"10.0.0.50/24", "eth0"};
+  former.spec.on_release = {"unmount"};
+  rpc::Assignment next = former;
+  next.instance = 2;
+  begin({RecoveredInstance{{former, 100, 5, 0}}});
+  assign({next});
+  const RunHook late = only<RunHook>().at(0);
+  ASSERT_EQ(late.hook, Hook::LateRelease);
+  saved(2);
+  answer({2, "", false, kToken});
+  EXPECT_EQ(only<EndHook>().at(0).id, late.id);
+}
+
+TEST_F(SupervisorPauses, WhatWasStoppedStartsAgainWhenARestoredClusterWantsIt) {
+  running(run(1));
+  const std::int64_t pid = status().pid;
+  assign({run(1, Wanted::Stop)});
+  assign({run(1)}, 2);
+  exited(pid);
+  saved(1);
+  EXPECT_EQ(only<StartProcess>().size(), 1U);
+}
+
+TEST(ReleaseNotice, RepetitionsOfTwoSendersAreNoNews) {
+  failover::ReleaseNotice notice(1);
+  for (const bool is_first : {true, false}) {
+    for (const InstanceId from : {2U, 3U}) {
+      const auto sent_at = static_cast<std::int64_t>(from);
+      EXPECT_EQ(notice.is_news({gossip::LeaseMessageKind::GaveUp, from, 1, 0, sent_at}), is_first);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace muster::agent

@@ -151,7 +151,7 @@ class Holders(unittest.TestCase):
     def test_a_daemon_in_another_control_group_keeps_an_instance_from_being_paused(self):
         (self.here / "start").write_text("#!/bin/sh\n(setsid sleep 1d & echo $! >daemon)\nexec sleep 1d\n")
         self.cluster.apply(self.spec(replicas=1, exclusive=True, command=["sh", "start"]))
-        one, = self.wait(lambda: self.cluster.settled("db") and self.cluster.instances("db"), "it to run")
+        one, = self.wait(lambda: [one for one in self.cluster.instances("db") if one["pid"]], "it to run")
         daemon = self.wait(lambda: int((self.here / "daemon").read_text() or 0), "the daemon")
         self.addCleanup(os.kill, daemon, signal.SIGKILL)
         unified = subprocess.check_output(["findmnt", "-fnt", "cgroup2", "-o", "TARGET"], text=True).strip()
@@ -180,23 +180,31 @@ class Holders(unittest.TestCase):
         self.cluster.remove("db")
         self.assertEqual(self.hooks(), [f"offline 1 {holder}", f"online None {standby}"])
 
+    def idle_client_on(self, name):
+        waits = f"import socket; s = socket.create_connection(('{ADDRESS}', 8080)); print(flush=True); s.recv(1)"
+        client = self.enterContext(subprocess.Popen([*self.cluster.hosts[name].inside, sys.executable, "-ISc", waits],
+                                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(client.kill)
+        client.stdout.readline()
+        return client
+
+    def assert_aborted(self, client):
+        self.assertIn("ConnectionAbortedError", client.communicate(timeout=20 * harness.SCALE)[1])
+
     def test_clients_are_reset_when_the_address_moves(self):
         holder, standby = self.place(command=SILENT, port=8080, readiness={"tcpSocket": {}})
         with socket.create_connection((ADDRESS, 8080), 10 * harness.SCALE) as outside:
             self.cluster.muster("group", "switch", "db", standby, check=True)
             self.assertRaises(ConnectionResetError, outside.recv, 1)
         self.wait(lambda: self.holders() == [standby], "the switchover")
-        waits = f"import socket; s = socket.create_connection(('{ADDRESS}', 8080)); print(flush=True); s.recv(1)"
-        with subprocess.Popen([*self.cluster.hosts["n3"].inside, sys.executable, "-ISc", waits],
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as on_node:
-            self.addCleanup(on_node.kill)
-            on_node.stdout.readline()
-            self.cluster.silence(standby)
-            self.addCleanup(self.cluster.end_silence, standby)
-            try:
-                self.assertIn("ConnectionAbortedError", on_node.communicate(timeout=20 * harness.SCALE)[1])
-            finally:
-                on_node.kill()
+        spare, = set(WORKERS) - {holder, standby}
+        clients = [self.idle_client_on(name) for name in ("n3", spare)]
+        self.cluster.kill_agent(spare)
+        self.cluster.silence(standby)
+        self.addCleanup(self.cluster.end_silence, standby)
+        self.assert_aborted(clients[0])
+        self.cluster.start(spare)  # this agent has never known the former holder
+        self.assert_aborted(clients[1])
         self.assertEqual(self.holders(), [holder])
 
     def mounted_on(self, directory):

@@ -24,7 +24,7 @@ bool is_older(const ClusterState& state, const NodeName& name, std::uint32_t ver
 
 bool is_in_reach(const ClusterState& state, const NodeName& name) {
   const auto node = state.nodes.find(name);
-  return node != state.nodes.end() && node->second.state == NodeState::Alive &&
+  return node != state.nodes.end() && node->second.state != NodeState::Failed &&
          !node->second.cut_off;
 }
 

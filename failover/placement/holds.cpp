@@ -75,7 +75,11 @@ std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const
 // The cut that has kept `node` away may have kept the holder away too.
 bool PlacementHolds::has_only_just_reported(const NodeName& node, Duration wait) {
   const auto& registered_at = draft_.circumstances().registered_at;
-  const WallTime until = registered_at ? registered_at(node) + in_ms(wait) : WallTime{};
+  if (!registered_at) return false;
+  const auto record = draft_.state().nodes.find(node);
+  const bool has_left =
+      record != draft_.state().nodes.end() && record->second.state == NodeState::Left;
+  const WallTime until = (has_left ? record->second.since : registered_at(node)) + in_ms(wait);
   if (until <= draft_.now()) return false;
   draft_.look_again(until);
   return true;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/model/instance_index.h"
 #include "failover/leases/lease.h"
 #include "failover/placement/instances.h"
 #include "failover/state/revisions.h"
@@ -37,8 +38,14 @@ std::vector<std::string> EndChecker::on_state(const ClusterState& state, const W
     if (setbacks.empty() || setbacks == state_.workloads.at(copy.workload).setbacks) return;
     // The decision may have been on its way through the log for long.
     const Instant decided = now - (clock.wall - setbacks.back().at);
+    Instant passed_on{};  // it has given back what it was granted before another instance
+    for (const Placement* other : placements_of(state, copy.workload)) {
+      const auto& grants = granted_[other->instance];
+      if (other->instance != copy.instance && !grants.empty())
+        passed_on = std::max(passed_on, grants.rbegin()->first);
+    }
     const bool good = std::ranges::any_of(granted_[copy.instance], [&](const auto& grant) {
-      return grant.first < decided - std::chrono::milliseconds(2) &&
+      return grant.first > passed_on && grant.first < decided - std::chrono::milliseconds(2) &&
              grant.second > decided - copy.lease * 3 / 4;
     });
     if (decided <= now && good)

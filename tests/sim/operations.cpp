@@ -111,7 +111,8 @@ bool Operations::settle() {
 
 bool Operations::play_episode() {
   operator_.save_snapshot();
-  if (begins_again(pair_.operation) && rng_.chance(70) && !make_history()) return false;
+  const bool has_history = begins_again(pair_.operation) && rng_.chance(70);
+  if (has_history && !make_history()) return false;
   if (!find_roles()) return true;
   const LinkQuality calm = world_.network().quality();
   if (lossy_) {
@@ -122,6 +123,8 @@ bool Operations::play_episode() {
   } else {
     checker_.watch(spec_, *holder_);
   }
+  // The snapshot does not have the exclusive instance that runs now.
+  if (has_history && spec_.exclusive && pair_.operation == Operation::Restore) checker_.excuse();
   if (bring_about()) {
     reached_.push_back(doing());
     give_command();
@@ -176,6 +179,7 @@ bool Operations::bring_about() {
       world_.run_for(rng_.below(1500ms));
       return true;
     case Situation::NoQuorum:
+      if (spec_.exclusive) checker_.excuse();
       world_.power_off("n2");
       world_.power_off(rng_.chance(50) ? "n1" : "n3");
       world_.run_for(lease + rng_.below(2s));
@@ -210,7 +214,10 @@ void Operations::give_command() {
     const auto is_member = [&](const NodeName& name) { return members_.contains(name); };
     node = *std::ranges::find_if_not(world_.names().rbegin(), world_.names().rend(), is_member);
   }
-  if (moves_holder(pair_)) checker_.excuse();
+  // A bystander may have got a replacement, which a switchover can choose.
+  const bool has_standby =
+      pair_.operation == Operation::Switch && !world_.processes_on(node).empty();
+  if (moves_holder(pair_) || has_standby) checker_.excuse();
   operator_.carry_out(pair_.operation, node);
 }
 

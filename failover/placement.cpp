@@ -42,6 +42,7 @@ class PlanningRound {
   [[nodiscard]] std::string activate(const WorkloadRecord& record);
   [[nodiscard]] std::string why_not_activated(const WorkloadRecord& record, const Activate& wanted);
   [[nodiscard]] bool is_holder_away(const WorkloadRecord& record);
+  [[nodiscard]] bool may_be_active_elsewhere(const WorkloadRecord& record, const Placement& copy);
   void update_promisers(const WorkloadRecord& record);
 
   PlanDraft& draft_;
@@ -160,10 +161,14 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
 bool PlanningRound::is_holder_away(const WorkloadRecord& record) {
   if (!has_active(record.spec) || record.replicas() == 0) return false;
   const Placements& copies = draft_.occupancy().copies_of(record.spec.name);
-  return std::ranges::any_of(copies, [&](const Placement* one) {
-    return one->active && one->wanted == Wanted::Run && may_stay_active(draft_.state(), *one) &&
-           is_out_of_reach(draft_.state(), *one);
-  });
+  return std::ranges::any_of(
+      copies, [&](const Placement* one) { return may_be_active_elsewhere(record, *one); });
+}
+
+// It is the chosen one, or was for all that is known, and the masters do not hear it.
+bool PlanningRound::may_be_active_elsewhere(const WorkloadRecord& record, const Placement& copy) {
+  return (copy.active || record.holder_unknown) && copy.wanted == Wanted::Run &&
+         may_stay_active(draft_.state(), copy) && is_out_of_reach(draft_.state(), copy);
 }
 
 PlanningRound::Turn PlanningRound::turn_of(const WorkloadRecord& record) const {
@@ -225,13 +230,16 @@ std::string PlanningRound::why_not_activated(const WorkloadRecord& record, const
   const Placements& copies = draft_.occupancy().copies_of(record.spec.name);
   const Placement& next = **std::ranges::find(copies, wanted.instance, &Placement::instance);
   const auto holder = std::ranges::find_if(copies, &Placement::active);
-  if (holder == copies.end()) return holds_.why_holder_is_awaited(record, next);
-  if (!wanted.forced) return "";
-  std::string why = holds_.why_no_failover(record, **holder, next.node);
-  if (why.empty()) why = holds_.why_not_succeeded(**holder, next.node);
-  if (!why.empty() || !may_stay_active(draft_.state(), **holder)) return why;
-  const HolderFence fence = fence_of(draft_.state(), **holder, next, copies);
-  return fence.node.empty() ? "" : holds_.why_not_succeeded(**holder, fence.node);
+  if (holder != copies.end() && !wanted.forced) return "";
+  std::string why = holder == copies.end() ? holds_.why_holder_is_awaited(record, next)
+                                           : holds_.why_no_failover(record, **holder, next.node);
+  if (why.empty() && holder != copies.end()) why = holds_.why_not_succeeded(**holder, next.node);
+  for (const Placement* one : copies) {
+    if (!why.empty() || !may_be_active_elsewhere(record, *one)) continue;
+    const HolderFence fence = fence_of(draft_.state(), *one, next, copies);
+    if (!fence.node.empty()) why = holds_.why_not_succeeded(*one, fence.node);
+  }
+  return why;
 }
 
 void PlanningRound::update_promisers(const WorkloadRecord& record) {

@@ -20,6 +20,18 @@ bool is_drained(const ClusterState& state, const NodeName& node) {
   });
 }
 
+// A holder that needed a promise from this node has one lease to report, counted from the node's
+// record.
+WallTime needed_until(const ClusterState& state, const NodeName& name, const NodeRecord& node) {
+  WallTime until{};
+  for (const auto& [id, holder] : state.placements) {
+    if (!holder.active || !holder.promisers || !is_out_of_reach(state, holder)) continue;
+    if (std::ranges::count(holder.promisers->members, name, &Promiser::node) != 0)
+      until = std::max(until, node.since + std::chrono::ceil<WallTime::duration>(holder.lease));
+  }
+  return until;
+}
+
 }  // namespace
 
 Removals removals(const ClusterState& state, WallTime at) {
@@ -31,9 +43,12 @@ Removals removals(const ClusterState& state, WallTime at) {
     if (!gone && (at >= node.drain_by || is_drained(state, name))) out.dismissed.insert(name);
     if ((gone || at >= overdue) && state.certificates.contains(name))
       out.commands.emplace_back(RevokeNode{name});
-    if (gone && !has_possible_holder(state, name)) out.commands.emplace_back(ForgetNode{name});
-    const WallTime next = at < node.drain_by ? node.drain_by : overdue;
-    if (!gone && next > at && (out.again == WallTime{} || next < out.again)) out.again = next;
+    const bool has_left = node.state == NodeState::Left && node.since <= at;
+    const WallTime needed = has_left ? needed_until(state, name, node) : WallTime{};
+    if (gone && at >= needed && !has_possible_holder(state, name))
+      out.commands.emplace_back(ForgetNode{name});
+    const WallTime next = gone ? needed : at < node.drain_by ? node.drain_by : overdue;
+    if (next > at && (out.again == WallTime{} || next < out.again)) out.again = next;
   }
   return out;
 }

@@ -130,6 +130,12 @@ add_test(NAME sim.leases.thaw_unconfirmed COMMAND muster-sim --mode leases --see
                                                   --thaw-unconfirmed --until-violation)
 # Twice as many seeds as there are pairs of a command and a situation.
 add_test(NAME sim.operations COMMAND muster-sim --mode operations --seeds 1..480)
+# Rare orders of events: a standby that is back on its old stream (3508), that is removed (3477) or that returns after a
+# recovery (6306), a node that is forgotten while its stream lives (3657), and a stop amid an unproven promotion (3878).
+foreach(seed 3477 3508 3657 3878 6306)
+  add_test(NAME sim.operations.${seed} COMMAND muster-sim --mode operations --seed ${seed})
+  set_tests_properties(sim.operations.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
+endforeach()
 add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
 add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
 add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)

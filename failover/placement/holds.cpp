@@ -76,10 +76,14 @@ std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const
 bool PlacementHolds::has_only_just_reported(const NodeName& node, Duration wait) {
   const auto& registered_at = draft_.circumstances().registered_at;
   if (!registered_at) return false;
-  const auto record = draft_.state().nodes.find(node);
-  const bool has_left =
-      record != draft_.state().nodes.end() && record->second.state == NodeState::Left;
-  const WallTime until = (has_left ? record->second.since : registered_at(node)) + in_ms(wait);
+  WallTime reported = registered_at(node);
+  // It may be back on the stream that it had, or have left since.
+  if (const auto record = draft_.state().nodes.find(node); record != draft_.state().nodes.end()) {
+    const WallTime since = record->second.since;
+    if (record->second.state == NodeState::Left) reported = {};
+    if (since <= draft_.now()) reported = std::max(reported, since);
+  }
+  const WallTime until = reported + in_ms(wait);
   if (until <= draft_.now()) return false;
   draft_.look_again(until);
   return true;

@@ -193,8 +193,9 @@ void Applying::on_promoted(InstanceId instance, std::uint64_t token) {
   const auto record = state.workloads.find(successor.workload);
   const bool is_new = state.version >= kPromisersSince;
   if (is_new && (!successor.active || successor.status.paused)) return;
-  const bool may_lack_proof = is_new && record != state.workloads.end() &&
-                              only_shares_address(spec_of(record->second, successor.revision));
+  const bool may_lack_proof =
+      is_new && (record == state.workloads.end() || successor.wanted == Wanted::Stop ||
+                 only_shares_address(spec_of(record->second, successor.revision)));
   const auto is_fenced = [&](const Placement& holder) {
     return holder.promisers && std::ranges::any_of(holder.promisers->members, [&](const auto& one) {
              return one.state == Promiser::State::Withheld ||

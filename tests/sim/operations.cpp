@@ -120,7 +120,7 @@ bool Operations::play_episode() {
     bad.loss_percent = bad.duplicate_percent = bad.spike_percent = 3;
     bad.spike = 400ms;
     world_.network().set_quality(bad);
-  } else {
+  } else if (is_holder_wanted()) {
     checker_.watch(spec_, *holder_);
   }
   // The snapshot does not have the exclusive instance that runs now.
@@ -158,6 +158,14 @@ bool Operations::find_roles() {
     if (one->node != holder_->node) standby_ = one->node;
   }
   return !standby_.empty() || !needs_standby(pair_);
+}
+
+// An earlier command may have told it to end, and it takes its time.
+bool Operations::is_holder_wanted() const {
+  const auto state = world_.state();
+  const auto record = state->placements.find(holder_->process.instance);
+  return record != state->placements.end() && record->second.leased() &&
+         record->second.wanted == Wanted::Run;
 }
 
 bool Operations::is_holder_acting() const {

@@ -36,6 +36,7 @@ class Operations {
   [[nodiscard]] bool make_history();
   [[nodiscard]] bool find_roles();
   [[nodiscard]] bool bring_about();  // false: the situation did not arise
+  [[nodiscard]] bool is_holder_wanted() const;
   [[nodiscard]] bool is_holder_acting() const;
   void give_command();
   void add_fault();

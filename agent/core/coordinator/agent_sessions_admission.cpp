@@ -12,8 +12,9 @@ void AgentSessions::note_admissible(const CommandBatch& batch) {
   // apply() reads the size of a node's services.range, and an older master would not store it.
   const bool stores = std::max(batch.written_for(), state.version) >= kLimitsSince;
   if (std::exchange(stores_service_ips_, stores) != stores) admitted_nodes_ = {};
-  state.nodes.changes_since(admitted_nodes_, [&](const auto* /*was*/, const auto* is) {
-    if (const StreamId stream = is == nullptr ? 0 : stream_of(is->first)) to_admit_.insert(stream);
+  state.nodes.changes_since(admitted_nodes_, [&](const auto* was, const auto* is) {
+    if (const StreamId stream = stream_of((is == nullptr ? was : is)->first))
+      to_admit_.insert(stream);
   });
   admitted_nodes_ = state.nodes;
 }
@@ -24,8 +25,10 @@ AgentSessions::Admission AgentSessions::admission_of(const AgentSession& agent,
   if (!agent.registered) return Admission::Done;
   const auto found = state.nodes.find(agent.node);
   const NodeRecord* record = found == state.nodes.end() ? nullptr : &found->second;
-  // A node that was failed while its stream lived on is taken in again, with what it runs now.
-  const bool down = record != nullptr && record->state != NodeState::Alive;
+  // A node that was failed or forgotten while its stream lived on is taken in again, with what it
+  // runs now.
+  const bool down =
+      record == nullptr ? agent.admitted && !agent.dismissed : record->state != NodeState::Alive;
   // The last master was upgraded since it was admitted.
   const bool outdated =
       record != nullptr && !record->parting && record->info.service_ips < service_ips;

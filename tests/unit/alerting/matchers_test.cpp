@@ -87,7 +87,7 @@ TEST(Matchers, AlertmanagersAreReadAndWrittenAsItDoes) {
 TEST(Matchers, AnAlertThatThereIsNotIsDoubted) {
   for (const char* text : {"NodeDown", "alertname=Node*", "alertname=~\"Node\"", "alertname~x*"}) {
     EXPECT_NE(
-        doubt_of(read(text).value(), kRegex).find("there are BrakeEngaged ConfigurationReverted"),
+        doubt_of(read(text).value(), kRegex).find("there are AddressConflict BrakeEngaged"),
         std::string::npos)
         << text;
   }

@@ -294,7 +294,7 @@ TEST_F(RulesTest, ACopyThatMovesIsOneAlertUntilItHasSettledOrIsGivenUp) {
 TEST_F(RulesTest, EveryAlertAndLabelIsAmongThoseThatAreListed) {
   state.nodes["n1"].state = NodeState::Failed;
   state.nodes["n1"].info.zone = "a";
-  place(1, "web", Phase::Refused, kNow);
+  place(1, "web", Phase::Refused, kNow).status.address_conflict = "another host answers";
   state.unplaceable["db"] = {"n1: full"};
   state.workloads["mail"].spec.name = "mail";
   state.workloads["mail"].spec.restart.attempts = 3;

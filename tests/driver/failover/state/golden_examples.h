@@ -304,10 +304,10 @@ class Examples {
 
   void promisers() {
     using State = Promiser::State;
-    constexpr InstanceId kEdgeInstance = 19;
-    constexpr std::uint64_t kEdgeToken = 25;
+    constexpr InstanceId kEdgeInstance = 18;
+    constexpr std::uint64_t kEdgeToken = 24;
     const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kPromisersSince); };
-    now(PlaceInstance{"edge", 1, "n20", 0, "room"});
+    now(PlaceInstance{"edge", 1, "ranged", 0, "room"});
     now(SetPromisers{kEdgeInstance, kEdgeToken,
                      Promisers{9,
                                {{1, "n1", State::Added},

@@ -119,7 +119,11 @@ TEST_F(LockSessionsTest, OnlyWhatASessionWatchesEndsIt) {
   };
   const std::uint64_t version = state.checks.at("disk").version;
   EXPECT_TRUE(ends(ChangeChecks{{{"disk", version, CheckState::Failing}}}, checked));
-  EXPECT_TRUE(ends(NodeFailed{"n1", "silent"}, watching));
+  EXPECT_FALSE(ends(NodeFailed{"n1", "silent"}, watching));
+  pass(kFailedNodeGrace - 1s);
+  EXPECT_TRUE(state.sessions.contains(watching));
+  pass(1s);
+  EXPECT_FALSE(state.sessions.contains(watching));
   EXPECT_FALSE(put(CreateSession{watching, {.node = "n1", .node_checks = {"serfHealth"}}}));
   EXPECT_TRUE(ends(ForgetNode{"n1"}, plain));
   EXPECT_TRUE(state.sessions.contains(timed));

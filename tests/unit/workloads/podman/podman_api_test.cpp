@@ -57,7 +57,7 @@ TEST(PodmanWords, HandOverWhatTheWorkloadSays) {
       {"host_ip": "127.0.0.1", "host_port": 8080, "container_port": 80, "protocol": "tcp"},
       {"host_ip": "", "host_port": 53, "container_port": 53, "protocol": "udp"}])"));
   EXPECT_EQ(body["mounts"], json::parse(R"([{"type": "bind", "source": "/srv/data",
-      "destination": "/data", "options": ["ro", "rbind"]}])"));
+      "destination": "/data", "options": ["ro", "rbind", "rslave"]}])"));
   EXPECT_EQ(body["resource_limits"],
             json::parse(R"({"memory": {"limit": 67108864, "swap": 67108864},
       "cpu": {"period": 100000, "quota": 25000}, "pids": {"limit": 20}})"));

@@ -101,7 +101,7 @@ TEST_F(AgentSessionsTest, ANodeWithoutAStreamIsCutOffAfterAWhile) {
 TEST_F(AgentSessionsTest, AssignmentsAreSentOnceForEachAdmission) {
   admit();
   const failover::Sampling sampling;
-  AgentUpdates updates(options, sessions, sampling, effects);
+  AgentUpdates updates(options, "n1", sessions, sampling, effects);
   updates.on_admitting(2);
   for (const int expected : {1, 0}) {
     updates.push_assignments(state);

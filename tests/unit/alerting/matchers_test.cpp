@@ -86,9 +86,8 @@ TEST(Matchers, AlertmanagersAreReadAndWrittenAsItDoes) {
 
 TEST(Matchers, AnAlertThatThereIsNotIsDoubted) {
   for (const char* text : {"NodeDown", "alertname=Node*", "alertname=~\"Node\"", "alertname~x*"}) {
-    EXPECT_NE(
-        doubt_of(read(text).value(), kRegex).find("there are AddressConflict BrakeEngaged"),
-        std::string::npos)
+    EXPECT_NE(doubt_of(read(text).value(), kRegex).find("there are AddressConflict BrakeEngaged"),
+              std::string::npos)
         << text;
   }
   for (const char* text : {"NodeFailed", "alertname~Node*", "alertname!=NodeDown", "node=n1"}) {

@@ -70,7 +70,8 @@ TEST_F(LockSessions, TheFailureOfItsNodeEndsOneThatWatchesIt) {
   form(3, {.node_checks = {"serfHealth"}});
   EXPECT_FALSE(ends_within(30s));
   world->power_off("n4");
-  EXPECT_TRUE(ends_within(10s));
+  EXPECT_FALSE(ends_within(15s));
+  EXPECT_TRUE(ends_within(5s));
   EXPECT_EQ(world->violation(), "");
 }
 

@@ -48,10 +48,11 @@ std::map<NodeName, Assigning::Instances> Assigning::follow(const ClusterState& s
   if (!std::exchange(followed_, true)) return changed;
   std::set<std::string> whole;  // workloads all of whose instances are concerned
   std::set<std::string> peers;  // ... whose instances that take turns are: they know of each other
+  std::set<std::string> deleted;  // likewise, without a record
   const auto concerns_peers = [&](const Placement& copy) {
     const auto record = state.workloads.find(copy.workload);
     if (record == state.workloads.end()) {
-      if (copy.lease != Duration{0}) whole.insert(copy.workload);
+      deleted.insert(copy.workload);
     } else if (has_active(record->second.spec) || !record->second.former.empty() ||
                copy.lease != Duration{0}) {
       peers.insert(copy.workload);
@@ -77,6 +78,11 @@ std::map<NodeName, Assigning::Instances> Assigning::follow(const ClusterState& s
   for (const std::string& workload : whole) {
     for (const Placement* copy : placements_of(state, workload))
       changed[copy->node].insert(copy->instance);
+  }
+  for (const std::string& workload : deleted) {
+    for (const Placement* copy : placements_of(state, workload)) {
+      if (copy->lease != Duration{0}) changed[copy->node].insert(copy->instance);
+    }
   }
   for (const std::string& workload : peers) {
     const WorkloadRecord& record = state.workloads.at(workload);

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/error.h"
 #include "base/model/instance_index.h"
 #include "failover/reconcile.h"
 #include "failover/state/revisions.h"
@@ -59,16 +60,19 @@ std::map<NodeName, Assigning::Instances> Assigning::follow(const ClusterState& s
     }
   };
   state.placements.changes_since(before_.placements, [&](const auto* was, const auto* is) {
+    CHECK(was != nullptr || is != nullptr);
     if (was != nullptr && is != nullptr && assigned(was->second) == assigned(is->second)) return;
     const Placement& copy = (is != nullptr ? is : was)->second;
     changed[copy.node].insert(copy.instance);
     concerns_peers(copy);
   });
   state.nodes.changes_since(before_.nodes, [&](const auto* was, const auto* is) {
+    CHECK(was != nullptr || is != nullptr);
     for (const Placement* copy : placements_on(state, (is != nullptr ? is : was)->first))
       concerns_peers(*copy);
   });
   state.workloads.changes_since(before_.workloads, [&](const auto* was, const auto* is) {
+    CHECK(was != nullptr || is != nullptr);
     if (was == nullptr || is == nullptr || assigned(was->second) != assigned(is->second))
       whole.insert((is != nullptr ? is : was)->first);
   });

@@ -202,7 +202,7 @@ void AsioConsulCall::propose(CommandBody command, Done<Outcome> then) {
   std::string request = "consul-" + id;
   if (proposals_++ > 0) request += "/" + std::to_string(proposals_);
   retry_until_.reset();
-  try_write({std::move(command), std::move(request), caller}, std::move(then));
+  try_write({std::move(command), std::move(request), caller}, then);
 }
 
 void AsioConsulCall::try_write(const WriteRequest& request, const Done<Outcome>& then) {

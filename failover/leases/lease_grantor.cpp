@@ -111,7 +111,7 @@ rpc::HeartbeatAck LeaseGrantor::answer(const ClusterState& state, Asked& asked, 
 
 LeaseGrantor::Answers LeaseGrantor::take_answers(const ClusterState& state, Instant now) {
   Answers frames;
-  const auto answer_all = [&](Asks asks, bool again) {
+  const auto answer_all = [&](Asks&& asks, bool again) {
     for (auto& [stream, asked] : asks) {
       rpc::HeartbeatAck ack = answer(state, asked, again, now);
       if (!ack.leases.empty()) frames.push_back({stream, std::move(ack)});

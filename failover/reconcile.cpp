@@ -88,10 +88,8 @@ bool has_stayed_active(const ClusterState& state, const Placement& copy,
   if (said == registration.instances.end() || said->standing != Standing::Active || said->paused ||
       said->took_over)
     return false;
-  const auto node = state.nodes.find(copy.node);
-  const bool was_away = copy.lost || node == state.nodes.end() || node->second.cut_off;
-  const bool is_back = was_away && said->phase == Phase::Ready && said->newest_peer != 0 &&
-                       registration.info.state_version >= kPromisersSince;
+  const bool is_back = is_out_of_reach(state, copy) && said->phase == Phase::Ready &&
+                       said->newest_peer != 0 && registration.info.state_version >= kPromisersSince;
   return (is_back || record->second.holder_unknown) &&
          std::ranges::none_of(placements_of(state, copy.workload), [](const Placement* one) {
            return one->active && one->status.standing == Standing::Active;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "failover/leases/promisers.h"
+#include "failover/placement/plan.h"
 
 namespace muster::failover {
 namespace {
@@ -27,7 +28,7 @@ WallTime needed_until(const ClusterState& state, const NodeName& name, const Nod
   for (const auto& [id, holder] : state.placements) {
     if (!holder.active || !holder.promisers || !is_out_of_reach(state, holder)) continue;
     if (std::ranges::count(holder.promisers->members, name, &Promiser::node) != 0)
-      until = std::max(until, node.since + std::chrono::ceil<WallTime::duration>(holder.lease));
+      until = std::max(until, node.since + in_ms(holder.lease));
   }
   return until;
 }

@@ -42,9 +42,9 @@ struct Founder {
 
 // The founder is its only master. What is placed counts as placed and waits for its agents to say
 // how it is; leases are over, because their holders may have changed, and leased instances get new
-// fencing tokens; tokens to join are void,
-// because they may have been used. What may have run since the state was saved does not run again:
-// the scheduled times of jobs up to now, and instances that run only once.
+// fencing tokens; tokens to join are void, because they may have been used. What may have run since
+// the state was saved does not run again: the scheduled times of jobs up to now, and instances that
+// run only once.
 [[nodiscard]] ClusterState found_anew(ClusterState state, const Founder& founder);
 
 // The state after every command in the log, agreed on or not. Fails with DataLoss when the log

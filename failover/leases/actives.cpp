@@ -73,9 +73,8 @@ const Placement* unfenced_holder(const ClusterState& state, const Placements& ho
 // And nothing has been said against it yet.
 bool first_starts(const ClusterState& state, const Placement& copy) {
   const InstanceStatus& status = copy.status;
-  const auto node = state.nodes.find(copy.node);
-  const bool heard = !copy.lost && node != state.nodes.end() && !node->second.cut_off;
-  return heard && status.probe.empty() && copy.wanted == Wanted::Run && status.restarts == 0 &&
+  return !is_out_of_reach(state, copy) && status.probe.empty() && copy.wanted == Wanted::Run &&
+         status.restarts == 0 &&
          (status.phase == Phase::Pending || status.phase == Phase::Starting ||
           (status.phase == Phase::Running && status.why.empty()));
 }

@@ -35,13 +35,9 @@ std::vector<std::string> SessionTimers::Deadlines::take_due(Instant now) {
 
 void SessionTimers::on_state(const ClusterState& state, Instant now) {
   const auto judge = [&](const std::string& id, const SessionRecord& session) {
-    Instant ends = kNever;
-    if (!why_session_invalid(state, session.spec, true).empty()) {
-      ends = now;
-    } else if (!why_session_invalid(state, session.spec).empty()) {
-      ends = std::min(failures_.of(id), now + kFailedNodeGrace);
-    }
-    failures_.set(id, ends);
+    if (why_session_invalid(state, session.spec).empty()) return failures_.set(id, kNever);
+    const bool only_node_failed = why_session_invalid(state, session.spec, true).empty();
+    failures_.set(id, only_node_failed ? std::min(failures_.of(id), now + kFailedNodeGrace) : now);
   };
   state.sessions.changes_since(sessions_, [&](const auto* was, const auto* is) {
     if (is == nullptr) {

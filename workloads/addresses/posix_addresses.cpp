@@ -209,7 +209,7 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   return {};
 }
 
-Status remove_address(const FloatingAddress& address, const std::function<void()>& last_words) {
+Status remove_address(const FloatingAddress& address, const std::function<void()>& before_removal) {
   const std::optional<IpPrefix> prefix = parse_prefix(address.ip);
   if (!prefix) return {};
   const Result<Interface> interface = find_interface(address.interface);
@@ -219,10 +219,10 @@ Status remove_address(const FloatingAddress& address, const std::function<void()
   if (!present) return tl::unexpected(present.error());
   for (const PresentAddress& one : *present) {
     if (one.prefix.ip != prefix->ip || !one.floats) continue;
-    if (last_words) {
+    if (before_removal) {
       // Where this fails, a client that connects again at once may reach this host once more.
       std::ignore = remove_local_route(one);
-      last_words();
+      before_removal();
     }
     if (const int error = take_address_off(one, *present); error != 0) {
       return netlink_failure("cannot remove " + address.ip + " from " + address.interface, error);

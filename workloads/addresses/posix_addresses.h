@@ -45,8 +45,8 @@ struct PresentAddress {
                                  const std::vector<PresentAddress>& present);
 
 // Success also where the address or its interface is not there, or it does not float and so stays.
-// `last_words`: is called if it is there, when it can still send but receives nothing any more.
+// `before_removal` is called if the address is there, once it can send but no longer receive.
 [[nodiscard]] Status remove_address(const FloatingAddress& address,
-                                    const std::function<void()>& last_words = {});
+                                    const std::function<void()>& before_removal = {});
 
 }  // namespace muster::workloads

@@ -15,6 +15,7 @@
 #include <sys/socket.h>
 
 #include "base/io/posix_netlink.h"
+#include "base/io/posix_route.h"
 
 namespace muster::workloads {
 namespace {
@@ -47,23 +48,23 @@ TcpConnection connection_in(std::string_view message) {
 
 }  // namespace
 
-Result<std::size_t> end_tcp_connections(const std::function<bool(const TcpConnection&)>& is_doomed,
-                                        Duration patience) {
+Result<std::size_t> end_tcp_connections(const std::function<bool(const TcpConnection&)>& should_end,
+                                        Duration timeout) {
   const auto began = std::chrono::steady_clock::now();
   std::size_t ended = 0;
   for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
     inet_diag_req_v2 ask{family, IPPROTO_TCP, 1U << (INET_DIAG_INFO - 1), 0, kOpenStates, {}};
-    std::vector<std::string> doomed;
+    std::vector<std::string> requests;
     const auto each = [&](std::string_view message) {
-      if (!is_doomed(connection_in(message))) return;
+      if (!should_end(connection_in(message))) return;
       inet_diag_req_v2 one = ask;
       one.id = netlink_value<inet_diag_msg>(message).id;  // its cookie tells it from a later one
-      doomed.emplace_back(netlink_bytes(one));
+      requests.emplace_back(netlink_bytes(one));
     };
     int error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP,
                             std::string(netlink_bytes(ask)), each);
     if (error != 0) return netlink_failure("cannot list connections", error);
-    for (std::span<const std::string> rest = doomed; !rest.empty();) {
+    for (std::span<const std::string> rest = requests; !rest.empty();) {
       // The answer to the first shows whether the kernel allows it at all.
       const auto batch = rest.first(std::min(rest.size(), kEndedAtOnce));
       error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DESTROY, 0, batch.front());
@@ -73,7 +74,7 @@ Result<std::size_t> end_tcp_connections(const std::function<bool(const TcpConnec
       if (error != 0) return netlink_failure("cannot end connections", error);
       ended += batch.size();
       rest = rest.subspan(batch.size());
-      if (!rest.empty() && std::chrono::steady_clock::now() - began > patience)
+      if (!rest.empty() && std::chrono::steady_clock::now() - began > timeout)
         return fail(Code::Timeout,
                     "only " + std::to_string(ended) + " connections were ended in time");
     }
@@ -85,14 +86,9 @@ Result<Descriptor> begin_connecting(const IpAddress& ip, std::uint16_t port) {
   Descriptor connection(
       ::socket(ip.six ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!connection.good()) return netlink_failure("cannot open a socket", errno);
-  sockaddr_in four{AF_INET, htons(port), {}, {}};
-  sockaddr_in6 six{AF_INET6, htons(port), 0, {}, 0};
-  std::memcpy(ip.six ? static_cast<void*>(&six.sin6_addr) : &four.sin_addr, ip.bytes.data(),
-              ip.size());
-  const auto* to =
-      ip.six ? reinterpret_cast<const sockaddr*>(&six) : reinterpret_cast<const sockaddr*>(&four);
-  if (::connect(connection.get(), to, ip.six ? sizeof six : sizeof four) != 0 &&
-      errno != EINPROGRESS && errno != ECONNREFUSED)
+  SocketAddress to(ip, port);
+  if (::connect(connection.get(), to.any(), to.size) != 0 && errno != EINPROGRESS &&
+      errno != ECONNREFUSED)
     return netlink_failure("cannot connect to " + ip.text(), errno);
   return connection;
 }

@@ -24,9 +24,9 @@ struct TcpConnection {
 };
 
 // The programs get ECONNABORTED, and the peers a reset. Returns how many were ended. Fails without
-// CAP_NET_ADMIN, in a kernel without CONFIG_INET_DIAG_DESTROY, and with Timeout after `patience`.
+// CAP_NET_ADMIN, in a kernel without CONFIG_INET_DIAG_DESTROY, and with Timeout after `timeout`.
 [[nodiscard]] Result<std::size_t> end_tcp_connections(
-    const std::function<bool(const TcpConnection&)>& is_doomed, Duration patience);
+    const std::function<bool(const TcpConnection&)>& should_end, Duration timeout);
 
 // Begins a connection, and does not wait for it.
 [[nodiscard]] Result<Descriptor> begin_connecting(const IpAddress& ip, std::uint16_t port);

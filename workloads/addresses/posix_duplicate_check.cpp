@@ -32,7 +32,6 @@ void DuplicateCheck::step(NeighbourVoice& voice, Instant now) {
 }
 
 void DuplicateCheck::try_port(std::uint16_t port, Instant now) {
-  if (rival_.empty()) return;
   if (take_answer(connection_)) contested_since_ = now;
   if (now < connect_at_) return;
   connect_at_ = now + kConnectEvery;

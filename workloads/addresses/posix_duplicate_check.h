@@ -21,7 +21,7 @@ class DuplicateCheck {
 
   // Reads the answers to the last probe, and sends the next.
   void step(NeighbourVoice& voice, Instant now);
-  // After step(). Networks answer probes in a host's place, but they answer no connection. So
+  // Pre: there is a rival(). Networks answer probes in a host's place, but no connection. So
   // from now on contested_since() counts only the time in which this port is silent.
   void try_port(std::uint16_t port, Instant now);
 

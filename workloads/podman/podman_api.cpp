@@ -242,12 +242,12 @@ bool runs_on(std::string_view architecture, std::string_view machine) {
 }
 
 Error pull_error(std::string said) {
-  constexpr std::array kNetwork{"dial tcp",        "connection refused", "connection reset",
-                                "timeout",         "deadline exceeded",  "EOF",
-                                "status: 5",       "from registry 5",    "toomanyrequests",
-                                "no space left",   "too many requests",  "Too Many Requests",
-                                "StatusCode: 429", "status: 429",        "from registry 429"};
-  const bool passes = std::any_of(kNetwork.begin(), kNetwork.end(), [&](const char* words) {
+  constexpr std::array kTransient{"dial tcp",        "connection refused", "connection reset",
+                                  "timeout",         "deadline exceeded",  "EOF",
+                                  "status: 5",       "from registry 5",    "toomanyrequests",
+                                  "no space left",   "too many requests",  "Too Many Requests",
+                                  "StatusCode: 429", "status: 429",        "from registry 429"};
+  const bool passes = std::any_of(kTransient.begin(), kTransient.end(), [&](const char* words) {
     return said.find(words) != std::string::npos;
   });
   return {passes ? Code::Exhausted : Code::NotFound, std::move(said)};

@@ -204,8 +204,8 @@ Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::survey(Claim& claim) {
   }
   claim.interface = *found;
   const IpAddress& ip = claim.prefix.ip;
-  const bool anew = found->up && !claim.there && !claim.check;
-  Result<Present> present = workloads::read_addresses(ip.six, anew ? 0 : found->index);
+  const bool is_first_look = found->up && !claim.there && !claim.check;
+  Result<Present> present = workloads::read_addresses(ip.six, is_first_look ? 0 : found->index);
   if (!present) return present;
   for (const workloads::PresentAddress& one : *present) {
     if (one.prefix.ip != ip || one.floats) continue;

@@ -7,6 +7,7 @@ import unittest
 
 import cluster as harness
 import lan
+from receiver import Receiver
 
 LEASE = 2 + harness.SCALE  # seconds
 PATIENCE = 15
@@ -181,6 +182,16 @@ class FloatingAddresses(unittest.TestCase):
         self.addCleanup(self.other.ip, "address flush dev eth0 to 10.80.0.48/28", "address flush dev eth0 to fd80::50")
         self.other.ip(f"address add {FOUR}/24 dev eth0", f"address add {SIX}/64 dev eth0 nodad")
         addresses = {"four": FOUR, "six": SIX}
+        receiver = self.enterContext(Receiver(lan.OWN))
+        document = self.lan.nodes["n1"].config.with_name("alerts.yaml")
+        document.write_text(json.dumps({"route": {"receiver": "people", "group_wait": "0s"}, "receivers": [
+            {"name": "people", "webhook_configs": [{"url": receiver.url}]}]}))
+        applied = self.lan.muster("alerts", "apply", "-f", document)
+        self.assertEqual(applied.returncode, 0, applied.stderr)
+
+        def notified():
+            return any(one["labels"]["alertname"] == "AddressConflict"
+                       for _, _, body in list(receiver.notifications) for one in body["alerts"])
 
         def conflicts():
             return {one["labels"]["workload"]: one["annotations"]["description"]
@@ -191,6 +202,7 @@ class FloatingAddresses(unittest.TestCase):
         self.lan.wait_whole()
         self.wait(lambda: set(conflicts()) == set(addresses), "both alerts")
         self.assertIn(self.other.mac, conflicts()["four"])
+        self.wait(notified, "the receiver to be notified")
         self.other.ip(f"address delete {FOUR}/24 dev eth0", f"address delete {SIX}/64 dev eth0")
         self.wait(lambda: not conflicts(), "the alerts to resolve")
 

@@ -14,6 +14,7 @@
 #   $PGDATA.rewinding  pg_rewind has made the data unusable; holds the state of the rewind's source
 #   $PGDATA.complete   a finished base backup that replaces the data
 #   $PGDATA.starts     one line for each start since the server last accepted connections
+#   $PGDATA.probe      overwritten by every check, to test the disk
 set -eu
 PATH=${PGBIN:-/usr/lib/postgresql/15/bin}:$PATH
 export PGDATA="${PGDATA:-/var/lib/postgresql/group}" PGCONNECT_TIMEOUT=2 PGDATABASE=postgres
@@ -23,6 +24,7 @@ MEMBERS=${MUSTER_MEMBERS:-}
 KEEPALIVE='keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000'
 # Not the empty string: earlier versions of this script ignore a standby that has not tried to connect.
 DETACHED='host=/no-verified-primary'
+DISK_TIMEOUT=4 # seconds for one synced write. A primary is demoted after three failed checks in a row.
 
 fail() { echo "$*" >&2 && exit 1; }
 now() { cut -d . -f 1 /proc/uptime; }
@@ -426,13 +428,37 @@ promote() {
 }
 
 # --- Probes --------------------------------------------------------------------------------------------------------
+# Overwrites one block in place and syncs it, as a commit does. Prints the error, or "written".
+# A writer that hangs in the kernel survives SIGKILL and keeps the lock, so no second one starts. The lock is on the
+# directory because opening a file for writing can hang too.
+write_probe() {
+  exec 2>&1 9<"$PGDATA"
+  flock --wait "$DISK_TIMEOUT" 9 &&
+    LC_ALL=C dd if=/dev/zero of="$PGDATA.probe" bs=4096 count=1 conv=notrunc,fdatasync status=none && echo written
+}
+
+# Waits for the writer's output, never for the writer, which has none of this script's output streams.
+# A full disk passes: the server still answers queries, and the other members need the same space.
+check_disk() {
+  outcome=$( (write_probe &) | timeout --foreground "$DISK_TIMEOUT" head -n 1) || outcome=
+  case $outcome in
+    written) ;;
+    *'No space left on device' | *'Disk quota exceeded') echo "$outcome" ;;
+    *) fail "cannot write to the disk of $PGDATA: ${outcome:-no answer within $DISK_TIMEOUT s}" ;;
+  esac
+}
+
 # A standby is ready while it streams. Without a primary it is ready if it could be promoted.
 check() {
   pg_isready -h "$HERE"
+  check_disk
   pg_controldata >/dev/null # pg_isready also passes when the data is gone
   [ ! -e "$PGDATA.starts" ] || rm -f "$PGDATA.starts"
   if [ ! -e "$PGDATA/standby.signal" ]; then confirm || echo "no standby streams yet" && return 0; fi
-  if is_streaming; then : >>"$PGDATA/muster.verified" && return 0; fi
+  if is_streaming; then
+    [ -e "$PGDATA/muster.verified" ] || : >>"$PGDATA/muster.verified"
+    return 0
+  fi
   mine=$(settled_state "$HERE") || fail "is replaying its log"
   is_a standby "$mine" || return 0
   # shellcheck disable=SC2086 # a list of addresses
@@ -469,7 +495,10 @@ replay_title() {
 
 # Attaches a standby to the primary, or stops it so that its next start repairs it.
 follows() {
-  if [ ! -e "$PGDATA/standby.signal" ] || is_streaming; then rm -f "$PGDATA/muster.stalled" && return 0; fi
+  if [ ! -e "$PGDATA/standby.signal" ] || is_streaming; then
+    [ ! -e "$PGDATA/muster.stalled" ] || rm -f "$PGDATA/muster.stalled" # on a hung disk, rm hangs even without a file
+    return 0
+  fi
   mine=$(settled_state "$HERE") || mine=
   primary=$(find_primary "$mine") && [ -e "$PGDATA/standby.signal" ] || return 0
   if [ -n "$mine" ]; then
@@ -491,7 +520,8 @@ case ${1:-} in
   init) init "${2:?which network may connect? For example 10.0.0.0/24}" ;;
   run | promote | check | follows) "$1" ;;
   # The next start makes it a standby. Not `fast`, which waits for standbys that can no longer reach the floating IP.
-  demote) pg_ctl stop --mode=immediate ;;
+  # A server on a hung disk never stops. muster ends it when this hook fails.
+  demote) pg_ctl stop --mode=immediate --timeout=5 ;;
   stop) pg_ctl stop --mode=fast ;;
   *) echo "usage: $0 init NETWORK | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;
 esac

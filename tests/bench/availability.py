@@ -7,6 +7,7 @@ faults at the same time: etcd those of the masters, Patroni and keepalived those
 down: the time from the last success before a failed request to the next success, summed up.
 late: from the end of the fault until the last such outage is over. killed: processes that were replaced.
 A row is a function (bed, trial, share) that plays its fault, and returns the services that it is about.
+recovery.py has the modes that compare muster with systemd and Nomad.
 """
 import concurrent.futures
 import functools
@@ -20,6 +21,7 @@ import time
 
 import cluster as harness
 import patroni
+import recovery
 from availability_bed import MASTERS, PEERS, ROUTER, WORKERS, WORKLOADS, Bed
 
 LEASED = ("exclusive", "floating IP", "PostgreSQL")
@@ -292,4 +294,5 @@ MODES = dict(itertools.chain(
      row("limits", limits, {**UNHARMED, "down": 0}, peers=False, own_disks=()),
      row("shutdown", functools.partial(ends, in_order=True), {"failovers": 1, "down beyond hooks": 1}),
      row("death", functools.partial(ends, in_order=False), {"failovers": 1}),
-     row("sick", sick, {"failovers": 1, "down": 3}, peers=False, own_disks=(*MASTERS, *WORKERS))]))
+     row("sick", sick, {"failovers": 1, "down": 3}, peers=False, own_disks=(*MASTERS, *WORKERS))],
+    recovery.MODES.items()))

@@ -47,6 +47,7 @@ class Muster:
 
 class Nomad:
     """n1 to n3 are servers. Each agent has a PID namespace, so that one signal ends all that it runs."""
+    interface = "lo"
 
     def __init__(self, **server):
         self.server, self.agents = server, {}
@@ -65,8 +66,8 @@ class Nomad:
                                          "server_join": {"retry_join": servers, "retry_interval": "1s"}}}
         options = {"fingerprint.denylist": FINGERPRINTS_OFF, "driver.allowlist": "raw_exec"}
         return {**common, "plugin": {"raw_exec": {"config": {"enabled": True}}},
-                "client": {"enabled": True, "servers": servers, "network_interface": "lo", "options": options,
-                           "cpu_total_compute": 100_000}}
+                "client": {"enabled": True, "servers": servers, "network_interface": self.interface,
+                           "options": options, "cpu_total_compute": 100_000}}
 
     def ask(self, method, path, body=None):
         answer = harness.request(self.addresses["n1"], method, path, body and json.dumps(body), PORT, timeout=20)
@@ -74,14 +75,16 @@ class Nomad:
             raise harness.Failure(f"Nomad: {path}: {answer.status} {answer.body[:200]!r}")
         return json.loads(answer.body)
 
+    def command(self, name, file):
+        return [*peers.BOUND, "unshare", "--pid", "--mount-proc", "--kill-child",
+                os.environ["MUSTER_NOMAD"], "agent", "-config", file]
+
     def start(self):
         for name in self.addresses:
             file = self.directory / f"{name}.json"
             file.write_text(json.dumps(self.settings(name)))
             with open(file.with_suffix(".log"), "wb") as log:
-                self.agents[name] = subprocess.Popen(
-                    [*peers.BOUND, "unshare", "--pid", "--mount-proc", "--kill-child",
-                     os.environ["MUSTER_NOMAD"], "agent", "-config", file], stdout=log, stderr=log)
+                self.agents[name] = subprocess.Popen(self.command(name, file), stdout=log, stderr=log)
         harness.wait_for(lambda: [one["Status"] for one in self.ask("GET", "/v1/nodes")] == 3 * ["ready"],
                          "Nomad's clients", CAP, 0.2, lambda: (self.directory / "n4.log").read_text()[-2000:])
 

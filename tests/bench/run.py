@@ -5,9 +5,9 @@ By name only: failover measures work and addresses that move, against keepalived
 minutes; membership against serf, in 45; masters against etcd, in 25; metrics against node_exporter, in 5; health
 probes, restarts, units and an upgrade, in 10; alerts against Alertmanager, in 15; discovery against
 unbound, dnsmasq, nginx and HAProxy, as root, in 10; config against etcd, in 5; rollouts, with scaling and jobs,
-against cron, as root, in 20; page against netdata, as root, in 15 and an hour; availability against keepalived and
-Patroni, as root, in two hours; checks against blackbox_exporter, in 4 minutes; scale with 500 to 5,000 light
-agents, in 5; nomad against Nomad, as root, in 10.
+against cron, as root, in 20; page against netdata, as root, in 15 and an hour; availability against keepalived,
+Patroni, systemd and Nomad, as root, in three hours; checks against blackbox_exporter, in 4 minutes; scale with 500 to
+5,000 light agents, in 5; nomad against Nomad, as root, in 10.
 """
 import argparse
 import importlib
@@ -32,6 +32,7 @@ import metrics  # noqa: E402
 import nomad  # noqa: E402
 import page  # noqa: E402
 import private_net  # noqa: E402
+import recovery  # noqa: E402
 import rollouts  # noqa: E402
 from figures import Figures  # noqa: E402
 
@@ -60,6 +61,8 @@ def listed(convert, allowed, what):
 
 
 def modes_of(options):
+    if options.no_peers:
+        return recovery.WITHOUT_PEERS
     return failover.ON_SYSTEMD if options.systemd else MODES.get(options.name, {})
 
 
@@ -79,11 +82,15 @@ def parse_options():
     parser.add_argument("--plain", action="store_true", help="masters: without TLS, both systems")
     parser.add_argument("--systemd", action="store_true",
                         help="failover: on nodes with a real systemd and the shipped units, without peers")
+    parser.add_argument("--no-peers", action="store_true",
+                        help=f"availability: only muster, in the modes {', '.join(recovery.WITHOUT_PEERS)}")
     options = parser.parse_args()
     if options.trials is not None and options.trials < 1:
         parser.error("--trials: at least 1")
     if options.systemd and options.name != "failover":
         parser.error("--systemd is for failover")
+    if options.no_peers and options.name != "availability":
+        parser.error("--no-peers is for availability")
     modes = modes_of(options)
     if not set(options.only or []) <= set(modes):
         parser.error(f"--only: {options.name} has the modes {', '.join(modes) or '(none)'}")

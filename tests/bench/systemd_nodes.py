@@ -7,6 +7,7 @@ import pathlib
 import shutil
 import signal
 import sys
+from collections.abc import Iterator
 
 import cluster as harness
 import real_podman
@@ -97,17 +98,35 @@ class SystemdNodes:
 
 
 @contextlib.contextmanager
-def booted(podman=False):
-    """Meanwhile this thread is in the network of n1."""
+def empty_disks() -> Iterator[pathlib.Path]:
+    """Yields the disk of n2. No node runs at first, and all are removed at the end."""
     if os.geteuid() != 0:
         raise harness.Broken("only root can boot nodes with systemd")
-    with contextlib.ExitStack() as stack:
-        bed.Bed.bed("wipe")
-        stack.callback(bed.Bed.bed, "wipe")
+    bed.Bed.bed("wipe")
+    try:
         bed.run(bed.HERE / "rootfs.sh", bed.Bed.directory)
+        yield bed.Bed.directory / "n2/upper"
+    finally:
+        bed.Bed.bed("wipe")
+
+
+@contextlib.contextmanager
+def network_of(node: str) -> Iterator[None]:
+    """Moves this thread into the node's network namespace, and back."""
+    with open("/proc/self/ns/net", "rb") as own, open(bed.first_process(node) / "ns/net", "rb") as network:
+        enter_network(network)
+        try:
+            yield
+        finally:
+            enter_network(own)
+
+
+@contextlib.contextmanager
+def booted(podman=False):
+    """Meanwhile this thread is in the network of n1."""
+    with empty_disks() as disk:
         for i in (1, 2):
             bed.Bed.install(bed.Bed.directory / f"n{i}/upper", i)
-        disk = bed.Bed.directory / "n2/upper"
         put(disk, "/etc/systemd/system/idle@.service", TEMPLATE)
         if podman:
             install_podman(disk)
@@ -118,7 +137,5 @@ def booted(podman=False):
                         f"podman run --rm {real_podman.IMAGE} busybox true; systemctl start podman.socket")
         for node in ("n1", "n2"):
             nodes.shell("systemd-sysusers; systemd-tmpfiles --create muster.conf; systemctl start muster", node)
-        stack.callback(enter_network, stack.enter_context(open("/proc/self/ns/net", "rb")))
-        with open(bed.first_process("n1") / "ns/net", "rb") as network:
-            enter_network(network)
-        yield nodes
+        with network_of("n1"):
+            yield nodes

@@ -6,6 +6,8 @@ registers   kill -9, SIGSTOP, cuts (one-way too) and full disks, while clients r
 writer      kill -9 of a random master every 2 s: every acknowledged write is there at the end
 postgresql  kills, cuts, switches and drains of the PostgreSQL example while clients write: every
             acknowledged commit is kept, and the group becomes whole again. Needs root
+sick        one node's volume, data_dir, program, artifact server, port, link, DNS, pids or memory fails,
+            hangs, is slow or flaps: clients are served again within 60 s, or an alert says why not. Needs root
 """
 import argparse
 import json
@@ -20,11 +22,12 @@ import cluster as harness
 import database
 import database_faults
 import registers
+import sick
 import writer
 from nemesis import Nemesis
 from store import Store
 
-PARTS = ("registers", "writer", "postgresql")
+PARTS = ("registers", "writer", "postgresql", "sick")
 SKIPPED = 77
 KEPT = harness.ROOT / "build/torture"
 
@@ -34,7 +37,7 @@ def parse_options():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--binaries", help="where muster lies")
     parser.add_argument("--minutes", type=float, default=10,
-                        help="for each part (10)")
+                        help="for each part but sick (10)")
     parser.add_argument("--masters", type=int, default=3, choices=(3, 5))
     parser.add_argument("--only", choices=PARTS)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10 ** 6))
@@ -46,6 +49,7 @@ def parse_options():
                        metavar="NAME", help=f"only these of: {', '.join(database_faults.NAMES)}")
     group.add_argument("--member-script", type=pathlib.Path, default=database.SCRIPT, metavar="FILE",
                        help="instead of the example's postgresql-member.sh")
+    sick.add_options(parser)
     return parser.parse_args()
 
 
@@ -92,6 +96,8 @@ def torture_postgresql(options, say):
 def torture(part, options, say):
     if part == "postgresql":
         return torture_postgresql(options, say)
+    if part == "sick":
+        return sick.torture(options, KEPT, say)
     do = {"registers": torture_registers, "writer": torture_writer}[part]
     with bed.BedCluster(options.masters) as cluster:
         store = Store({name: node.address for name, node in cluster.nodes.items()})
@@ -113,6 +119,8 @@ def keep_logs(cluster):
 
 
 def repeat_command(part, options):
+    if part == "sick":
+        return "./run torture --only sick --cells CELL"
     words = f"./run torture --only {part} --minutes {options.minutes:g} --masters {options.masters}"
     if part == "postgresql":
         words += f" --failovers {options.failovers}" if options.failovers else ""
@@ -128,9 +136,10 @@ def main():
     if not bed.enter():
         return SKIPPED
     parts = [options.only] if options.only else list(PARTS)
-    if "postgresql" in parts and (obstacle := database.obstacle()):
-        print(f"postgresql: skipped: {obstacle}", file=sys.stderr)
-        parts.remove("postgresql")
+    for part, module in (("postgresql", database), ("sick", sick)):
+        if part in parts and (obstacle := module.obstacle()):
+            print(f"{part}: skipped: {obstacle}", file=sys.stderr)
+            parts.remove(part)
     if not parts:
         return SKIPPED
     began = time.monotonic()
@@ -140,7 +149,8 @@ def main():
     for part in parts:
         figures, problems = torture(part, options, say)
         results[part] = {**figures, "problems": len(problems)}
-        print(f"{part}: {json.dumps(figures)}")
+        if part != "sick":  # it prints a table
+            print(f"{part}: {json.dumps(figures)}")
         for problem in problems[:10]:
             print(f"{part}: {problem}")
         if problems:

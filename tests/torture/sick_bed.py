@@ -1,0 +1,326 @@
+"""The cluster of one cell of the part `sick`, its workloads, and the servers that they depend on.
+
+n1 to n3 are healthy masters that also take work, and n1 has the HTTP load balancer. n4 gets the fault. n5 dies when
+the fault begins. Each kind of workload exists twice: one runs on n4, and one runs on n5 and prefers n4 next.
+"""
+import contextlib
+import dataclasses
+import hashlib
+import json
+import pathlib
+import shutil
+import signal
+import socket
+import socketserver
+import subprocess
+import threading
+from collections.abc import Iterator
+from typing import Any
+
+import cluster as harness
+import lan
+from receiver import Receiver
+
+BALANCER, SICK, DYING = "n1", "n4", "n5"
+KINDS = ("replicated", "exclusive", "floating", "group")
+SERVICE = pathlib.Path(__file__).resolve().with_name("sick_service.pl")
+HOST_NAME = "files.sick.test"
+ALERT_PORT, ARTIFACT_PORT = 9093, 8000
+SLOW = 2.0  # seconds that a slow operation takes; probes and clients wait for 1 s
+CHECK = 'exec 3<>/dev/tcp/127.0.0.1/{port}; printf "GET / HTTP/1.0\\n\\n" >&3; read -r line <&3; [[ $line = *200* ]]'
+SETTINGS = ("alerts:\n  builtin_rules: false\n"  # they are about the machine that all nodes share
+            f"  receivers: [{{name: hook, url: 'http://{lan.OWN}:{ALERT_PORT}/alerts'}}]\n")
+
+
+@dataclasses.dataclass(frozen=True)
+class Workload:
+    kind: str
+    arrives: bool  # False: it runs on the sick node before the fault
+    number: int
+
+    @property
+    def name(self) -> str:
+        return f"{self.kind}-{'arrives' if self.arrives else 'runs'}"
+
+    @property
+    def first_node(self) -> str:
+        return DYING if self.arrives else SICK
+
+    @property
+    def port(self) -> int:
+        return 8001 + self.number
+
+    @property
+    def floating_ip(self) -> str:
+        return f"{lan.NETWORK}{51 + self.number}"
+
+
+WORKLOADS = tuple(Workload(kind, arrives, arrives * len(KINDS) + number)
+                  for arrives in (False, True) for number, kind in enumerate(KINDS))
+
+
+def run(*command: object, text: str | None = None) -> str:
+    words = [str(word) for word in command]
+    done = subprocess.run(words, input=text, capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise harness.Broken(f"{' '.join(words)}: {done.stderr.strip()}")
+    return done.stdout
+
+
+def own_group(controller: str) -> pathlib.Path | None:
+    """This process's control group for a cgroup v1 controller, or for "" in cgroup v2 beside it."""
+    for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
+        _, controllers, path = line.split(":", 2)
+        group = pathlib.Path("/sys/fs/cgroup", controllers or "unified", path[1:])
+        if controller in controllers.split(",") and group.is_dir():
+            return group
+    return None
+
+
+def group_members(group: pathlib.Path) -> list[int]:
+    return [int(pid) for file in group.rglob("cgroup.procs") for pid in file.read_text().split()]
+
+
+def remove_group(group: pathlib.Path) -> None:
+    """Kills the processes in the control group and below it first."""
+    def removed() -> bool:
+        for pid in group_members(group):
+            harness.send(pid, signal.SIGKILL)
+        for file in sorted(group.rglob("cgroup.procs"), key=lambda file: -len(file.parts)):
+            file.parent.rmdir()
+        return True
+    harness.wait_for(removed, f"{group} to be empty", 30, 0.05)
+
+
+class Servers(contextlib.ExitStack):
+    """The webhook receiver, the artifact server and the DNS server. `modes` has the fault that a client address gets
+    from "artifact" or "dns"."""
+
+    def start(self) -> None:
+        self.modes: dict[tuple[str, str], str] = {}
+        self.ended = threading.Event()
+        self.receiver = self.enter_context(Receiver(lan.OWN, ALERT_PORT))
+        self.files = self.enter_context(Receiver(lan.OWN, ARTIFACT_PORT))
+        resolve = self.resolve
+
+        class Query(socketserver.BaseRequestHandler):
+            def handle(self) -> None:
+                resolve(self.request, self.client_address)
+
+        dns = self.enter_context(socketserver.ThreadingUDPServer((lan.OWN, 53), Query))
+        threading.Thread(target=dns.serve_forever, daemon=True).start()
+        self.callback(dns.shutdown)
+        self.callback(self.ended.set)
+
+    def publish(self, name: str, content: bytes) -> dict[str, str]:
+        self.files.answers[f"/{name}/service"] = lambda handler: self.download(handler, content)
+        return {"url": f"http://{HOST_NAME}:{ARTIFACT_PORT}/{name}/service",
+                "sha256": hashlib.sha256(content).hexdigest()}
+
+    def download(self, handler: Any, content: bytes) -> None:
+        mode = self.modes.get(("artifact", handler.client_address[0]))
+        if mode == "fails":
+            handler.answer(503)
+        elif mode == "hangs":
+            self.ended.wait()
+        elif mode == "slow":
+            handler.answer(200, Content_Length=len(content))
+            for byte in content:
+                if self.ended.wait(SLOW):
+                    return
+                handler.wfile.write(bytes([byte]))
+        else:
+            handler.answer(200, content)
+
+    def resolve(self, request: tuple[bytes, socket.socket], client: tuple[str, int]) -> None:
+        """Every name has the bridge's IPv4 address."""
+        query, server = request
+        mode = self.modes.get(("dns", client[0]))
+        if mode == "hangs" or (mode == "slow" and self.ended.wait(SLOW)):
+            return
+        question = query[12:query.index(0, 12) + 5]
+        found = mode != "fails" and question[-4:-2] == b"\0\1"
+        header = query[:2] + bytes([0x81, 0x82 if mode == "fails" else 0x80, 0, 1, 0, found, 0, 0, 0, 0])
+        record = bytes.fromhex("c00c00010001000000000004") + socket.inet_aton(lan.OWN) if found else b""
+        server.sendto(header + question + record, client)
+
+
+class Nodes(lan.Lan):
+    """The sick node's agent starts in the control groups `groups`."""
+    busy_percent = 80  # the default
+    parent: Any = None
+    groups: tuple[pathlib.Path, ...] = ()
+
+    def command(self, node: harness.Node) -> list[Any]:
+        joins = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups if node.name == SICK)
+        return ["sh", "-ec", joins + 'exec "$@"', "sh", *super().command(node)]
+
+
+class Bed(contextlib.ExitStack):
+    """Runs processes. `part` is the part of the sick node that will get a fault. Pre: this process has its own mount
+    namespace, and `work` is an empty directory."""
+    keeps_data = False  # all its workloads do, whatever the fault
+
+    def __init__(self, work: pathlib.Path, part: str) -> None:
+        super().__init__()
+        self.work, self.part = work, part
+        self.servers = Servers()
+        self.groups: dict[str, pathlib.Path] = {}
+
+    def build(self, logs: pathlib.Path) -> None:
+        run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", self.work)
+        self.callback(run, "umount", "--lazy", self.work)
+        self.cluster = self.make_cluster()
+        self.callback(self.cluster.close)
+        self.callback(self.keep_logs, logs)
+        self.sick = self.cluster.hosts[SICK]
+        self.shared: pathlib.Path = self.cluster.directory / "shared"
+        self.enter_context(self.servers).start()
+        for node in self.cluster.nodes.values():
+            self.configure(node)
+        if self.part == "dns":
+            (self.shared / "resolves").write_text(HOST_NAME)
+        if self.part in ("volume", "data_dir"):
+            self.mount_disk(self.shared / SICK / "volume" if self.part == "volume" else self.cluster.nodes[SICK].data)
+        self.start_nodes()
+        self.cluster.wait_whole(90)
+
+    def make_cluster(self) -> Any:
+        (self.work / "resolv.conf").write_text(f"nameserver {lan.OWN}\n")
+        run("mount", "--bind", self.work / "resolv.conf", "/etc/resolv.conf")
+        for controller in ("", "pids", "blkio", "memory"):
+            if parent := own_group(controller):
+                self.groups[controller] = parent / self.work.name
+                self.groups[controller].mkdir()
+                self.callback(remove_group, self.groups[controller])
+        if "" in self.groups:
+            self.enter_context(self.inside(self.groups[""]))  # the agents make their instances' groups below it
+        Nodes.parent = self.work
+        Nodes.groups = tuple(self.groups[name] for name in ("pids", "blkio") if name in self.groups)
+        return Nodes(settings=SETTINGS, label="sick")
+
+    @staticmethod
+    @contextlib.contextmanager
+    def inside(group: pathlib.Path) -> Iterator[None]:
+        (group / "cgroup.procs").write_text("0")
+        try:
+            yield
+        finally:
+            (group.parent / "cgroup.procs").write_text("0")
+
+    def start_nodes(self) -> None:
+        for node in self.cluster.nodes.values():
+            node.config.write_text(node.config.read_text() + f"run_dir: {node.directory}/run\n")
+        self.cluster.start()
+
+    def configure(self, node: harness.Node) -> None:
+        text, home = node.config.read_text(), self.shared / node.name
+        home.mkdir(parents=True)
+        if self.part == "volume":
+            (home / "volume").mkdir()
+            text = text.replace("node:\n", f"node:\n  volumes: {{data: {home}/volume}}\n", 1)
+        node.config.write_text(text + ("router: {http: '0.0.0.0:80'}\n" if node.name == BALANCER else ""))
+
+    def mount_disk(self, place: pathlib.Path) -> None:
+        """Without a journal, each write is issued by the process that syncs, so its control group can throttle it."""
+        self.disk = place
+        place.mkdir(exist_ok=True)
+        run("mkfs.ext4", "-q", "-m", "0", "-O", "^has_journal", self.work / "disk.img", "256M")
+        run("mount", "-o", "loop", self.work / "disk.img", place)
+        self.callback(run, "umount", "--lazy", place)
+
+    def arguments(self, action: str, workload: Workload) -> list[str]:
+        return [action, str(self.shared), workload.name, str(workload.port)]
+
+    def program(self) -> str:
+        return "$(MUSTER_ARTIFACTS)/service"
+
+    def driver_keys(self, workload: Workload) -> dict[str, Any]:
+        content = SERVICE.read_bytes() + f"# {workload.name}\n".encode()  # no workload finds another's download
+        return {"command": [self.program(), *self.arguments("serve", workload)],
+                "artifacts": [self.servers.publish(workload.name, content)],
+                "env": {"PADDING": "x" * 2000}}  # an assignment takes more than one packet
+
+    def spec(self, workload: Workload, replicas: int) -> str:
+        keys: dict[str, Any] = {"name": workload.name, "port": workload.port, **self.driver_keys(workload)}
+        if workload.arrives:
+            keys["affinity"] = ["role == worker", f"node == {DYING}"]
+        else:
+            keys.update(affinity=[f"node == {SICK}"], constraints=[f"node != {DYING}"])
+        if self.part == "volume":
+            keys["hostVolumes"] = ["data"]
+        if workload.kind == "replicated":
+            keys["service"] = {"routes": [{"host": f"{workload.name}.test"}]}
+        else:
+            keys["floatingAddress"] = {"ip": f"{workload.floating_ip}/24", "interface": "eth0"}
+        if workload.kind == "group":
+            hooks = {hook: [self.program(), *self.arguments(hook, workload)] for hook in ("promote", "demote")}
+            hooks["check"] = ["/usr/bin/timeout", "1", "/bin/bash", "-ec", CHECK.format(port=workload.port)]
+            keys["group"] = {"standbys": 1, "prefer": workload.first_node, **hooks}
+        else:
+            keys.update(replicas=replicas, exclusive=workload.kind == "exclusive", readiness={"httpGet": {"path": "/"}})
+        return json.dumps(keys)
+
+    def muster(self, *words: str) -> str:
+        done = self.cluster.muster(*words)
+        if done.returncode:
+            raise harness.Broken(f"muster {' '.join(words)}: {done.stderr.strip()}")
+        return str(done.stdout)
+
+    def wait_instances(self, workload: Workload, count: int, phases: tuple[str, ...] = ()) -> None:
+        def there() -> bool:
+            found = [one for one in self.cluster.instances(workload.name) if not phases or one["phase"] in phases]
+            return len(found) == count and workload.first_node in [one["node"] for one in found]
+        self.cluster.wait_for(there, f"{count} of {workload.name}, one on {workload.first_node}", 90, 0.25)
+
+    def wait_active(self, workload: Workload) -> str:
+        return str(self.cluster.wait_for(lambda: self.cluster.workload(workload.name)["active_node"],
+                                         f"an active instance of {workload.name}", 90, 0.25))
+
+    def place_workloads(self) -> None:
+        """Leaves the sick node cordoned, so that the workloads which will arrive there download nothing in advance.
+        The arriving floating IP and group have their standby there. With a link fault the group does not: a group
+        that loses all its members at once waits for an operator, by design."""
+        with_standby = ("floating",) if self.part == "link" else ("floating", "group")
+        later = [one for one in WORKLOADS if one.arrives and one.kind not in with_standby]
+        counts = {one: 1 if one.kind == "exclusive" else 2 for one in WORKLOADS}
+        first = {one: 1 if one.kind == "floating" else counts[one] for one in WORKLOADS if one not in later}
+        for workload, count in first.items():
+            self.cluster.apply(self.spec(workload, count))
+        for workload in (one for one in first if one.kind == "floating"):
+            self.wait_active(workload)
+            self.cluster.apply(self.spec(workload, 2))
+        for workload in first:
+            self.wait_instances(workload, counts[workload])
+        self.muster("node", "cordon", SICK)
+        for workload in later:
+            self.cluster.apply(self.spec(workload, counts[workload]))
+        for workload in WORKLOADS:
+            self.wait_instances(workload, counts[workload], ("ready",))
+            if workload.kind == "group" and self.wait_active(workload) != workload.first_node:
+                self.muster("group", "switch", workload.name, workload.first_node)
+
+    def programs(self) -> list[int]:
+        """The process ids of the workloads' programs on the sick node."""
+        found = []
+        for pid in self.sick.pids():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended meanwhile
+                if f"\0serve\0{self.shared}\0".encode() in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
+                    found.append(pid)
+        return found
+
+    def crash_programs(self) -> None:
+        for pid in self.programs():
+            harness.send(pid, signal.SIGKILL)
+
+    def keep_logs(self, directory: pathlib.Path) -> None:
+        for node in self.cluster.nodes.values():
+            if node.log.exists():
+                shutil.copy(node.log, directory / f"{node}.log")
+
+    def describe(self) -> str:
+        """What an operator would look at."""
+        commands = [("nodes",), ("workloads",), *(("workloads", one.name) for one in WORKLOADS), ("alerts",),
+                    ("events",)]
+        results = [(words, self.cluster.muster(*words)) for words in commands]
+        return "".join(f"$ muster {' '.join(words)}\n{done.stdout}{done.stderr}\n" for words, done in results)

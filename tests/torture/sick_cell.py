@@ -1,0 +1,140 @@
+"""Runs one cell of the part `sick`, and prints the result as JSON: sick_cell.py CELL WORK_DIRECTORY LOG_DIRECTORY
+
+sick.py starts it in a network and mount namespace of its own.
+"""
+import contextlib
+import dataclasses
+import json
+import pathlib
+import sys
+import time
+
+# tests/systemd comes first: its module `bed` has the same name as this directory's.
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / name) for name in ("systemd", "e2e", "bench")]
+
+import cluster as harness  # noqa: E402
+from sick_bed import BALANCER, DYING, SICK, WORKLOADS, Bed  # noqa: E402
+from sick_clients import Client, Watcher, overlaps  # noqa: E402
+from sick_faults import CELLS, CLIENT_ONLY, FLAP, NEED_A_RESTART, Cell  # noqa: E402
+from sick_systemd import PodmanBed, UnitBed  # noqa: E402
+
+BEDS = {"process": Bed, "unit": UnitBed, "podman": PodmanBed}
+SERVED_WITHIN = 60.0  # seconds after a workload's first failed request
+PAGED_WITHIN = 120.0  # a default probe takes 30 s to fail, and WorkloadFailing 60 s more
+RESTART_AFTER = 5.0  # see NEED_A_RESTART
+# Service must last this long to count. The sick node has to show more, and to outlast a flap.
+STEADY, STEADY_ON_SICK_NODE = 5.0, 15.0
+
+
+@dataclasses.dataclass
+class Outcome:
+    state: str | None  # "served", "stays" (on the sick node, and paged) or "down". None: not decided yet
+    without_service_s: float
+    served_again_after_s: float | None
+    nodes: list[str]  # that served it last
+    alerts: list[str]
+
+
+class Trial:
+    def __init__(self, cell: Cell, bed: Bed) -> None:
+        self.cell, self.bed = cell, bed
+        nodes = bed.cluster.nodes
+        self.clients = [bed.enter_context(Client(one, nodes[BALANCER].address)) for one in WORKLOADS]
+        self.watchers = {one.name: [bed.enter_context(Watcher(one, node.address)) for node in nodes.values()]
+                         for one in WORKLOADS if one.kind in ("exclusive", "group")}
+        self.wait_served()
+        self.began, self.began_unix = time.monotonic(), time.time()
+
+    def wait_served(self) -> None:
+        def served(client: Client) -> bool:
+            recent = client.samples[-4:]
+            return len(recent) == 4 and all(one.served and client.workload.first_node in one.nodes for one in recent)
+        harness.wait_for(lambda: all(map(served, self.clients)), "every workload to be served by its first node", 60,
+                         0.1, lambda: "\n".join(f"{one.workload.name}: {one.samples[-1:]}" for one in self.clients))
+
+    def may_stay(self, client: Client) -> bool:
+        """An instance that has been ready on its node and keeps data there is not replaced. A floating IP and a group
+        have a second instance that can serve, and a replicated service must keep its other replica."""
+        if not (self.bed.keeps_data or self.cell.part == "volume"):
+            return False
+        if not any(SICK in sample.nodes for sample in list(client.samples)):
+            return False
+        if client.workload.kind == "replicated":
+            return all(sample.nodes for sample in client.samples[-4:])
+        return client.workload.kind == "exclusive"
+
+    def alerts(self, client: Client) -> list[str]:
+        received = self.bed.servers.receiver.alerts(None, "firing", self.began_unix, workload=client.workload.name)
+        return sorted({alert["labels"]["alertname"] for _, alert in received})
+
+    def outcome(self, client: Client) -> Outcome:
+        samples, now, alerts = client.since(self.began), time.monotonic(), self.alerts(client)
+        ends = [sample.sent for sample in samples[1:]] + [now]
+        failed = [number for number, sample in enumerate(samples) if not sample.served]
+        without = round(sum(ends[number] - samples[number].sent for number in failed), 1)
+        hit = samples[failed[0]].sent if failed else self.began
+        good = samples[failed[-1] + 1:] if failed else samples
+        if good and (not failed or good[0].sent - hit <= SERVED_WITHIN):
+            steady = STEADY
+            if any(SICK in sample.nodes for sample in good[-10:]):
+                steady = sum(FLAP) + STEADY if self.cell.mode == "flaps" else STEADY_ON_SICK_NODE
+            return Outcome("served" if good[-1].sent - good[0].sent >= steady else None, without,
+                           round(good[0].sent - hit, 1) if failed else 0.0, sorted(good[-1].nodes), alerts)
+        state = "down" if now - hit > SERVED_WITHIN else None
+        if self.may_stay(client):
+            state = "stays" if alerts else "down" if now - hit > PAGED_WITHIN else None
+        return Outcome(state, without, None, sorted(samples[-1].nodes) if samples else [], alerts)
+
+    def run(self, fault: contextlib.ExitStack) -> dict[str, Outcome]:
+        """Until every workload is decided at the same moment. A workload that was down for too long stays so."""
+        bed, cell = self.bed, self.cell
+        if cell.forks:
+            (bed.shared / "forks").touch()
+        fault.enter_context(cell.fault()(bed))
+        applied, changed, restart = True, time.monotonic(), cell.part in NEED_A_RESTART
+        bed.muster("node", "uncordon", SICK)
+        bed.cluster.kill_node(DYING)
+        down: dict[str, Outcome] = {}
+        while True:
+            harness.pause(0.25)
+            if cell.cycle and time.monotonic() - changed >= cell.cycle[not applied]:
+                fault.close()
+                applied, changed = not applied, time.monotonic()
+                if applied:
+                    fault.enter_context(cell.fault()(bed))
+            if restart and time.monotonic() - self.began >= RESTART_AFTER:
+                bed.crash_programs()
+                restart = False
+            outcomes = {client.workload.name: self.outcome(client) for client in self.clients} | down
+            down = {name: one for name, one in outcomes.items() if one.state == "down"}
+            if all(one.state for one in outcomes.values()) and time.monotonic() - self.began > STEADY_ON_SICK_NODE:
+                return outcomes
+
+    def problems(self, outcomes: dict[str, Outcome]) -> list[str]:
+        found = [f"{name} answered from {one} and {other} at once"
+                 for name, watchers in self.watchers.items() for one, other in overlaps(watchers)]
+        for client in self.clients if self.cell.name not in CLIENT_ONLY else ():
+            name = client.workload.name
+            if outcomes[name].state == "down" and self.may_stay(client):
+                found.append(f"{name} stays on {SICK}, and no alert named it within {PAGED_WITHIN:g} s")
+            elif outcomes[name].state == "down":
+                found.append(f"{name} was not served again within {SERVED_WITHIN:g} s")
+        return found
+
+
+def run_cell(cell: Cell, work: pathlib.Path, logs: pathlib.Path) -> dict[str, object]:
+    logs.mkdir(parents=True, exist_ok=True)
+    with BEDS[cell.driver](work, cell.part) as bed:
+        bed.build(logs)
+        bed.place_workloads()
+        trial = Trial(cell, bed)
+        with contextlib.ExitStack() as fault:
+            outcomes = trial.run(fault)
+            problems, seconds = trial.problems(outcomes), time.monotonic() - trial.began
+            (logs / "cluster.txt").write_text(bed.describe())
+    return {"workloads": {name: dataclasses.asdict(one) for name, one in outcomes.items()},
+            "decided_after_s": round(seconds, 1), "problems": problems + bed.cluster.findings}
+
+
+if __name__ == "__main__":
+    print(json.dumps(run_cell(CELLS[sys.argv[1]], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3]))))

@@ -1,0 +1,242 @@
+"""The faults of the part `sick`. Each is a context manager that gives the sick node the fault, and removes it."""
+import contextlib
+import dataclasses
+import os
+import pathlib
+import shutil
+import socket
+import subprocess
+import tempfile
+from collections.abc import Callable, Iterator
+
+import cluster as harness
+import lan
+from sick_bed import SICK, WORKLOADS, Bed, group_members, own_group, run
+
+PARTS = ("volume", "data_dir", "program", "artifact", "port", "link", "dns", "pids", "memory")
+MODES = ("fails", "hangs", "slow", "flaps")
+# These faults do not touch a running program, so the programs on the sick node are also killed once.
+NEED_A_RESTART = ("data_dir", "artifact", "link")
+# The node's own probes pass, so only a client can see these faults. They do not fail the run.
+CLIENT_ONLY = {"port-hangs": "a firewall drops the ports for other hosts"}
+FLAP = (20.0, 5.0)  # seconds with the fault, and without it
+STARVE = (5.0, 0.25)  # the same for pids and memory that are slow to get
+PORTS = f"{WORKLOADS[0].port}-{WORKLOADS[-1].port}"
+
+Fault = Callable[[Bed], contextlib.AbstractContextManager[None]]
+
+
+@dataclasses.dataclass(frozen=True)
+class Cell:
+    part: str
+    mode: str
+    driver: str = "process"
+
+    @property
+    def name(self) -> str:
+        return f"{self.part}-{self.mode}" + ("" if self.driver == "process" else f"-{self.driver}")
+
+    @property
+    def cycle(self) -> tuple[float, float] | None:
+        """Seconds with the fault and without it. None: the fault stays."""
+        if self.mode == "flaps":
+            return FLAP
+        return STARVE if self.mode == "slow" and self.part in ("pids", "memory") else None
+
+    @property
+    def forks(self) -> bool:
+        """Whether the program forks for each request. Else it would need no pids or memory, and a slow program would
+        soon be a hung one. The other cells save that CPU time."""
+        return self.part in ("pids", "memory") or self.mode == "slow"
+
+    def fault(self) -> Fault:
+        return FAULTS[self.part]["fails" if self.mode == "flaps" else self.mode]
+
+    def obstacle(self) -> str | None:
+        """Why this machine cannot run the cell."""
+        slow_disk = self.part in ("volume", "data_dir") and self.mode == "slow"
+        controller = "blkio" if slow_disk else self.part
+        if controller in ("blkio", "pids", "memory") and not own_group(controller):
+            return f"needs the cgroup v1 controller {controller}"
+        programs = {"process": (), "unit": ("systemd-nspawn",), "podman": ("systemd-nspawn", "podman", "runc")}
+        return next((f"needs {name}" for name in programs[self.driver] if not shutil.which(name)), None)
+
+
+SAMPLE = (Cell("program", "fails", "unit"), Cell("volume", "hangs", "unit"),
+          Cell("program", "fails", "podman"), Cell("volume", "fails", "podman"))
+CELLS = {cell.name: cell for cell in (*(Cell(part, mode) for part in PARTS for mode in MODES), *SAMPLE)}
+
+
+@contextlib.contextmanager
+def setting(file: pathlib.Path, during: str, after: str) -> Iterator[None]:
+    file.write_text(during)
+    try:
+        yield
+    finally:
+        file.write_text(after)
+
+
+@contextlib.contextmanager
+def marked(file: pathlib.Path) -> Iterator[None]:
+    file.touch()
+    try:
+        yield
+    finally:
+        file.unlink()
+
+
+@contextlib.contextmanager
+def read_only_disk(bed: Bed) -> Iterator[None]:
+    remount = ["mount", "-o", "remount,ro", str(bed.disk)]  # refused while a file is open for writing
+    harness.wait_for(lambda: subprocess.run(remount, capture_output=True, check=False).returncode == 0,
+                     "the disk to be read-only")
+    try:
+        yield
+    finally:
+        run("mount", "-o", "remount,rw", bed.disk)
+
+
+@contextlib.contextmanager
+def full_disk(bed: Bed) -> Iterator[None]:
+    filler = bed.disk / "filler"
+    with marked(filler):
+        subprocess.run(["fallocate", "-l", "1G", filler], check=False, capture_output=True)  # takes what there is
+        if shutil.disk_usage(filler).free:
+            raise harness.Broken("the disk is not full")
+        yield
+
+
+@contextlib.contextmanager
+def frozen_disk(bed: Bed) -> Iterator[None]:
+    run("fsfreeze", "--freeze", bed.disk)
+    try:
+        yield
+    finally:
+        run("fsfreeze", "--unfreeze", bed.disk)
+
+
+def slow_disk(bed: Bed) -> contextlib.AbstractContextManager[None]:
+    """One write a second."""
+    number = bed.disk.stat().st_dev
+    device = f"{os.major(number)}:{os.minor(number)}"
+    return setting(bed.groups["blkio"] / "blkio.throttle.write_iops_device", f"{device} 1", f"{device} 0")
+
+
+def program(mode: str) -> Fault:
+    return lambda bed: marked(bed.shared / SICK / mode)
+
+
+def server(name: str, mode: str) -> Fault:
+    @contextlib.contextmanager
+    def fault(bed: Bed) -> Iterator[None]:
+        bed.servers.modes[name, bed.sick.address] = mode
+        try:
+            yield
+        finally:
+            del bed.servers.modes[name, bed.sick.address]
+    return fault
+
+
+@contextlib.contextmanager
+def taken_ports(bed: Bed) -> Iterator[None]:
+    """The programs crash, and another program listens on their ports before they do."""
+    def take(port: int) -> socket.socket:
+        bed.crash_programs()
+        lan.enter(bed.sick.namespace)
+        try:
+            return socket.create_server(("0.0.0.0", port))
+        finally:
+            lan.enter(bed.cluster.switch.namespace)
+    with contextlib.ExitStack() as listeners:
+        for workload in WORKLOADS:
+            listeners.enter_context(harness.wait_for(lambda port=workload.port: take(port), "a free port"))
+        yield
+
+
+def firewall(*rules: str, sets: tuple[str, ...] = ()) -> Fault:
+    lines = ["table ip sick {", *(f"set {name} {{ type ipv4_addr . inet_service; flags dynamic; timeout 10s; }}"
+                                  for name in sets),
+             "chain input {", "type filter hook input priority 0", *rules, "}", "}", ""]
+
+    @contextlib.contextmanager
+    def fault(bed: Bed) -> Iterator[None]:
+        run(*bed.sick.inside, "nft", "-f", "-", text="\n".join(lines))
+        try:
+            yield
+        finally:
+            run(*bed.sick.inside, "nft", "delete table ip sick")
+    return fault
+
+
+def slow_ports() -> Fault:
+    """A connection loses its first two SYN packets, as with a full listen queue. That includes the node's probes."""
+    sets, client = ("first", "second"), "ip saddr . tcp sport"
+    return firewall(*(f"tcp dport {PORTS} tcp flags syn {client} != @{name} add @{name} {{ {client} }} drop"
+                      for name in sets), sets=sets)
+
+
+@contextlib.contextmanager
+def cut_link(bed: Bed) -> Iterator[None]:
+    bed.cluster.cut(SICK)
+    try:
+        yield
+    finally:
+        bed.cluster.plug(SICK)
+
+
+@contextlib.contextmanager
+def slow_link(bed: Bed) -> Iterator[None]:
+    """The queue towards the node is always full, so packets wait for seconds or are dropped."""
+    run("tc", "qdisc", "add", "dev", bed.sick.port, "root", "tbf", "rate", "16kbit", "burst", "1600", "latency", "3s")
+    try:
+        yield
+    finally:
+        run("tc", "qdisc", "delete", "dev", bed.sick.port, "root")
+
+
+def no_pids(bed: Bed) -> contextlib.AbstractContextManager[None]:
+    """For the agent and all that it has started."""
+    return setting(bed.groups["pids"] / "pids.max", "1", "max")
+
+
+def no_memory(kills: bool) -> Fault:
+    """For the programs. The agent is spared, as by its OOMScoreAdjust. A limit cannot be set below what a group uses,
+    so the programs move to a new group."""
+    @contextlib.contextmanager
+    def fault(bed: Bed) -> Iterator[None]:
+        group, link = pathlib.Path(tempfile.mkdtemp(dir=bed.groups["memory"])), bed.shared / SICK / "memory"
+        (group / "memory.oom_control").write_text("0" if kills else "1")
+        with setting(group / "memory.limit_in_bytes", "4096", "-1"), contextlib.ExitStack() as stack:
+            link.symlink_to(group / "cgroup.procs")
+            stack.callback(link.unlink)
+            for pid in set(bed.programs()) - set(group_members(group)):
+                with contextlib.suppress(ProcessLookupError):  # it has ended meanwhile
+                    link.write_text(str(pid))
+            yield
+    return fault
+
+
+def waiting(fault: Fault, slow: bool = False) -> Fault:
+    """The programs wait for the resource instead of exiting. `slow`: they also answer slowly while they have it, so
+    that no probe passes by luck."""
+    def waited_for(bed: Bed) -> contextlib.AbstractContextManager[None]:
+        (bed.shared / "waits").touch()
+        if slow:
+            (bed.shared / SICK / "slow").touch()
+        return fault(bed)
+    return waited_for
+
+
+STEADY_MODES = MODES[:3]
+FAULTS: dict[str, dict[str, Fault]] = {
+    "volume": {"fails": read_only_disk, "hangs": frozen_disk, "slow": slow_disk},
+    "data_dir": {"fails": full_disk, "hangs": frozen_disk, "slow": slow_disk},
+    "program": {mode: program(mode) for mode in STEADY_MODES},
+    "artifact": {mode: server("artifact", mode) for mode in STEADY_MODES},
+    "port": {"fails": taken_ports, "hangs": firewall(f"iif eth0 tcp dport {PORTS} drop"), "slow": slow_ports()},
+    "link": {"fails": cut_link, "hangs": firewall("iif eth0 meta length > 1400 drop"), "slow": slow_link},
+    "dns": {mode: server("dns", mode) for mode in STEADY_MODES},
+    "pids": {"fails": no_pids, "hangs": waiting(no_pids), "slow": waiting(no_pids, slow=True)},
+    "memory": {"fails": no_memory(True), "hangs": waiting(no_memory(False)),
+               "slow": waiting(no_memory(False), slow=True)},
+}

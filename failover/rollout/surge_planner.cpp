@@ -26,7 +26,13 @@ static bool takes_turns(const WorkloadRecord& record, const Revision& stable) {
          fit_of(old, record.spec, record.pins) == Fit::InTurn;
 }
 
-// The new revision waits for another workload, or fits nowhere.
+static bool has_no_new(const Tally& tally) { return tally.healthy == 0 && tally.unproven == 0; }
+
+static bool is_half_done(const Roll& roll, const Placement& copy) {
+  return roll.stable != 0 && copy.revision != roll.stable;
+}
+
+// The new revision waits for another workload, or fits nowhere. Asking may mark the draft as stuck.
 static bool is_blocked(const PlanDraft& draft, PlacementHolds& holds,
                        const WorkloadRecord& record) {
   return draft.is_unplaceable(record.spec.name) || !holds.why_not_yet(record).empty();
@@ -45,93 +51,114 @@ void SurgePlanner::make_room_for_repair(const WorkloadRecord& record) {
   }
   if (record.roll.pause == Pause::No || idle.size() < 2)
     std::erase_if(idle, [&](const Placement* copy) { return copy->revision == record.revision; });
-  const std::optional<Revision> stable = limits_.fallback();
-  CHECK(stable.has_value());
   std::erase_if(idle, [&](const Placement* copy) {
     const Choice choice = draft_.occupancy().without({copy}, [&] {
-      return draft_.occupancy().choose_for(stable->spec, {.revision = stable->number});
+      return draft_.occupancy().choose_for(stable().spec, {.revision = stable().number});
     });
     return choice.node.empty() || choice.last_resort;
   });
   if (!idle.empty()) draft_.stop(*given_up_first(idle, {}), "makes room for a repair");
 }
 
-bool SurgePlanner::surge_once(const WorkloadRecord& record) {
-  const Budget most = limits_.budget();
+SurgeTally SurgePlanner::count(const WorkloadRecord& record) {
   const Copies& copies = draft_.copies_of(record);
-  const Tally tally = tally_of(record, copies, draft_.nodes());
   const Roll& roll = record.roll;
-  // After promotion only the node that was passed over gets the stable revision back. But until a
-  // new instance has proven itself, the new revision gets no more than the rollout's budget.
-  const auto is_unrepaired = [&](const Placement* copy) {
+  SurgeTally tally{limits_.budget(), tally_of(record, copies, draft_.nodes()),
+                   copies.current.size(), roll.free()};
+  tally.may_add = limits_.may_add(tally.instances.fresh);
+  tally.passed_over = !roll.refused_on.empty();
+  tally.is_blocked =
+      roll.free() && has_no_new(tally.instances) && is_blocked(draft_, holds_, record);
+  tally.lost_stable = std::ranges::any_of(copies.lost, [&](const Placement* copy) {
     return copy->revision == roll.stable && !copies.replaced.contains(copy->instance);
-  };
-  const bool repairs = roll.free() && tally.healthy == 0 &&
-                       (tally.unproven == 0 ? is_blocked(draft_, holds_, record)
-                                            : tally.unproven >= most.surge + most.unavailable ||
-                                                  std::ranges::any_of(copies.lost, is_unrepaired));
-  const std::optional<Revision> stable =
-      roll.free() && roll.refused_on.empty() && !repairs ? std::nullopt : limits_.fallback();
-  // An instance that has shown nothing yet stands for none that is lost.
-  const bool missing = tally.staying - (stable ? tally.unproven : 0) < most.wanted;
-  const bool full = copies.current.size() >= most.wanted;
-  const bool anew = !full && (limits_.may_add(tally.fresh) || (missing && !stable));
-  const auto is_left_over = [&](const Placement* copy) {
+  });
+  tally.has_left_over = std::ranges::any_of(copies.old, [&](const Placement* copy) {
     return copy->revision != roll.stable && !works(*copy);
-  };
-  if (!missing && stable && tally.available < most.wanted &&
-      std::ranges::any_of(copies.old, is_left_over)) {
+  });
+  tally.has_fallback = stable_.has_value();
+  tally.only_files_differ = stable_ && takes_turns(record, *stable_);
+  return tally;
+}
+
+bool SurgePlanner::surge_once(const WorkloadRecord& record) {
+  SurgeTally tally = count(record);
+  const SurgeStep wanted = wanted_step(tally);
+  if (must_clear_left_over(tally)) {
     make_room_for_repair(record);
-    if (roll.pause != Pause::No || !draft_.copies_of(record).stopping.empty()) return false;
+    if (record.roll.pause != Pause::No || !draft_.copies_of(record).stopping.empty()) return false;
+    tally.current = draft_.copies_of(record).current.size();
   }
-  if (!anew && !(missing && stable)) return false;
-  if (full && takes_turns(record, *stable)) return false;
-  PlacementHolds::Held held = holds_.held_back(record, copies);
-  if (tally.all + held.copies >= most.wanted + most.surge ||
-      (anew && copies.current.size() + held.copies >= most.wanted) ||
-      (!anew && tally.staying - tally.unproven + held.copies >= most.wanted)) {
-    crowded_ = anew && held.copies == 0;
-    if (held.copies != 0) draft_.wait(record, std::move(held.why));
-    if (held.copies == 0 && !anew) make_room_for_repair(record);
-    return false;
-  }
+  if (wanted == SurgeStep::Wait) return false;
+  PlacementHolds::Held held = holds_.held_back(record, draft_.copies_of(record));
+  const SurgeStep step = step_within_budget(wanted, tally, held.copies);
+  if (step == wanted) return place(record, step, tally);
+  crowded_ = step == SurgeStep::WaitForRoom;
+  if (step == SurgeStep::WaitForHeldInstance) draft_.wait(record, std::move(held.why));
+  if (step == SurgeStep::MakeRoom) make_room_for_repair(record);
+  return false;
+}
+
+bool SurgePlanner::place(const WorkloadRecord& record, SurgeStep step, const SurgeTally& tally) {
+  const Copies& copies = draft_.copies_of(record);
   const Placement* replaces = placer_.unreplaced(record, copies);
-  const bool awaits = anew && !holds_.why_not_yet(record).empty();
-  const bool falls_back = stable && missing && (!anew || awaits || repairs);
-  std::string why =
-      falls_back ? holds_.why_not_yet(stable->spec, true) : holds_.why_not_yet(record);
+  const bool only_repairs = step == SurgeStep::RepairWithStable;
+  const bool may_repair = step != SurgeStep::PlaceNew;
+  const std::string awaited = only_repairs ? "" : holds_.why_not_yet(record);
+  const bool repairs_first =
+      may_repair && (step != SurgeStep::PlaceNewElseRepair || !awaited.empty());
+  std::string why = repairs_first ? holds_.why_not_yet(stable().spec, true) : awaited;
   if (why.empty() && replaces != nullptr) why = holds_.why_no_move(*replaces);
   if (!why.empty()) {
     draft_.wait(record, std::move(why));
     return false;
   }
-  const PlacementRequest request = placer_.request_for(record, copies, replaces);
-  if (stable && missing &&
-      (falls_back || draft_.occupancy().choose_for(record.spec, request).node.empty())) {
+  const auto new_fits = [&] {
+    const PlacementRequest request = placer_.request_for(record, copies, replaces);
+    return !draft_.occupancy().choose_for(record.spec, request).node.empty();
+  };
+  if (repairs_first || (may_repair && !new_fits())) {
     if (replaces != nullptr && done(*replaces)) replaces = nullptr;  // a new one that was given up
-    Choice choice =
-        placer_.choose(stable->spec, {.with_grounds = true, .revision = stable->number}, replaces);
-    // The room that an old instance is leaving, or has just left, is for the new one.
-    if (!choice.node.empty() && !choice.last_resort && (!anew || copies.stopping.empty()) &&
-        (!roll.free() || repairs || choice.node == roll.refused_on)) {
-      choice.reason +=
-          "; revision " + std::to_string(record.revision) + " may have no more instances yet";
-      placer_.place(record, std::move(choice), replaces, stable->number);
-      return true;
-    }
+    if (repair(record, step, tally, replaces)) return true;
   }
-  if (awaits) draft_.wait(record, holds_.why_not_yet(record));
-  if (!anew && !roll.free()) make_room_for_repair(record);
-  if (!anew || awaits) return false;
+  if (!awaited.empty()) draft_.wait(record, awaited);
+  if (only_repairs && !tally.is_promoted) make_room_for_repair(record);
+  return !only_repairs && awaited.empty() && place_new(record, tally, replaces);
+}
+
+bool SurgePlanner::repair(const WorkloadRecord& record, SurgeStep step, const SurgeTally& tally,
+                          const Placement* replaces) {
+  Choice choice =
+      placer_.choose(stable().spec, {.with_grounds = true, .revision = stable().number}, replaces);
+  if (choice.node.empty() || choice.last_resort) return false;
+  // The room that an old instance is leaving, or has just left, is for the new one.
+  if (step != SurgeStep::RepairWithStable && !draft_.copies_of(record).stopping.empty())
+    return false;
+  if (tally.is_promoted && !repairs_after_promotion(tally) && choice.node != record.roll.refused_on)
+    return false;
+  choice.reason +=
+      "; revision " + std::to_string(record.revision) + " may have no more instances yet";
+  placer_.place(record, std::move(choice), replaces, stable().number);
+  return true;
+}
+
+bool SurgePlanner::place_new(const WorkloadRecord& record, const SurgeTally& tally,
+                             const Placement* replaces) {
   const Placer::Step step = placer_.add_copy(record, replaces, true);
   if (step != Placer::Step::NoRoom) return step == Placer::Step::Taken;
   crowded_ = true;
-  const bool frees = most.unavailable != 0 &&
-                     std::any_of(copies.old.begin(), copies.old.end(),
-                                 [&](const auto* old) { return would_free_room(record, *old); }) &&
-                     (tally.available + most.unavailable > most.wanted || tally.unproven != 0);
+  const Budget& most = tally.budget;
+  const bool frees =
+      most.unavailable != 0 &&
+      std::ranges::any_of(draft_.copies_of(record).old,
+                          [&](const auto* old) { return would_free_room(record, *old); }) &&
+      (tally.instances.available + most.unavailable > most.wanted || tally.instances.unproven != 0);
   if (!frees && !placer_.preempt(record)) placer_.find_no_room(record);
   return false;
+}
+
+const Revision& SurgePlanner::stable() const {
+  CHECK(stable_.has_value());
+  return *stable_;
 }
 
 bool SurgePlanner::would_free_room(const WorkloadRecord& record, const Placement& old) {
@@ -155,59 +182,57 @@ void SurgePlanner::retire(const WorkloadRecord& record) {
   }
 }
 
-// Until the new revision is promoted, an instance of the stable one ends only for a canary's room.
-const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
-  const Budget most = limits_.budget();
+// A canary is back with its node.
+const Placement* SurgePlanner::surplus_canary(const WorkloadRecord& record, const Tally& tally) {
   const Copies& copies = draft_.copies_of(record);
-  const Tally tally = tally_of(record, copies, draft_.nodes());
-  const Roll& roll = record.roll;
-  if (roll.stage == Stage::Canary && tally.fresh > most.canaries && copies.stopping.empty() &&
-      limits_.fallback().has_value()) {
-    // A canary is back with its node.
-    for (auto copy = copies.current.rbegin(); copy != copies.current.rend(); ++copy) {
-      if (is_new(record, **copy) && (*copy)->proof != Proof::Healthy) return *copy;
-    }
+  if (record.roll.stage != Stage::Canary || tally.fresh <= limits_.budget().canaries ||
+      !copies.stopping.empty() || !stable_)
+    return nullptr;
+  for (auto copy = copies.current.rbegin(); copy != copies.current.rend(); ++copy) {
+    if (is_new(record, **copy) && (*copy)->proof != Proof::Healthy) return *copy;
   }
-  const auto half_done = [&](const Placement* copy) {
-    return roll.stable != 0 && copy->revision != roll.stable;
-  };
+  return nullptr;
+}
+
+OldInstance SurgePlanner::describe(const WorkloadRecord& record, const Placement& copy) {
+  const Copies& copies = draft_.copies_of(record);
+  const Roll& roll = record.roll;
+  return {.is_available = is_available(record, copy),
+          .is_dead = going_nowhere(copy) || done(copy),
+          .cannot_start = cannot_start(copy.status),
+          .must_move = draft_.nodes().moves(copy),
+          .is_replaced = copies.replaced.contains(copy.instance),
+          .frees_room =
+              !roll.free() && crowded_ && copies.stopping.empty() && would_free_room(record, copy),
+          // A paused rollback has nothing to fall back on, and is repaired with its own revision.
+          .is_abandoned = is_half_done(roll, copy) &&
+                          (roll.pause == Pause::No || (roll.like != 0 && going_nowhere(copy))),
+          .is_stand_in =
+              copy.revision == roll.stable && copy.placed_at >= record.applied_at && !done(copy),
+          .on_refusing_node = copy.node == roll.refused_on};
+}
+
+const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
+  const Copies& copies = draft_.copies_of(record);
+  RetireTally tally{.budget = limits_.budget(),
+                    .instances = tally_of(record, copies, draft_.nodes()),
+                    .is_promoted = record.roll.free(),
+                    .has_current = !copies.current.empty()};
+  if (const Placement* canary = surplus_canary(record, tally.instances)) return canary;
+  for (const Placement* copy : copies.old) tally.old_unavailable += !is_available(record, *copy);
   const auto rank = [&](const Placement* copy) {
     return std::tuple(copy->active, !going_nowhere(*copy), !draft_.nodes().moves(*copy),
-                      !half_done(copy), !copies.replaced.contains(copy->instance),
+                      !is_half_done(record.roll, *copy), !copies.replaced.contains(copy->instance),
                       is_available(record, *copy), ~copy->instance);
   };
-  const bool surplus = tally.staying > most.wanted + most.surge ||
-                       tally.staying - tally.healthy - tally.unproven > most.wanted;
-  const auto unready = static_cast<std::uint32_t>(
-      std::count_if(copies.old.begin(), copies.old.end(),
-                    [&](const auto* copy) { return !is_available(record, *copy); }));
   const Placement* victim = nullptr;
   for (const Placement* copy : copies.old) {
-    const bool for_room =
-        roll.free() || (crowded_ && copies.stopping.empty() && would_free_room(record, *copy));
-    // A paused rollback has nothing to fall back on, and is repaired with its own revision.
-    const bool dropped =
-        half_done(copy) && (roll.pause == Pause::No || (roll.like != 0 && going_nowhere(*copy)));
-    if (!for_room && !surplus && !dropped && !draft_.nodes().moves(*copy)) continue;
-    const bool frees = for_room && copy->node != roll.refused_on;
-    const std::uint32_t least = most.wanted - (frees ? most.unavailable : 0);
-    // One that this rollout has placed as a stand-in would be placed again at once.
-    const bool own =
-        copy->revision == roll.stable && copy->placed_at >= record.applied_at && !done(*copy);
-    const bool needed =
-        copy->node == roll.refused_on
-            ? tally.staying - tally.unproven <= most.wanted
-            : tally.healthy == 0 && (tally.unproven != 0 || is_blocked(draft_, holds_, record));
-    if (own && needed && roll.free() && !draft_.nodes().moves(*copy)) continue;
-    const bool useless =
-        (going_nowhere(*copy) || done(*copy)) &&
-        (dropped || (roll.free() && !copies.current.empty() && !own) ||
-         (draft_.nodes().moves(*copy) &&
-          (copies.replaced.contains(copy->instance) ||
-           (cannot_start(copy->status) && tally.all >= most.wanted + most.surge))));
-    // One that is not ready may yet be, should the new revision be worse.
-    const bool spare = tally.available + (is_available(record, *copy) ? 0 : unready) > least;
-    if ((useless || spare) && (victim == nullptr || rank(copy) < rank(victim))) victim = copy;
+    const OldInstance old = describe(record, *copy);
+    if (!has_reason_to_end(tally, old)) continue;
+    tally.is_blocked =
+        !old.on_refusing_node && has_no_new(tally.instances) && is_blocked(draft_, holds_, record);
+    if (retirement_of(tally, old) == Retirement::Keep) continue;
+    if (victim == nullptr || rank(copy) < rank(victim)) victim = copy;
   }
   return victim;
 }

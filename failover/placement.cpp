@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "failover/healing/healer.h"
 #include "failover/jobs/job_planner.h"
 #include "failover/leases/actives.h"
 #include "failover/leases/promisers.h"
@@ -133,6 +134,8 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   RolloutJudge judge(draft_, limits);
   SurgePlanner surge(draft_, holds_, placer_, limits);
   Trimmer trimmer(draft_);
+  Healer healer(draft_, holds_, placer_, record);
+  healer.settle(is_holder_away(record));
   const bool rolls = record.roll.open();
   if (rolls && judge.judge(record)) return;
   // Of an exclusive one the lease sees to it that the old instance ends first.
@@ -151,6 +154,7 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   grant_turns(draft_, limits, record);
   draft_.watch(record);
   if (rolls && !judge.judge_refusal(record)) judge.conclude(record);
+  healer.place_seconds();
   if (inactive.empty()) return;
   draft_.keep_on_agenda();
   std::string& why = draft_.plan().waits[record.spec.name];

@@ -20,6 +20,7 @@ namespace muster::failover {
 // - a copy that is missing (its node failed, replicas raised) is placed at once, unless it waits
 //   for another workload, or base/model/brakes.h holds it back;
 // - a copy that its node has given up is moved to another, as often as its spec allows;
+// - an instance that is not ready in time gets a second one (failover/healing/healer.h);
 // - a copy too many is stopped only while the wanted number is ready without it: of one that was
 //   replaced while its node was away and its replacement the one that OnReturn does not keep;
 // - a copy on a node that is vacated ends when others are ready without it; when no node can take

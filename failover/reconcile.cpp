@@ -157,6 +157,7 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
       status.paused = false;
       status.address_conflict.clear();
     }
+    if (state.version < kHealingSince) status.start_ms = 0;
     if (state.version < kConditionsSince) {
       status.cannot_start = status.was_ready = false;
       status.blind.clear();

@@ -136,6 +136,8 @@ foreach(seed 3477 3508 3657 3878 6306)
   add_test(NAME sim.operations.${seed} COMMAND muster-sim --mode operations --seed ${seed})
   set_tests_properties(sim.operations.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
+# Each sickness twice.
+add_test(NAME sim.healing COMMAND muster-sim --mode healing --seeds 1..186)
 add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
 add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
 add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
@@ -158,7 +160,7 @@ foreach(seed 559 1675 2824 4858)
   set_tests_properties(sim.alerts.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
 endforeach()
 set_tests_properties(sim.alerts sim.services sim.config sim.config.4740 sim.rollouts sim.rollouts.796
-                     sim.rollouts.3268 sim.everything sim.operations sim.week
+                     sim.rollouts.3268 sim.everything sim.operations sim.healing sim.week
                      sim.leases sim.leases.without_margin sim.leases.thaw_unconfirmed
                      PROPERTIES LABELS sim TIMEOUT ${patience})
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")

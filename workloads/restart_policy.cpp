@@ -7,11 +7,17 @@ namespace muster::workloads {
 
 using Next = AfterExit::Next;
 
-AfterExit RestartPolicy::on_exit(bool failed, Duration ran, Instant now) {
+constexpr Duration kFirstGoodRun = std::chrono::seconds(1);
+
+AfterExit RestartPolicy::on_exit(bool failed, Duration ran, Instant now, bool served) {
   if (spec_.when == RestartWhen::Never) return {Next::Done};
   if (spec_.when == RestartWhen::OnFailure && !failed) return {Next::Done};
-  if (ran >= 2 * spec_.cap) wait_ = spec_.initial;
+  // So a program that keeps crashing is not started more often than with the delay.
+  const Duration good_run = std::exchange(has_exited_, true) ? spec_.initial : kFirstGoodRun;
+  const bool at_once = spec_.is_immediate() && served && ran >= good_run;
+  if (at_once || ran >= 2 * spec_.cap) start_over();
   if (used_up(now)) return {Next::GiveUp};
+  if (at_once) return start_after(Duration{0}, now);
   return start_after(std::exchange(wait_, std::min(2 * wait_, spec_.cap)), now);
 }
 

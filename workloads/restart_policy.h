@@ -2,6 +2,7 @@
 //
 // A core: no clock, no process. Owned by the control thread. Back-off as in Kubernetes: the first
 // wait doubles up to a cap; a process that ran for twice the cap starts over at the first wait.
+// After a good run the restart is immediate, as RestartSpec::is_immediate() allows.
 // With RestartSpec::attempts it is given up after so many restarts.
 #pragma once
 
@@ -32,8 +33,10 @@ class RestartPolicy {
       : spec_(spec), wait_(spec.initial), restarts_(restarts) {}
 
   // The process ended after it `ran`. `failed`: exit status not 0, a signal, or ended for what it
-  // failed, such as its liveness probe.
-  [[nodiscard]] AfterExit on_exit(bool failed, Duration ran, Instant now);
+  // failed, such as its liveness probe. `served`: it has been ready.
+  [[nodiscard]] AfterExit on_exit(bool failed, Duration ran, Instant now, bool served = false);
+  void start_over() { wait_ = spec_.initial; }  // what made it fail is over
+  void set_immediate(Switch immediate) { spec_.immediate = immediate; }
   // The machine could not start it, which says nothing of the process: never Done.
   [[nodiscard]] AfterExit on_not_started(Instant now);
 
@@ -42,7 +45,8 @@ class RestartPolicy {
   [[nodiscard]] bool used_up(Instant now);
 
   RestartSpec spec_;
-  Duration wait_;                 // before the next start
+  Duration wait_;  // before the next start
+  bool has_exited_ = false;
   std::uint32_t restarts_;        // without an interval: all; counts up to spec_.attempts
   std::deque<Instant> recent_{};  // with an interval: when each was; at most spec_.attempts
 };

@@ -11,6 +11,7 @@
 #include "agent/api/routes.h"
 #include "agent/api/services.h"
 #include "agent/api/workloads.h"
+#include "base/model/fitness.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "configuration/vault.h"
@@ -267,6 +268,7 @@ ApiResponse node_list(const ViewRead& read) {
   json list = json::array();
   for (const auto& [name, record] : master.state->nodes) {
     list.push_back(node_json(record, placements_on(*master.state, name)));
+    list.back()["avoided"] = why_avoided(record, master.brakes, read.view.now);
   }
   return listing("nodes", std::move(list), master);
 }

@@ -193,6 +193,8 @@ std::string nodes_text(const json& body) {
       if (!kinds.ends_with(kind)) kinds += (kinds.empty() ? "" : ",") + kind;
       unhealthy += text(one, "name") + " is unhealthy: " + text(condition, "text") + "\n";
     }
+    if (const std::string why = text(one, "avoided"); !why.empty())
+      unhealthy += text(one, "name") + " is chosen last: " + why + "\n";
     const std::size_t failures = objects(one, "setbacks").size();
     table.add({text(one, "name"), node_state(one), age(one, "since_ms"),
                yes(one, "master") ? "master" : "worker", or_dash(text(one, "zone")),

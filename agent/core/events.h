@@ -256,6 +256,10 @@ struct SamplesTaken {
 struct StateDirectoryChecked {  // whenever the answer changes
   std::string trouble;          // for people; empty: it can be written, and has room
 };
+struct Downloaded {  // an image or artifacts were asked for
+  std::string key;   // download_key()
+  bool is_here = false;
+};
 struct LinkChanged {  // of an interface in WatchLinks; the first only if it has trouble
   std::string interface;
   enum class State { Up, Down, Missing } state = State::Up;
@@ -278,7 +282,7 @@ using Event =
             LeaveRequested, RestartRequested, Tick, AddressChanged, FencersChanged, RulesEvaluated,
             MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
             PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded, health::ProbeEnded,
-            health::ActionEnded, health::TtlUpdated>;
+            health::ActionEnded, health::TtlUpdated, Downloaded>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

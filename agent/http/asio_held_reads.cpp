@@ -54,10 +54,9 @@ void AsioHeldReads::reply(StreamId stream, const rpc::Read& read,
       read.path.starts_with("/v1/alerts") || read.path.starts_with("/alertmanager/api/v2/alerts");
   Lane& lane = of_alerts ? alerts_ : usual_;
   if (lane.open >= kOpenMax) return send_(stream, too_busy(read.id));
-  if (!lane.thread) lane.thread.emplace(1);
   ++lane.open;
   const auto until = std::chrono::steady_clock::now() + kAgentPatience;
-  asio::post(*lane.thread, [this, &lane, stream, read, view = std::move(view), until] {
+  asio::post(lane.thread, [this, &lane, stream, read, view = std::move(view), until] {
     rpc::ReadReply answer =
         std::chrono::steady_clock::now() < until ? reply_to(read, *view) : too_busy(read.id);
     asio::post(io_, [this, &lane, stream, answer = std::move(answer)]() mutable {

@@ -50,7 +50,7 @@ class AsioHeldReads {
   // One thread, from its first read on. The list of alerts may take seconds, and has its own.
   struct Lane {
     std::size_t open = 0;
-    std::optional<asio::thread_pool> thread;
+    asio::thread_pool thread{1};
   };
 
   asio::io_context& io_;

@@ -9,8 +9,7 @@ namespace muster::agent {
 
 void AsioAside::run(std::function<ApiResponse()> work, Done done) {
   ++open_;
-  if (!thread_) thread_.emplace(1);
-  asio::post(*thread_, [this, work = std::move(work), done = std::move(done)]() mutable {
+  asio::post(thread_, [this, work = std::move(work), done = std::move(done)]() mutable {
     ApiResponse response;
     try {
       response = work();

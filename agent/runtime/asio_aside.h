@@ -1,6 +1,6 @@
 // Where is an answer worked out that would hold up the control thread?
 //
-// A driver (asio). Lives on the control thread, and has a thread of its own from the first work on.
+// A driver (asio). Lives on the control thread, and has a thread of its own.
 #pragma once
 
 #include <functional>
@@ -29,7 +29,7 @@ class AsioAside {
   asio::io_context& io_;
   int open_max_;
   int open_ = 0;
-  std::optional<asio::thread_pool> thread_;
+  asio::thread_pool thread_{1};
 };
 
 }  // namespace muster::agent

@@ -33,14 +33,9 @@ AsioConfiguration::AsioConfiguration(asio::io_context& io, asio::thread_pool& di
   instances_ = files_.directory().instances();
 }
 
-asio::thread_pool& AsioConfiguration::thread() {
-  if (!thread_) thread_.emplace(1);
-  return *thread_;
-}
-
 void AsioConfiguration::act(WriteFiles& effect) {
   instances_.insert(effect.instance);
-  asio::post(thread(), [this, order = std::move(effect)] {
+  asio::post(thread_, [this, order = std::move(effect)] {
     const auto files = files_.compose(order, node_);
     if (order.spec.validate_files.empty() || files_.directory().has_already(order.instance, files))
       return write(order, files, false, {});
@@ -54,7 +49,7 @@ void AsioConfiguration::act(WriteFiles& effect) {
 void AsioConfiguration::validate_and_write(const WriteFiles& order, const Files& files) {
   validate_(order, node_, [this, order, files](const Status& verdict) {
     if (!instances_.contains(order.instance)) return;  // forgotten meanwhile
-    asio::post(thread(), [this, order, files, verdict] { write(order, files, !verdict, verdict); });
+    asio::post(thread_, [this, order, files, verdict] { write(order, files, !verdict, verdict); });
   });
 }
 
@@ -69,7 +64,7 @@ void AsioConfiguration::write(const WriteFiles& order, const Files& files, bool 
 }
 
 void AsioConfiguration::act(KeepSupplies& effect) {
-  asio::post(thread(), [this, news = std::move(effect.news)] {
+  asio::post(thread_, [this, news = std::move(effect.news)] {
     const Status kept = files_.directory().keep(news);
     if (!std::exchange(said_unkept_, !kept) && !kept) {
       say(Level::Warning,
@@ -112,14 +107,14 @@ void AsioConfiguration::act(configuration::KeepTrial& effect) {
 
 void AsioConfiguration::forget(InstanceId instance) {
   if (instances_.erase(instance) == 0) return;
-  asio::post(thread(), [this, instance] {
+  asio::post(thread_, [this, instance] {
     if (const Status gone = files_.directory().remove(instance); !gone)
       say(Level::Warning, gone.error().text);
   });
 }
 
 void AsioConfiguration::stop(bool left) {
-  if (thread_) thread_->join();
+  thread_.join();
   if (const Status done = trying_ ? configuration::forget_trial(data_dir_) : Status(); !done) {
     say(Level::Warning, done.error().text);
   }

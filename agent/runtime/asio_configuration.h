@@ -42,7 +42,6 @@ class AsioConfiguration {
 
  private:
   using Files = std::vector<configuration::Composed>;
-  asio::thread_pool& thread();
   void validate_and_write(const WriteFiles& order, const Files& files);
   void write(const WriteFiles& order, const Files& files, bool hold,
              const Status& verdict);  // on the thread
@@ -60,7 +59,7 @@ class AsioConfiguration {
   PosixInstanceFiles files_;
   bool said_on_disk_ = false;
   bool said_unkept_ = false;
-  std::optional<asio::thread_pool> thread_;  // ends before what it uses
+  asio::thread_pool thread_{1};  // ends before what it uses
 };
 
 }  // namespace muster::agent

@@ -20,6 +20,7 @@
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/posix_exec_prober.h"
 #include "agent/runtime/workloads/posix_fencing.h"
+#include "agent/runtime/workloads/posix_recovery.h"
 #include "base/hosts.h"
 #include "base/io/sdbus_systemd.h"
 #include "collector/node/host.h"
@@ -224,6 +225,7 @@ Status find_workloads(const Config& config, Prepared& prepared) {
   if (!cluster) return tl::unexpected(cluster.error());
   prepared.recovered.cluster_id = std::move(*cluster);
   prepared.around = surround(config, prepared.recovered.cluster_id);
+  prepared.options.info.volumes = prepared.around.volumes;
   prepared.options.info.limits = ask_launcher(prepared.around, config);
   const auto fencing = prepared.around.fencing = open_fencing(prepared.around);
   prepared.options.info.fencers = fencing->names(!fencing->unit.empty());
@@ -266,12 +268,6 @@ Result<Prepared> prepare(const Config& config) {
   auto here = circumstances(config);
   if (!here) return tl::unexpected(here.error());
   prepared.options = node_options(config, *here);
-  prepared.options.info.volumes = present_volumes(config);
-  for (const auto& [name, directory] : config.node.volumes) {
-    if (prepared.options.info.volumes.contains(name)) continue;
-    say(Level::Warning, "node.volumes." + name + ": " + directory +
-                            " is no directory, so this node does not offer that volume");
-  }
   if (Status own = load_identity(config, prepared); !own) {
     return tl::unexpected<Error>(own.error());
   }

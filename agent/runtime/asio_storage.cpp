@@ -20,6 +20,8 @@
 
 namespace muster::agent {
 
+constexpr Duration kDiskHangsAfter = std::chrono::seconds(20);
+
 AsioStorage::AsioStorage(const Config& config, std::string files_dir, asio::io_context& io,
                          std::unique_ptr<workloads::SqliteInstances> instances,
                          std::unique_ptr<failover::SqliteLog> log, Happened happened)
@@ -61,8 +63,14 @@ void AsioStorage::set(const SnapshotsConfig& snapshots, const LogsConfig& logs) 
 
 void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
   may_trim_ = view->master == nullptr || !is_large_with_alerts(*view->master->state);
+  const Instant now = control_now();
+  snapshots_.look(*view, now);
+  if (looks_since_ != kNever) {
+    if (now - looks_since_ >= kDiskHangsAfter) on_checked("its state directory does not answer");
+    return;
+  }
+  looks_since_ = now;
   if (may_trim_) asio::post(disk_, [this] { regular_trim_.run_if_due(); });
-  snapshots_.look(*view, control_now());
   // Of processes that write into it themselves; else it never gets there.
   asio::post(disk_, [view, logs = logs_] {
     for (const auto& [id, instance] : view->instances) {
@@ -74,13 +82,19 @@ void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
           {instance.workload, id, {}});
     }
   });
-  asio::post(disk_, [this] {
+  asio::post(disk_, [this, had_trouble = !trouble_.empty()] {
     const Status published = publish_authorities(config_);
     if (!published) say(Level::Warning, published.error().text);
-    const std::string trouble = workloads::directory_trouble(config_.data_dir, !trouble_.empty());
-    if (std::exchange(trouble_, trouble) != trouble)
-      asio::post(io_, [this, trouble] { happened_(StateDirectoryChecked{trouble}); });
+    asio::post(io_, [this, trouble = workloads::directory_trouble(config_.data_dir, had_trouble)] {
+      looks_since_ = kNever;
+      on_checked(trouble);
+    });
   });
+}
+
+void AsioStorage::on_checked(const std::string& trouble) {
+  if (std::exchange(trouble_, trouble) == trouble) return;
+  asio::post(io_, [this, trouble] { happened_(StateDirectoryChecked{trouble}); });
 }
 
 void AsioStorage::act(failover::SaveVote& effect) {

@@ -51,13 +51,15 @@ class AsioStorage {
 
  private:
   void after_encoding();  // on encoder_
+  void on_checked(const std::string& trouble);
 
   const Config& config_;
   const std::string files_dir_;  // Surroundings::files_dir
   asio::io_context& io_;
   Happened happened_;
   LogsConfig logs_;
-  std::string trouble_;  // of the state directory, as last told; on disk_
+  std::string trouble_;           // of the state directory, as last told
+  Instant looks_since_ = kNever;  // disk_ has not answered a look at it
   // A trim locks the heap. With a large state the control thread would wait for 0.1 s.
   std::atomic<bool> may_trim_ = false;
   PosixHeapTrim regular_trim_;  // on disk_

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <future>
 #include <map>
+#include <system_error>
 #include <utility>
 
 #include <pthread.h>
 
 #include "agent/api/query.h"
 #include "agent/net/posix_clock.h"
+#include "agent/runtime/host/spdlog_journal.h"
 #include "base/io/curl_transfers.h"
 #include "collector/exposition/sampler.h"
 #include "collector/node/workloads.h"
@@ -133,7 +135,11 @@ void PosixSamples::act(TakeSamples& effect) {
     asked_ = std::move(effect.wanted.asks);
   }
   woken_.notify_one();
-  if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
+  try {
+    if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
+  } catch (const std::system_error& error) {
+    say(Level::Warning, std::string("no samples are taken: ") + error.what());
+  }
 }
 
 void PosixSamples::run() {

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/ids.h"
+
 namespace muster {
 
 // kStateVersion: artifacts, imagePullSecret, and further DNS names in certificates.
@@ -40,6 +42,19 @@ struct Prefetch {
   std::string image_pull_secret{};
   bool operator==(const Prefetch&) const = default;
 };
+
+// A short name for an image or for artifacts, by which a node says that it has them. Two downloads
+// may share one, which costs a download at worst.
+inline constexpr std::size_t kDownloadKeyBytes = 7;
+inline constexpr std::size_t kDownloadKeysMax = 64;  // of one node
+[[nodiscard]] inline std::string download_key(const std::string& image) {
+  return std::to_string(fnv1a64(image) % 900'000 + 100'000) + " ";
+}
+[[nodiscard]] inline std::string download_key(const Artifacts& artifacts) {
+  std::string checksums;
+  for (const Artifact& one : artifacts) checksums += one.sha256;
+  return download_key(checksums);
+}
 
 using DownloadSecrets = std::map<std::string, std::string>;  // in the clear, by name
 

@@ -38,7 +38,7 @@ namespace muster {
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
 // kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
 // before kLimitsSince, kTypedEventsSince, kPausesSince, kConditionsSince, kChecksSince,
-// kSitesSince and kSessionsSince; 11: before kPromisersSince.
+// kSitesSince and kSessionsSince; 11: before kPromisersSince and kHealingSince.
 inline constexpr std::uint32_t kStateVersion = 12;
 // kStateVersion: Promisers, conflicts and moves of floating IPs, and holders after a restore.
 inline constexpr std::uint32_t kPromisersSince = 12;
@@ -134,6 +134,9 @@ struct NodeRecord {
   NodeConditions conditions{};
   WallTime unhealthy_since{};  // it has had conditions without a break
   WallTime recovered_at{};     // a condition ended, or it came back: what had failed may work now
+  // These two: since kHealingSince.
+  Setbacks lost_work{};     // instances that failed here and then ran elsewhere; the last few
+  std::string downloads{};  // the download_key() of each artifact and image that it has
   [[nodiscard]] const std::map<std::string, std::string>& own_labels() const {
     return marks.labels.empty() ? info.labels : marks.own_labels;
   }
@@ -171,6 +174,9 @@ struct WorkloadRecord {
   // It has a lease, and no instance has had that since the state was restored. Since
   // kPromisersSince.
   bool holder_unknown = false;
+  // These two: since kHealingSince. They are of instances that are no longer ready.
+  StartTime start_time{};
+  std::vector<IndexHome> homes{};  // oldest first
   // How many copies it wants, unless it is a job or on every node.
   [[nodiscard]] std::uint32_t replicas() const { return count ? count->copies : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;
@@ -227,6 +233,7 @@ struct InstanceStatus {
   std::uint64_t peer_list = 0;     // the Promisers::version whose instances it asks
   bool paused = false;             // its lease has run out
   std::string address_conflict{};  // another host answers for its floating IP; for people
+  std::uint32_t start_ms = 0;      // from its last start until it was ready; since kHealingSince
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -293,6 +300,11 @@ struct Placement {
   NamedPorts ports{};  // all that it holds, if they are named; `port` is the first
   std::optional<std::uint32_t> index{};  // MUSTER_INDEX; nothing: it has none
   BoxedOptional<Promisers> promisers{};  // while it may be active; since kPromisersSince
+  // These four: since kHealingSince.
+  bool is_second = false;      // of a SecondTry that is open, for the instance that it `replaces`
+  bool was_ready = false;      // before its present phase
+  WallTime unready_since{};    // by the coordinator's clock; 0: since it was placed
+  std::uint32_t start_ms = 0;  // the highest InstanceStatus::start_ms
   // Restarts here, and moves: each was after one restart or more.
   [[nodiscard]] std::uint32_t setbacks() const {
     return status.restarts + static_cast<std::uint32_t>(given_up_on.size());
@@ -459,6 +471,7 @@ struct ClusterState {
   std::uint64_t sessions_changed = 0;           // index at which one was last created or ended
   CowMap<std::string, LockDelay> lock_delays;   // by key
   HeldKeys held_keys;
+  CowMap<InstanceId, SecondTry> second_tries;  // by the second instance; since kHealingSince
   InstanceIndex instance_index;
   WorkloadIndex workload_index;
   DecisionBytes decision_bytes;

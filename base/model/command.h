@@ -79,7 +79,15 @@ struct PlaceInstance {  // of an exclusive workload, it has every other copy sto
   std::uint64_t run = 0;               // Placement::run
   NamedPorts ports{};                  // these two as in Placement
   std::optional<std::uint32_t> index{};
+  bool is_second = false;  // it opens a SecondTry
+  bool proven = false;     // as in that
   bool operator==(const PlaceInstance&) const = default;
+};
+struct KeepSecond {  // ends a SecondTry; one whose second instance is stopped has failed
+  static constexpr CommandKind kKind{.field = 88, .name = "keep-second", .since = kHealingSince};
+  InstanceId instance = 0;
+  bool won = false;  // false: the first one has gone for another reason
+  bool operator==(const KeepSecond&) const = default;
 };
 struct StopInstance {
   static constexpr CommandKind kKind{.field = 6, .name = "stop-instance"};
@@ -320,6 +328,7 @@ struct SetConditions {  // NodeRecord::conditions
       .field = 81, .name = "set-conditions", .since = kConditionsSince};
   NodeName node;
   NodeConditions conditions;
+  std::string downloads{};  // NodeRecord::downloads
   bool operator==(const SetConditions&) const = default;
 };
 struct NodeParting {  // NodeRecord::parting
@@ -426,7 +435,7 @@ using CommandBody =
             Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance,
             StepRebalance, KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck,
             DeleteCheck, PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession,
-            DestroySession, ExpireSessions, ResizeDecisionLog, SetPromisers>;
+            DestroySession, ExpireSessions, ResizeDecisionLog, SetPromisers, KeepSecond>;
 extern template struct VariantOperations<CommandBody>;
 
 template <class... Bodies>

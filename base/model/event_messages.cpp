@@ -71,6 +71,9 @@ constexpr EventMessage kMessages[] = {
      "instance {instance} of {workload} on {node} lived on while its node was away"},
     {"instance-kept.done",
      "instance {instance} of {workload} on {node} had done its work before its node was away"},
+    {"instance-healed",
+     "instance {instance} of {workload} on {node} is ready in the place of instance {replaces}, "
+     "which was not: {reason}"},
     {"instance-moving", "instance {instance} of {workload} on {node} moves to {target}: {reason}"},
     {"instance-done.failed",
      "instance {instance} of {workload} on {node} has failed[, pid {pid}][: {reason}][, not ready: "

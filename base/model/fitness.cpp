@@ -3,6 +3,24 @@
 #include <algorithm>
 
 namespace muster {
+namespace {
+
+constexpr std::chrono::minutes kAvoidedWithin{10};
+constexpr std::size_t kFailuresUntilAvoided = 3;
+
+// What a wrong clock dated ahead does not count.
+bool has_recent(const Setbacks& setbacks, std::size_t count, WallTime now) {
+  if (setbacks.size() < count) return false;
+  const WallTime oldest = setbacks.at(setbacks.size() - count).at;
+  return oldest <= now && now < oldest + kAvoidedWithin;
+}
+
+bool keeps_failing(const NodeRecord& node, const Brakes& brakes, WallTime now) {
+  return brakes.flaps != 0 && (has_recent(node.setbacks, kFailuresUntilAvoided, now) ||
+                               flapping_until(node.setbacks, brakes, now) > now);
+}
+
+}  // namespace
 
 std::string_view to_text(ConditionKind kind) {
   switch (kind) {
@@ -64,6 +82,36 @@ std::string start_failures_text(const WorkloadRecord& record, std::uint64_t revi
     text += (text.empty() ? "" : "; ") + one.node + ": " + one.why;
   }
   return text;
+}
+
+bool is_avoided(const NodeRecord& node, const Brakes& brakes, WallTime now) {
+  return has_recent(node.lost_work, kLostWorkUntilAvoided, now) || keeps_failing(node, brakes, now);
+}
+
+std::string why_avoided(const NodeRecord& node, const Brakes& brakes, WallTime now) {
+  if (has_recent(node.lost_work, kLostWorkUntilAvoided, now))
+    return "work that fails there runs on other nodes: " + node.lost_work.back().what;
+  if (!keeps_failing(node, brakes, now)) return "";
+  return "it fails often: " + std::to_string(node.setbacks.size()) + " failures are on record";
+}
+
+WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& copy) {
+  const bool is_probed =
+      spec.readiness || spec.startup || (spec.group && !spec.group->check.empty());
+  return is_probed ? copy.ready_at : copy.ready_at + kUnprobedCountsAfter;
+}
+
+bool counts_as_ready(const WorkloadSpec& spec, const Placement& copy, WallTime now) {
+  if (copy.status.phase != Phase::Ready) return false;
+  return now >= ready_counts_at(spec, copy) || now < copy.ready_at;  // or a clock was set back
+}
+
+// An older agent does not measure it.
+std::uint32_t start_ms_of(const Placement& copy) {
+  constexpr std::int64_t kSupposedMaxMs = 150'000;
+  if (copy.start_ms != 0) return copy.start_ms;
+  return static_cast<std::uint32_t>(
+      std::clamp<std::int64_t>((copy.ready_at - copy.placed_at).count(), 0, kSupposedMaxMs));
 }
 
 }  // namespace muster

@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "base/model/brakes.h"
 #include "base/model/cluster_state.h"
 
 namespace muster {
@@ -25,5 +26,19 @@ namespace muster {
 [[nodiscard]] bool is_recent(const StartFailure& failure, WallTime now);
 // "n1: ...; n2: ..." of all that are on record for the revision.
 [[nodiscard]] std::string start_failures_text(const WorkloadRecord& record, std::uint64_t revision);
+
+// Work keeps failing on it, or it keeps failing itself: it is chosen last.
+[[nodiscard]] bool is_avoided(const NodeRecord& node, const Brakes& brakes, WallTime now);
+// For people; empty: it is not.
+[[nodiscard]] std::string why_avoided(const NodeRecord& node, const Brakes& brakes, WallTime now);
+inline constexpr std::size_t kLostWorkUntilAvoided = 2;
+
+// Without a probe an instance is ready as soon as it runs. That counts once it has lasted so long.
+inline constexpr std::chrono::seconds kUnprobedCountsAfter{3};
+// From when its being ready counts. Pre: its phase is Ready, and it runs `spec`.
+[[nodiscard]] WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& copy);
+[[nodiscard]] bool counts_as_ready(const WorkloadSpec& spec, const Placement& copy, WallTime now);
+// How long it needed, or may have. Pre: it is ready, or has been.
+[[nodiscard]] std::uint32_t start_ms_of(const Placement& copy);
 
 }  // namespace muster

@@ -1,4 +1,5 @@
-// What makes a node that is alive unfit for work, and where a workload could not be started.
+// What makes a node that is alive unfit for work, where a workload could not be started, and what
+// was tried about that.
 //
 // Plain values, a part of base/model/cluster_state.h.
 #pragma once
@@ -43,5 +44,39 @@ struct StartFailure {
 inline constexpr std::size_t kStartFailuresMax = 64;  // of one workload; the newest are kept
 // Then the node gets another try: what was missing may have been installed.
 inline constexpr std::chrono::minutes kStartFailureCounts{5};
+
+// kStateVersion: second instances (failover/healing/healer.h), and all that they rest on.
+inline constexpr std::uint32_t kHealingSince = 12;
+
+// An instance was not ready in time, so a second one was placed.
+struct SecondTry {
+  enum class Outcome { Open, Won, Failed };
+  InstanceId first = 0;
+  std::string workload;
+  std::uint64_t revision = 0;
+  NodeName from;  // of the first
+  NodeName to;
+  WallTime at{};
+  std::string why{};    // how the first one was, for people
+  bool proven = false;  // its revision had been ready somewhere
+  Outcome outcome = Outcome::Open;
+  bool operator==(const SecondTry&) const = default;
+};
+inline constexpr std::size_t kSecondTriesMax = 128;  // in the cluster; the newest are kept
+
+// How long a revision needed to become ready.
+struct StartTime {
+  std::uint64_t revision = 0;  // 0: none has been ready
+  std::uint32_t ms = 0;
+  bool operator==(const StartTime&) const = default;
+};
+
+// An instance with this MUSTER_INDEX has been ready on this node, and may have left data there.
+struct IndexHome {
+  NodeName node;
+  std::uint32_t index = 0;
+  bool operator==(const IndexHome&) const = default;
+};
+inline constexpr std::size_t kIndexHomesMax = 2048;  // of one workload; the newest are kept
 
 }  // namespace muster

@@ -43,6 +43,11 @@ std::set<std::string> secrets_of(const ProbeSpec& probe) {
   return names;
 }
 
+Duration longest_start(const ProbeSpec& startup) {
+  const Duration each = std::max(startup.period, startup.timeout);
+  return startup.initial_delay + each * startup.failure_threshold + startup.timeout;
+}
+
 bool needs_port(const ProbeSpec& probe) {
   if (probe.kind == ProbeKind::Tcp) return options_of(probe).file.empty();
   return probe.kind == ProbeKind::Http || probe.kind == ProbeKind::Grpc ||

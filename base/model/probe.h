@@ -92,6 +92,8 @@ struct ProbeSpec {
 
 [[nodiscard]] const ProbeOptions& options_of(const ProbeSpec& probe);
 [[nodiscard]] std::set<std::string> secrets_of(const ProbeSpec& probe);
+// How long a startup probe lets a program take, with all its runs.
+[[nodiscard]] Duration longest_start(const ProbeSpec& startup);
 // It connects to a port of a host.
 [[nodiscard]] bool needs_port(const ProbeSpec& probe);
 

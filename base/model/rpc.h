@@ -131,7 +131,8 @@ struct StartChecked {
 struct NodeHealth {  // since kConditionsSince
   NodeConditions conditions{};
   std::vector<StartChecked> checked{};
-  std::string blocked{};  // a port or protocol that does not get through, for people
+  std::string blocked{};    // a port or protocol that does not get through, for people
+  std::string downloads{};  // as NodeRecord::downloads
   bool operator==(const NodeHealth&) const = default;
 };
 struct Heartbeat {
@@ -192,7 +193,8 @@ struct Assignment {
   bool released = false;                 // Placement::released
   std::optional<std::uint32_t> index{};  // Placement::index
   std::uint64_t peer_list =
-      0;  // Promisers::version, if `peers` is that list; since kPromisersSince
+      0;                  // Promisers::version, if `peers` is that list; since kPromisersSince
+  std::string address{};  // only as an agent stores it: that of its node when it was started
   bool operator==(const Assignment&) const = default;
 };
 struct RemovedAssignment {

@@ -6,6 +6,7 @@
 #include "base/hosts.h"
 #include "base/ip_address.h"
 #include "base/model/config_set.h"
+#include "base/model/node_condition.h"
 
 namespace muster {
 namespace {
@@ -121,6 +122,8 @@ bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
   counted.update = other.update;
   counted.scale = other.scale;
   counted.tolerations = other.tolerations;
+  counted.restart.immediate = other.restart.immediate;
+  counted.restart.elsewhere = other.restart.elsewhere;
   if (counted.job && other.job) counted.job = other.job;
   if (counted.group && other.group) {
     counted.group->standbys = other.group->standbys;
@@ -240,6 +243,9 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                files, secret_env, on_file_change, update, scale, job, tolerations, max_pause,
                never_pauses, more_addresses, without_quorum, on_acquire, on_release, artifacts,
                image_pull_secret, named_ports, validate_files] = spec;
+  const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
+  // An older agent never restarts at once.
+  if (immediate == Switch::On || !elsewhere) return kHealingSince;
   if (service && !service->tags.empty()) return kCatalogSince;
   if (needs_sites_version(spec)) return kSitesSince;
   if (!artifacts.empty() || !image_pull_secret.empty()) return kArtifactsSince;
@@ -257,7 +263,6 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
     return kWithFailover;
   }
   if (names_ipv6(spec)) return kWithFailover;
-  const auto& [when, initial, cap, attempts, interval, moves] = restart;
   const bool drivers = driver != "process" || attempts != 0 || interval != Duration{0} ||
                        moves != 0 || startup || is_new(liveness) || is_new(readiness) ||
                        limits != Limits{} || !post_start.empty() || !pre_stop.empty() ||

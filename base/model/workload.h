@@ -26,15 +26,22 @@ namespace muster {
 enum class RestartWhen { Always, OnFailure, Never };
 [[nodiscard]] std::string_view to_text(RestartWhen when);  // "always", "on-failure", "never"
 
+inline constexpr Duration kDefaultRestartDelay = std::chrono::seconds(10);
 struct RestartSpec {
   RestartWhen when = RestartWhen::Always;
-  Duration initial = std::chrono::seconds(10);  // first wait; doubles
-  Duration cap = std::chrono::seconds(300);     // longest wait; 2 x cap of running starts over
+  Duration initial = kDefaultRestartDelay;   // first wait; doubles
+  Duration cap = std::chrono::seconds(300);  // longest wait; 2 x cap of running starts over
   // The ladder: after so many restarts on one node within `interval` it is given up there, and
   // after so many moves to other nodes it is given up everywhere.
   std::uint32_t attempts = 0;  // 0: it is restarted there without end
   Duration interval{0};        // 0: since it was placed there
   std::uint32_t moves = 0;
+  Switch immediate = Switch::Default;  // as is_immediate()
+  bool elsewhere = true;               // an instance that is not ready in time gets a second one
+  // The first restart after a good run does not wait.
+  [[nodiscard]] bool is_immediate() const {
+    return is_on(immediate, initial == kDefaultRestartDelay);
+  }
   bool operator==(const RestartSpec&) const = default;
 };
 
@@ -266,6 +273,10 @@ inline constexpr std::uint16_t kAutoPortLast = 31999;
 // `port` is one of its ports that are not auto.
 [[nodiscard]] bool has_fixed_port(const WorkloadSpec& spec, std::uint16_t port);
 
+// An instance that has been ready may have left data on its node.
+[[nodiscard]] inline bool keeps_data(const WorkloadSpec& spec) {
+  return !spec.host_volumes.empty() || !spec.volumes.empty() || !spec.unit.empty() || spec.group;
+}
 // Its program relies on MUSTER_INDEX, so the indexes are kept without gaps.
 [[nodiscard]] bool uses_index(const WorkloadSpec& spec);
 // An older load balancer would ignore these settings, and serve what it should not.

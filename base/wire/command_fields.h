@@ -36,7 +36,8 @@ MESSAGE(NodeCutOff,
 MESSAGE(SetConditions,
         "set_conditions",
         field(1, "node", &T::node, Name{}),
-        list(2, "conditions", &T::conditions, kConditionsMax));
+        list(2, "conditions", &T::conditions, kConditionsMax),
+        field(3, "downloads", &T::downloads, kDownloadsText));
 MESSAGE(ResizeDecisionLog, "resize_decision_log", field(1, "bytes", &T::bytes));
 MESSAGE(NodeParting,
         "node_parting",
@@ -73,7 +74,10 @@ MESSAGE(PlaceInstance,
         field(7, "port", &T::port),
         field(8, "run", &T::run),
         list(9, "ports", &T::ports, kTextsMax),
-        field(10, "index", &T::index));
+        field(10, "index", &T::index),
+        field(11, "is_second", &T::is_second),
+        field(12, "proven", &T::proven));
+MESSAGE(KeepSecond, "keep_second", field(1, "instance", &T::instance), field(2, "won", &T::won));
 MESSAGE(StopInstance,
         "stop_instance",
         field(1, "instance", &T::instance),

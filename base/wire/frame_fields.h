@@ -95,7 +95,8 @@ MESSAGE(rpc::NodeHealth,
         "node_health",
         list(1, "conditions", &T::conditions, kConditionsMax),
         list(2, "checked", &T::checked, rpc::kStartChecksMax),
-        field(3, "blocked", &T::blocked, Text{kLabelBytesMax}));
+        field(3, "blocked", &T::blocked, Text{kLabelBytesMax}),
+        field(4, "downloads", &T::downloads, kDownloadsText));
 
 MESSAGE(rpc::Heartbeat,
         "heartbeat",
@@ -145,7 +146,8 @@ MESSAGE(rpc::Assignment,
         field(15, "newest_peer", &T::newest_peer),
         field(16, "released", &T::released),
         field(17, "index", &T::index),
-        field(18, "peer_list", &T::peer_list));
+        field(18, "peer_list", &T::peer_list),
+        field(19, "address", &T::address, Text{kHostBytesMax}));
 
 struct StoredAssignment {};  // its key is the version of its format
 MESSAGE(StoredAssignment,

@@ -93,6 +93,24 @@ MESSAGE(StartFailure,
         field(3, "at_ms", &T::at),
         field(4, "why", &T::why, Text{kTextBytesMax}));
 
+ENUMERATORS(SecondTry::Outcome, Open, Won, Failed);
+MESSAGE(SecondTry,
+        "second_try",
+        field(1, "key", kKey),
+        field(2, "first", &T::first),
+        field(3, "workload", &T::workload, Name{}),
+        field(4, "revision", &T::revision),
+        field(5, "from", &T::from, Name{}),
+        field(6, "to", &T::to, Name{}),
+        field(7, "at_ms", &T::at),
+        field(8, "why", &T::why, Text{kTextBytesMax}),
+        field(9, "proven", &T::proven),
+        field(10, "outcome", &T::outcome));
+
+MESSAGE(StartTime, "start_time", field(1, "revision", &T::revision), field(2, "ms", &T::ms));
+MESSAGE(IndexHome, "index_home", field(1, "node", &T::node, Name{}), field(2, "index", &T::index));
+
+inline constexpr Text kDownloadsText{kDownloadKeyBytes * kDownloadKeysMax};
 MESSAGE(NodeRecord,
         "node_record",
         field(1, "key", kKey, Name{}),
@@ -107,7 +125,9 @@ MESSAGE(NodeRecord,
         field(10, "marks", &T::marks, Optional{}),
         list(11, "conditions", &T::conditions, kConditionsMax),
         field(12, "unhealthy_since_ms", &T::unhealthy_since),
-        field(13, "recovered_at_ms", &T::recovered_at));
+        field(13, "recovered_at_ms", &T::recovered_at),
+        list(14, "lost_work", &T::lost_work, kSetbacksMax),
+        field(15, "downloads", &T::downloads, kDownloadsText));
 
 MESSAGE(FormerSpec,
         "former_spec",
@@ -131,7 +151,9 @@ MESSAGE(WorkloadRecord,
         field(12, "may_have_run", &T::may_have_run),
         list(13, "start_failures", &T::start_failures, 16 * kStartFailuresMax),
         field(14, "after_met", &T::after_met),
-        field(15, "holder_unknown", &T::holder_unknown));
+        field(15, "holder_unknown", &T::holder_unknown),
+        field(16, "start_time", &T::start_time, Optional{}),
+        list(17, "homes", &T::homes, 16 * kIndexHomesMax));
 
 MESSAGE(InstanceStatus,
         "instance_status",
@@ -154,7 +176,8 @@ MESSAGE(InstanceStatus,
         field(17, "blind", &T::blind, Text{kTextBytesMax}),
         field(18, "peer_list", &T::peer_list),
         field(19, "paused", &T::paused),
-        field(20, "address_conflict", &T::address_conflict, Text{kLabelBytesMax}));
+        field(20, "address_conflict", &T::address_conflict, Text{kLabelBytesMax}),
+        field(21, "start_ms", &T::start_ms));
 
 ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,
@@ -203,7 +226,11 @@ MESSAGE(Placement,
         field(30, "released", &T::released),
         list(31, "ports", &T::ports, kTextsMax),
         field(32, "index", &T::index),
-        field(33, "promisers", &T::promisers));
+        field(33, "promisers", &T::promisers),
+        field(34, "is_second", &T::is_second),
+        field(35, "was_ready", &T::was_ready),
+        field(36, "unready_since_ms", &T::unready_since),
+        field(37, "start_ms", &T::start_ms));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,
@@ -405,6 +432,7 @@ MESSAGE(ClusterState,
         entries(52, "lock_delays", &T::lock_delays, kAnyCount),
         entries<RegistrationEntry>(60, "registrations", &T::registrations, kAnyCount),
         field(61, "registered_bytes", &T::registered_bytes),
+        entries(62, "second_tries", &T::second_tries, kRecordsMost),
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::held_keys),

@@ -79,7 +79,9 @@ MESSAGE(RestartSpec,
         field(3, "cap_ns", &T::cap),
         field(4, "attempts", &T::attempts),
         field(5, "interval_ns", &T::interval),
-        field(6, "moves", &T::moves));
+        field(6, "moves", &T::moves),
+        field(7, "immediate", &T::immediate, Later{}),
+        field(8, "not_elsewhere", &T::elsewhere, Inverted{}));
 
 MESSAGE(Resources,
         "resources",

@@ -36,7 +36,11 @@ class SdbusUnits::Shared {
   Result<Families> families(Duration patience) {
     std::unique_lock lock(mutex_);
     if (!thread_.joinable()) {
-      thread_ = std::thread([this] { run(); });
+      try {
+        thread_ = std::thread([this] { run(); });
+      } catch (const std::system_error& error) {
+        return fail(Code::Exhausted, std::string("no thread can be started: ") + error.what());
+      }
       (void)settled_.wait_for(lock, patience, [this] { return units_.ready() || lost_; });
     } else if (units_.ready()) {
       units_.ask_sockets();

@@ -15,7 +15,7 @@ void WorkloadLease::resume(const ResumedGuard& guard) {
 }
 
 void WorkloadLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
-  if (!wanted_ || sent_at <= void_until_) return;
+  if (!wanted_ || lapses_ || sent_at <= void_until_) return;
   refusal_ = answer.refusal;
   const bool granted = answer.refusal.empty();
   // Each turn has a token of its own: with another one, somebody else may have had a turn.
@@ -79,13 +79,14 @@ void WorkloadLease::end_extension(Instant now) {
 
 void WorkloadLease::renew_by_promises(Instant sent_at, Instant now) {
   if ((!held(now) && !paused()) || sent_at <= std::max(*renewed_, void_until_)) return;
-  if (token_ == 0 || now >= sent_at + times_.terminate()) return;
+  if (token_ == 0 || lapses_ || now >= sent_at + times_.terminate()) return;
   renewed_ = sent_at;
   source_ = Source::Promises;
   paused_until_.reset();
 }
 
 void WorkloadLease::renew_alone(Instant now) {
+  if (lapses_) return;
   renewed_ = std::max(renewed_.value_or(now), now);
   source_ = Source::Itself;
 }
@@ -122,7 +123,9 @@ void WorkloadLease::align_guard(const Needs& needs, bool address, const Workload
 std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const WorkloadSpec& spec,
                                               Instant now) {
   std::vector<LeaseEffect> out;
-  if (!needs.lease && (wanted_ || renewed_)) {
+  const bool has_lapsed = lapses_ && (!renewed_ || now >= *renewed_ + times_.wait());
+  const bool is_wanted = needs.lease && !has_lapsed;
+  if (!is_wanted && (wanted_ || renewed_)) {
     renewed_.reset();
     source_ = Source::Coordinator;
     void_until_ = now;
@@ -149,12 +152,12 @@ std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const Workload
   // take the address over must not push its holder out of the coordinator's table.
   const bool claims = source_ != Source::Itself || has_address();
   const WantLease want{instance_,
-                       needs.lease,
+                       is_wanted,
                        claims ? ends() : Instant::min(),
                        times_.renew_every(),
                        paused() ? token_ : 0,
                        needs.promised_until};
-  const std::optional<WantLease> wanted = needs.lease ? std::optional(want) : std::nullopt;
+  const std::optional<WantLease> wanted = is_wanted ? std::optional(want) : std::nullopt;
   if (std::exchange(wanted_, wanted) != wanted) out.emplace_back(want);
   return out;
 }

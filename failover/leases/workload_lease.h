@@ -101,6 +101,10 @@ class WorkloadLease {
   // Before this agent registers: the masters forget then that the lease was extended for a restart.
   void end_extension(Instant now);
 
+  // What runs under it does not end when it is told to. With true, nothing renews the lease: it
+  // runs out as if the node were cut off, and is given back only then.
+  void let_lapse(bool lapses) { lapses_ = lapses; }
+
   // --- without a coordinator ---
   // All others have promised not to take over, in answer to what was sent at `sent_at`. That ends a
   // pause too, but it is too late for a lease that has run out otherwise.
@@ -148,6 +152,7 @@ class WorkloadLease {
   }
   // When align() or pause() has something to say although nothing has happened.
   [[nodiscard]] Instant deadline() const {
+    if (lapses_ && !aligned_held_ && renewed_) return *renewed_ + times_.wait();
     return paused_until_.value_or(aligned_held_ ? ends() : kNever);
   }
   [[nodiscard]] const std::string& refusal() const { return refusal_; }  // the coordinator's last
@@ -188,6 +193,7 @@ class WorkloadLease {
   std::optional<Guarded> guarded_;
   std::optional<Instant> holding_;  // HoldAddress::until
   bool aligned_held_ = false;
+  bool lapses_ = false;
 };
 
 }  // namespace muster::failover

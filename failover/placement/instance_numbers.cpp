@@ -2,9 +2,27 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <vector>
 
+#include "failover/placement/feasibility.h"
+#include "failover/state/revisions.h"
+
 namespace muster::failover {
+namespace {
+
+// Oldest first. Instances that are ready are not yet in the record's list.
+std::vector<IndexHome> homes_of(const WorkloadRecord& record, const Placements& placed) {
+  if (!keeps_data(record.spec)) return {};
+  std::vector<IndexHome> homes = record.homes;
+  for (const Placement* one : placed) {
+    if (one->index && one->status.phase == Phase::Ready) homes.push_back({one->node, *one->index});
+  }
+  std::erase_if(homes, [&](const IndexHome& home) { return home.index >= record.replicas(); });
+  return homes;
+}
+
+}  // namespace
 
 std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Placements& placed,
                                         const PlaceInstance& next) {
@@ -24,6 +42,13 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
         one->revision == next.revision ? Holder::SameRevision : Holder::OtherRevision;
     holders[*one->index] = std::max(holders[*one->index], holder);
   }
+  const std::vector<IndexHome> homes =
+      next.is_second ? std::vector<IndexHome>() : homes_of(record, placed);
+  for (const Holder taken_by : {Holder::None, Holder::OtherRevision}) {
+    for (auto home = homes.rbegin(); home != homes.rend(); ++home) {
+      if (home->node == next.node && holders[home->index] == taken_by) return home->index;
+    }
+  }
   if (inherited && (*inherited >= holders.size() || holders[*inherited] != Holder::SameRevision))
     return inherited;
   const auto free =
@@ -36,6 +61,53 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
     if (index < record.replicas() && holders[index] == Holder::OtherRevision) return index;
   }
   return free;
+}
+
+void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Placement* replaces,
+                  PlacementRequest& request) {
+  const WorkloadSpec& spec = record.spec;
+  const Placements& placed = nodes.copies_of(spec.name);
+  const std::vector<IndexHome> homes = homes_of(record, placed);
+  std::set<std::uint32_t> reachable;
+  for (const IndexHome& home : homes) {
+    const NodeRecord* node = nodes.node(home.node);
+    if (node != nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
+        home.node != request.gone)
+      reachable.insert(home.index);
+  }
+  // A spare node would take an index away from its data, so each one is replaced where it is.
+  request.only_at_home = record.roll.open() && uses_index(spec) && !has_active(spec) &&
+                         update_of(spec).make_room && record.replicas() > 1 &&
+                         replaces == nullptr && reachable.size() == record.replicas();
+  std::set<std::uint32_t> taken;
+  for (const Placement* one : placed) {
+    const bool yields = request.only_at_home && one->revision != record.revision;
+    if (one->index && one != replaces && one->wanted == Wanted::Run && !one->lost && !yields)
+      taken.insert(*one->index);
+  }
+  for (const IndexHome& home : homes) request.homes[home.node] |= !taken.contains(home.index);
+}
+
+bool stays_with_its_data(const WorkloadRecord& record, const Placement& copy) {
+  if (!keeps_data(spec_of(record, copy.revision))) return false;
+  return copy.was_ready ||
+         (copy.index && std::ranges::count(record.homes, IndexHome{copy.node, *copy.index}) != 0);
+}
+
+Placements sharing_an_index(const Placements& current) {
+  std::vector<bool> seen(current.size());
+  for (const Placement* one : current) {
+    if (!one->index || *one->index >= kCopiesMax) continue;
+    seen.resize(std::max<std::size_t>(seen.size(), *one->index + 1));
+    if (!seen[*one->index]) {
+      seen[*one->index] = true;
+      continue;
+    }
+    Placements holders = current;
+    std::erase_if(holders, [&](const Placement* other) { return other->index != one->index; });
+    return holders;
+  }
+  return {};
 }
 
 Placements surplus_by_index(const Placements& current) {

@@ -1,7 +1,7 @@
 // Gives each instance of a workload its index, MUSTER_INDEX.
 //
 // Pure functions. The instances of one revision have different indexes, and an instance that
-// replaces another takes over its index.
+// replaces another takes over its index. An index returns to the node that has its data.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 #include "base/model/instance_index.h"
+#include "failover/placement/occupancy.h"
 
 namespace muster::failover {
 
@@ -18,6 +19,14 @@ namespace muster::failover {
                                                       const Placements& placed,
                                                       const PlaceInstance& next);
 
+// Fills in PlacementRequest::homes for the next instance. Pre: the workload keeps_data().
+void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Placement* replaces,
+                  PlacementRequest& request);
+// Its index has been ready on its node, and may have data there: no fault moves it away.
+[[nodiscard]] bool stays_with_its_data(const WorkloadRecord& record, const Placement& copy);
+
+// Some of `current` that have the same index; empty: none have.
+[[nodiscard]] Placements sharing_an_index(const Placements& current);
 // Those of `current` whose end leaves the indexes unique and without gaps: instances that share an
 // index, or else the one with the highest index.
 [[nodiscard]] Placements surplus_by_index(const Placements& current);

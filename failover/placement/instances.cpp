@@ -30,6 +30,7 @@ std::uint32_t Copies::proven() const {
 void sort_into(Copies& copies, const Placement& copy, const WorkloadRecord& record,
                const Unusual& nodes) {
   const bool runs = copy.wanted == Wanted::Run;
+  if (runs && copy.is_second && nodes.seconds.contains(copy.instance)) return;
   // An instance that has done its work stays done wherever its node went.
   if (nodes.has_lost(copy) && !done(copy)) {
     if (runs) copies.lost.push_back(&copy);

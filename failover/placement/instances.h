@@ -30,8 +30,11 @@ struct Unusual {
   // Of the workload in hand: instances that are to leave a node that is not vacated, and why.
   std::map<InstanceId, std::string> ousted;
   NodeName returns_to;  // likewise: a draining node, where no other can start the instance
+  std::map<InstanceId, InstanceId> seconds;  // likewise: those set aside, and their first ones
+  // An exclusive instance that has gone back to a draining node gets its chance there first.
   [[nodiscard]] bool moves(const Placement& copy) const {
-    return vacated.contains(copy.node) || ousted.contains(copy.instance);
+    return (vacated.contains(copy.node) && !(copy.exclusive && copy.is_second)) ||
+           ousted.contains(copy.instance);
   }
   // An instance that cannot renew its lease is as good as lost.
   [[nodiscard]] bool has_lost(const Placement& copy) const {

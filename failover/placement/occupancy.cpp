@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "failover/placement/assignment_list.h"
 #include "failover/placement/feasibility.h"
 #include "failover/state/limits.h"
@@ -274,7 +275,7 @@ void Occupancy::distrust_silent(const std::set<NodeName>& nodes) {
 }
 
 bool Occupancy::flaps(const Load& load) const {
-  return brakes_ && flapping_until(load.node->setbacks, *brakes_, at_) > at_;
+  return brakes_ && is_avoided(*load.node, *brakes_, at_);
 }
 
 std::vector<const NodeRecord*> Occupancy::closed() const {

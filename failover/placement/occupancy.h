@@ -43,6 +43,9 @@ struct PlacementRequest {
   bool after_loss = false;     // it replaces one whose node has failed: see distrust_silent()
   std::vector<NodeName> excluded{};
   bool forgets_no_failure = false;  // a StartFailure counts however old it is
+  // Nodes that have the data of an index which is wanted now (true), or only of others (false).
+  std::map<NodeName, bool> homes{};
+  bool only_at_home = false;  // no other node is taken
 };
 
 struct Choice {
@@ -82,8 +85,7 @@ class Occupancy {
   void suppose_gone(const Placement& copy);
   // Keeps room for an instance that is to come: nothing else is placed in it.
   void promise(const WorkloadSpec& spec, const NodeName& node);
-  // A node whose flap budget is spent `at` that time gets an instance only when no other can take
-  // that.
+  // A node that is_avoided() `at` that time gets an instance only when no other can take that.
   void distrust_flapping(const Brakes& brakes, WallTime at);
   // So do these, of instances that come after a loss: they may have gone with that node.
   void distrust_silent(const std::set<NodeName>& nodes);

@@ -23,12 +23,14 @@ using Neighbours =
 struct Score {
   bool hopeless = false;  // Choice::last_resort
   bool silent = false;
+  int from_home = 0;  // 1: it has no data of the workload; 2: only that of other indexes
   bool sick = false;
   std::ptrdiff_t given_up = 0;
   bool flaps = false;
   std::ptrdiff_t unmet_wishes = 0;
   Neighbours present{};  // of the wanted revision: those that a rollout leaves
   Neighbours all{};
+  bool must_download = false;
   auto operator<=>(const Score&) const = default;
 };
 
@@ -64,6 +66,9 @@ class Occupancy::Choosing {
     nodes.follow_spread(spec.name, !known                  ? 0
                                    : request.revision != 0 ? request.revision
                                                            : record->second.revision);
+    if (request.after_loss && !spec.image.empty()) downloads_.push_back(download_key(spec.image));
+    if (request.after_loss && !spec.artifacts.empty())
+      downloads_.push_back(download_key(spec.artifacts));
     const Load* gone = request.gone.empty() ? nullptr : nodes.loads_.find(request.gone);
     if (gone != nullptr && gone->node != nullptr) gone_ = gone;
   }
@@ -193,16 +198,26 @@ class Occupancy::Choosing {
     return counts ? failure : nullptr;
   }
 
+  [[nodiscard]] int distance_from_home(const NodeName& node) const {
+    if (errand_.homes.empty()) return 0;
+    const auto home = errand_.homes.find(node);
+    return home == errand_.homes.end() ? 1 : home->second ? 0 : 2;
+  }
+
   [[nodiscard]] Score score_of(const Load& load) const {
     const NodeInfo& node = load.node->info;
     const bool well = load.node->conditions.empty();
     Score score{
         failure_on(*load.node) != nullptr || (!well && link_trouble(*load.node, spec_) != nullptr),
         shuns_silent_ && load.silent,
+        distance_from_home(node.name),
         !well && is_sick(*load.node),
         std::count(errand_.given_up_on.begin(), errand_.given_up_on.end(), node.name),
         nodes_.flaps(load),
         unmet_wishes(load, spec_)};
+    score.must_download = std::ranges::any_of(downloads_, [&](const std::string& key) {
+      return load.node->downloads.find(key) == std::string::npos;
+    });
     if (packs_) return score;
     const Count in_zone = count_in(node.zone);
     const Count on_node = count_on(load);
@@ -234,7 +249,7 @@ class Occupancy::Choosing {
     if (node.name == errand_.gone || missing_volume(node, spec_) != nullptr) return;
     if (std::ranges::count(errand_.excluded, node.name) != 0) return;
     const Score score = score_of(load);
-    if (!would_win(load, score)) return;
+    if (!would_win(load, score) || (errand_.only_at_home && score.from_home != 0)) return;
     if (!nodes_.has_room(load, spec_) || why_unsuited(*load.node, spec_)) return;
     best_ = score;
     chosen_ = &load;
@@ -268,6 +283,8 @@ class Occupancy::Choosing {
     }
     if (preferred_) text += ", preferred by the group";
     if (node.name == errand_.last) text += ", the last instance was there";
+    if (!errand_.homes.empty() && best_.from_home == 0) text += ", it has the data";
+    if (!downloads_.empty() && !best_.must_download) text += ", it has downloaded the program";
     if (best_.hopeless) text += ", though no node is known to be fit for it";
     if (best_.sick) text += ", though it is unhealthy";
     if (best_.flaps) text += ", though it fails often";
@@ -286,20 +303,24 @@ class Occupancy::Choosing {
         return "it could not start it: " + failure->why;
     } else if (score.silent != best_.silent) {
       return "its agent is silent";
+    } else if (score.from_home != best_.from_home) {
+      return score.from_home == 1 ? "it does not have the data" : "it has another index's data";
     }
     if (score.hopeless != best_.hopeless || score.sick != best_.sick)
       return "it is unhealthy: " + conditions_text(load.node->conditions);
     if (score.given_up != best_.given_up) return "the instance was given up there";
-    if (score.flaps != best_.flaps) return "it fails often";
+    if (score.flaps != best_.flaps && nodes_.brakes_)
+      return why_avoided(*(score.flaps ? load : *chosen_).node, *nodes_.brakes_, nodes_.at_);
     for (const Constraint& wish : spec_.affinity) {
       if (score.unmet_wishes == best_.unmet_wishes || fulfils(load, wish)) continue;
       return "affinity " + to_text(wish) + " is not met";
     }
-    if (score != best_) {
+    if (score.present != best_.present || score.all != best_.all) {
       const auto [in_zone, on_node] = score.present != best_.present ? score.present : score.all;
       return "more instances are near: " + std::to_string(in_zone) + " in its zone, " +
              std::to_string(on_node) + " on it";
     }
+    if (score != best_) return "it would have to download the program";
     if (chosen_->node->info.name == errand_.last) return "the last instance was not there";
     if (reserved(load) != reserved(*chosen_)) {
       return (packs_ ? "less is reserved: " : "more is reserved: ") +
@@ -347,6 +368,7 @@ class Occupancy::Choosing {
   std::uint64_t constraints_ = 0;               // as in Load::unmet
   const WorkloadRecord* has_failed_ = nullptr;  // its record, if that has start failures
   const Load* gone_ = nullptr;
+  std::vector<std::string> downloads_;  // the download_key() of what should be there already
   // What was chosen before the search, as the preferred or the last node. Nothing: none has begun.
   std::optional<const Load*> wins_ties_;
   const Load* chosen_ = nullptr;

@@ -6,6 +6,7 @@
 
 #include "base/model/fitness.h"
 #include "base/model/ladder.h"
+#include "failover/placement/instance_numbers.h"
 #include "failover/placement/preparation.h"
 #include "failover/state/revisions.h"
 
@@ -132,6 +133,7 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Copies&
     if (given_up(record, *replaces) == GivenUp::There)
       request.given_up_on.push_back(replaces->node);
   }
+  if (keeps_data(record.spec)) prefer_homes(record, draft_.occupancy(), replaces, request);
   const Placements before = record.spec.exclusive ? on_their_way_out(copies) : Placements();
   if (!before.empty()) {
     request.last = before.back()->node;
@@ -167,8 +169,23 @@ Choice Placer::choose(const WorkloadSpec& spec, const PlacementRequest& request,
 
 void Placer::place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
                    std::uint64_t revision) {
-  PlaceInstance command{record.spec.name, revision != 0 ? revision : record.revision,
-                        std::move(choice.node), 0, std::move(choice.reason)};
+  place(record,
+        {record.spec.name, revision != 0 ? revision : record.revision, std::move(choice.node), 0,
+         std::move(choice.reason), std::move(choice.grounds)},
+        replaces);
+}
+
+void Placer::place_second(const WorkloadRecord& record, Choice choice, const Placement& first,
+                          bool proven) {
+  PlaceInstance command{record.spec.name,         first.revision,
+                        std::move(choice.node),   0,
+                        std::move(choice.reason), std::move(choice.grounds)};
+  command.is_second = true;
+  command.proven = proven;
+  place(record, std::move(command), &first);
+}
+
+void Placer::place(const WorkloadRecord& record, PlaceInstance command, const Placement* replaces) {
   Placements changes =
       record.spec.exclusive ? draft_.occupancy().copies_of(record.spec.name) : Placements();
   if (replaces != nullptr) {
@@ -184,10 +201,10 @@ void Placer::place(const WorkloadRecord& record, Choice choice, const Placement*
     if (!record.spec.exclusive) changes.push_back(replaces);
     holds_.count_move(draft_.now());
   }
-  // The scratch state has no use for the grounds.
-  if (draft_.decide(std::move(command), changes)) {
-    get<PlaceInstance>(draft_.plan().commands.back()).grounds = std::move(choice.grounds);
-  }
+  std::vector<std::string> grounds =
+      std::exchange(command.grounds, {});  // not for the scratch state
+  if (draft_.decide(std::move(command), changes))
+    get<PlaceInstance>(draft_.plan().commands.back()).grounds = std::move(grounds);
 }
 
 Placer::Step Placer::add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls) {

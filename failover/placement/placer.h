@@ -39,10 +39,13 @@ class Placer {
   // `revision`: 0 is the newest.
   void place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
              std::uint64_t revision = 0);
+  void place_second(const WorkloadRecord& record, Choice choice, const Placement& first,
+                    bool proven);  // as PlaceInstance::is_second
   [[nodiscard]] bool preempt(const WorkloadRecord& record, std::string_view only = {});
   void find_no_room(const WorkloadRecord& record);
 
  private:
+  void place(const WorkloadRecord& record, PlaceInstance command, const Placement* replaces);
   void hold(const WorkloadRecord& record, std::string why);
   [[nodiscard]] Step add_exclusive(const WorkloadRecord& record, const Placement* replaces);
   // Nothing: the instances `before` keep running, and the workload's wait says why.

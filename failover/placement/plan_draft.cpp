@@ -29,6 +29,7 @@ void PlanDraft::begin_workload(const WorkloadRecord& record) {
   considered_before_ = occupancy_.considered();
   nodes_.ousted.clear();
   nodes_.returns_to.clear();
+  nodes_.seconds.clear();
   refusal_.reset();
   copies_.reset();
   unsettled_ = false;
@@ -127,6 +128,11 @@ void PlanDraft::watch(const WorkloadRecord& record) {
 
 void PlanDraft::oust(const Placement& copy, std::string why) {
   nodes_.ousted.emplace(copy.instance, std::move(why));
+  copies_.reset();
+}
+
+void PlanDraft::set_aside(const Placement& second) {
+  nodes_.seconds.emplace(second.instance, second.replaces);
   copies_.reset();
 }
 

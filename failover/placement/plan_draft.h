@@ -39,6 +39,9 @@ class PlanDraft {
   [[nodiscard]] bool is_unplaceable(const std::string& name) const {
     return scratch_.unplaceable.contains(name);
   }
+  [[nodiscard]] const CowMap<InstanceId, SecondTry>& second_tries() const {
+    return scratch_.second_tries;
+  }
   // The workloads, other than the one in hand, of which decisions have changed an instance.
   [[nodiscard]] std::vector<std::string> take_affected() { return std::exchange(affected_, {}); }
   // It is to move for a workload of a higher priority. Its own workload's turn is still to come.
@@ -51,6 +54,8 @@ class PlanDraft {
   void begin_workload(const WorkloadRecord& record);
   // failover/placement/relocation.h finds these, before the workload's first decision.
   void oust(const Placement& copy, std::string why);
+  // copies_of() leaves this second instance out, for as long as it is one.
+  void set_aside(const Placement& second);
   void return_to(const NodeName& node) { nodes_.returns_to = node; }
   // A node cannot prepare the start of the newest revision: for its rollout to judge.
   void note_refusal(StartFailure refusal) { refusal_ = std::move(refusal); }

@@ -4,6 +4,7 @@
 
 #include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
+#include "failover/placement/instance_numbers.h"
 #include "failover/placement/preparation.h"
 #include "failover/state/revisions.h"
 
@@ -36,7 +37,6 @@ class Relocation {
   [[nodiscard]] std::size_t count_unhindered() const;
   [[nodiscard]] bool has_tried_enough(std::uint64_t revision) const;
   [[nodiscard]] bool has_better_node(const Placement& copy) const;
-  [[nodiscard]] NodeName draining_node() const;
   void move_unstartable(const Placement& copy);
 
   PlanDraft& draft_;
@@ -97,19 +97,9 @@ bool Relocation::has_better_node(const Placement& copy) const {
           hindrance(copy, draft_.state().nodes.at(choice.node)) == nullptr);
 }
 
-// The former instance comes back where its drain has time left.
-NodeName Relocation::draining_node() const {
-  for (const NodeName& name : draft_.nodes().vacated) {
-    const NodeRecord& node = draft_.state().nodes.at(name);
-    if (node.leaves() || node.cut_off || draft_.now() >= node.drain_by ||
-        !ever_fits(node, record_.spec) || start_failure(record_, record_.revision, node) != nullptr)
-      continue;
-    if (draft_.occupancy().has_room_on(name, record_.spec)) return name;
-  }
-  return {};
-}
-
 void Relocation::move_unstartable(const Placement& copy) {
+  if (stays_with_its_data(record_, copy))
+    return draft_.wait(record_, how_it_is(copy) + "; it stays on its node, where it keeps data");
   // RolloutJudge's, unless the rollout is paused and has no other revision to go on with.
   if (record_.roll.open() && is_new(record_, copy) &&
       (record_.roll.pause == Pause::No || fallback_of(draft_.state(), record_).has_value()))
@@ -122,7 +112,7 @@ void Relocation::move_unstartable(const Placement& copy) {
   const auto moved = draft_.state().placements.find(copy.replaces);
   if (moved != draft_.state().placements.end() && !moved->second.moves_to.empty()) return;
   if (!is_replaced(copy) && (has_tried_enough(copy.revision) || !has_better_node(copy))) {
-    const NodeName former = record_.spec.exclusive ? draining_node() : "";
+    const NodeName former = record_.spec.exclusive ? draining_node_for(draft_, record_) : "";
     if (former.empty()) {
       const std::string failures = start_failures_text(record_, copy.revision);
       if (!failures.empty()) draft_.wait(record_, "no node can start it: " + failures);
@@ -204,6 +194,28 @@ void Relocation::spread_standbys() {
 
 }  // namespace
 
+NodeName draining_node_for(const PlanDraft& draft, const WorkloadRecord& record) {
+  for (const NodeName& name : draft.nodes().vacated) {
+    const NodeRecord& node = draft.state().nodes.at(name);
+    if (node.leaves() || node.cut_off || draft.now() >= node.drain_by ||
+        !ever_fits(node, record.spec) || start_failure(record, record.revision, node) != nullptr)
+      continue;
+    if (draft.occupancy().has_room_on(name, record.spec)) return name;
+  }
+  return {};
+}
+
+const Placement* surplus_twin(PlanDraft& draft, const WorkloadRecord& record) {
+  if (record.replicas() < 2 || record.roll.open()) return nullptr;
+  const Copies& copies = draft.copies_of(record);
+  if (copies.current.size() != record.replicas() || !copies.old.empty() ||
+      !copies.stopping.empty() || Copies::ready(copies.current) != record.replicas())
+    return nullptr;
+  const Placements twins = sharing_an_index(copies.current);
+  if (twins.empty() || has_active(record.spec)) return nullptr;
+  return given_up_first(twins, {});
+}
+
 void find_ousted(PlanDraft& draft, const WorkloadRecord& record) {
   if (draft.state().version < kRolloutsSince) return;
   Relocation relocation(draft, record);
@@ -212,6 +224,11 @@ void find_ousted(PlanDraft& draft, const WorkloadRecord& record) {
   if (draft.state().version >= kConditionsSince) {
     relocation.leave_faulty_nodes();
     relocation.give_room_back();
+  }
+  if (const Placement* twin = surplus_twin(draft, record)) {
+    const Choice other = draft.occupancy().choose(record.spec);
+    if (!other.node.empty() && !other.last_resort)
+      draft.oust(*twin, "another instance has the same index");
   }
   if (has_active(record.spec) && !record.roll.open()) relocation.spread_standbys();
 }

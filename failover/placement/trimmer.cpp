@@ -6,6 +6,7 @@
 #include "base/model/fitness.h"
 #include "failover/placement/holds.h"
 #include "failover/placement/instance_numbers.h"
+#include "failover/placement/relocation.h"
 
 namespace muster::failover {
 namespace {
@@ -110,15 +111,17 @@ void Trimmer::trim(const WorkloadRecord& record) {
          !draft_.copies_of(record).moving.empty()) {
     draft_.stop(*draft_.copies_of(record).moving.front(), surplus());
   }
-  if (draft_.copies_of(record).current.size() <= wanted) return;
+  if (draft_.copies_of(record).current.size() <= wanted) return free_shared_index(record);
   const std::set<InstanceId> first = yielding(record, draft_.copies_of(record));
   const OnReturn rule = record.spec.on_return;
   const bool numbered = uses_index(record.spec) && !has_active(record.spec);
   for (;;) {
     const Copies& copies = draft_.copies_of(record);
     if (copies.current.size() <= wanted) return;
-    const Placement* victim = first_too_many(
-        draft_.state(), numbered ? surplus_by_index(copies.current) : copies.current, first);
+    Placements among =
+        numbered ? surplus_by_index(copies.current) : sharing_an_index(copies.current);
+    if (among.empty()) among = copies.current;
+    const Placement* victim = first_too_many(draft_.state(), among, first);
     if (has_active(record.spec) && !going_nowhere(*victim)) {
       const Placements crowded = crowded_standbys(copies.current);
       if (!crowded.empty()) victim = given_up_first(crowded, first);
@@ -130,6 +133,12 @@ void Trimmer::trim(const WorkloadRecord& record) {
     draft_.stop(*victim,
                 surplus() + (ruled ? ", and onReturn is " + std::string(to_text(rule)) : ""));
   }
+}
+
+// The number is right, so another index is missing, and no node has room for it beside the others.
+void Trimmer::free_shared_index(const WorkloadRecord& record) {
+  const Placement* twin = surplus_twin(draft_, record);
+  if (twin != nullptr) draft_.stop(*twin, "another instance has the same index");
 }
 
 // Of each instance that is back and the one that took its place, at whatever remove: the one not

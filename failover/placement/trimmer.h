@@ -21,6 +21,7 @@ class Trimmer {
  private:
   [[nodiscard]] bool is_spare_standby(const WorkloadRecord& record, const Placement& copy);
   [[nodiscard]] const Placement* needless(const Copies& copies) const;
+  void free_shared_index(const WorkloadRecord& record);
   [[nodiscard]] std::set<InstanceId> yielding(const WorkloadRecord& record, const Copies& copies);
   [[nodiscard]] bool keeps_original(const WorkloadSpec& spec, const Placement& original,
                                     const Placement& replacement);

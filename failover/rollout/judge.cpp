@@ -8,6 +8,7 @@
 #include "base/quantity.h"
 #include "failover/autoscale/reading_table.h"
 #include "failover/placement/feasibility.h"
+#include "failover/placement/instance_numbers.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
@@ -26,6 +27,11 @@ std::string last_end(const ClusterState& state, const Placement& copy) {
     if (const std::string reason = event->reason(); !reason.empty()) return ": " + reason;
   }
   return "";
+}
+
+bool has_second(const PlanDraft& draft, const Placement& first) {
+  return std::ranges::any_of(draft.nodes().seconds,
+                             [&](const auto& one) { return one.second == first.instance; });
 }
 
 std::string pause_text(const WorkloadRecord& record) {
@@ -98,20 +104,39 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
     return copy->proof != Proof::Healthy;
   });
   const auto stuck = draft_.state().unplaceable.find(record.spec.name);
-  return step(record, RollStep::Fail,
-              "no more instances became healthy within " + duration_text(update.deadline) +
-                  (late != fresh.end() ? ": " + how_it_is(**late)
-                   : stuck != draft_.state().unplaceable.end()
-                       ? ": no node can take one; " + stuck->second.front()
-                       : ""));
+  std::string why = "no more instances became healthy within " + duration_text(update.deadline);
+  if (late != fresh.end()) {
+    why += ": " + how_it_is(**late);
+    if ((*late)->status.phase != Phase::Ready) return blame(record, **late, std::move(why));
+  } else if (stuck != draft_.state().unplaceable.end()) {
+    why += ": no node can take one; " + stuck->second.front();
+  }
+  return step(record, RollStep::Fail, std::move(why));
+}
+
+// The fault may be that of its node, until the revision has failed on a second one.
+bool RolloutJudge::blame(const WorkloadRecord& record, const Placement& copy, std::string why) {
+  const bool was_tried = std::ranges::any_of(draft_.second_tries(), [&](const auto& one) {
+    return one.second.workload == copy.workload && one.second.revision == copy.revision &&
+           one.second.at >= record.applied_at && one.second.outcome != SecondTry::Outcome::Won;
+  });
+  const bool may_move = record.spec.restart.elsewhere && record.spec.restart.attempts == 0 &&
+                        !stays_with_its_data(record, copy) && copy.proof == Proof::None &&
+                        draft_.circumstances().version >= kHealingSince;
+  if (!was_tried && may_move && record.roll.like == 0 && has_another_node(record, copy.node))
+    return refuse(record, copy.node, std::move(why));
+  return step(record, RollStep::Fail, std::move(why));
+}
+
+bool RolloutJudge::has_another_node(const WorkloadRecord& record, const NodeName& node) const {
+  return std::ranges::any_of(draft_.state().nodes, [&](const auto& other) {
+    return other.first != node && !why_closed(other.second) && ever_fits(other.second, record.spec);
+  });
 }
 
 bool RolloutJudge::refuse(const WorkloadRecord& record, const NodeName& node, std::string why) {
   const NodeName& passed = record.roll.refused_on;
-  const bool another = std::ranges::any_of(draft_.state().nodes, [&](const auto& other) {
-    return other.first != node && !why_closed(other.second) && ever_fits(other.second, record.spec);
-  });
-  if (passed.empty() && !node.empty() && another)
+  if (passed.empty() && !node.empty() && has_another_node(record, node))
     return step(record, RollStep::PassOver, std::move(why), node);
   return step(
       record, RollStep::Fail,
@@ -149,11 +174,11 @@ bool RolloutJudge::judge_copies(const WorkloadRecord& record, const Placements& 
         copy->setbacks() - std::min(copy->setbacks(), copy->restarts_before);
     const bool over = done(*copy) && status.failed && given_up(record, *copy) != GivenUp::There;
     if (over) return step(record, RollStep::Fail, how_it_is(*copy));
-    if (restarts >= kRestartsFatal && copy->node != passed) {
-      return step(record, RollStep::Fail,
-                  instance_text(*copy) + " was restarted " + std::to_string(restarts) + " times" +
-                      last_end(draft_.state(), *copy) + "; see `muster logs " +
-                      std::to_string(copy->instance) + "`");
+    if (restarts >= kRestartsFatal && copy->node != passed && !has_second(draft_, *copy)) {
+      return blame(record, *copy,
+                   instance_text(*copy) + " was restarted " + std::to_string(restarts) + " times" +
+                       last_end(draft_.state(), *copy) + "; see `muster logs " +
+                       std::to_string(copy->instance) + "`");
     }
   }
   // On every node an instance has nowhere else to go: it gives way only to the stable revision.

@@ -57,6 +57,8 @@ class Applying {
   Said operator()(const KeepInstance& c);
   Said operator()(const ReportInstances& c);
   Said operator()(const MarkUnplaceable& c);
+  // commands_healing.cpp
+  Said operator()(const KeepSecond& c);
 
   // commands_revisions.cpp
   Said operator()(const NoteHealthy& c);

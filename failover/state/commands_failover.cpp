@@ -278,7 +278,8 @@ Applying::Said Applying::operator()(const Acknowledge& c) {
   const std::size_t count =
       std::exchange(node ? state_.nodes[c.node].setbacks : state_.workloads[c.workload].setbacks,
                     {})
-          .size();
+          .size() +
+      (node ? std::exchange(state_.nodes[c.node].lost_work, {}).size() : 0);
   const std::string& name = node ? c.node : c.workload;
   if (count == 0) return name + " has nothing to acknowledge";
   return events_.announce(node ? "acknowledged.node" : "acknowledged.workload",

@@ -136,7 +136,10 @@ Applying::Said Applying::operator()(const StepRollout& c) {
     case RollStep::Await: roll.awaits = true; return "it awaits its promotion";
     case RollStep::Promote: return promote(record);
     case RollStep::LackData: return pause(record, Pause::NoData, c.why);
-    case RollStep::PassOver: roll.refused_on = c.node; return c.node + " is passed over";
+    case RollStep::PassOver:
+      roll.refused_on = c.node;
+      if (state_.version >= kHealingSince) roll.progress_at = at_;
+      return c.node + " is passed over";
     case RollStep::Fail: break;
     case RollStep::Finish: {
       // Without a copy it has shown nothing.

@@ -7,6 +7,7 @@
 #include "base/problem.h"
 #include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
+#include "failover/state/healing_records.h"
 #include "failover/state/limits.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
@@ -210,6 +211,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
     placement.revision = record.revision;
   }
   const bool was_given_up = take_over(placement);
+  if (c.is_second) open_second_try(state_, placement, c.proven, at_);
   std::string text =
       events_.announce("placed", placement,
                        {{"reason", c.reason},
@@ -230,7 +232,6 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
 // Keeps WorkloadRecord::start_failures. A new revision that may have preempted others has also
 // failed to start when it has crashed three times without ever being healthy.
 void Applying::note_start(const Placement& copy) {
-  constexpr std::size_t kWhyBytesMax = 300;
   constexpr std::chrono::minutes kNewFor{15};
   const ClusterState& state = state_;
   const auto record = state.workloads.find(copy.workload);
@@ -241,7 +242,9 @@ void Applying::note_start(const Placement& copy) {
                        at_ < record->second.applied_at + kNewFor &&
                        copy.revision == record->second.revision && copy.proof == Proof::None;
   const bool failed = crashes || cannot_start(copy.status);
-  if (!failed && (copy.status.pid == 0 || copy.wanted == Wanted::Stop)) return;
+  const bool runs =
+      state.version >= kHealingSince ? copy.status.phase == Phase::Ready : copy.status.pid != 0;
+  if (!failed && (!runs || copy.wanted == Wanted::Stop)) return;
   const auto is_here = [&](const StartFailure& one) {
     return one.node == copy.node && one.revision == copy.revision;
   };
@@ -251,10 +254,7 @@ void Applying::note_start(const Placement& copy) {
     return;
   std::vector<StartFailure>& failures = state_.workloads[copy.workload].start_failures;
   std::erase_if(failures, is_here);
-  if (!failed) return;
-  const std::string_view why = std::string_view(copy.status.why).substr(0, kWhyBytesMax);
-  failures.push_back({copy.node, copy.revision, at_, std::string(why.substr(0, utf8_length(why)))});
-  if (failures.size() > kStartFailuresMax) failures.erase(failures.begin());
+  if (failed) add_start_failure(failures, {copy.node, copy.revision, at_, copy.status.why});
 }
 
 // Where the copy before was given up, the new one knows, too. One that was given up is moved by
@@ -275,6 +275,7 @@ Applying::Said Applying::operator()(const StopInstance& c) {
   if (found->second.wanted == Wanted::Stop) return "instance is being stopped already";
   Placement& placement = state_.placements[c.instance];
   placement.wanted = Wanted::Stop;
+  fail_second_try(state_, placement);
   return events_.announce("instance-stopping", placement, {{"reason", c.reason}});
 }
 
@@ -283,6 +284,7 @@ Applying::Said Applying::operator()(const ForgetInstance& c) {
   if (found == state_.placements.end()) return gone(c.instance);
   const std::string workload = found->second.workload;
   std::string text = events_.announce("instance-stopped", found->second, {{"reason", c.reason}});
+  note_forgotten(state_, c.instance, at_);
   erase_placement(state_, c.instance);
   if (version_ >= kFormerSince) prune_former(workload);
   return text;
@@ -309,6 +311,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     const bool moved = placement.status.phase != status.phase;
     const bool asked =
         version_ >= kProbesSince && !status.probe.empty() && placement.status.probe != status.probe;
+    note_report(state_, placement, status, at_);
     if (keeps_revisions()) time_readiness(placement, status, at_);
     const InstanceStatus before = std::exchange(placement.status, status);
     if (keeps_conditions()) note_start(placement);

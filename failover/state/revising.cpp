@@ -144,6 +144,8 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   for (StartFailure& one : record.start_failures) {
     if (goes_on && one.revision + 1 == record.revision) one.revision = record.revision;
   }
+  if (alike && record.start_time.revision != 0 && record.start_time.revision + 1 == record.revision)
+    record.start_time.revision = record.revision;
   record.spec = change.spec;
   record.pins = change.pins;
   record.applied_at = at_;

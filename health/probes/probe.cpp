@@ -19,6 +19,11 @@ constexpr int kExcusedChecks = 10;
 
 constexpr Duration kKnownWithin = std::chrono::seconds(1);  // whether what ran before is ready
 
+// Extra checks add an eighth to the time that a start takes, within these bounds.
+constexpr Duration kExtraGapMin = std::chrono::milliseconds(50);
+constexpr Duration kExtraGapMax = std::chrono::seconds(1);
+constexpr Duration kExtraChecksFor = std::chrono::minutes(5);
+
 // Waking a thread costs about as much as a check. So checks that are due at nearly the same time
 // begin together: once a probe comes sooner by less than a beat, a fiftieth of its period at most.
 constexpr std::array<Duration, 2> kBeats{std::chrono::milliseconds(200),
@@ -56,6 +61,7 @@ std::string_view to_text(ProbeRole role) {
 
 Probe::Probe(const ProbeSpec& spec, ProbeRole role, Instant now, Rng& rng, bool spread)
     : spec_(spec), role_(role), next_start_(now + spec.initial_delay), passing_(first_value(role)) {
+  if (!spread && role != ProbeRole::Liveness) quick_since_ = next_start_;
   if (!spread) return;
   const bool soon = role == ProbeRole::Readiness;
   next_start_ += rng.below(soon ? std::min(spec.period, kKnownWithin) : spec.period);
@@ -67,12 +73,15 @@ void Probe::tick(Instant now) {
     running_.reset();
     prober_errors_ = 0;
   }
-  if (!running_ && !on_hold_ && now >= next_start_) start(now);
+  if (!running_ && !on_hold_ && now >= std::min(next_start_, extra_at_)) start(now);
 }
 
 void Probe::start(Instant now) {
   running_ = StartCheck{++last_id_, now + spec_.timeout};
   effects_.emplace_back(*running_);
+  extra_at_ = kNever;
+  is_extra_ = now < next_start_;
+  if (is_extra_) return;
   // Each keeps its own moment of the period, however late it is: else all that were late together
   // would come together from then on.
   const Duration late = std::max(Duration::zero(), now - next_start_) % spec_.period;
@@ -84,6 +93,10 @@ void Probe::on_result(std::uint64_t id, CheckResult result, Instant now, bool ex
   if (!running_ || running_->id != id) return;
   if (overdue(now)) result = CheckResult::NotMade;
   running_.reset();
+  has_passed_ = has_passed_ || result == CheckResult::Passed;
+  if (result == CheckResult::Failed) plan_extra(excused, now);
+  if (is_extra_ && result != CheckResult::Passed) return;
+  if (is_extra_) next_start_ = now + spec_.period;
   if (result == CheckResult::NotMade && prober_errors_++ < kProberRetriesMax) {
     sooner_ = std::clamp(now + spec_.period - next_start_, Duration::zero(), spec_.period);
     next_start_ = now;
@@ -93,6 +106,13 @@ void Probe::on_result(std::uint64_t id, CheckResult result, Instant now, bool ex
   if (result == CheckResult::NotMade) return;
   held_ = hold(result, excused, now);
   if (!held_) count(result == CheckResult::Passed);
+}
+
+// A busy machine gets fewer of them.
+void Probe::plan_extra(bool excused, Instant now) {
+  if (has_passed_ || quick_since_ == kNever || now - quick_since_ > kExtraChecksFor) return;
+  extra_at_ = now + (excused ? kExtraGapMax
+                             : std::clamp((now - quick_since_) / 8, kExtraGapMin, kExtraGapMax));
 }
 
 bool Probe::hold(CheckResult result, bool excused, Instant now) {
@@ -107,6 +127,9 @@ bool Probe::overdue(Instant now) const {
 
 void Probe::reset(Instant now) {
   next_start_ = now + spec_.initial_delay;
+  quick_since_ = role_ == ProbeRole::Liveness ? kNever : next_start_;
+  extra_at_ = kNever;
+  has_passed_ = false;
   running_.reset();
   streak_ = 0;
   prober_errors_ = 0;
@@ -121,7 +144,7 @@ void Probe::adopt(bool passing) { passing_ = passing; }
 
 Instant Probe::deadline() const {
   if (running_) return running_->give_up_at + kAnswerGrace;
-  return on_hold_ ? kNever : next_start_;
+  return on_hold_ ? kNever : std::min(next_start_, extra_at_);
 }
 
 std::vector<ProbeEffect> Probe::take_effects() { return std::exchange(effects_, {}); }

@@ -47,6 +47,8 @@ class Probe {
   // first check starts after the initial delay. `spread`: the agent itself has just started, and
   // must not hit every service at once. That adds a random part of one period; a readiness probe
   // answers within a second all the same, and only its second check comes sooner by a random part.
+  // Without it, a readiness or startup probe makes extra checks until its first success. They come
+  // quickly, and their failures do not count.
   Probe(const ProbeSpec& spec, ProbeRole role, Instant now, Rng& rng, bool spread = false);
 
   // Drops a check whose driver owes an answer, starts a due one. Pre: `now` never goes back.
@@ -68,11 +70,13 @@ class Probe {
 
   [[nodiscard]] Instant deadline() const;  // tick() has nothing to do before this moment
   [[nodiscard]] bool passing() const { return passing_; }
-  [[nodiscard]] bool held() const { return held_; }       // the last failure was excused
-  [[nodiscard]] std::vector<ProbeEffect> take_effects();  // oldest first; empties the queue
+  [[nodiscard]] bool has_passed() const { return has_passed_; }  // one check at least
+  [[nodiscard]] bool held() const { return held_; }              // the last failure was excused
+  [[nodiscard]] std::vector<ProbeEffect> take_effects();         // oldest first; empties the queue
 
  private:
   void start(Instant now);
+  void plan_extra(bool excused, Instant now);
   void count(bool passed);
   [[nodiscard]] bool hold(CheckResult result, bool excused, Instant now);
   [[nodiscard]] bool overdue(Instant now) const;  // the check that runs
@@ -80,6 +84,10 @@ class Probe {
   ProbeSpec spec_;
   ProbeRole role_;
   Instant next_start_;
+  Instant quick_since_ = kNever;  // extra checks are made
+  Instant extra_at_ = kNever;
+  bool is_extra_ = false;  // the check that runs
+  bool has_passed_ = false;
   Duration sooner_{};                  // than a period after the next check comes the one after it
   std::optional<StartCheck> running_;  // at most one check at a time
   int streak_ = 0;                     // > 0: passes in a row, < 0: failures in a row

@@ -421,7 +421,16 @@ class Cluster:
                               0.02)
         for name in known[0]:
             self.remove(name)
-        return self.wait_whole(timeout)
+        self.wait_whole(timeout)
+        self.wait_for(self.forgive_nodes, "the failures of nodes to be acknowledged", timeout, 0.02)
+        return self
+
+    def forgive_nodes(self):
+        """A node that earlier tests have killed often would be chosen last."""
+        coordinator = self.coordinator()
+        address = self.nodes[coordinator].address
+        return all(request(address, "POST", f"/v1/nodes/{name}/acknowledge").status == 200
+                   for name, one in self.node_records(coordinator).items() if one["setbacks"] or one.get("avoided"))
 
     def spec(self, name="web", replicas=3, port=8080, arguments=(), **keys):
         """The YAML of a workload that runs the hello service; `keys` replace or add lines.

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "agent/core/node/node.h"
+#include "answers.h"
 #include "base/time.h"
 #include "collector/history/history.h"
 #include "log_disk.h"
@@ -44,6 +45,7 @@ struct Process {
   bool stored_active = true;    // the agent that has adopted it knew that its promotion was over
   Instant guarded_at = kNever;  // when its agent last said that it may be active
   bool never_ready = false;
+  Instant listens_at{};
   bool killed = false;
   bool judged = false;  // its end, by the EndChecker
 };
@@ -113,6 +115,9 @@ struct Host {
   bool disk_full = false;
   bool exhausted = false;
   bool link_up = true;
+  Answers withheld{};              // these do not reach its agent in time
+  std::optional<Duration> late{};  // by so much; nothing: until they are released
+  std::deque<std::pair<std::uint64_t, agent::Event>> held{};  // with the life that each is for
 
   std::map<InstanceId, std::map<std::string, std::string>> files;  // in its memory
   std::map<InstanceId, std::uint64_t> files_seen;                  // likewise

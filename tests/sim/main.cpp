@@ -217,6 +217,7 @@ int run(const Arguments& arguments) {
   if (arguments.mode == "rollouts") options.mode = Mode::Rollouts;
   if (arguments.mode == "everything") options.mode = Mode::Everything;
   if (arguments.mode == "operations") options.mode = Mode::Operations;
+  if (arguments.mode == "healing") options.mode = Mode::Healing;
   if (arguments.mode == "leases") options.mode = Mode::Leases;
   options.without_margin = arguments.without_margin;
   options.thaws_unconfirmed = arguments.thaws_unconfirmed;
@@ -276,10 +277,11 @@ int main(int argc, char** argv) {
                  "rollouts: with revisions, good and bad, and a job;\n"
                  "everything: all features and commands at once, with sick nodes;\n"
                  "operations: every command against a leased workload in every situation;\n"
+                 "healing: one node answers late or never, or programs fail only there;\n"
                  "week: what an operator's week costs so many whole agents;\n"
                  "consensus: of masters nothing but that, and much more of it")
       ->check(CLI::IsMember({"agents", "leases", "alerts", "services", "config", "rollouts",
-                             "everything", "operations", "week", "consensus"}))
+                             "everything", "operations", "healing", "week", "consensus"}))
       ->capture_default_str();
   app.add_option("--copies", arguments.copies, "of a week's workloads, for each node")
       ->check(CLI::Range(1, 100))

@@ -37,6 +37,7 @@ std::string command_of(const SeedOptions& options) {
   if (options.mode == Mode::Config) command += " --mode config";
   if (options.mode == Mode::Rollouts) command += " --mode rollouts";
   if (options.mode == Mode::Everything) command += " --mode everything";
+  if (options.mode == Mode::Healing) command += " --mode healing";
   if (options.mode == Mode::Operations) command += " --mode operations";
   if (options.without_margin) command += " --without-margin";
   if (options.thaws_unconfirmed) command += " --thaw-unconfirmed";

@@ -151,6 +151,8 @@ void RolloutChecker::check_placed(const ClusterState& state, const WorkloadRecor
   bool placed_bad = false;
   for (const auto& [id, copy] : state.placements) {
     if (copy.workload != record.spec.name || copy.lost) continue;
+    if (copy.is_second)
+      continue;  // it stands for one that is not ready, and only one of them stays
     const bool is_bad =
         copy.revision == record.revision && (nature == "crashes" || nature == "refused");
     ++all;
@@ -172,7 +174,7 @@ void RolloutChecker::check_placed(const ClusterState& state, const WorkloadRecor
 void RolloutChecker::check_end(const ClusterState& state, const WorkloadRecord& record) {
   const Roll& roll = record.roll;
   const std::tuple progress(state.term, record.revision, roll.stage, roll.pause,
-                            ever_healthy_.size());
+                            ever_healthy_.size() + (roll.refused_on.empty() ? 0 : 1));
   if (std::exchange(progress_, progress) != progress) progress_at_ = world_.now();
   const Duration still = world_.now() - std::max(progress_at_, clocks_set_at_ + kClocksReadWithin);
   const std::string which = "revision " + std::to_string(record.revision);

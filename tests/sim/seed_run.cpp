@@ -6,6 +6,7 @@
 #include "alarms.h"
 #include "configurer.h"
 #include "everything.h"
+#include "healing.h"
 #include "operations.h"
 #include "releaser.h"
 
@@ -115,7 +116,7 @@ class SeedRun {
       world.masters = 3;
       world.nodes = std::max<std::size_t>(world.nodes, 6);
     }
-    if (options_.mode == Mode::Operations) {
+    if (options_.mode == Mode::Operations || options_.mode == Mode::Healing) {
       world.masters = 3;
       world.nodes = std::max<std::size_t>(options_.nodes, 7);
     }
@@ -139,6 +140,7 @@ class SeedRun {
 
   SeedReport run() {
     if (options_.mode == Mode::Operations) return run_operations();
+    if (options_.mode == Mode::Healing) return run_healing();
     Faults faults(*world_, kinds_, rng_.next());
     Client client(*world_, rng_.next(), options_.mode);
     const Instant begun = world_->now();
@@ -180,6 +182,15 @@ class SeedRun {
     return std::move(report_);
   }
 
+  SeedReport run_healing() {
+    const Instant begun = world_->now();
+    Healing healing(*world_, options_.seed);
+    healing.run();
+    finish(begun);
+    for (Violation& one : report_.violations) one.text += " (" + healing.doing() + ")";
+    return std::move(report_);
+  }
+
   // It ends when the two rules of AvailabilityChecker have had nothing to wait for for a while.
   SeedReport run_everything(Faults& faults) {
     const Instant begun = world_->now();
@@ -214,7 +225,8 @@ class SeedRun {
       drawn.erase(Fault::ClockJump);
       std::erase_if(drawn, [&](Fault /*kind*/) { return rng_.chance(60); });
     }
-    if (options_.mode == Mode::Rollouts || options_.mode == Mode::Operations)
+    if (options_.mode == Mode::Rollouts || options_.mode == Mode::Operations ||
+        options_.mode == Mode::Healing)
       drawn.clear();  // they have their own
     return options_.faults ? *options_.faults : drawn;
   }

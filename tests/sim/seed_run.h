@@ -24,6 +24,7 @@ enum class Mode {
   Rollouts,  // whole agents with revisions, good and bad, and a job: releaser.h
   Everything,  // whole agents with all features, commands and sick nodes at once: everything.h
   Operations,  // operators' commands against a leased workload in a crisis: operations.h
+  Healing,     // a node is sick, and work arrives there: healing.h
   Consensus,   // masters, of which nothing runs but their consensus: quorum_run.h
 };
 

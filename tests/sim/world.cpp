@@ -110,6 +110,14 @@ void World::post(HostId to, std::uint64_t life, Duration after, agent::Event eve
 
 void World::arrive(HostId to, std::uint64_t life, agent::Event event) {
   Host& host = hosts_[to];
+  if (host.withheld.includes == nullptr || !host.withheld.includes(event))
+    return arrive_at_once(to, life, std::move(event));
+  host.held.emplace_back(life, std::move(event));
+  if (host.late) at(now() + *host.late, [this, to] { release_oldest(to); });
+}
+
+void World::arrive_at_once(HostId to, std::uint64_t life, agent::Event event) {
+  Host& host = hosts_[to];
   if (host.life != life || !host.node) return;
   if (host.frozen || now() < host.busy_until || !host.inbox.empty()) {
     return enqueue(host, std::move(event));

@@ -110,6 +110,10 @@ class World {
   void set_link(const NodeName& name, bool up);  // of the interface of floating IPs alone
   void exhaust(const NodeName& name) { host(name).exhausted = true; }  // it cannot fork
   void check_state_directory(const NodeName& name);                    // as its agent does at times
+  // These answers come `late`, or only when they are released.
+  void withhold(const NodeName& name, const Answers& answers, std::optional<Duration> late);
+  void release_answers(const NodeName& name);
+  [[nodiscard]] bool answers(const NodeName& name, const Process& process) const;  // a client
   [[nodiscard]] bool has_link(const NodeName& name) const { return host(name).link_up; }
 
   // --- time ---
@@ -138,6 +142,9 @@ class World {
   // How long one runs, and whether it then fails.
   std::function<std::optional<std::pair<Duration, bool>>(const WorkloadSpec&)> lasts;
   std::function<bool(const WorkloadSpec&)> is_never_ready;
+  std::function<Duration(const WorkloadSpec&)> listens_after;
+  std::function<bool(const NodeName&, const std::string& workload)> is_unready_on;  // for now
+  std::function<bool(const NodeName&, const WorkloadSpec&)> crashes_on;             // at its start
   void report(Violation violation) { violations_.add(std::move(violation)); }
 
   // For measuring: is given each event of an agent to handle, and calls that. May be left out.
@@ -198,6 +205,8 @@ class World {
   // Something reaches the agent that has `life` now, or nobody.
   void post(HostId to, std::uint64_t life, Duration after, agent::Event event);
   void arrive(HostId to, std::uint64_t life, agent::Event event);
+  void arrive_at_once(HostId to, std::uint64_t life, agent::Event event);
+  void release_oldest(HostId id);  // of Host::held; in world_sickness.cpp
   void ask_to_go(const NodeName& name, agent::Event how);
   void deliver(HostId to, const agent::Event& event);
   void carry_out(HostId id);

@@ -221,8 +221,8 @@ void World::act(HostId id, Host& host, agent::Halt& effect) {
 // Since when does the agent run undisturbed, or not answer?
 void World::assess(HostId id) {
   Host& host = hosts_[id];
-  const bool well =
-      host.node && !host.frozen && !host.leaving && host.cost == Duration::zero() && !host.off;
+  const bool well = host.node && !host.frozen && !host.leaving && host.cost == Duration::zero() &&
+                    !host.off && host.withheld.includes == nullptr;
   const bool dead = !host.node || host.frozen;
   if (!well) host.well_since = kNever;
   if (well && host.well_since == kNever) host.well_since = now();

@@ -51,6 +51,7 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std:
        Process process{pid, order.instance, token, order.spec.name, now(), order.spec.exclusive};
        process.leased = lease_of(order.spec) != Duration{0};
        process.never_ready = is_never_ready && is_never_ready(order.spec);
+       if (listens_after) process.listens_at = now() + listens_after(order.spec);
        process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
        if (process.exclusive) check_only(id, process, token);
        if (is_configured(order.spec)) {
@@ -60,6 +61,8 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std:
        host.processes[pid] = process;
        if (const auto end = lasts ? lasts(order.spec) : std::nullopt)
          end_process(id, pid, options_.exec + end->first, end->second ? "exit 1" : "exit 0");
+       if (crashes_on && crashes_on(names_[id], order.spec))
+         end_process(id, pid, 2 * options_.exec, "exit 127");
        post(id, life, options_.exec - options_.exec / 2,
             agent::ProcessStarted{order.instance, order.attempt, pid,
                                   static_cast<std::uint64_t>(pid)});
@@ -130,8 +133,7 @@ void World::act(HostId id, Host& host, agent::WatchProcess& effect) {
 void World::act(HostId id, Host& host, agent::RunCheck& effect) {
   const bool runs =
       std::any_of(host.processes.begin(), host.processes.end(), [&](const auto& entry) {
-        return entry.second.instance == effect.instance && entry.second.paused_since == kNever &&
-               !entry.second.never_ready;
+        return entry.second.instance == effect.instance && answers(names_[id], entry.second);
       });
   const auto result = runs ? health::CheckResult::Passed : health::CheckResult::Failed;
   post(id, host.life, kCheck,

@@ -21,6 +21,32 @@ void World::set_link(const NodeName& name, bool up) {
   post(id_of(name), one.life, kLinkNoticed, link_event(one));
 }
 
+void World::withhold(const NodeName& name, const Answers& answers, std::optional<Duration> late) {
+  trace_.add(now(), name, "** answers to " + std::string(answers.effect) + " are withheld");
+  host(name).withheld = answers;
+  host(name).late = late;
+  assess(id_of(name));
+}
+
+void World::release_answers(const NodeName& name) {
+  trace_.add(now(), name, "** answers are released");
+  while (!host(name).held.empty()) release_oldest(id_of(name));
+  host(name).withheld = {};
+  assess(id_of(name));
+}
+
+void World::release_oldest(HostId id) {
+  if (hosts_[id].held.empty()) return;
+  auto [life, event] = std::move(hosts_[id].held.front());
+  hosts_[id].held.pop_front();
+  arrive_at_once(id, life, std::move(event));
+}
+
+bool World::answers(const NodeName& name, const Process& process) const {
+  return process.paused_since == kNever && !process.never_ready && now() >= process.listens_at &&
+         !(is_unready_on && is_unready_on(name, process.workload));
+}
+
 void World::check_state_directory(const NodeName& name) {
   happen(name, agent::StateDirectoryChecked{host(name).disk_full ? "its disk is full" : ""});
 }

@@ -29,6 +29,7 @@
 #include "workloads/process/posix_proc.h"
 #include "workloads/process/posix_processes.h"
 #include "workloads/process/posix_start_check.h"
+#include "workloads/process/posix_start_deadline.h"
 #include "workloads/process/posix_start_errors.h"
 #include "workloads/process/posix_user.h"
 
@@ -244,6 +245,7 @@ bool too_late(const Plan& plan) {
 
 [[noreturn]] void run_child(const Plan& plan) {
   reset_signals();
+  if (plan.not_after != Duration{0}) kill_unless_executed_by(plan.not_after);
   if (::setsid() < 0) give_up(plan, Step::Session, errno);
   ::umask(022);
   if (::dup2(plan.input, 0) < 0 || ::dup2(plan.output, 1) < 0 || ::dup2(plan.errors, 2) < 0) {
@@ -434,7 +436,9 @@ Result<Process> start_process(const ProcessStart& start) {
   const pid_t pid = fork_child(plan);
   if (pid < 0) return start_error(start, "cannot make a process", errno);
   report.reset();
-  if (const auto failure = await_exec(result.get())) {
+  std::optional<Failure> failure = await_exec(result.get());
+  if (!failure && too_late(plan) && has_not_executed(pid)) failure = {Step::Late, ETIMEDOUT};
+  if (failure) {
     while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) continue;
     return child_error(start, *failure);
   }

@@ -144,6 +144,12 @@ struct JsonKeys {
   }
   void number(const char* key, std::uint32_t value) { out[key] = value; }
   void usual_flag(const char* key, bool value) { out[key] = value; }
+  void flag_unless_set(const char* key, bool value) {
+    if (!value) out[key] = value;
+  }
+  void immediate(const char* key, Switch value, Duration delay) {
+    flag(key, is_on(value, delay == kDefaultRestartDelay));
+  }
   void portion(const char* key, const std::optional<Portion>& value) {
     if (value) out[key] = value->percent ? json(to_text(*value)) : json(value->value);
   }

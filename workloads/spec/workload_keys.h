@@ -174,13 +174,15 @@ void limit_keys(Part& part, Keys& keys) {
 
 template <class Part, class Keys>
 void restart_keys(Part& part, Keys& keys) {
-  auto& [when, initial, cap, attempts, interval, moves] = part;
+  auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = part;
   keys.policy("policy", when);
   keys.duration("initialDelay", initial);
   keys.duration("maxDelay", cap);
   keys.optional_count("attempts", attempts);
   keys.optional_duration("interval", interval);
   keys.optional_count("moves", moves);
+  keys.immediate("immediate", immediate, initial);
+  keys.flag_unless_set("elsewhere", elsewhere);
 }
 
 // `reschedule`: the second step of the ladder, in other words. Only read.

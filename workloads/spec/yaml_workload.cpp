@@ -311,6 +311,13 @@ class YamlKeys {
   void reaction(const char* key, OnFileChange& out) { read_reaction(from_.key(key), out); }
   void number(const char* key, std::uint32_t& out) { optional_number(key, out); }
   void usual_flag(const char* key, bool& out) { flag(key, out); }
+  void flag_unless_set(const char* key, bool& out) { flag(key, out); }
+  // A file that sets the delay means every restart, unless it says otherwise.
+  void immediate(const char* key, Switch& out, Duration delay) {
+    bool wanted = !from_.key("initialDelay").present();
+    flag(key, wanted);
+    if (wanted != (delay == kDefaultRestartDelay)) out = wanted ? Switch::On : Switch::Off;
+  }
   void portion(const char* key, Portion& out) { read_portion(from_.key(key), out); }
   void portion(const char* key, std::optional<Portion>& out) {
     if (from_.key(key).present()) portion(key, out.emplace());

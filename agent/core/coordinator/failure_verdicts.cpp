@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/core/coordinator/agent_pacing.h"
+#include "base/model/instance_index.h"
 #include "failover/leases/promisers.h"
 #include "identity/joining.h"
 
@@ -247,6 +248,13 @@ Instant FailureVerdicts::deadline() const {
   return std::min({unseen_check_, forget_check_, cut_off_check_, expected_check_});
 }
 
+// What is sent to it may be what does not get through, from any master. Its instance is healed.
+static bool owes_confirmation(const ClusterState& state, const NodeName& node) {
+  return std::ranges::any_of(placements_on(state, node), [](const Placement* copy) {
+    return copy->status.phase == Phase::Pending && !copy->lost;
+  });
+}
+
 bool FailureVerdicts::is_cut_from_workers(const ClusterState& state, Duration silence,
                                           bool also_cut_off, Instant now) const {
   const Instant heard = sessions_.workers_heard();
@@ -257,7 +265,7 @@ bool FailureVerdicts::is_cut_from_workers(const ClusterState& state, Duration si
     const auto seen = sightings_.find(entry.first);
     return !record.info.master && record.state == NodeState::Alive && !record.parting &&
            (also_cut_off || !record.cut_off) && seen != sightings_.end() &&
-           seen->second.state == MemberState::Alive;
+           seen->second.state == MemberState::Alive && !owes_confirmation(state, entry.first);
   });
 }
 

@@ -19,8 +19,9 @@ bool is_clock(const NodeCondition& one) { return one.kind == ConditionKind::Cloc
 
 bool NodeFitness::on_heartbeat(const AgentSession& agent, const rpc::Heartbeat& beat,
                                std::optional<WallTime> time) {
-  bool news =
-      agent.beat_at == Instant::min() || beat.health.conditions != agent.beat.health.conditions;
+  bool news = agent.beat_at == Instant::min() ||
+              beat.health.conditions != agent.beat.health.conditions ||
+              beat.health.downloads != agent.beat.health.downloads;
   if (time && beat.clock != WallTime{}) {
     const auto [entry, first] = wrong_clocks_.try_emplace(agent.node);
     std::string& text = entry->second;
@@ -61,7 +62,9 @@ std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state) {
     if (wrong)
       conditions.push_back(
           before != known.end() ? *before : NodeCondition{ConditionKind::Clock, judged->second});
-    if (conditions != known) changes.emplace_back(SetConditions{name, std::move(conditions)});
+    std::string downloads = state.version >= kHealingSince ? agent->beat.health.downloads : "";
+    if (conditions != known || downloads != node->second.downloads)
+      changes.emplace_back(SetConditions{name, std::move(conditions), std::move(downloads)});
   }
   return changes;
 }

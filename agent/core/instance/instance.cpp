@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kSaveRetry = std::chrono::seconds(1);
 constexpr Duration kKillRepeat = std::chrono::seconds(1);
+constexpr std::int64_t kStartMaxMs = 3'600'000;
 constexpr Duration kPostStartMax = std::chrono::minutes(10);
 
 using health::ProbeRole;
@@ -24,6 +25,7 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
       policy_(assignment_.spec.restart, restarts) {
   status_.instance = assignment_.instance;
   status_.restarts = restarts;
+  assignment_.address = context_.address;
   assignment_.spec = configuration::with_variables(spec(), variables_of(context_, assignment_));
   make_lease();
   if (lease_) lease_->on_assignment(assignment_);
@@ -41,6 +43,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   status_.restarts = running.restarts;
   status_.pid = running.pid;
   start_time_ = running.start_time;
+  if (assignment_.address.empty()) assignment_.address = context_.address;
   started_at_ = now - age;
   context_.effects.emplace_back(
       WatchProcess{status_.instance, status_.pid, start_time_, assignment_.spec});
@@ -102,6 +105,10 @@ void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
                       (status_.was_ready || status_.phase == Phase::Ready);
   status_.cannot_start = false;
   status_.phase = phase;
+  if (phase == Phase::Ready && !std::exchange(served_, true) && launched_at_ != kNever) {
+    const auto took = std::chrono::ceil<std::chrono::milliseconds>(now - launched_at_).count();
+    status_.start_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(took, 1, kStartMaxMs));
+  }
   note_listed(now);
   status_.why = why.empty() && phase == Phase::Ready ? remark_ : std::move(why);
   status_.at = context_.wall.wall_at(now);
@@ -166,6 +173,8 @@ void Instance::launch(Instant now) {
     enter(Launching{false}, Phase::Starting, "", now);
   }
   stage_ = Launching{false};
+  launched_at_ = now;
+  served_ = false;
   align(now);  // its fencer knows of it first
   context_.effects.emplace_back(StartProcess{status_.instance, ++attempt_, assignment_.spec,
                                              environment(),
@@ -177,6 +186,7 @@ void Instance::on(const ProcessStarted& event, Instant now) {
   if (event.attempt != attempt_ || launching == nullptr) return;
   const bool unwanted = launching->unwanted;
   stage_ = Up{};
+  end_awaited();
   failed_starts_ = 0;
   status_.pid = event.pid;
   start_time_ = event.start_time;
@@ -247,6 +257,7 @@ void Instance::serve(Instant now) {
 void Instance::on(const ProcessNotStarted& event, Instant now) {
   const auto* launching = std::get_if<Launching>(&stage_);
   if (event.attempt != attempt_ || launching == nullptr) return;
+  end_awaited();
   if (launching->unwanted) return enter(Over{}, Phase::Stopped, "", now);
   const RestartSpec& restart = assignment_.spec.restart;
   const Code code = event.error.code;
@@ -276,12 +287,12 @@ void Instance::signal(Signal signal) {
 void Instance::stop(Instant now) {
   if (auto* saving = std::get_if<Saving>(&stage_); saving != nullptr && !unsaved()) {
     saving->unwanted = true;  // InstanceSaved goes on
-    return;
+    return await_end(now);
   }
   if (auto* launching = std::get_if<Launching>(&stage_)) {
     // Its answer goes on; whoever starts it need not.
     if (!std::exchange(launching->unwanted, true)) signal(Signal::Terminate);
-    return;
+    return await_end(now);
   }
   if (is_paused() && needs().processes) fence(now);
   const auto* ending = std::get_if<Ending>(&stage_);
@@ -299,6 +310,7 @@ void Instance::stop(Instant now) {
 
 void Instance::on(const ProcessExited& event, Instant now) {
   if (!runs() || event.pid != status_.pid) return;
+  end_awaited();
   status_.pid = 0;
   start_time_ = 0;
   started_ = false;
@@ -332,7 +344,7 @@ void Instance::on(const ProcessExited& event, Instant now) {
 
 void Instance::ended(bool failed, const std::string& how, Instant now) {
   const std::string why = how.empty() ? std::string(kUnwatched) : how;
-  const auto next = policy_.on_exit(failed || how.empty(), now - started_at_, now);
+  const auto next = policy_.on_exit(failed || how.empty(), now - started_at_, now, served_);
   if (next.next != workloads::AfterExit::Next::Done) return go_on(next, why, now);
   status_.failed = failed || how.empty();  // an unknown outcome is not a success
   enter(Over{}, Phase::Done, why, now);
@@ -340,7 +352,8 @@ void Instance::ended(bool failed, const std::string& how, Instant now) {
 
 void Instance::go_on(const workloads::AfterExit& next, const std::string& why, Instant now) {
   if (next.next == workloads::AfterExit::Next::Start) {
-    return enter(Waiting{now + next.wait}, Phase::Backoff, why, now);
+    enter(Waiting{now + next.wait}, Phase::Backoff, why, now);
+    return follow_dependencies(now);
   }
   const std::uint32_t attempts = spec().restart.attempts;
   give_up(
@@ -375,6 +388,7 @@ void Instance::tick(Instant now) {
     ending->kill_at = now + kKillRepeat;  // a process in uninterruptible sleep takes its time
     hooks_.drop();
     signal(Signal::Kill);
+    await_end(now);
   }
   if (ending == nullptr) {
     carry_out(probes_.tick(ProbeRole::Startup, now), now);
@@ -384,11 +398,13 @@ void Instance::tick(Instant now) {
   tick_hook(now);
   if (now >= fit_at_ && !promoted_) stand(Standing::Standby, "");
   if (probes_.is_report_due(now)) report_probes(now);
+  tick_end(now);
 }
 
 Instant Instance::deadline() const {
   const auto* ending = std::get_if<Ending>(&stage_);
-  Instant next = std::min({save_retry_at_, probes_.deadline(ending != nullptr), hooks_.deadline()});
+  Instant next = std::min(
+      {save_retry_at_, probes_.deadline(ending != nullptr), hooks_.deadline(), end_deadline()});
   if (follows_files()) next = std::min(next, files_->deadline());
   if (ending != nullptr) next = std::min(next, ending->kill_at);
   if (ending != nullptr && ending->draining) next = std::min(next, drained_at_);

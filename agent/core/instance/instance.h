@@ -132,6 +132,14 @@ class Instance {
   void give_up(const std::string& why, Instant now);
   void serve(Instant now);  // it has started: from here on its probes say how it is
 
+  // instance_waits.cpp
+  void await_end(Instant now);  // it was killed, or its start is no longer wanted
+  void end_awaited();           // that has been answered
+  void tick_end(Instant now);
+  [[nodiscard]] Instant end_deadline() const;
+  [[nodiscard]] bool may_give_up_end() const;
+  void follow_dependencies(Instant now);
+
   // instance_reactions.cpp
   void begin_probes(Instant now, bool adopted) {
     probes_.begin(started_at_, adopted, started_, now);
@@ -191,7 +199,12 @@ class Instance {
   Stage stage_;
   Progress progress_ = Progress::Up;  // of one that runs
   std::string remark_;                // on one that is up
+  Instant launched_at_ = kNever;      // by this agent
   Instant started_at_{};
+  bool served_ = false;                 // its present process has been ready
+  Instant end_awaited_since_ = kNever;  // as await_end()
+  bool is_stuck_ = false;               // that has taken too long
+  bool lacks_dependency_ = false;       // a service in `after` or `uses` has no ready endpoint
   Instant save_retry_at_ = kNever;
   int failed_starts_ = 0;  // in a row, for a fault of the machine
   int saves_ = 0;          // that are not answered

@@ -13,12 +13,6 @@ constexpr Duration kTellFirst = std::chrono::seconds(1);  // a start of less tha
 constexpr Duration kTellGapMax = std::chrono::seconds(64);
 constexpr Duration kBlindAfter = std::chrono::minutes(1);
 
-// With all its checks.
-Duration longest_start(const ProbeSpec& startup) {
-  const Duration each = std::max(startup.period, startup.timeout);
-  return startup.initial_delay + each * startup.failure_threshold + startup.timeout;
-}
-
 // group.check stands for one.
 BoxedOptional<ProbeSpec> readiness_of(const WorkloadSpec& spec) {
   if (!spec.group || spec.group->check.empty()) return spec.readiness;

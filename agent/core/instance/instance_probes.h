@@ -46,6 +46,7 @@ class InstanceProbes {
 
   [[nodiscard]] bool starting() const { return startup_ && !startup_->probe.passing(); }
   [[nodiscard]] bool has_readiness() const { return readiness_.has_value(); }
+  [[nodiscard]] bool was_alive() const { return !liveness_ || liveness_->probe.has_passed(); }
   // When the readiness check was asked that answered last, if it passed; else Instant::min().
   [[nodiscard]] Instant ready_at() const;
   [[nodiscard]] std::optional<Probed> probed() const;  // nothing: no probe has had an answer

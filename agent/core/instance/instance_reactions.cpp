@@ -56,6 +56,7 @@ void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
     return;
   }
   if (!passing && runs()) {
+    served_ = served_ && probes_.was_alive();
     return doom(grace != Duration{0} ? grace : spec().stop_grace,
                 std::string(to_text(role)) + " probe failed: " + answer, now);
   }
@@ -141,6 +142,7 @@ InstanceFiles::Process Instance::process() const {
 
 void Instance::on_stock(WallTime at, Instant now) {
   if (files_) files_->on_stock(at, now);
+  follow_dependencies(now);
   if (std::holds_alternative<Awaiting>(stage_) && !spec().uses.empty()) launch(now);
 }
 

@@ -29,6 +29,7 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   assignment_.active = assignment.active;
   assignment_.members = assignment.members;
   assignment_.released = assignment.released;
+  if (assignment.wanted == Wanted::Run) policy_.set_immediate(assignment.spec.restart.immediate);
   if (lease_) lease_->on_assignment(assignment);
   const bool advertises = spec().without_quorum == WithoutQuorum::Takeover;  // also after a reboot
   if (std::exchange(assignment_.peers, assignment.peers) != assignment.peers && advertises &&

@@ -18,6 +18,10 @@ bool starts_without_quorum(const rpc::Assignment& assignment) {
          !assignment.unmanaged;
 }
 
+bool may_run_again(const rpc::Assignment& assignment) {
+  return assignment.spec.restart.when != RestartWhen::Never && !assignment.unmanaged;
+}
+
 // Its onAcquire has run, and its onRelease has not.
 bool owes_release(const workloads::StoredInstance& stored) {
   const WorkloadSpec& spec = stored.assignment.spec;
@@ -38,6 +42,7 @@ Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
   for (const RecoveredInstance& found : recovered) {
     const InstanceId id = found.stored.assignment.instance;
     if (found.running) {
+      if (found.is_stranded && may_run_again(found.stored.assignment)) stranded_.insert(id);
       std::optional<failover::ResumedGuard> guard;
       if (found.guarded_until) guard = {*found.guarded_until, found.pause_token};
       instances_.try_emplace(id, context_, found.stored, found.age, guard, now);
@@ -67,6 +72,7 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
     if (found != instances_.end()) {
       found->second.heed_lease(now);
       found->second.reassign(item, now);
+      if (stranded_.erase(item.instance) != 0) found->second.stop(now);
       const Phase phase = found->second.status().phase;
       wanted_again_.erase(item.instance);
       if (item.wanted == Wanted::Run && (phase == Phase::Stopping || phase == Phase::Stopped))
@@ -128,7 +134,8 @@ void Supervisor::on_supplies(const ConfigUpdate& news, Instant now) {
 
 void Supervisor::tell_stock(WallTime at, Instant now) {
   for (auto& [id, instance] : instances_) {
-    if (instance.spec().uses.empty() && !is_configured(instance.spec())) continue;
+    const WorkloadSpec& spec = instance.spec();
+    if (spec.uses.empty() && spec.after.empty() && !is_configured(spec)) continue;
     instance.on_stock(at, now);
     changed(instance, now);
   }
@@ -237,6 +244,8 @@ void Supervisor::start_alone(Instant now) {
     }
     const bool owes = owes_release(it->second);
     rpc::Assignment assignment = std::move(it->second.assignment);
+    if (!assignment.address.empty() && assignment.address != context_.address)
+      stranded_.insert(it->first);
     assignment.active = false;
     assignment.active_token = 0;  // it may be out of date: nothing is promised by it
     const std::uint32_t restarts = it->second.restarts + 1;

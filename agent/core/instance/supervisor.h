@@ -25,6 +25,7 @@ struct RecoveredInstance {
   // Of the last Guard that its fencer was given in this boot; nothing: none, or nobody knows.
   std::optional<Instant> guarded_until{};
   std::uint64_t pause_token = 0;  // ResumedGuard::token
+  bool is_stranded = false;       // it uses an address that this node no longer has
 };
 
 class Supervisor {
@@ -101,6 +102,7 @@ class Supervisor {
   std::uint64_t epoch_ = 0;                                     // of the newest coordinator heard
   bool heard_ = false;                                          // listed_ means something
   std::set<InstanceId> listed_;                                 // by the coordinator, last
+  std::set<InstanceId> stranded_;  // to be started again, from the coordinator's next assignment
   // Stopped here, but wanted by a cluster that was restored from before that.
   std::map<InstanceId, rpc::Assignment> wanted_again_;
 };

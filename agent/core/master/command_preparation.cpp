@@ -127,6 +127,9 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
     if (ends) put->token.expires += now - asked_at;
   }
   if (Status ok = check_readable(command.body, common); !ok) return ok;
+  // An older master would drop it, and its state would then differ.
+  if (auto* put = get_if<PutWorkload>(&command.body); put && common.version < kHealingSince)
+    put->spec.restart.immediate = Switch::Default;
   if (Status ok = prepare_configuration(command, common.version); !ok) return ok;
   if (Status ok = prepare_alerts(command); !ok) return ok;
   command.version = version_for(command.body, common.version);

@@ -194,6 +194,7 @@ class Node {
   // node_health.cpp
   void on(const ProcessStarted& event, Instant now);
   void on(const ProcessNotStarted& event, Instant now);
+  void on(const Downloaded& event, Instant /*now*/) { conditions_.on(event); }
   void on(const StateDirectoryChecked& event, Instant /*now*/) { conditions_.on(event); }
   void on(const LinkChanged& event, Instant now) { conditions_.on(event, now); }
   void on(const StartCheckEnded& event, Instant now) { start_checks_.on_ended(event.result, now); }

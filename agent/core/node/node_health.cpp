@@ -28,7 +28,8 @@ void Node::report_health(Instant now) {
              ? Notice{Level::Info, "this agent reaches the others again"}
              : Notice{Level::Warning, blocked_.text() + "; check the firewall"});
   }
-  rpc::NodeHealth health{conditions_.current(), start_checks_.results(), blocked_.text()};
+  rpc::NodeHealth health{conditions_.current(), start_checks_.results(), blocked_.text(),
+                         conditions_.downloads()};
   if (health.conditions != session_.health().conditions) {
     emit(health.conditions.empty()
              ? Notice{Level::Info, "this node is healthy again"}

@@ -26,6 +26,14 @@ void OwnConditions::on(const StateDirectoryChecked& event) {
   unsaved_until_ = kNever;
 }
 
+void OwnConditions::on(const Downloaded& event) {
+  const std::size_t at = downloads_.find(event.key);
+  if (at != std::string::npos && !event.is_here) downloads_.erase(at, event.key.size());
+  if (at == std::string::npos && event.is_here) downloads_ += event.key;
+  if (downloads_.size() > kDownloadKeysMax * kDownloadKeyBytes)
+    downloads_.erase(0, kDownloadKeyBytes);
+}
+
 void OwnConditions::on(const InstanceSaved& event, Instant now) {
   if (!event.saved && unsaved_.empty())
     unsaved_ = "its state directory cannot be written: " + event.saved.error().text;

@@ -18,6 +18,7 @@ namespace muster::agent {
 class OwnConditions {
  public:
   void on(const StateDirectoryChecked& event);
+  void on(const Downloaded& event);
   void on(const InstanceSaved& event, Instant now);
   void on(const LinkChanged& event, Instant now);
   void on_started();
@@ -30,6 +31,7 @@ class OwnConditions {
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] NodeConditions current() const;
+  [[nodiscard]] const std::string& downloads() const { return downloads_; }  // as in NodeRecord
   [[nodiscard]] std::optional<WatchLinks> take_watch();  // nothing: it is as it was
 
  private:
@@ -43,6 +45,7 @@ class OwnConditions {
   [[nodiscard]] static Instant dropped_at(const Link& link);
 
   std::string directory_;  // its trouble
+  std::string downloads_;  // oldest first
   std::string unsaved_;
   Instant unsaved_until_ = kNever;
   std::map<std::string, Duration> always_;  // Link::patience

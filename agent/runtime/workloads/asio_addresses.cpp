@@ -91,7 +91,7 @@ class AsioAddresses::Impl {
   asio::thread_pool thread_{1};
   std::map<std::pair<InstanceId, FloatingAddress>, Held> claims_;
   workloads::NeighbourVoice voice_;
-  std::optional<asio::thread_pool> closing_;  // of checks and connections, which blocks
+  asio::thread_pool closing_{1};  // of checks and connections, which blocks
 };
 
 void AsioAddresses::Impl::hold(const HoldAddress& order) {
@@ -126,8 +126,7 @@ void AsioAddresses::Impl::drop(const DropAddress& order) {
 }
 
 void AsioAddresses::Impl::end_connections(const EndConnections& order) {
-  if (!closing_) closing_.emplace(1);
-  asio::post(*closing_, [order, told_at = control_now()] {
+  asio::post(closing_, [order, told_at = control_now()] {
     // The new holder has probed for the address, so the former one has been silent for that long.
     const Duration probing = workloads::DuplicateCheck::kProbes * kProbeEvery - Ms{10};
     const auto is_dead = [&](const workloads::TcpConnection& one) {
@@ -278,8 +277,7 @@ Result<Duration> AsioAddresses::Impl::keep(const Held& claim, const Present& pre
 
 void AsioAddresses::Impl::end_check(Claim& claim) {
   if (!claim.check) return;
-  if (!closing_) closing_.emplace(1);
-  asio::post(*closing_,
+  asio::post(closing_,
              [check = std::exchange(claim.check, std::nullopt)]() mutable { check.reset(); });
 }
 

@@ -44,8 +44,11 @@ void AsioArtifacts::need(const Artifacts& artifacts, const DownloadSecrets& secr
 void AsioArtifacts::begin(const std::string& source, const Artifacts& artifacts,
                           const DownloadSecrets& secrets, Need need) {
   update_kept();
-  const auto answer = [this, source](const Status& status) {
-    asio::post(io_, [this, source, status] { finish(source, status); });
+  const auto answer = [this, source, key = download_key(artifacts)](const Status& status) {
+    asio::post(io_, [this, source, key, status] {
+      finish(source, status);
+      happened_(Downloaded{key, status.has_value()});
+    });
   };
   const Status begun = workers_.run([=, this] {
     answer(cache_.fetch(artifacts, secrets, need, [&] {

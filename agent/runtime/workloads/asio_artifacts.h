@@ -12,6 +12,7 @@
 
 #include <asio/io_context.hpp>
 
+#include "agent/core/events.h"
 #include "agent/runtime/workloads/posix_surroundings.h"
 #include "base/ids.h"
 #include "base/io/posix_workers.h"
@@ -23,8 +24,10 @@ class AsioArtifacts {
  public:
   using Then = std::function<void(const Status&)>;
 
-  AsioArtifacts(asio::io_context& io, const Surroundings& around)
-      : io_(io), cache_(around.artifacts_dir, around.artifacts_bytes_max) {}
+  AsioArtifacts(asio::io_context& io, const Surroundings& around, Happened happened)
+      : io_(io),
+        happened_(std::move(happened)),
+        cache_(around.artifacts_dir, around.artifacts_bytes_max) {}
   ~AsioArtifacts() { cache_.cancel(); }
   AsioArtifacts(const AsioArtifacts&) = delete;
   AsioArtifacts& operator=(const AsioArtifacts&) = delete;
@@ -55,6 +58,7 @@ class AsioArtifacts {
   void update_kept();
 
   asio::io_context& io_;
+  Happened happened_;
   workloads::ArtifactCache cache_;
   std::map<std::string, Fetch> fetches_;  // by cache key and URLs
   std::map<InstanceId, std::string> held_;

@@ -107,8 +107,7 @@ void AsioChecks::act(health::KeepChecks& effect) {
 void AsioChecks::save_next() {
   is_saving_ = unsaved_.has_value();
   if (!is_saving_) return run_waiting_actions();
-  if (!saver_) saver_.emplace(1);
-  asio::post(*saver_, [this, checks = *std::exchange(unsaved_, std::nullopt)] {
+  asio::post(saver_, [this, checks = *std::exchange(unsaved_, std::nullopt)] {
     asio::post(io_, [this, saved = health::save_checks(files_, checks)] {
       if (!std::exchange(save_failed_, !saved) && !saved)
         say(Level::Warning, "checks are not stored for a restart: " + saved.error().text);

@@ -53,7 +53,7 @@ class AsioChecks {
   // An action may end this agent or the machine, so its attempt is stored before it runs.
   std::vector<health::RunAction> waiting_actions_;
   asio::steady_timer save_timeout_;
-  std::optional<asio::thread_pool> saver_;
+  asio::thread_pool saver_{1};
 };
 
 // Runs each probe once on this machine, without an agent, and waits for all. No action is run.

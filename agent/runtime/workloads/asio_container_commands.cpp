@@ -111,8 +111,7 @@ std::string AsioContainerCommands::new_mark(const std::string& container) {
 }
 
 void AsioContainerCommands::sweep(const std::string& group, const std::string& mark) {
-  if (!sweeping_) sweeping_.emplace(std::size_t{1});
-  asio::post(*sweeping_, [group, mark] {
+  asio::post(sweeping_, [group, mark] {
     for (int round = 0; round < kSweepsMax; ++round) {
       const auto left = marked_in(group, mark);
       if (left.empty()) return;

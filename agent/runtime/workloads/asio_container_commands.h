@@ -61,7 +61,7 @@ class AsioContainerCommands {
   AsioPodman& podman_;
   const std::size_t at_once_;
   std::map<std::uint64_t, Command> commands_;  // an entry gone: nobody waits for it
-  std::optional<asio::thread_pool> sweeping_;  // reading /proc may block
+  asio::thread_pool sweeping_{1};              // reading /proc may block
 };
 
 }  // namespace muster::agent

@@ -52,11 +52,6 @@ bool reaches_conmon(const Address& address) {
 
 }  // namespace
 
-asio::thread_pool& AsioContainerNetwork::thread() {
-  if (!thread_) thread_.emplace(1);
-  return *thread_;
-}
-
 void AsioContainerNetwork::with_network(std::function<void()> then) {
   if (network_) return then();
   podman_.ask({"GET", std::string(kNetworkPath) + "/json"},
@@ -80,7 +75,7 @@ void AsioContainerNetwork::prepare(bool names,
       return then({kHasCgroupV2});
     }
     // The agent refuses other names, and resolvers then ask the next server.
-    asio::post(thread(), [this, then, gateway = network_->gateway.text()] {
+    asio::post(thread_, [this, then, gateway = network_->gateway.text()] {
       constexpr std::size_t kBytesMax = 65536;
       auto servers = workloads::outside_name_servers(text_in("/etc/resolv.conf", kBytesMax));
       if (servers.empty())
@@ -99,7 +94,7 @@ void AsioContainerNetwork::look(std::map<InstanceId, Address> ports, Instant now
   with_network([=, this] {
     is_looking_ = network_.has_value();
     if (!network_) return;
-    asio::post(thread(), [=, this, network = *network_] {
+    asio::post(thread_, [=, this, network = *network_] {
       auto before = std::exchange(queues_, read_accept_queues());
       const bool has_grown = std::ranges::any_of(ports, [&](const auto& one) {
         return queues_[one.second.port] > before[one.second.port];

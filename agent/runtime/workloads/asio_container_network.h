@@ -49,7 +49,6 @@ class AsioContainerNetwork {
 
  private:
   void with_network(std::function<void()> then);
-  asio::thread_pool& thread();
 
   asio::io_context& io_;
   AsioPodman& podman_;
@@ -61,7 +60,7 @@ class AsioContainerNetwork {
   std::map<std::uint16_t, std::uint32_t> queues_;
   Instant firewall_due_{};
   std::string forwarding_;
-  std::optional<asio::thread_pool> thread_;  // ends before what it uses
+  asio::thread_pool thread_{1};  // ends before what it uses
 };
 
 }  // namespace muster::agent

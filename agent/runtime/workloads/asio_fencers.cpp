@@ -17,8 +17,8 @@
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
-#include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/posix_fencing.h"
+#include "agent/runtime/workloads/posix_recovery.h"
 #include "workloads/fencing/posix_freezer.h"
 #include "workloads/fencing/posix_lease_keeper.h"
 #include "workloads/process/posix_proc.h"
@@ -71,7 +71,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
 
   void stop() {
     stopped_ = true;
-    if (starting_) starting_->join();
+    starting_.join();
     hang_up();
   }
 
@@ -326,8 +326,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     }
     by_unit_ = false;
     beginning_ = true;
-    if (!starting_) starting_.emplace(1);
-    asio::post(*starting_, [self = shared_from_this()]() mutable {
+    asio::post(starting_, [self = shared_from_this()]() mutable {
       auto begun = std::make_shared<Result<workloads::BegunKeeper>>(
           workloads::begin_lease_keeper(self->fencing_->table, self->around_.data_dir));
       asio::io_context& io = self->io_;
@@ -464,7 +463,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
   int silent_looks_ = 0;
   std::vector<std::function<void()>> waiting_;
   std::vector<pid_t> children_;
-  std::optional<asio::thread_pool> starting_;  // nothing: no child was needed yet
+  asio::thread_pool starting_{1};
 };
 
 AsioFencers::AsioFencers(asio::io_context& io, const Surroundings& around, Happened happened)

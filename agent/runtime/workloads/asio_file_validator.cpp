@@ -109,11 +109,10 @@ AsioFileValidator::AsioFileValidator(asio::io_context& io, const Surroundings& a
 
 void AsioFileValidator::validate(WriteFiles order, std::map<std::string, std::string> node,
                                  Done done) {
-  if (!thread_) thread_.emplace(1);
   const InstanceId number = ++last_;
   redirect(order, directory_ + "/" + std::to_string(number));
-  asio::post(*thread_, [this, number, order = std::move(order), node = std::move(node),
-                        done = std::move(done)] {
+  asio::post(thread_, [this, number, order = std::move(order), node = std::move(node),
+                       done = std::move(done)] {
     const Status written = files_.write(number, order, files_.compose(order, node)).whole;
     if (!written) return finish(number, fail(Code::Internal, written.error().text), done);
     asio::post(io_, [this, number, order, done] { run(number, order, done); });
@@ -135,7 +134,7 @@ void AsioFileValidator::run(InstanceId number, const WriteFiles& order, const Do
 }
 
 void AsioFileValidator::finish(InstanceId number, const Status& verdict, const Done& done) {
-  asio::post(*thread_, [this, number, verdict, done] {
+  asio::post(thread_, [this, number, verdict, done] {
     if (const Status gone = files_.directory().remove(number); !gone)
       say(Level::Warning, gone.error().text);
     asio::post(io_, [verdict, done] { done(verdict); });

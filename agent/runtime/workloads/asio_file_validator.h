@@ -38,9 +38,9 @@ class AsioFileValidator {
   const std::string directory_;
   const std::string podman_;
   InstanceId last_ = 0;
-  PosixInstanceFiles files_;                 // of thread_
-  std::optional<asio::thread_pool> thread_;  // ends before what it uses
-  PosixExecProber commands_;                 // ends first: its threads post to thread_
+  PosixInstanceFiles files_;     // of thread_
+  asio::thread_pool thread_{1};  // ends before what it uses
+  PosixExecProber commands_;     // ends first: its threads post to thread_
 };
 
 }  // namespace muster::agent

@@ -12,6 +12,7 @@ namespace muster::agent {
 namespace {
 
 constexpr std::chrono::milliseconds kLinksEvery{250};
+constexpr std::chrono::seconds kStartCheckMax{10};
 
 // Nothing: it cannot be told now.
 std::optional<LinkChanged::State> state_of_link(const std::string& name) {
@@ -31,45 +32,8 @@ Status render_files(const CheckStart& order, const configuration::Variables& var
   return {};
 }
 
-}  // namespace
-
-AsioFitness::AsioFitness(asio::io_context& io, AsioImages& images, std::string data_dir,
-                         Happened happened)
-    : io_(io), images_(images), data_dir_(std::move(data_dir)), happened_(std::move(happened)) {}
-
-AsioFitness::~AsioFitness() {
-  for (std::optional<asio::thread_pool>* thread : {&checks_thread_, &links_thread_}) {
-    if (!*thread) continue;
-    (*thread)->stop();
-    (*thread)->join();
-  }
-}
-
-void AsioFitness::watch(const WatchLinks& order) {
-  if (!links_thread_) links_timer_.emplace(links_thread_.emplace(1));
-  asio::post(*links_thread_, [this, order] {
-    const auto before = std::exchange(links_, {});
-    for (const std::string& name : order.interfaces)
-      links_[name] = before.contains(name) ? before.at(name) : LinkChanged::State::Up;
-    look_at_links();
-  });
-}
-
-void AsioFitness::look_at_links() {
-  for (auto& [name, known] : links_) {
-    const LinkChanged::State state = state_of_link(name).value_or(known);
-    if (std::exchange(known, state) != state)
-      asio::post(io_, [this, event = LinkChanged{name, state}] { happened_(event); });
-  }
-  if (links_.empty() || !links_timer_) return;
-  links_timer_->expires_after(kLinksEvery);
-  links_timer_->async_wait([this](const asio::error_code& cancelled) {
-    if (!cancelled) look_at_links();
-  });
-}
-
-std::string AsioFitness::why_not(const WorkloadSpec& spec) const {
-  if (std::string trouble = workloads::directory_trouble(data_dir_, false); !trouble.empty())
+std::string why_not_startable(const WorkloadSpec& spec, const std::string& data_dir) {
+  if (std::string trouble = workloads::directory_trouble(data_dir, false); !trouble.empty())
     return trouble;
   for (const FloatingAddress& address : floating_addresses(spec)) {
     const auto state = state_of_link(address.interface);
@@ -90,28 +54,80 @@ std::string AsioFitness::why_not(const WorkloadSpec& spec) const {
   return possible ? "" : possible.error().text;
 }
 
+}  // namespace
+
+AsioFitness::AsioFitness(asio::io_context& io, AsioImages& images, std::string data_dir,
+                         Happened happened)
+    : io_(io), images_(images), data_dir_(std::move(data_dir)), happened_(std::move(happened)) {}
+
+AsioFitness::~AsioFitness() {
+  checks_.close(Duration{0});
+  links_thread_.stop();
+  links_thread_.join();
+}
+
+void AsioFitness::watch(const WatchLinks& order) {
+  asio::post(links_thread_, [this, order] {
+    const auto before = std::exchange(links_, {});
+    for (const std::string& name : order.interfaces)
+      links_[name] = before.contains(name) ? before.at(name) : LinkChanged::State::Up;
+    look_at_links();
+  });
+}
+
+void AsioFitness::look_at_links() {
+  for (auto& [name, known] : links_) {
+    const LinkChanged::State state = state_of_link(name).value_or(known);
+    if (std::exchange(known, state) != state)
+      asio::post(io_, [this, event = LinkChanged{name, state}] { happened_(event); });
+  }
+  if (links_.empty()) return;
+  links_timer_.expires_after(kLinksEvery);
+  links_timer_.async_wait([this](const asio::error_code& cancelled) {
+    if (!cancelled) look_at_links();
+  });
+}
+
 void AsioFitness::check(const CheckStart& order, const configuration::Variables& variables,
                         Checked done) {
-  if (!checks_thread_) checks_thread_.emplace(1);
-  asio::post(*checks_thread_, [this, order, variables, done = std::move(done)] {
+  const rpc::StartChecked hangs{order.check.spec.name, order.check.revision,
+                                "the file system of its program or its working directory hangs"};
+  if (overdue_.contains(hangs.workload)) return asio::post(io_, [done, hangs] { done(hangs); });
+  const auto waiting = std::make_shared<Checked>(std::move(done));
+  const auto timer = std::make_shared<asio::steady_timer>(io_, kStartCheckMax);
+  timer->async_wait([this, timer, waiting, hangs](const asio::error_code& error) {
+    if (error || !*waiting) return;
+    overdue_.insert(hangs.workload);
+    std::exchange(*waiting, nullptr)(hangs);
+  });
+  checks_.run([this, order, variables, waiting, data_dir = data_dir_]() -> PosixLane::Finish {
     const WorkloadSpec& spec = order.check.spec;
-    rpc::StartChecked result{spec.name, order.check.revision, why_not(spec)};
+    rpc::StartChecked result{spec.name, order.check.revision, why_not_startable(spec, data_dir)};
     if (const Status made = result.failure.empty() ? render_files(order, variables) : Status();
         !made) {
       result.failure = made.error().text;
       result.waits = made.error().code == Code::Unavailable;
     }
-    if (!result.failure.empty() || spec.driver != "podman")
-      return asio::post(io_, [done, result] { done(result); });
-    asio::post(io_, [this, done, result, image = spec.image, secret = spec.image_pull_secret,
-                     secrets = configuration::secrets_in(order.stock, order.check.pins)] {
-      images_.need(image, secret, secrets, [this, done, result](const Status& got) {
-        asio::post(io_, [done, result, got] {
-          done({result.workload, result.revision, got ? "" : got.error().text});
-        });
-      });
-    });
+    return [this, order, waiting, result] {
+      asio::post(io_, [this, order, waiting, result] { on_checked(waiting, order, result); });
+    };
   });
+}
+
+void AsioFitness::on_checked(const std::shared_ptr<Checked>& done, const CheckStart& order,
+                             const rpc::StartChecked& result) {
+  overdue_.erase(result.workload);
+  const Checked answer = std::exchange(*done, nullptr);
+  if (!answer) return;
+  const WorkloadSpec& spec = order.check.spec;
+  if (!result.failure.empty() || spec.driver != "podman") return answer(result);
+  images_.need(spec.image, spec.image_pull_secret,
+               configuration::secrets_in(order.stock, order.check.pins),
+               [this, answer, result](const Status& got) {
+                 asio::post(io_, [answer, result, got] {
+                   answer({result.workload, result.revision, got ? "" : got.error().text});
+                 });
+               });
 }
 
 }  // namespace muster::agent

@@ -6,7 +6,8 @@
 
 #include <functional>
 #include <map>
-#include <optional>
+#include <memory>
+#include <set>
 #include <string>
 
 #include <asio/io_context.hpp>
@@ -16,6 +17,7 @@
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/workloads/asio_images.h"
+#include "base/io/posix_lane.h"
 
 namespace muster::agent {
 
@@ -32,15 +34,18 @@ class AsioFitness {
 
  private:
   void look_at_links();  // on links_thread_, which has links_timer_ and links_
-  [[nodiscard]] std::string why_not(const WorkloadSpec& spec) const;  // on checks_thread_
+  // Of the checks that need the file systems. Nothing happens if it is answered already.
+  void on_checked(const std::shared_ptr<Checked>& done, const CheckStart& order,
+                  const rpc::StartChecked& result);
 
   asio::io_context& io_;
   AsioImages& images_;
   const std::string data_dir_;
   Happened happened_;
-  std::optional<asio::thread_pool> checks_thread_;
-  std::optional<asio::thread_pool> links_thread_;
-  std::optional<asio::steady_timer> links_timer_;
+  std::set<std::string> overdue_;  // workloads of which a check hangs
+  PosixLane checks_;
+  asio::thread_pool links_thread_{1};
+  asio::steady_timer links_timer_{links_thread_};
   std::map<std::string, LinkChanged::State> links_;
 };
 

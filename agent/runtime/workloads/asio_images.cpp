@@ -66,6 +66,7 @@ void AsioImages::pull(const std::string& image) {
 void AsioImages::answer(const std::string& image, const Status& status) {
   const auto waiting = waiting_.extract(image);
   logins_.erase(image);
+  if (tell_) tell_(image, status.has_value());
   for (const Then& then : waiting.mapped()) then(status);
 }
 

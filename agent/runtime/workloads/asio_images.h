@@ -33,6 +33,9 @@ class AsioImages {
   }
   void need(const std::string& image, const std::string& secret, const DownloadSecrets& secrets,
             Then then);
+  void on_outcome(std::function<void(const std::string& image, bool is_here)> tell) {
+    tell_ = std::move(tell);
+  }
   void set_secrets(DownloadSecrets secrets) { secrets_ = std::move(secrets); }
 
   // Pulls those that are not here, and notes what cannot be had. To be called again and again.
@@ -46,8 +49,9 @@ class AsioImages {
 
   AsioPodman& podman_;
   std::function<void(const std::string&)> pulls_;
-  std::map<std::string, std::vector<Then>> waiting_;   // by image; whoever is here is asked once
-  std::map<std::string, Result<std::string>> logins_;  // of those: X-Registry-Auth, or empty
+  std::function<void(const std::string&, bool)> tell_;  // may be empty
+  std::map<std::string, std::vector<Then>> waiting_;    // by image; whoever is here is asked once
+  std::map<std::string, Result<std::string>> logins_;   // of those: X-Registry-Auth, or empty
   DownloadSecrets secrets_;
   std::map<std::string, Instant> looked_;  // for those to be here ahead
 };

@@ -10,11 +10,11 @@
 #include <asio/posix/stream_descriptor.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
-#include "agent/runtime/workloads/posix_fencing.h"
+#include "agent/runtime/workloads/asio_launches.h"
+#include "agent/runtime/workloads/posix_recovery.h"
 #include "workloads/logs/posix_outputs.h"
 #include "workloads/process/posix_control_groups.h"
 #include "workloads/process/posix_keeper.h"
@@ -31,6 +31,7 @@ using workloads::Process;
 using workloads::ProcessStart;
 using workloads::ProcStat;
 using Groups = std::vector<std::string>;
+using Finish = PosixLane::Finish;
 
 // Between two looks at what a leader left: the first, which doubles, as one may read all of /proc.
 constexpr auto kRestInterval = std::chrono::milliseconds(10);
@@ -41,7 +42,6 @@ constexpr auto kExitInterval = std::chrono::milliseconds(20);
 constexpr Duration kRestPatience = std::chrono::seconds(5);
 constexpr Duration kSweepEvery =
     std::chrono::minutes(1);  // for empty groups, while nothing changes
-constexpr const char* kClusterVariable = "MUSTER_CLUSTER_ID";
 
 // `memory`: what the kernel killed for want of it; empty: nothing.
 std::string how_it_ended(const std::optional<Exit>& exit, const std::string& memory) {
@@ -53,38 +53,24 @@ std::string how_it_ended(const std::optional<Exit>& exit, const std::string& mem
   return how + ", after the kernel had killed a process that it started: " + memory;
 }
 
+tl::unexpected<Error> no_outputs() { return fail(Code::Timeout, "the log directory hangs"); }
+
 bool failed(const std::optional<Exit>& exit) {
   return !exit || exit->signal != 0 || exit->code != 0;
-}
-
-std::string group_prefix(const Surroundings& around) { return "muster-" + around.agent_id + "-"; }
-std::string group_name(const Surroundings& around, InstanceId instance) {
-  return group_prefix(around) + std::to_string(instance);
 }
 
 // Of instances that ended while no agent was there, or whose last process hung in the kernel then.
 // Not while one is started, which enters its group after that was made.
 void remove_empty_groups(const Surroundings& around, const std::vector<InstanceId>& running) {
   std::set<std::string> used;  // may be thousands, each with a directory to be read
-  for (const InstanceId instance : running) used.insert(group_name(around, instance));
+  for (const InstanceId instance : running) used.insert(control_group_name(around, instance));
   for (const std::string& directory : around.launcher->groups().directories()) {
     for (const std::string& group :
-         workloads::control_groups_below(directory, group_prefix(around))) {
+         workloads::control_groups_below(directory, control_group_prefix(around))) {
       if (used.contains(group.substr(directory.size() + 1))) continue;
       if (workloads::control_group_members(group).empty()) workloads::remove_control_group(group);
     }
   }
-}
-
-Lineage lineage_of(const Surroundings& around, InstanceId instance, const Process& leader) {
-  Lineage lineage;
-  lineage.leader = leader;
-  lineage.marks = {{"MUSTER_CLUSTER", around.cluster},
-                   {"MUSTER_NODE", around.node},
-                   {"MUSTER_INSTANCE_ID", std::to_string(instance)}};
-  if (!around.agent_id.empty()) lineage.owner[kAgentVariable] = around.agent_id;
-  if (!around.cluster_id.empty()) lineage.owner[kClusterVariable] = around.cluster_id;
-  return lineage;
 }
 
 }  // namespace
@@ -92,18 +78,13 @@ Lineage lineage_of(const Surroundings& around, InstanceId instance, const Proces
 class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::Impl> {
  public:
   Impl(asio::io_context& io, Surroundings around, std::function<void(Event)> post)
-      : io_(io),
-        around_(std::move(around)),
-        post_(std::move(post)),
-        outputs_("/proc/self/exe", around_.outputs),
-        starting_(1),
-        ending_(1) {}
+      : io_(io), around_(std::move(around)), post_(std::move(post)), launches_(io, around_) {}
 
   void stop() {
     stopped_ = true;
     copies_.clear();
-    starting_.join();
-    ending_.join();
+    launches_.close();
+    ending_.close();
   }
 
   void set_cluster_id(const std::string& id) { around_.cluster_id = id; }
@@ -126,33 +107,30 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (order.not_after != kNever) {
       what.not_after = std::max(order.not_after.time_since_epoch(), Duration{1});
     }
-    workloads::Launch launch{std::move(what),       group_name(around_, order.instance),
+    workloads::Launch launch{std::move(what),       control_group_name(around_, order.instance),
                              order.spec.limits,     order.spec.name,
                              order.spec.stop_grace, {}};
-    asio::post(starting_,
-               [self = shared_from_this(), launch = std::move(launch), instance = order.instance,
-                attempt = order.attempt, again = again_of(order.spec)]() mutable {
-                 const Descriptor output = self->open_output(launch.start, launch.workload);
-                 const Result<workloads::Launched> launched =
-                     self->around_.launcher->launch(std::move(launch));
-                 asio::post(self->io_, [self, launched, attempt, instance, again] {
-                   if (!self->stopped_) self->started(instance, attempt, launched, again);
-                 });
-               });
+    launches_.launch(std::move(launch),
+                     [this, instance = order.instance, attempt = order.attempt,
+                      again = again_of(order.spec)](const Result<workloads::Launched>& launched) {
+                       started(instance, attempt, launched, again);
+                     });
   }
 
   void refer_output(const StartProcess& order, const std::string& unit) {
-    asio::post(starting_, [self = shared_from_this(), instance = order.instance,
-                           workload = order.spec.name, unit] {
-      const Status noted = self->outputs_.refer(instance, workload, unit);
+    launches_.with_outputs([instance = order.instance, workload = order.spec.name,
+                            unit](workloads::PosixOutputs* outputs) {
+      const Status noted =
+          outputs != nullptr ? outputs->refer(instance, workload, unit) : no_outputs();
       if (!noted)
         say(Level::Warning, "`muster logs` does not show " + unit + ": " + noted.error().text);
+      return Finish();
     });
   }
 
   void adopt(const WatchProcess& order) {
     watch(order.instance, {order.pid, order.start_time},
-          workloads::control_groups_of(order.pid, group_name(around_, order.instance)),
+          workloads::control_groups_of(order.pid, control_group_name(around_, order.instance)),
           again_of(order.spec));
   }
 
@@ -166,7 +144,10 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
       if (kill) copy->second.killed = true;
       if (copy->second.leader_ended) return;  // what is left is seen to already
       if (kill) {
-        asio::post(ending_, [lineage = copy->second.lineage] { workloads::kill_all(lineage); });
+        ending_.run([lineage = copy->second.lineage] {
+          workloads::kill_all(lineage);
+          return Finish();
+        });
       }
     }
     const Status sent =
@@ -187,36 +168,46 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   }
 
   void open_output(InstanceId instance, const std::string& workload, Opened then) {
-    asio::post(starting_, [self = shared_from_this(), instance, workload, then = std::move(then)] {
-      Result<Descriptor> output =
-          self->outputs_.open(instance, workload, workloads::OutputForm::Conmon);
-      if (!output) self->say_no_pipe("containers' output is lost: " + output.error().text);
-      const auto held = output ? std::make_shared<Descriptor>(std::move(*output)) : nullptr;
-      asio::post(self->io_, [self, then, held] {
-        if (!self->stopped_) then(held);
-      });
-    });
+    launches_.with_outputs(
+        [this, instance, workload, then = std::move(then)](workloads::PosixOutputs* outputs) {
+          Result<Descriptor> output =
+              outputs != nullptr ? outputs->open(instance, workload, workloads::OutputForm::Conmon)
+                                 : no_outputs();
+          const std::string failure = output ? "" : output.error().text;
+          const auto held = output ? std::make_shared<Descriptor>(std::move(*output)) : nullptr;
+          return on_control_thread(this, [this, then, held, failure] {
+            if (!held && !std::exchange(said_no_pipes_, true))
+              say(Level::Warning, "containers' output is lost: " + failure);
+            then(held);
+          });
+        });
   }
 
   void set_output_limits(const LogsConfig& logs) {
     around_.ended_outputs = {logs.keep_ended, logs.max_ended_bytes};
-    asio::post(starting_, [self = shared_from_this(), logs] {
-      self->outputs_.set_bounds(logs.max_bytes, static_cast<int>(logs.keep));
+    launches_.with_outputs([logs](workloads::PosixOutputs* outputs) {
+      if (outputs != nullptr) outputs->set_bounds(logs.max_bytes, static_cast<int>(logs.keep));
+      return Finish();
     });
   }
 
-  void look_after(const std::vector<InstanceId>& running) {
+  void look_after(std::vector<InstanceId> running) {
+    if (std::exchange(looks_, true)) return;  // the last look hangs
     const Instant now = control_now();
     const bool sweeps = std::exchange(looked_after_, running) != running || now >= sweep_at_;
     if (sweeps) sweep_at_ = now + kSweepEvery;
-    asio::post(starting_,
-               [self = shared_from_this(), running, sweeps, ended = around_.ended_outputs] {
-                 if (sweeps) remove_empty_groups(self->around_, running);
-                 self->outputs_.attend(running);
-                 const std::set<InstanceId> all(running.begin(), running.end());
-                 self->around_.launcher->forget_prepared_but(all);
-                 workloads::expire_outputs(self->around_.outputs.directory, all, ended, wall_now());
-               });
+    for (const InstanceId instance : launches_.under_way()) running.push_back(instance);
+    launches_.with_outputs([this, around = around_, running = std::move(running),
+                            sweeps](workloads::PosixOutputs* outputs) {
+      if (outputs != nullptr) {
+        if (sweeps) remove_empty_groups(around, running);
+        outputs->attend(running);
+        const std::set<InstanceId> all(running.begin(), running.end());
+        around.launcher->forget_prepared_but(all);
+        workloads::expire_outputs(around.outputs.directory, all, around.ended_outputs, wall_now());
+      }
+      return on_control_thread(this, [this] { looks_ = false; });
+    });
   }
 
  private:
@@ -251,23 +242,13 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     return around_.outputs.directory + "/" + std::to_string(instance) + ".log";
   }
 
-  // On the thread of starts.
-  Descriptor open_output(ProcessStart& what, const std::string& workload) {
-    Result<Descriptor> output = outputs_.open(what.instance, workload);
-    if (output) {
-      what.output = output->get();
-      return std::move(*output);
-    }
-    say_no_pipe(
-        "workloads write straight into their files, which may grow beyond logs.max_bytes for "
-        "seconds: " +
-        output.error().text);
-    return Descriptor();
-  }
-
-  // On the thread of starts; once.
-  void say_no_pipe(const std::string& text) {
-    if (!std::exchange(said_no_pipes_, true)) say(Level::Warning, text);
+  // For work of a lane, which may outlive `self`. What it returns does not.
+  static Finish on_control_thread(Impl* self, std::function<void()> then) {
+    return [self, then = std::move(then)] {
+      asio::post(self->io_, [weak = self->weak_from_this(), then] {
+        if (const auto alive = weak.lock(); alive && !alive->stopped_) then();
+      });
+    };
   }
 
   void started(InstanceId instance, std::uint64_t attempt, const Result<workloads::Launched>& copy,
@@ -323,26 +304,23 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     const auto copy = copies_.find(process);
     if (copy == copies_.end()) return;
     const bool gently = copy->second.asked_to_end && !copy->second.killed;
-    asio::post(
-        ending_, [self = shared_from_this(), process, first, gently, lineage = copy->second.lineage,
-                  groups = copy->second.groups, log = log_of(copy->second.instance)] {
-          std::vector<ProcStat> rest = workloads::members_of(lineage);
-          const bool left = !rest.empty();
-          if (!left)
-            workloads::await_last_output(log);  // whoever hears of the end may want to read it
-          if (left && !gently) workloads::kill_all(lineage);
-          if (left && gently && first) {
-            std::erase_if(rest, [&](const ProcStat& one) { return one.group == process.pid; });
-            workloads::signal_each(rest, SIGTERM);
-          }
-          const std::string memory = first ? workloads::out_of_memory(groups) : "";
-          asio::post(self->io_, [self, process, first, gently, left, memory] {
-            if (self->stopped_) return;
-            const auto found = self->copies_.find(process);
-            if (first && found != self->copies_.end()) found->second.out_of_memory = memory;
-            self->on_rest(process, first, gently, left);
-          });
-        });
+    ending_.run([this, process, first, gently, lineage = copy->second.lineage,
+                 groups = copy->second.groups, log = log_of(copy->second.instance)] {
+      std::vector<ProcStat> rest = workloads::members_of(lineage);
+      const bool left = !rest.empty();
+      if (!left) workloads::await_last_output(log);  // whoever hears of the end may want to read it
+      if (left && !gently) workloads::kill_all(lineage);
+      if (left && gently && first) {
+        std::erase_if(rest, [&](const ProcStat& one) { return one.group == process.pid; });
+        workloads::signal_each(rest, SIGTERM);
+      }
+      const std::string memory = first ? workloads::out_of_memory(groups) : "";
+      return on_control_thread(this, [this, process, first, gently, left, memory] {
+        const auto found = copies_.find(process);
+        if (first && found != copies_.end()) found->second.out_of_memory = memory;
+        on_rest(process, first, gently, left);
+      });
+    });
   }
 
   void on_rest(const Process& process, bool first, bool gently, bool left) {
@@ -376,9 +354,10 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (exit == Exit{} && copy.left_some && !copy.asked_to_end) {
       how += "; what it had left in the background was ended: let it run in the foreground";
     }
-    // On the thread that starts: the instance's next process makes groups of the same names.
-    asio::post(starting_, [groups = copy.groups] {
+    // In order with the starts: the instance's next process makes groups of the same names.
+    launches_.run([groups = copy.groups] {
       for (const std::string& group : groups) workloads::remove_control_group(group);
+      return Finish();
     });
     if (!copy.asked_to_end) prepare_next(copy, failed(exit));
     post_(ProcessExited{copy.instance, process.pid, failed(exit), std::move(how)});
@@ -389,11 +368,12 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (when == RestartWhen::Never || (when == RestartWhen::OnFailure && !has_failed)) return;
     workloads::Launch next;
     next.start.instance = copy.instance;
-    next.group = group_name(around_, copy.instance);
+    next.group = control_group_name(around_, copy.instance);
     next.workload = copy.again.workload;
     next.timeout = copy.again.stop_grace;
-    asio::post(starting_, [self = shared_from_this(), next = std::move(next)] {
-      self->around_.launcher->prepare(next);
+    launches_.run([launcher = around_.launcher, next = std::move(next)] {
+      launcher->prepare(next);
+      return Finish();
     });
   }
 
@@ -413,10 +393,10 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   std::map<Process, Copy> copies_;
   std::vector<InstanceId> looked_after_;  // last time
   Instant sweep_at_{};
-  workloads::PosixOutputs outputs_;  // for the thread of starts, as the next
+  bool looks_ = false;
   bool said_no_pipes_ = false;
-  asio::thread_pool starting_;
-  asio::thread_pool ending_;
+  AsioLaunches launches_;
+  PosixLane ending_;
 };
 
 AsioProcesses::AsioProcesses(asio::io_context& io, Surroundings around,
@@ -437,55 +417,6 @@ void AsioProcesses::set_cluster_id(const std::string& id) { impl_->set_cluster_i
 void AsioProcesses::set_output_limits(const LogsConfig& logs) { impl_->set_output_limits(logs); }
 void AsioProcesses::look_after(const std::vector<InstanceId>& running) {
   impl_->look_after(running);
-}
-
-std::string control_group_name(const Surroundings& around, InstanceId instance) {
-  return group_name(around, instance);
-}
-
-std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> stored,
-                                       const Surroundings& around) {
-  std::vector<RecoveredInstance> all;
-  for (workloads::StoredInstance& instance : stored) {
-    const InstanceId id = instance.assignment.instance;
-    if (instance.assignment.spec.driver != "process") {
-      const bool started = instance.start_time != 0;
-      const Duration age = started ? workloads::age(instance.start_time) : Duration{0};
-      all.push_back({std::move(instance), started, age});
-      continue;
-    }
-    // One that is kept is adopted, too: watching it tells at once how it ended.
-    bool running = workloads::is_running(instance.pid, instance.start_time) ||
-                   workloads::is_kept({instance.pid, instance.start_time});
-    if (!running) {
-      // What a dead leader left behind must not be in the way of its successor.
-      (void)workloads::signal_group(instance.pid, instance.start_time, SIGKILL);
-      // The agent may have died between starting a process and saving its id.
-      Lineage lineage = lineage_of(around, id, {instance.pid, instance.start_time});
-      // A leased instance gets higher tokens, which may not have been saved either.
-      if (lease_of(instance.assignment.spec) == Duration{0}) {
-        lineage.marks["MUSTER_TOKEN"] = std::to_string(instance.assignment.token);
-      }
-      const std::vector<ProcStat> left = workloads::members_of(lineage);
-      const std::vector<Process> orphans = workloads::leaders_among(left, lineage);
-      if (!orphans.empty()) {
-        instance.pid = orphans.front().pid;
-        instance.start_time = orphans.front().start_time;
-        instance.assignment.active = false;  // that was said of the process before it
-        running = true;
-      } else {
-        if (!left.empty()) workloads::kill_all(lineage);
-        if (const std::string& groups = around.launcher->groups().members; !groups.empty()) {
-          lineage.control_group = groups + "/" + group_name(around, id);
-          workloads::kill_all(lineage);
-        }
-      }
-    }
-    const Duration age = running ? workloads::age(instance.start_time) : Duration{0};
-    all.push_back({std::move(instance), running, age});
-  }
-  resume_guards(all, around);
-  return all;
 }
 
 }  // namespace muster::agent

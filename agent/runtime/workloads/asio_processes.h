@@ -1,7 +1,7 @@
 // Who starts, watches and signals the workloads' processes for the control thread?
 //
-// A driver (Asio around workloads/process/posix_processes and posix_lineage). What blocks runs on
-// two threads, one for what starts and one for what ends; the end of a process is seen through its
+// A driver (Asio around workloads/process/posix_processes and posix_lineage). What blocks runs in
+// two lanes, one for what starts and one for what ends; the end of a process is seen through its
 // pidfd on the control thread's io_context. Lives on and is called from the control thread; answers
 // are Events.
 #pragma once
@@ -53,14 +53,5 @@ class AsioProcesses : public InstanceDriver {
   class Impl;
   std::shared_ptr<Impl> impl_;
 };
-
-// What the control groups of an instance that is a process are called, wherever they are.
-[[nodiscard]] std::string control_group_name(const Surroundings& around, InstanceId instance);
-
-// Which of the stored instances still run, a process that was started but not saved included. What
-// others have left is ended. What has become of instances of other drivers, those say when they
-// watch.
-std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> stored,
-                                       const Surroundings& around);
 
 }  // namespace muster::agent

@@ -65,7 +65,7 @@ class AsioUnits::Impl {
     if (::geteuid() == 0) warn_unless(remove_left_variables(around_));  // the loop does not run yet
   }
   ~Impl() {
-    if (disk_) disk_->join();
+    disk_.join();
     disconnect();
   }
   Impl(const Impl&) = delete;
@@ -139,7 +139,7 @@ class AsioUnits::Impl {
       if (turn == kMessagesInTurn) return pump_soon();
       busy = exchange_messages();
       for (const std::string& unit : copies_.take_ended_commands()) {
-        asio::post(disk(),
+        asio::post(disk_,
                    [file = variables_file(around_, unit)] { warn_unless(remove_variables(file)); });
       }
       for (Event& event : copies_.take_events()) {
@@ -165,10 +165,8 @@ class AsioUnits::Impl {
     return heard && *heard;
   }
 
-  asio::thread_pool& disk() { return disk_ ? *disk_ : disk_.emplace(1); }
-
   void start_with_variables(const StartCommand& command) {
-    asio::post(disk(), [this, command, connection = connection_] {
+    asio::post(disk_, [this, command, connection = connection_] {
       const Status written =
           write_variables(variables_file(around_, command.unit, command.order), command.order);
       asio::post(io_, [this, command, connection, written] {
@@ -219,8 +217,8 @@ class AsioUnits::Impl {
   bool said_lost_ = false;
   bool reads_ = false;  // somebody waits for the socket, as in the next
   bool writes_ = false;
-  std::uint64_t connection_ = 0;           // how many have ended
-  std::optional<asio::thread_pool> disk_;  // nothing: no command has needed it yet
+  std::uint64_t connection_ = 0;  // how many have ended
+  asio::thread_pool disk_{1};
 };
 
 AsioUnits::AsioUnits(asio::io_context& io, Surroundings around, AsioProcesses& outputs,

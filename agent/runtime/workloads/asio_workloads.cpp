@@ -33,7 +33,7 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, H
       happened_(std::move(happened)),
       exec_prober_(around),
       hooks_(around, kHooksMax),
-      artifacts_(io, around),
+      artifacts_(io, around, happened_),
       processes_(io, around, happened_),
       units_(io, around, processes_, happened_),
       containers_(io, around, processes_, happened_, std::move(serve_names)),
@@ -45,6 +45,9 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, H
       container_hooks_(containers_.podman(), kHooksMax),
       volumes_(around.volumes),
       podman_(around.podman) {
+  containers_.images().on_outcome([this](const std::string& image, bool is_here) {
+    asio::post(io_, [this, event = Downloaded{download_key(image), is_here}] { happened_(event); });
+  });
   containers_.before_each_start([this](InstanceId instance, const workloads::Process& process) {
     fencers_.guard_process(instance, process);
     return fencers_.lease_ends(instance);
@@ -230,9 +233,26 @@ AsioWorkloads::EndProgram AsioWorkloads::run_beside(const RunCheck& order, Posix
   return [&inside, id = inside.run(container, group, order, done)] { inside.cancel(id); };
 }
 
+// Further runs would only pile up behind it. One a minute is made, in case that they would pass.
+bool AsioWorkloads::still_hangs(const RunCheck& order) {
+  constexpr Duration kOverdueAfter = std::chrono::seconds(2);
+  constexpr Duration kRunsAgainAfter = std::chrono::minutes(1);
+  const Instant now = control_now();
+  Instant& due =
+      probes_due_.try_emplace({order.instance, order.role}, now + order.timeout).first->second;
+  if (now >= due + kRunsAgainAfter) due = now + order.timeout;
+  return now >= due + kOverdueAfter;
+}
+
 void AsioWorkloads::act(RunCheck& effect) {
   const CheckEnded asked{effect.instance, effect.role, effect.id, {}, {}};
   if (effect.probe.kind == ProbeKind::Exec) {
+    if (still_hangs(effect)) {
+      return asio::post(io_, [this, asked, program = effect.probe.command.front()] {
+        happened_(CheckEnded{asked.instance, asked.role, asked.id, health::CheckResult::Failed,
+                             program + ": an earlier run hangs, and cannot be killed"});
+      });
+    }
     add_volumes(effect.spec, effect.env);
     add_artifacts(effect.spec, effect.env);
     if (!effect.spec.artifacts.empty())
@@ -243,7 +263,10 @@ void AsioWorkloads::act(RunCheck& effect) {
                  CheckEnded event = asked;
                  event.result = result;
                  event.text = (result == health::CheckResult::NotMade ? "not asked: " : "") + text;
-                 asio::post(io_, [this, event = std::move(event)] { happened_(event); });
+                 asio::post(io_, [this, event = std::move(event)] {
+                   probes_due_.erase({event.instance, event.role});
+                   happened_(event);
+                 });
                });
     return;
   }

@@ -80,6 +80,7 @@ class AsioWorkloads {
   void fetch_and_start(StartProcess effect);
   void refuse(InstanceId instance, std::uint64_t attempt, Error why);
   void add_artifacts(WorkloadSpec& spec, std::map<std::string, std::string>& env) const;
+  [[nodiscard]] bool still_hangs(const RunCheck& order);  // an earlier run of this exec probe
   void run_hook(RunHook effect);
   using EndProgram = std::function<void()>;
   // Runs a program beside its instance: in its container, where it is one. Returns what ends it.
@@ -98,6 +99,7 @@ class AsioWorkloads {
   // Its own, so that no check and no receiver of alerts delays these probes.
   health::AsioProber prober_{io_, CurlTransfers::kTransfersMax};
   PosixExecProber exec_prober_;
+  std::map<std::pair<InstanceId, health::ProbeRole>, Instant> probes_due_;  // unanswered ones
   PosixExecProber hooks_;  // apart: one may take minutes, and many instances may end at once
   std::map<std::pair<InstanceId, std::uint64_t>, EndProgram> running_hooks_;
   SetDownloads downloads_;

@@ -10,9 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/runtime/host/spdlog_journal.h"
 #include "base/hosts.h"
 #include "base/ids.h"
 #include "base/io/posix_file.h"
+#include "base/io/posix_lane.h"
 #include "configuration/copy_files.h"
 
 namespace muster::agent {
@@ -92,9 +94,26 @@ std::shared_ptr<workloads::Launcher> launcher_for(const std::string& agent_id) {
 
 std::map<std::string, std::string> present_volumes(const Config& config) {
   std::map<std::string, std::string> volumes = config.node.volumes;
-  std::erase_if(volumes, [](const auto& volume) {
-    std::error_code error;
-    return !fs::is_directory(volume.second, error);
+  if (volumes.empty()) return volumes;
+  std::map<std::string, bool> found;
+  PosixLane lane(Duration{0});
+  for (const auto& volume : volumes) {
+    lane.run([&found, volume]() -> PosixLane::Finish {
+      std::error_code error;
+      return [&found, name = volume.first, is_there = fs::is_directory(volume.second, error)] {
+        found[name] = is_there;
+      };
+    });
+  }
+  lane.close(std::chrono::seconds(1));
+  std::erase_if(volumes, [&](const auto& volume) {
+    const auto answer = found.find(volume.first);
+    if (answer != found.end() && answer->second) return false;
+    say(Level::Warning,
+        "node.volumes." + volume.first + ": " + volume.second +
+            (answer == found.end() ? " does not answer; this node offers that volume all the same"
+                                   : " is no directory, so this node does not offer that volume"));
+    return answer != found.end();
   });
   return volumes;
 }

@@ -54,7 +54,7 @@ struct Surroundings {
 [[nodiscard]] workloads::MountIsolation seclusion_for(
     const Surroundings& around, const std::map<std::string, std::string>& env);
 
-// Those of node.volumes whose directory is there.
+// Those of node.volumes whose directory is there, or hangs. It warns of the others.
 [[nodiscard]] std::map<std::string, std::string> present_volumes(const Config& config);
 
 // Of the agent with this configuration. Pre: data_dir exists.

@@ -32,6 +32,24 @@ TEST(RestartPolicyTest, RunningForTwiceTheCapStartsOver) {
   EXPECT_EQ(fails(policy), after(20));
 }
 
+TEST(RestartPolicyTest, OnlyTheFirstRestartAfterAGoodRunIsImmediate) {
+  RestartPolicy policy(spec());
+  const auto after_serving = [&](int ran) {
+    return policy.on_exit(true, seconds(ran), kNow, true);
+  };
+  EXPECT_EQ(after_serving(1), after(0));
+  EXPECT_EQ(after_serving(9), after(10));
+  EXPECT_EQ(fails(policy, kNow, seconds(60)), after(20));  // it was never ready
+  EXPECT_EQ(after_serving(10), after(0));
+  EXPECT_EQ(after_serving(1), after(10));
+}
+
+TEST(RestartPolicyTest, ADelayThatWasSetAppliesToEveryRestart) {
+  for (const RestartSpec& set :
+       {RestartSpec{.initial = seconds(3)}, RestartSpec{.immediate = Switch::Off}})
+    EXPECT_EQ(RestartPolicy(set).on_exit(true, minutes(60), kNow, true).wait, set.initial);
+}
+
 TEST(RestartPolicyTest, OnFailureLetsASuccessBeTheEnd) {
   RestartPolicy policy(spec(RestartWhen::OnFailure));
   EXPECT_EQ(fails(policy), after(10));

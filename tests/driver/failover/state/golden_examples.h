@@ -51,6 +51,7 @@ class Examples {
     registrations();
     add(ResizeDecisionLog{kDecisionLogSizeMin}, {}, {}, 0, kLimitsSince);
     promisers();
+    healing();
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -320,6 +321,36 @@ class Examples {
     status.peer_list = 9;
     status.paused = true;
     status.address_conflict = "another host answers";
+    now(ReportInstances{{status}});
+  }
+
+  void healing() {
+    constexpr InstanceId kFirst = 19;
+    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kHealingSince); };
+    WorkloadSpec spec;
+    spec.name = "healed";
+    spec.command = {"/usr/bin/healed"};
+    spec.host_volumes = {"data"};
+    spec.restart.immediate = Switch::Off;
+    spec.restart.elsewhere = false;
+    now(PutWorkload{spec});
+    now(SetConditions{"n20", {}, download_key(std::string("nginx"))});
+    PlaceInstance place{"healed", 1, "ranged", 0, "room"};
+    place.index = 0;
+    now(place);
+    place.node = "n20";
+    place.replaces = kFirst;
+    place.is_second = place.proven = true;
+    now(place);
+    now(StopInstance{kFirst + 1, "it is no better"});
+    now(place);
+    InstanceStatus status{.instance = kFirst + 2, .phase = Phase::Ready, .why = ""};
+    status.start_ms = 1200;
+    now(ReportInstances{{status}});
+    now(KeepSecond{kFirst + 2, true});
+    now(KeepSecond{kFirst + 2, true});  // it is none any more
+    now(place);
+    status.phase = Phase::Running;
     now(ReportInstances{{status}});
   }
 

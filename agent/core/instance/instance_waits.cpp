@@ -1,0 +1,85 @@
+// Instance: ends the waits that would otherwise last too long, for its own end and in a back-off.
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/instance/instance.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kStuckAfter = std::chrono::seconds(2);
+constexpr Duration kEndGivenUpAfter = std::chrono::seconds(30);
+
+// Nothing: it has no endpoint of that workload. An empty `workload` stands for any.
+std::optional<bool> is_served(const discovery::ServiceList& list, const Service& service,
+                              const std::string& workload) {
+  std::optional<bool> served;
+  for (const auto& [id, endpoint] : service.endpoints) {
+    if (!workload.empty() && endpoint.workload != workload) continue;
+    if (list.state_of(endpoint) == EndpointState::Ready) return true;
+    served = false;
+  }
+  return served;
+}
+
+// `searches`: also the services with other names, which costs more.
+bool is_workload_down(const discovery::ServiceList& list, const std::string& workload,
+                      bool searches) {
+  if (const Service* service = list.find(workload))
+    return !is_served(list, *service, "").value_or(false);
+  return searches && std::ranges::any_of(list.services, [&](const auto& one) {
+           return is_served(list, one.second, workload) == false;
+         });
+}
+
+}  // namespace
+
+void Instance::await_end(Instant now) { end_awaited_since_ = std::min(end_awaited_since_, now); }
+
+void Instance::end_awaited() {
+  end_awaited_since_ = kNever;
+  is_stuck_ = false;
+  if (lease_) lease_->term().let_lapse(false);
+}
+
+// A process has had its SIGKILL from the kernel. Whether another driver has acted is not known.
+bool Instance::may_give_up_end() const {
+  const auto* ending = std::get_if<Ending>(&stage_);
+  return ending != nullptr && ending->doom.empty() && spec().driver == "process" &&
+         !(lease_ && lease_->term().ends() != Instant::min());
+}
+
+Instant Instance::end_deadline() const {
+  if (end_awaited_since_ == kNever || over()) return kNever;
+  if (!is_stuck_) return end_awaited_since_ + kStuckAfter;
+  return may_give_up_end() ? end_awaited_since_ + kEndGivenUpAfter : kNever;
+}
+
+void Instance::tick_end(Instant now) {
+  if (now < end_deadline()) return;
+  if (std::holds_alternative<Saving>(stage_)) return enter(Over{}, Phase::Stopped, "", now);
+  if (std::exchange(is_stuck_, true)) {
+    step_back();
+    return enter(Over{}, Phase::Stopped, "it was killed, and hangs in the kernel", now);
+  }
+  if (lease_) lease_->term().let_lapse(true);
+  if (!runs()) return;
+  status_.why += (status_.why.empty() ? "" : "; ") + std::string("SIGKILL has not ended it");
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
+void Instance::follow_dependencies(Instant now) {
+  const discovery::ServiceList& list = context_.stock.services;
+  auto* waiting = status_.phase == Phase::Backoff ? std::get_if<Waiting>(&stage_) : nullptr;
+  const bool lacks =
+      std::ranges::any_of(spec().uses,
+                          [&](const auto& name) { return is_workload_down(list, name, false); }) ||
+      std::ranges::any_of(spec().after, [&](const auto& name) {
+        return is_workload_down(list, name, waiting != nullptr);
+      });
+  if (!std::exchange(lacks_dependency_, lacks) || lacks) return;
+  policy_.start_over();
+  if (waiting != nullptr) waiting->restart_at = std::min(waiting->restart_at, now);
+}
+
+}  // namespace muster::agent

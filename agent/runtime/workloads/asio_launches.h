@@ -1,0 +1,55 @@
+// Starts the processes of instances off the control thread, each within a deadline.
+//
+// A driver. Called on the control thread, on which answers come too. A start that hangs, as in a
+// network share, delays no other one.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <asio/io_context.hpp>
+
+#include "agent/runtime/workloads/posix_surroundings.h"
+#include "base/io/posix_lane.h"
+#include "workloads/logs/posix_outputs.h"
+
+namespace muster::agent {
+
+class AsioLaunches {
+ public:
+  using Done = std::function<void(const Result<workloads::Launched>&)>;
+
+  // Pre: `io` outlives it, and runs no handler after close().
+  AsioLaunches(asio::io_context& io, const Surroundings& around);
+  void close();  // no answer comes afterwards
+
+  void launch(workloads::Launch launch, Done done);
+  // The instances that are being started.
+  [[nodiscard]] std::vector<InstanceId> under_way() const;
+
+  // Both in order with the starts, as PosixLane::run(). Where the output files hang, `work` is
+  // called with null.
+  void run(PosixLane::Work work) { lane_.run(std::move(work)); }
+  void with_outputs(std::function<PosixLane::Finish(workloads::PosixOutputs*)> work);
+
+ private:
+  struct Shared;
+  struct Start {
+    Done done;  // empty: it has been answered as overdue
+    std::shared_ptr<std::atomic<Instant>> began;
+  };
+  void on_launched(InstanceId instance, const Result<workloads::Launched>& launched);
+  void await(InstanceId instance, const std::shared_ptr<std::atomic<Instant>>& began);
+
+  asio::io_context& io_;
+  std::shared_ptr<Shared> shared_;  // with the work
+  std::shared_ptr<bool> open_ = std::make_shared<bool>(true);
+  std::map<InstanceId, Start> starts_;
+  PosixLane lane_;
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,178 @@
+#include "agent/runtime/workloads/posix_recovery.h"
+
+#include <algorithm>
+#include <charconv>
+#include <csignal>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include <unistd.h>
+
+#include "agent/runtime/host/spdlog_journal.h"
+#include "agent/runtime/workloads/posix_fencing.h"
+#include "workloads/addresses/posix_listeners.h"
+#include "workloads/process/posix_keeper.h"
+
+namespace muster::agent {
+
+using workloads::Lineage;
+using workloads::Process;
+using workloads::ProcStat;
+
+namespace {
+
+constexpr const char* kClusterVariable = "MUSTER_CLUSTER_ID";
+
+// 0: `text` does not begin with a number.
+InstanceId number_in(std::string_view text) {
+  InstanceId number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+// Of this node's agent, by the variables that it was started with; 0: of none.
+InstanceId instance_by_variables(std::int64_t pid, const Surroundings& around, bool any_agent) {
+  std::map<std::string, std::string> said;
+  workloads::read_environment(pid, [&](std::string_view name, std::string_view value) {
+    if (name.starts_with("MUSTER_")) said.emplace(name, value);
+  });
+  const bool is_ours = said["MUSTER_CLUSTER"] == around.cluster &&
+                       said["MUSTER_NODE"] == around.node &&
+                       (any_agent || said[kAgentVariable] == around.agent_id);
+  return is_ours && workloads::in_our_pid_namespace(pid) ? number_in(said["MUSTER_INSTANCE_ID"])
+                                                         : 0;
+}
+
+// The instance that a process belongs to; 0: none of this agent's.
+InstanceId instance_of(std::int64_t pid, const Surroundings& around) {
+  const workloads::Launcher& launcher = *around.launcher;
+  if (!launcher.is_service() && launcher.groups().members.empty())
+    return instance_by_variables(pid, around, false);
+  const std::string groups =
+      workloads::read_proc("/proc/" + std::to_string(pid) + "/cgroup").value_or("");
+  const std::string prefix = "/" + control_group_prefix(around);
+  if (const std::size_t at = groups.find(prefix); at != std::string::npos)
+    return number_in(std::string_view(groups).substr(at + prefix.size()));
+  // A data_dir that was made again gives the agent another id. A machine has one muster.service.
+  const bool is_in_scope = launcher.is_service() && groups.find(".scope/muster-") != groups.npos;
+  return is_in_scope ? instance_by_variables(pid, around, true) : 0;
+}
+
+std::vector<ProcStat> find_orphans(const std::set<InstanceId>& known, const Surroundings& around) {
+  std::vector<ProcStat> orphans;
+  for (const std::int64_t pid : workloads::process_ids()) {
+    const InstanceId instance = instance_of(pid, around);
+    if (instance == 0 || known.contains(instance) || pid == ::getpid()) continue;
+    if (const auto stat = workloads::read_stat(pid); stat && stat->runs()) orphans.push_back(*stat);
+  }
+  return orphans;
+}
+
+// Nobody would ever stop them, and they hold the ports of their successors.
+void end_orphans(const std::vector<workloads::StoredInstance>& stored, const Surroundings& around) {
+  constexpr int kLooksUntilKilled = 40;
+  constexpr int kLooksMax = 50;
+  constexpr std::chrono::milliseconds kLookEvery{50};
+  if (around.agent_id.empty()) return;
+  std::set<InstanceId> known;
+  for (const workloads::StoredInstance& one : stored) known.insert(one.assignment.instance);
+  std::vector<ProcStat> orphans = find_orphans(known, around);
+  if (orphans.empty()) return;
+  say(Level::Warning, "ends " + std::to_string(orphans.size()) +
+                          " processes of instances that are not stored in " + around.data_dir);
+  workloads::signal_each(orphans, SIGTERM);
+  for (int look = 0; look < kLooksMax && !orphans.empty(); ++look) {
+    if (look >= kLooksUntilKilled) workloads::signal_each(orphans, SIGKILL);
+    std::this_thread::sleep_for(kLookEvery);
+    orphans = find_orphans(known, around);
+  }
+}
+
+bool is_stranded(const rpc::Assignment& stored, const Surroundings& around) {
+  const std::optional<IpAddress> former = parse_ip(stored.address);
+  if (!former || stored.address == around.address || workloads::is_own_address(*former))
+    return false;
+  const WorkloadSpec& spec = stored.spec;
+  const auto names_it = [&](const std::string& text) {
+    return text.find(stored.address) != std::string::npos;
+  };
+  const auto is_bound = [&](const NamedPort& one) {
+    return workloads::is_bound(*former, one.port);
+  };
+  return workloads::is_bound(*former, spec.port) ||
+         std::ranges::any_of(spec.named_ports, is_bound) ||
+         std::ranges::any_of(spec.command, names_it) ||
+         std::ranges::any_of(spec.env, [&](const auto& one) { return names_it(one.second); });
+}
+
+}  // namespace
+
+std::string control_group_prefix(const Surroundings& around) {
+  return "muster-" + around.agent_id + "-";
+}
+
+std::string control_group_name(const Surroundings& around, InstanceId instance) {
+  return control_group_prefix(around) + std::to_string(instance);
+}
+
+Lineage lineage_of(const Surroundings& around, InstanceId instance, const Process& leader) {
+  Lineage lineage;
+  lineage.leader = leader;
+  lineage.marks = {{"MUSTER_CLUSTER", around.cluster},
+                   {"MUSTER_NODE", around.node},
+                   {"MUSTER_INSTANCE_ID", std::to_string(instance)}};
+  if (!around.agent_id.empty()) lineage.owner[kAgentVariable] = around.agent_id;
+  if (!around.cluster_id.empty()) lineage.owner[kClusterVariable] = around.cluster_id;
+  return lineage;
+}
+
+std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> stored,
+                                       const Surroundings& around) {
+  end_orphans(stored, around);
+  std::vector<RecoveredInstance> all;
+  for (workloads::StoredInstance& instance : stored) {
+    const InstanceId id = instance.assignment.instance;
+    if (instance.assignment.spec.driver != "process") {
+      const bool started = instance.start_time != 0;
+      const Duration age = started ? workloads::age(instance.start_time) : Duration{0};
+      all.push_back({std::move(instance), started, age});
+      continue;
+    }
+    // One that is kept is adopted, too: watching it tells at once how it ended.
+    bool running = workloads::is_running(instance.pid, instance.start_time) ||
+                   workloads::is_kept({instance.pid, instance.start_time});
+    if (!running) {
+      // What a dead leader left behind must not be in the way of its successor.
+      (void)workloads::signal_group(instance.pid, instance.start_time, SIGKILL);
+      // The agent may have died between starting a process and saving its id.
+      Lineage lineage = lineage_of(around, id, {instance.pid, instance.start_time});
+      // A leased instance gets higher tokens, which may not have been saved either.
+      if (lease_of(instance.assignment.spec) == Duration{0}) {
+        lineage.marks["MUSTER_TOKEN"] = std::to_string(instance.assignment.token);
+      }
+      const std::vector<ProcStat> left = workloads::members_of(lineage);
+      const std::vector<Process> orphans = workloads::leaders_among(left, lineage);
+      if (!orphans.empty()) {
+        instance.pid = orphans.front().pid;
+        instance.start_time = orphans.front().start_time;
+        instance.assignment.active = false;  // that was said of the process before it
+        running = true;
+      } else {
+        if (!left.empty()) workloads::kill_all(lineage);
+        if (const std::string& groups = around.launcher->groups().members; !groups.empty()) {
+          lineage.control_group = groups + "/" + control_group_name(around, id);
+          workloads::kill_all(lineage);
+        }
+      }
+    }
+    const Duration age = running ? workloads::age(instance.start_time) : Duration{0};
+    all.push_back({std::move(instance), running, age});
+  }
+  for (RecoveredInstance& one : all)
+    one.is_stranded = one.running && is_stranded(one.stored.assignment, around);
+  resume_guards(all, around);
+  return all;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,278 @@
+#include "failover/healing/healer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/model/fitness.h"
+#include "failover/placement/instance_numbers.h"
+#include "failover/placement/relocation.h"
+#include "failover/state/pins.h"
+#include "failover/state/revisions.h"
+#include "failover/state/workload_index.h"
+
+namespace muster::failover {
+namespace {
+
+// A try that began so shortly before an instance failed may have had the same cause.
+constexpr std::chrono::minutes kSameCauseWithin{1};
+
+template <class Test>
+std::vector<InstanceId> instances_that(const Placements& all, const Test& test) {
+  std::vector<InstanceId> found;
+  for (const Placement* copy : all) {
+    if (test(*copy)) found.push_back(copy->instance);
+  }
+  return found;
+}
+
+// Of an exclusive instance that has taken its turn: when the trouble of the first one began.
+WallTime trouble_began(const CowMap<InstanceId, SecondTry>& tries, const Placement& copy) {
+  WallTime began = unready_since(copy);
+  for (auto one = tries.find(copy.instance);
+       one != tries.end() && one->second.outcome != SecondTry::Outcome::Won;
+       one = tries.find(one->second.first)) {
+    began = std::min(began, one->second.at);
+  }
+  return began;
+}
+
+}  // namespace
+
+bool Healer::is_enabled() const {
+  return std::min(draft_.state().version, draft_.circumstances().version) >= kHealingSince;
+}
+
+const Placement* Healer::find(InstanceId instance) const {
+  const Placements& all = draft_.occupancy().copies_of(record_.spec.name);
+  const auto found = std::ranges::find(all, instance, &Placement::instance);
+  return found == all.end() ? nullptr : *found;
+}
+
+// No other rule is about to replace it.
+bool Healer::stays(const Placement& copy) const {
+  const Unusual& nodes = draft_.nodes();
+  return copy.wanted == Wanted::Run && !done(copy) && !nodes.has_lost(copy) && !nodes.moves(copy);
+}
+
+bool Healer::serves(const Placement& copy) {
+  const WorkloadSpec& spec = spec_of(record_, copy.revision);
+  if (copy.status.phase != Phase::Ready) return false;
+  if (counts_as_ready(spec, copy, draft_.now())) return true;
+  draft_.look_again(ready_counts_at(spec, copy));
+  return false;
+}
+
+const StartHistory& Healer::history(std::uint64_t revision) {
+  const auto [entry, is_new] = histories_.try_emplace(revision);
+  if (is_new) {
+    const Placements& all = draft_.occupancy().copies_of(record_.spec.name);
+    entry->second = history_of(record_, all, revision, draft_.now());
+  }
+  return entry->second;
+}
+
+bool Healer::is_late(const Placement& copy, WallTime not_before) {
+  const WallTime since =
+      std::max({draft_.since(unready_since(copy)), draft_.circumstances().began, not_before});
+  const WallTime due =
+      since + in_ms(bound_of(spec_of(record_, copy.revision), copy, history(copy.revision)));
+  draft_.look_again(due);
+  return draft_.now() >= due;
+}
+
+// --- second instances that are on record ---
+
+void Healer::settle(bool spares_standbys) {
+  if (!is_enabled()) return;
+  const auto is_open = [](const Placement& copy) {
+    return copy.is_second && copy.wanted == Wanted::Run;
+  };
+  for (const InstanceId id :
+       instances_that(draft_.occupancy().copies_of(record_.spec.name), is_open))
+    settle(*find(id), spares_standbys);
+}
+
+void Healer::settle(const Placement& second, bool spares_standbys) {
+  const InstanceId id = second.instance;
+  draft_.keep_on_agenda();
+  if (second.exclusive) {
+    if (!second.lost && serves(second)) draft_.decide(KeepSecond{id, true}, {&second});
+    return;
+  }
+  const Placement* first = find(second.replaces);
+  const bool both_matter = first != nullptr && stays(*first) && !(second.active && serves(*first));
+  if (!both_matter || (second.active && !stays(second))) {
+    draft_.decide(KeepSecond{id, false}, {&second});
+    return;
+  }
+  const bool is_ready = second.status.phase == Phase::Ready;
+  const std::string why =
+      serves(*first) ? instance_text(*first) + " is ready after all"
+      : !stays(second) || has_failed_at_once(second) || (!is_ready && is_late(second))
+          ? "it is no better than " + instance_text(*first)
+          : "";
+  if (!why.empty() && !second.active) return draft_.stop(second, why);
+  draft_.set_aside(second);
+  if (serves(second)) finish_won(*first, second, spares_standbys);
+}
+
+// If the cause has gone for both, the first one notices that only with its next probe. The second
+// one serves meanwhile.
+void Healer::finish_won(const Placement& first, const Placement& second, bool spares_standbys) {
+  if (first.was_ready && !second.active) {
+    const WallTime until = draft_.since(second.ready_at) + in_ms(recovery_time_of(record_.spec));
+    draft_.look_again(until);
+    if (draft_.now() < until) return;
+  }
+  if (first.active || spares_standbys) return;
+  std::string why = instance_text(second) + " is ready in its place";
+  const InstanceId loser = first.instance;
+  draft_.decide(KeepSecond{second.instance, true}, {&second, &first});
+  draft_.stop(*find(loser), std::move(why));
+}
+
+// --- new ones ---
+
+bool Healer::is_candidate(const Placement& copy) {
+  if (copy.status.phase == Phase::Ready || !stays(copy) || cannot_start(copy.status)) return false;
+  if (copy.revision != record_.revision &&
+      (!record_.roll.open() || copy.revision != record_.roll.stable))
+    return false;
+  if (record_.spec.restart.attempts != 0 && going_nowhere(copy)) return false;  // that decides
+  const auto& seconds = draft_.nodes().seconds;
+  if (seconds.contains(copy.instance) ||
+      std::ranges::any_of(seconds, [&](const auto& one) { return one.second == copy.instance; }))
+    return false;
+  if (history(copy.revision).proven) return true;
+  // It may be the first start of a slow program, which a turn would end.
+  const bool may_be_slow = copy.status.phase != Phase::Pending && !has_failed_at_once(copy);
+  return record_.roll.pause == Pause::No && !(copy.exclusive && may_be_slow);
+}
+
+std::optional<WallTime> Healer::dependencies_up_since() {
+  const ClusterState& state = draft_.state();
+  if (!holds_.why_not_yet(record_.spec, true).empty() ||
+      !what_is_missing(state, record_.pins).empty())
+    return std::nullopt;
+  const auto ready_since = [&](const std::string& workload) {
+    const auto found = state.workloads.find(workload);
+    if (found == state.workloads.end() || !found->second.spec.external.empty()) return WallTime{};
+    WallTime since = WallTime::max();
+    for (const Placement* copy : draft_.occupancy().copies_of(workload)) {
+      if (works(*copy) && (copy->active || !has_active(found->second.spec)))
+        since = std::min(since, draft_.since(copy->ready_at));
+    }
+    return since;
+  };
+  WallTime latest{};
+  for (const std::string& workload : record_.spec.after) {
+    if (const WallTime since = ready_since(workload); since != WallTime::max())
+      latest = std::max(latest, since);
+  }
+  for (const std::string& service : record_.spec.uses) {
+    const std::vector<std::string>& workloads = workloads_of_service(state, service);
+    if (workloads.empty() || std::ranges::count(workloads, record_.spec.name) != 0) continue;
+    WallTime since = WallTime::max();
+    for (const std::string& workload : workloads) since = std::min(since, ready_since(workload));
+    if (since == WallTime::max()) return std::nullopt;
+    latest = std::max(latest, since);
+  }
+  return latest;
+}
+
+// The clients of a database that is down all fail together, and so do their second instances.
+std::string Healer::why_backs_off(const Placement& first) {
+  const bool proven = history(first.revision).proven;
+  const WallTime from = trouble_began(draft_.second_tries(), first) - kSameCauseWithin;
+  TryCount own;
+  TryCount all;
+  for (const auto& [second, one] : draft_.second_tries()) {
+    if (one.at < from || one.at > draft_.now() || one.proven != proven) continue;
+    all.add(one);
+    if (one.workload == first.workload && one.revision == first.revision) own.add(one);
+  }
+  if (!proven && own.open + own.failed != 0) return "its revision is not ready on two nodes";
+  const WallTime by_workload = next_try_of_workload(own);
+  const WallTime until = std::max(by_workload, next_try_of_cluster(all));
+  if (until <= draft_.now()) return "";
+  draft_.look_again(until);
+  if (by_workload > draft_.now() && own.failed != 0)
+    return "a second instance has not helped, so the next one waits";
+  return all.failed != 0 ? "second instances have not helped other workloads, so this one waits"
+                         : "a second instance is being tried";
+}
+
+Choice Healer::choose(const Placement& first) const {
+  const WorkloadSpec& spec = spec_of(record_, first.revision);
+  PlacementRequest request{
+      .gone = first.node, .with_grounds = true, .revision = first.revision, .after_loss = true};
+  if (record_.roll.open() && first.revision == record_.revision)
+    request.excluded = {record_.roll.refused_on};
+  for (const auto& [second, one] : draft_.second_tries()) {
+    if (one.workload != first.workload || one.outcome == SecondTry::Outcome::Won ||
+        draft_.now() - one.at > kStartFailureCounts)
+      continue;
+    request.given_up_on.insert(request.given_up_on.end(), {one.from, one.to});
+  }
+  Choice choice = draft_.occupancy().choose_for(spec, request);
+  // A process that hangs may be the only fault. One that crashes is restarted there anyway.
+  if (!choice.node.empty() || !first.status.was_ready) return choice;
+  request.gone.clear();
+  return draft_.occupancy().choose_for(spec, request);
+}
+
+bool Healer::place_second(const Placement& first) {
+  Choice choice = choose(first);
+  std::string why = why_backs_off(first);
+  // A drain whose successors fail goes back.
+  if (first.exclusive && !first.was_ready && (choice.node.empty() || first.is_second) &&
+      !draft_.nodes().vacated.contains(first.node)) {
+    if (NodeName former = draining_node_for(draft_, record_); !former.empty()) {
+      choice = {former, former + " is draining, but the instance is not ready elsewhere"};
+      why.clear();
+    }
+  }
+  if (choice.node.empty()) return false;
+  if (why.empty()) why = holds_.why_no_move(first);
+  if (!why.empty()) {
+    remark(why);
+    return false;
+  }
+  choice.reason += "; " + how_it_is(first);
+  const InstanceId replaced = first.instance;
+  placer_.place_second(record_, std::move(choice), first, history(first.revision).proven);
+  const Placement& newest = *draft_.occupancy().copies_of(record_.spec.name).back();
+  if (newest.replaces == replaced && !newest.exclusive) draft_.set_aside(newest);
+  return true;
+}
+
+void Healer::place_seconds() {
+  if (!is_enabled() || !may_heal(record_.spec)) return;
+  const std::vector<InstanceId> candidates =
+      instances_that(draft_.occupancy().copies_of(record_.spec.name),
+                     [&](const Placement& copy) { return is_candidate(copy); });
+  if (candidates.empty()) return;
+  draft_.keep_on_agenda();
+  const auto has_lease = [](const Placement* copy) { return copy->status.pid != 0; };
+  if (record_.spec.exclusive && std::ranges::any_of(draft_.copies_of(record_).stopping, has_lease))
+    return;
+  const std::optional<WallTime> not_before = dependencies_up_since();
+  if (!not_before) return;
+  const Placements all = draft_.occupancy().copies_of(record_.spec.name);
+  for (const Placement* copy : all) {
+    if (!std::ranges::binary_search(candidates, copy->instance) || !is_late(*copy, *not_before))
+      continue;
+    if (stays_with_its_data(record_, *copy)) {
+      remark("it stays on its node, where it keeps data");
+    } else if (!place_second(*copy) || record_.spec.exclusive) {
+      return;
+    }
+  }
+}
+
+void Healer::remark(const std::string& text) {
+  std::string& why = draft_.plan().waits[record_.spec.name];
+  if (!why.ends_with(text)) why += (why.empty() ? "" : "; ") + text;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,83 @@
+#include "failover/healing/rules.h"
+
+#include <algorithm>
+
+#include "base/model/fitness.h"
+#include "failover/placement/instances.h"
+#include "failover/placement/plan.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+namespace {
+
+using std::chrono::minutes;
+using std::chrono::seconds;
+
+constexpr Duration kMargin = seconds(8);  // beyond twice the time that a start has needed
+constexpr Duration kAfterCrash = seconds(1);
+constexpr Duration kDelayMax = minutes(30);
+
+// So many tries are free. After them each one waits twice as long as the one before.
+WallTime next_try(const TryCount& tries, std::uint32_t free, Duration first_delay) {
+  const std::uint32_t unsuccessful = tries.open + tries.failed;
+  // Tries that win show that a node is at fault, which may have much more to heal.
+  const std::uint32_t earned = tries.failed < free ? 2 * tries.won : 0;
+  if (unsuccessful < free + earned) return {};
+  const std::uint32_t doublings = std::min(unsuccessful - free - earned, 8U);
+  return tries.last + in_ms(std::min(first_delay * (1U << doublings), kDelayMax));
+}
+
+}  // namespace
+
+bool may_heal(const WorkloadSpec& spec) {
+  return spec.restart.elsewhere && spec.restart.when == RestartWhen::Always && !spec.job &&
+         !spec.on_every_node && spec.driver != kNoDriver;
+}
+
+StartHistory history_of(const WorkloadRecord& record, const Placements& placed,
+                        std::uint64_t revision, WallTime now) {
+  const Roll& roll = record.roll;
+  const bool was_whole = revision == record.revision ? roll.stage == Stage::Done || roll.like != 0
+                                                     : revision == roll.stable;
+  bool proven = was_whole || record.start_time.revision == revision;
+  std::uint32_t ms = record.start_time.ms;
+  for (const Placement* copy : placed) {
+    if (!copy->was_ready && !counts_as_ready(spec_of(record, copy->revision), *copy, now)) continue;
+    proven = proven || copy->revision == revision;
+    ms = std::max(ms, start_ms_of(*copy));
+  }
+  return {proven, std::chrono::milliseconds(ms)};
+}
+
+bool has_failed_at_once(const Placement& copy) {
+  return !copy.was_ready && (going_nowhere(copy) || copy.status.restarts != 0);
+}
+
+Duration bound_of(const WorkloadSpec& spec, const Placement& copy, const StartHistory& history) {
+  if (copy.status.phase == Phase::Pending) return kMargin;
+  // A delay that the operator has asked for is no fault.
+  const Duration delay = spec.restart.is_immediate() ? Duration{0} : spec.restart.initial;
+  if (!copy.was_ready && going_nowhere(copy)) return kAfterCrash + delay;
+  Duration bound = 2 * history.took + kMargin + (going_nowhere(copy) ? delay : Duration{0});
+  if (!history.proven && !has_failed_at_once(copy))
+    bound = std::max(2 * history.took, update_of(spec).deadline / 2);
+  const bool starts = !going_nowhere(copy) && !copy.status.was_ready;
+  return starts && spec.startup ? std::max(bound, longest_start(*spec.startup)) : bound;
+}
+
+Duration recovery_time_of(const WorkloadSpec& spec) {
+  const Duration probing =
+      spec.readiness ? spec.readiness->period * spec.readiness->success_threshold : seconds(1);
+  return probing + seconds(1);
+}
+
+void TryCount::add(const SecondTry& one) {
+  using enum SecondTry::Outcome;
+  ++(one.outcome == Open ? open : one.outcome == Won ? won : failed);
+  last = std::max(last, one.at);
+}
+
+WallTime next_try_of_workload(const TryCount& tries) { return next_try(tries, 1, seconds(30)); }
+WallTime next_try_of_cluster(const TryCount& tries) { return next_try(tries, 3, minutes(2)); }
+
+}  // namespace muster::failover

@@ -1,0 +1,143 @@
+#include <algorithm>
+#include <utility>
+
+#include "base/model/fitness.h"
+#include "base/model/instance_index.h"
+#include "failover/state/applying.h"
+#include "failover/state/healing_records.h"
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+namespace {
+
+std::string shortened(std::string_view text) {
+  constexpr std::size_t kBytesMax = 300;
+  text = text.substr(0, kBytesMax);
+  return std::string(text.substr(0, utf8_length(text)));
+}
+
+// A start that was slow once is remembered for a while: the next one may be as slow.
+StartTime next_start_time(const StartTime& known, const Placement& copy) {
+  const std::uint32_t ms = start_ms_of(copy);
+  if (copy.revision < known.revision) return known;
+  const bool is_close = ms <= known.ms && ms >= known.ms / 2;
+  return {copy.revision, is_close ? known.ms : std::max(ms, known.ms / 2)};
+}
+
+// Its own record will no longer show that it is ready. False: that has not counted.
+bool remember_readiness(ClusterState& state, const Placement& copy, WallTime at) {
+  const auto found = std::as_const(state).workloads.find(copy.workload);
+  if (found == state.workloads.end()) return false;
+  const WorkloadRecord& record = found->second;
+  const WorkloadSpec& spec = spec_of(record, copy.revision);
+  if (spec.job || !counts_as_ready(spec, copy, at)) return false;
+  const StartTime time = next_start_time(record.start_time, copy);
+  const IndexHome home{copy.node, copy.index.value_or(0)};
+  const bool is_new_home =
+      copy.index && keeps_data(spec) && !std::ranges::count(record.homes, home);
+  if (time == record.start_time && !is_new_home) return true;
+  WorkloadRecord& edited = state.workloads[copy.workload];
+  edited.start_time = time;
+  if (!is_new_home) return true;
+  edited.homes.push_back(home);
+  if (edited.homes.size() > kIndexHomesMax) edited.homes.erase(edited.homes.begin());
+  return true;
+}
+
+std::string trouble_of(const InstanceStatus& status) {
+  if (status.phase == Phase::Pending) return "its node has not confirmed it";
+  const std::string& why = status.probe.empty() ? status.why : status.probe;
+  return why.empty() ? "it is " + std::string(to_text(status.phase)) : shortened(why);
+}
+
+// The workload runs elsewhere, so the fault was that of the node.
+void blame_node(ClusterState& state, const SecondTry& tried, WallTime at) {
+  if (WorkloadRecord* record = state.workloads.edit(tried.workload))
+    add_start_failure(record->start_failures, {tried.from, tried.revision, at, tried.why});
+  NodeRecord* node = state.nodes.edit(tried.from);
+  if (node == nullptr) return;
+  node->lost_work.push_back({at, tried.workload + " (" + tried.why + ")"});
+  if (node->lost_work.size() > kLostWorkUntilAvoided) node->lost_work.erase(0);
+}
+
+}  // namespace
+
+void note_report(ClusterState& state, Placement& copy, const InstanceStatus& said, WallTime at) {
+  if (state.version < kHealingSince) return;
+  copy.start_ms = std::max(copy.start_ms, said.start_ms);
+  if (copy.status.phase != Phase::Ready) return;
+  const bool ends = said.phase != Phase::Ready || said.restarts != copy.status.restarts;
+  if (!ends || !remember_readiness(state, copy, at)) return;
+  copy.was_ready = true;
+  copy.unready_since = at;
+}
+
+void note_forgotten(ClusterState& state, InstanceId instance, WallTime at) {
+  if (state.version < kHealingSince) return;
+  const Placement copy = std::as_const(state).placements.at(instance);
+  remember_readiness(state, copy, at);
+  if (!copy.exclusive || copy.lost) return;
+  // Its successor could not start before.
+  edit_placements(
+      state, placements_of(state, copy.workload),
+      [&](const Placement& one) {
+        return one.instance > instance && one.status.pid == 0 && one.status.restarts == 0 &&
+               one.status.phase != Phase::Backoff;
+      },
+      [&](Placement& one) { one.unready_since = at; });
+}
+
+void open_second_try(ClusterState& state, Placement& second, bool proven, WallTime at) {
+  const ClusterState& known = state;
+  const auto first = known.placements.find(second.replaces);
+  if (known.version < kHealingSince || first == known.placements.end()) return;
+  second.is_second = true;
+  state.second_tries.put(second.instance,
+                         {second.replaces, second.workload, second.revision, first->second.node,
+                          second.node, at, trouble_of(first->second.status), proven});
+  if (known.second_tries.size() > kSecondTriesMax)
+    state.second_tries.erase(InstanceId{known.second_tries.begin()->first});
+}
+
+void fail_second_try(ClusterState& state, Placement& stopped) {
+  if (!std::exchange(stopped.is_second, false)) return;
+  if (SecondTry* tried = state.second_tries.edit(stopped.instance))
+    tried->outcome = SecondTry::Outcome::Failed;
+}
+
+void add_start_failure(std::vector<StartFailure>& failures, StartFailure failure) {
+  std::erase_if(failures, [&](const StartFailure& one) {
+    return one.node == failure.node && one.revision == failure.revision;
+  });
+  failure.why = shortened(failure.why);
+  failures.push_back(std::move(failure));
+  if (failures.size() > kStartFailuresMax) failures.erase(failures.begin());
+}
+
+Applying::Said Applying::operator()(const KeepSecond& c) {
+  const ClusterState& state = state_;
+  const auto found = state.placements.find(c.instance);
+  if (found == state.placements.end()) return gone(c.instance);
+  if (!found->second.is_second) return about(found->second) + " is no second instance";
+  const auto first = state.placements.find(found->second.replaces);
+  const InstanceId original = first == state.placements.end() ? 0 : first->second.replaces;
+  Placement& second = state_.placements[c.instance];
+  second.is_second = false;
+  // The first one is about to end, and an instance that it has replaced may come back.
+  if (c.won && !second.exclusive && state.placements.contains(original)) second.replaces = original;
+  if (!c.won) state_.second_tries.erase(c.instance);
+  SecondTry* tried = state_.second_tries.edit(c.instance);
+  if (tried == nullptr) return about(second) + " stays";
+  tried->outcome = SecondTry::Outcome::Won;
+  const SecondTry won = *tried;
+  // An exclusive workload may have failed on several nodes in turn.
+  for (auto one = state.second_tries.find(c.instance); one != state.second_tries.end();) {
+    if (one->second.from != second.node) blame_node(state_, one->second, at_);
+    one = state.second_tries.find(one->second.first);
+    if (one != state.second_tries.end() && one->second.outcome != SecondTry::Outcome::Failed) break;
+  }
+  return events_.announce("instance-healed", second,
+                          {{"replaces", std::to_string(won.first)}, {"reason", won.why}});
+}
+
+}  // namespace muster::failover

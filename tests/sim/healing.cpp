@@ -1,0 +1,192 @@
+#include "healing.h"
+
+#include <algorithm>
+
+#include "base/model/instance_index.h"
+#include "base/quantity.h"
+#include "failover/placement/instances.h"
+
+namespace muster::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t kHealingMasters = 3;
+
+std::vector<WorkloadSpec> healed_workloads() {
+  std::vector<WorkloadSpec> specs;
+  for (const std::string name : {"web", "solo", "only", "edge", "db"}) {
+    WorkloadSpec& spec = specs.emplace_back();
+    spec.name = name;
+    spec.command = {"service"};
+    spec.replicas = name == "solo" || name == "only" ? 1 : 2;
+    spec.exclusive = name == "only";
+    spec.readiness.emplace().kind = ProbeKind::Exec;
+    spec.readiness->command = {"ready"};
+    if (name == "db") spec.group = GroupSpec{1, {"up"}, {"down"}, {}, 30s, {}, false};
+    if (name == "db" || name == "edge")
+      spec.floating_address = {"10.9.0." + std::to_string(name.front()) + "/24", "eth0"};
+  }
+  return specs;
+}
+
+}  // namespace
+
+Healing::Healing(World& world, std::uint64_t seed)
+    : world_(world), seed_(seed), rng_(seed), specs_(healed_workloads()) {
+  const std::vector<NodeName>& names = world_.names();
+  const bool masters_work = rng_.chance(30);
+  for (std::size_t i = 0; i < kHealingMasters; ++i)
+    world_.configure(names[i]).info.takes_workloads = masters_work;
+  const std::size_t first = masters_work ? 0 : kHealingMasters;
+  sick_ = names[first + rng_.below(names.size() - first)];
+  while (other_.empty() || other_ == sick_)
+    other_ = names[kHealingMasters + rng_.below(names.size() - kHealingMasters)];
+  world_.listens_after = [](const WorkloadSpec& /*spec*/) { return Duration(1s); };
+  world_.is_unready_on = [this](const NodeName& node, const std::string& /*workload*/) {
+    return stays_unready_ && node == sick_;
+  };
+  world_.crashes_on = [this](const NodeName& node, const WorkloadSpec& /*spec*/) {
+    return crashes_ && node == sick_;
+  };
+}
+
+// Clients are sent to what the masters list, and are served by what runs.
+bool Healing::is_served(const ClusterState& state, const WorkloadSpec& spec) const {
+  const std::vector<NodeName> nodes =
+      spec.floating_address ? world_.holders_of(spec.floating_address->ip) : world_.names();
+  return std::ranges::any_of(nodes, [&](const NodeName& node) {
+    return std::ranges::any_of(world_.processes_on(node), [&](const auto& entry) {
+      const Process& process = entry.second;
+      const auto listed = state.placements.find(process.instance);
+      return process.workload == spec.name && world_.answers(node, process) &&
+             (!spec.group || process.promoted) && listed != state.placements.end() &&
+             listed->second.status.phase == Phase::Ready && !listed->second.lost;
+    });
+  });
+}
+
+// Every member that is left has its data on the sick node.
+bool Healing::stays_and_pages(const ClusterState& state, const WorkloadSpec& spec) const {
+  const bool stays =
+      keeps_data(spec) &&
+      std::ranges::all_of(placements_of(state, spec.name),
+                          [&](const Placement* one) { return one->node == sick_ || one->lost; });
+  return stays && std::ranges::any_of(state.alerts, [&](const auto& one) {
+           return !one.second.over && text_in(one.second.labels, "workload") == spec.name;
+         });
+}
+
+bool Healing::watch(Duration time) {
+  for (const WorkloadSpec& spec : specs_) served_at_[spec.name] = world_.now();
+  const auto all_served = [&] {
+    return std::ranges::all_of(served_at_,
+                               [&](const auto& one) { return one.second == world_.now(); });
+  };
+  for (const Instant end = world_.now() + time; world_.now() < end || !all_served();) {
+    world_.run_for(250ms);
+    if (!world_.violations().empty()) return false;
+    const NodeName leader = world_.coordinator();
+    if (leader.empty()) continue;
+    const ClusterState& state = world_.node(leader).master()->state();
+    for (const WorkloadSpec& spec : specs_) {
+      Instant& at = served_at_[spec.name];
+      if (is_served(state, spec) || stays_and_pages(state, spec)) at = world_.now();
+      if (world_.now() - at <= kServedWithin) continue;
+      std::string text = spec.name + " is not";
+      for (const Placement* copy : placements_of(state, spec.name))
+        text += "; " + failover::how_it_is(*copy) + (copy->lost ? ", lost" : "");
+      const auto waits = world_.view(leader)->master->waits;
+      if (waits && waits->contains(spec.name)) text += "; " + waits->at(spec.name);
+      world_.report({world_.now(), "what a healthy node can run is served", text, {leader}});
+      return false;
+    }
+  }
+  return true;
+}
+
+bool Healing::await_whole(const char* rule, Duration limit) {
+  const auto is_whole = [&] {
+    const auto state = world_.state();
+    return state && state->workloads.size() == specs_.size() && world_.disagreement().empty() &&
+           std::ranges::all_of(specs_, [&](const WorkloadSpec& spec) {
+             return placements_of(*state, spec.name).size() == spec.replicas;
+           });
+  };
+  for (const Instant end = world_.now() + limit; world_.violations().empty(); world_.run_for(1s)) {
+    if (is_whole()) return true;
+    if (world_.now() >= end) world_.report({world_.now(), rule, world_.disagreement(), {sick_}});
+  }
+  return false;
+}
+
+// Every third seed has a program that fails, as that is the most common fault.
+void Healing::sicken() {
+  if (seed_ % 3 == 0) {
+    (seed_ % 2 == 0 ? crashes_ : stays_unready_) = true;
+    doing_ = "programs " + std::string(crashes_ ? "crash" : "stay unready") + " on " + sick_;
+    return;
+  }
+  const std::vector<Answers> all = awaited_answers();
+  const Answers answers = all[seed_ / 3 % all.size()];
+  const std::optional<Duration> late =
+      seed_ % 3 == 1 ? std::nullopt : std::optional(500ms + rng_.below(Duration(40s)));
+  world_.withhold(sick_, answers, late);
+  doing_ =
+      std::string(answers.effect) + " is answered " +
+      (late ? "after " + duration_text(std::chrono::round<std::chrono::seconds>(*late)) : "never") +
+      " on " + sick_;
+}
+
+void Healing::disturb() {
+  const NodeName asked = other_;
+  switch (rng_.below(std::uint64_t{4})) {
+    case 0: doing_ += ", and " + other_ + " dies"; return world_.power_off(other_);
+    case 1:
+      doing_ += ", and " + other_ + " is drained";
+      world_.write(asked, MaintainNode{other_, Maintenance::Draining, 1h});
+      return;
+    case 2:
+      doing_ += ", and the workloads are changed";
+      for (WorkloadSpec& spec : specs_) {
+        spec.command.emplace_back("changed");
+        spec.update.emplace().deadline = 40s;
+        world_.write(asked, PutWorkload{spec});
+      }
+      return;
+    default:
+      doing_ += ", and its programs crash once";
+      for (const auto processes = world_.processes_on(sick_);
+           const auto& [pid, process] : processes)
+        world_.kill_process(sick_, pid);
+  }
+}
+
+void Healing::cure() {
+  crashes_ = stays_unready_ = false;
+  world_.release_answers(sick_);
+  if (!world_.alive(other_)) world_.start(other_);
+}
+
+void Healing::run() {
+  world_.start_all();
+  const auto all_registered = [&] {
+    return world_.state() && world_.state()->nodes.size() == world_.names().size();
+  };
+  CHECK(world_.run_until(all_registered, 30s));
+  // The emptiest node gets the next instances.
+  const bool is_empty = rng_.chance(60);
+  if (is_empty) world_.write(world_.coordinator(), MaintainNode{sick_, Maintenance::Cordoned});
+  for (const WorkloadSpec& spec : specs_) world_.write(world_.coordinator(), PutWorkload{spec});
+  if (!await_whole("the workloads start", 30s)) return;
+  if (is_empty) world_.write(world_.coordinator(), MaintainNode{sick_, Maintenance::None});
+  world_.run_for(2s + rng_.below(Duration(10s)));
+  sicken();
+  world_.run_for(rng_.below(Duration(2s)));
+  disturb();
+  if (!watch(5s + rng_.below(kServedWithin))) return;
+  cure();
+  if (await_whole("all is whole when the node is well again", 6min)) world_.check_acknowledged();
+}
+
+}  // namespace muster::sim

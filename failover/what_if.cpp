@@ -253,6 +253,7 @@ class Rehearsal {
   void take_turns() {
     Planner planner;
     Circumstances beside = premises_.beside;
+    beside.heals = false;
     beside.lease_ends = [this](const Placement& copy) {
       return began_ + std::chrono::ceil<milliseconds>(lease_free(copy.workload));
     };

@@ -157,6 +157,12 @@ struct ProcessExited {  // nothing of the copy runs
   };
   Next next = Next::Policy;
 };
+// Of a SignalProcess with Signal::Kill, unless ProcessExited comes first: SIGKILL has reached all
+// that is left, so none of it runs further code.
+struct ProcessKilled {
+  InstanceId instance = 0;
+  std::int64_t pid = 0;
+};
 struct CheckEnded {
   InstanceId instance = 0;
   health::ProbeRole role = health::ProbeRole::Liveness;
@@ -282,7 +288,7 @@ using Event =
             LeaveRequested, RestartRequested, Tick, AddressChanged, FencersChanged, RulesEvaluated,
             MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
             PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded, health::ProbeEnded,
-            health::ActionEnded, health::TtlUpdated, Downloaded>;
+            health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

@@ -1,5 +1,6 @@
 #include "base/io/posix_lane.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -12,6 +13,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 constexpr int kThreadsMax = 256;
+constexpr int kHurriedMax = 10;
 
 }  // namespace
 
@@ -64,7 +66,7 @@ void PosixLane::serve(const std::shared_ptr<State>& state) {
     Work work = std::move(state->queue.front());
     state->queue.pop_front();
     const std::uint64_t number = ++state->begun;
-    state->free_at = Clock::now() + state->overtaken_after;
+    state->free_at = Clock::now() + state->overtaken_after / std::min(state->busy + 1, kHurriedMax);
     const bool needs_spare = state->idle == 1 && state->busy < kThreadsMax;
     ++state->busy;
     if (!needs_spare) --state->idle;

@@ -16,7 +16,8 @@ class PosixLane {
   using Finish = std::function<void()>;  // may be empty
   using Work = std::function<Finish()>;
 
-  // `overtaken_after`: the next piece waits so long for the one before it.
+  // `overtaken_after`: the next piece waits so long for the one before it. The more pieces hang
+  // already, the shorter it waits, down to a tenth.
   explicit PosixLane(Duration overtaken_after = std::chrono::milliseconds(250));
   ~PosixLane() { close(); }
   PosixLane(const PosixLane&) = delete;

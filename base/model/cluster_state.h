@@ -300,11 +300,12 @@ struct Placement {
   NamedPorts ports{};  // all that it holds, if they are named; `port` is the first
   std::optional<std::uint32_t> index{};  // MUSTER_INDEX; nothing: it has none
   BoxedOptional<Promisers> promisers{};  // while it may be active; since kPromisersSince
-  // These four: since kHealingSince.
+  // These five: since kHealingSince.
   bool is_second = false;      // of a SecondTry that is open, for the instance that it `replaces`
   bool was_ready = false;      // before its present phase
   WallTime unready_since{};    // by the coordinator's clock; 0: since it was placed
-  std::uint32_t start_ms = 0;  // the highest InstanceStatus::start_ms
+  std::uint32_t start_ms = 0;  // of its recent starts, the longest InstanceStatus::start_ms
+  NodeName drained_from{};     // of an exclusive one: the draining node that it may go back to
   // Restarts here, and moves: each was after one restart or more.
   [[nodiscard]] std::uint32_t setbacks() const {
     return status.restarts + static_cast<std::uint32_t>(given_up_on.size());

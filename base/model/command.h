@@ -80,13 +80,14 @@ struct PlaceInstance {  // of an exclusive workload, it has every other copy sto
   NamedPorts ports{};                  // these two as in Placement
   std::optional<std::uint32_t> index{};
   bool is_second = false;  // it opens a SecondTry
-  bool proven = false;     // as in that
+  bool proven = false;     // with that: its revision has been ready somewhere
   bool operator==(const PlaceInstance&) const = default;
 };
 struct KeepSecond {  // ends a SecondTry; one whose second instance is stopped has failed
   static constexpr CommandKind kKind{.field = 88, .name = "keep-second", .since = kHealingSince};
   InstanceId instance = 0;
-  bool won = false;  // false: the first one has gone for another reason
+  bool won = false;          // false: the first one has gone for another reason
+  bool blames_node = false;  // it is shown that the first one could not run there
   bool operator==(const KeepSecond&) const = default;
 };
 struct StopInstance {

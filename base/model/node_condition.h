@@ -50,15 +50,17 @@ inline constexpr std::uint32_t kHealingSince = 12;
 
 // An instance was not ready in time, so a second one was placed.
 struct SecondTry {
-  enum class Outcome { Open, Won, Failed };
+  enum class Outcome { Open, Won, Failed };  // Won becomes Failed if the winner soon fails too
+  // What has been ready. Tries of different kinds seldom have the same cause.
+  enum class Kind { Nothing, Revision, Instance };
   InstanceId first = 0;
   std::string workload;
   std::uint64_t revision = 0;
   NodeName from;  // of the first
   NodeName to;
   WallTime at{};
-  std::string why{};    // how the first one was, for people
-  bool proven = false;  // its revision had been ready somewhere
+  std::string why{};  // how the first one was, for people
+  Kind kind = Kind::Nothing;
   Outcome outcome = Outcome::Open;
   bool operator==(const SecondTry&) const = default;
 };

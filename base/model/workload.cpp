@@ -92,6 +92,12 @@ bool has_fixed_port(const WorkloadSpec& spec, std::uint16_t port) {
          (spec.port == port || std::ranges::count(spec.named_ports, port, &NamedPort::port) != 0);
 }
 
+bool keeps_data(const WorkloadSpec& spec) {
+  const auto is_written = [](const std::string& volume) { return !volume.ends_with(":ro"); };
+  return !spec.host_volumes.empty() || std::ranges::any_of(spec.volumes, is_written) ||
+         !spec.unit.empty() || spec.group;
+}
+
 bool uses_index(const WorkloadSpec& spec) {
   return (spec.service && spec.service->publish_not_ready) || mentions(spec, "MUSTER_INDEX");
 }

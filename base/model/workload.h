@@ -274,9 +274,7 @@ inline constexpr std::uint16_t kAutoPortLast = 31999;
 [[nodiscard]] bool has_fixed_port(const WorkloadSpec& spec, std::uint16_t port);
 
 // An instance that has been ready may have left data on its node.
-[[nodiscard]] inline bool keeps_data(const WorkloadSpec& spec) {
-  return !spec.host_volumes.empty() || !spec.volumes.empty() || !spec.unit.empty() || spec.group;
-}
+[[nodiscard]] bool keeps_data(const WorkloadSpec& spec);
 // Its program relies on MUSTER_INDEX, so the indexes are kept without gaps.
 [[nodiscard]] bool uses_index(const WorkloadSpec& spec);
 // An older load balancer would ignore these settings, and serve what it should not.

@@ -77,7 +77,11 @@ MESSAGE(PlaceInstance,
         field(10, "index", &T::index),
         field(11, "is_second", &T::is_second),
         field(12, "proven", &T::proven));
-MESSAGE(KeepSecond, "keep_second", field(1, "instance", &T::instance), field(2, "won", &T::won));
+MESSAGE(KeepSecond,
+        "keep_second",
+        field(1, "instance", &T::instance),
+        field(2, "won", &T::won),
+        field(3, "blames_node", &T::blames_node));
 MESSAGE(StopInstance,
         "stop_instance",
         field(1, "instance", &T::instance),

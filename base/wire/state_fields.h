@@ -94,6 +94,7 @@ MESSAGE(StartFailure,
         field(4, "why", &T::why, Text{kTextBytesMax}));
 
 ENUMERATORS(SecondTry::Outcome, Open, Won, Failed);
+ENUMERATORS(SecondTry::Kind, Nothing, Revision, Instance);
 MESSAGE(SecondTry,
         "second_try",
         field(1, "key", kKey),
@@ -104,7 +105,7 @@ MESSAGE(SecondTry,
         field(6, "to", &T::to, Name{}),
         field(7, "at_ms", &T::at),
         field(8, "why", &T::why, Text{kTextBytesMax}),
-        field(9, "proven", &T::proven),
+        field(9, "kind", &T::kind),
         field(10, "outcome", &T::outcome));
 
 MESSAGE(StartTime, "start_time", field(1, "revision", &T::revision), field(2, "ms", &T::ms));
@@ -230,7 +231,8 @@ MESSAGE(Placement,
         field(34, "is_second", &T::is_second),
         field(35, "was_ready", &T::was_ready),
         field(36, "unready_since_ms", &T::unready_since),
-        field(37, "start_ms", &T::start_ms));
+        field(37, "start_ms", &T::start_ms),
+        field(38, "drained_from", &T::drained_from, NameOrNone{}));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,

@@ -71,11 +71,12 @@ const StartHistory& Healer::history(std::uint64_t revision) {
   return entry->second;
 }
 
-bool Healer::is_late(const Placement& copy, WallTime not_before) {
+bool Healer::is_late(const Placement& copy, WallTime not_before, Duration at_least) {
   const WallTime since =
       std::max({draft_.since(unready_since(copy)), draft_.circumstances().began, not_before});
-  const WallTime due =
-      since + in_ms(bound_of(spec_of(record_, copy.revision), copy, history(copy.revision)));
+  const Duration bound =
+      bound_of(spec_of(record_, copy.revision), copy, history(revision_for(copy)));
+  const WallTime due = since + in_ms(std::max(bound, at_least));
   draft_.look_again(due);
   return draft_.now() >= due;
 }
@@ -96,7 +97,11 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
   const InstanceId id = second.instance;
   draft_.keep_on_agenda();
   if (second.exclusive) {
-    if (!second.lost && serves(second)) draft_.decide(KeepSecond{id, true}, {&second});
+    // What has made an instance that was ready fail may have ended for all nodes.
+    const auto tried = draft_.second_tries().find(id);
+    const bool blames =
+        tried != draft_.second_tries().end() && tried->second.kind != SecondTry::Kind::Instance;
+    if (!second.lost && serves(second)) draft_.decide(KeepSecond{id, true, blames}, {&second});
     return;
   }
   const Placement* first = find(second.replaces);
@@ -105,13 +110,17 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
     draft_.decide(KeepSecond{id, false}, {&second});
     return;
   }
-  const bool is_ready = second.status.phase == Phase::Ready;
-  const std::string why =
-      serves(*first) ? instance_text(*first) + " is ready after all"
-      : !stays(second) || has_failed_at_once(second) || (!is_ready && is_late(second))
-          ? "it is no better than " + instance_text(*first)
-          : "";
-  if (!why.empty() && !second.active) return draft_.stop(second, why);
+  const auto has_failed = [&] {
+    if (!stays(second) || second.was_ready || has_failed_at_once(second)) return true;
+    if (second.status.phase == Phase::Ready) return false;
+    const bool runs = second.status.phase != Phase::Pending;
+    return is_late(second, {},
+                   runs ? least_bound_of_second(tries_against(*first).own.failed) : Duration{});
+  };
+  if (!second.active && serves(*first))
+    return draft_.stop(second, instance_text(*first) + " is ready after all");
+  if (!second.active && has_failed())
+    return draft_.stop(second, "it is no better than " + instance_text(*first));
   draft_.set_aside(second);
   if (serves(second)) finish_won(*first, second, spares_standbys);
 }
@@ -119,7 +128,7 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
 // If the cause has gone for both, the first one notices that only with its next probe. The second
 // one serves meanwhile.
 void Healer::finish_won(const Placement& first, const Placement& second, bool spares_standbys) {
-  if (first.was_ready && !second.active) {
+  if (first.was_ready) {
     const WallTime until = draft_.since(second.ready_at) + in_ms(recovery_time_of(record_.spec));
     draft_.look_again(until);
     if (draft_.now() < until) return;
@@ -127,71 +136,100 @@ void Healer::finish_won(const Placement& first, const Placement& second, bool sp
   if (first.active || spares_standbys) return;
   std::string why = instance_text(second) + " is ready in its place";
   const InstanceId loser = first.instance;
-  draft_.decide(KeepSecond{second.instance, true}, {&second, &first});
+  draft_.decide(KeepSecond{second.instance, true, true}, {&second, &first});
   draft_.stop(*find(loser), std::move(why));
 }
 
 // --- new ones ---
 
+// 0: the rollout replaces it. An instance that waits for its turn still has the stable files.
+std::uint64_t Healer::revision_for(const Placement& first) const {
+  const Roll& roll = record_.roll;
+  if (first.revision == record_.revision)
+    return roll.open() && !is_new(record_, first) ? roll.stable : first.revision;
+  return roll.open() && first.revision == roll.stable ? roll.stable : 0;
+}
+
 bool Healer::is_candidate(const Placement& copy) {
   if (copy.status.phase == Phase::Ready || !stays(copy) || cannot_start(copy.status)) return false;
-  if (copy.revision != record_.revision &&
-      (!record_.roll.open() || copy.revision != record_.roll.stable))
-    return false;
+  if (revision_for(copy) == 0) return false;
   if (record_.spec.restart.attempts != 0 && going_nowhere(copy)) return false;  // that decides
   const auto& seconds = draft_.nodes().seconds;
   if (seconds.contains(copy.instance) ||
       std::ranges::any_of(seconds, [&](const auto& one) { return one.second == copy.instance; }))
     return false;
-  if (history(copy.revision).proven) return true;
+  if (history(revision_for(copy)).proven) return true;
+  if (took_change_in_place(record_, copy)) return false;
   // It may be the first start of a slow program, which a turn would end.
   const bool may_be_slow = copy.status.phase != Phase::Pending && !has_failed_at_once(copy);
   return record_.roll.pause == Pause::No && !(copy.exclusive && may_be_slow);
 }
 
-std::optional<WallTime> Healer::dependencies_up_since() {
-  const ClusterState& state = draft_.state();
-  if (!holds_.why_not_yet(record_.spec, true).empty() ||
-      !what_is_missing(state, record_.pins).empty())
-    return std::nullopt;
-  const auto ready_since = [&](const std::string& workload) {
-    const auto found = state.workloads.find(workload);
-    if (found == state.workloads.end() || !found->second.spec.external.empty()) return WallTime{};
-    WallTime since = WallTime::max();
-    for (const Placement* copy : draft_.occupancy().copies_of(workload)) {
-      if (works(*copy) && (copy->active || !has_active(found->second.spec)))
-        since = std::min(since, draft_.since(copy->ready_at));
-    }
-    return since;
-  };
+// One that is down on `node` too may be down because of that node, or because of this workload.
+std::optional<WallTime> Healer::up_since(const std::string& workload, const NodeName& node) const {
+  const auto found = draft_.state().workloads.find(workload);
+  if (found == draft_.state().workloads.end() || workload == record_.spec.name) return WallTime{};
+  const WorkloadSpec& spec = found->second.spec;
+  if (!spec.external.empty() || spec.restart.when != RestartWhen::Always) return WallTime{};
+  std::optional<WallTime> since;
+  bool is_awaited = found->second.replicas() != 0;
+  for (const Placement* copy : draft_.occupancy().copies_of(workload)) {
+    is_awaited = is_awaited && copy->node != node;
+    if (works(*copy) && (copy->active || !has_active(spec)))
+      since = std::min(since.value_or(WallTime::max()), draft_.since(copy->ready_at));
+  }
+  return since || is_awaited ? since : WallTime{};
+}
+
+std::optional<WallTime> Healer::dependencies_up_since(const NodeName& node) {
   WallTime latest{};
+  const auto is_up = [&](const std::string& name, const std::vector<std::string>& workloads) {
+    std::optional<WallTime> first;
+    for (const std::string& workload : workloads) {
+      if (const std::optional<WallTime> since = up_since(workload, node))
+        first = std::min(first.value_or(*since), *since);
+    }
+    latest = std::max(latest, first.value_or(latest));
+    if (!first && !workloads.empty())
+      remark("it gets no second instance while " + name + " is down");
+    return first || workloads.empty();
+  };
   for (const std::string& workload : record_.spec.after) {
-    if (const WallTime since = ready_since(workload); since != WallTime::max())
-      latest = std::max(latest, since);
+    if (!is_up(workload, {workload})) return std::nullopt;
   }
   for (const std::string& service : record_.spec.uses) {
-    const std::vector<std::string>& workloads = workloads_of_service(state, service);
-    if (workloads.empty() || std::ranges::count(workloads, record_.spec.name) != 0) continue;
-    WallTime since = WallTime::max();
-    for (const std::string& workload : workloads) since = std::min(since, ready_since(workload));
-    if (since == WallTime::max()) return std::nullopt;
-    latest = std::max(latest, since);
+    if (!is_up(service, workloads_of_service(draft_.state(), service))) return std::nullopt;
   }
   return latest;
 }
 
 // The clients of a database that is down all fail together, and so do their second instances.
-std::string Healer::why_backs_off(const Placement& first) {
-  const bool proven = history(first.revision).proven;
+Healer::Tries Healer::tries_against(const Placement& first) {
+  using Kind = SecondTry::Kind;
+  const auto turn = draft_.second_tries().find(first.instance);
+  const Kind kind = first.is_second && turn != draft_.second_tries().end() ? turn->second.kind
+                    : first.was_ready                                      ? Kind::Instance
+                    : history(revision_for(first)).proven                  ? Kind::Revision
+                                                                           : Kind::Nothing;
   const WallTime from = trouble_began(draft_.second_tries(), first) - kSameCauseWithin;
-  TryCount own;
-  TryCount all;
+  Tries tries;
   for (const auto& [second, one] : draft_.second_tries()) {
-    if (one.at < from || one.at > draft_.now() || one.proven != proven) continue;
-    all.add(one);
-    if (one.workload == first.workload && one.revision == first.revision) own.add(one);
+    if (one.at < from || one.at > draft_.now()) continue;
+    if (one.kind == kind) tries.all.add(one);
+    if (one.workload == first.workload && one.revision == first.revision) tries.own.add(one);
   }
-  if (!proven && own.open + own.failed != 0) return "its revision is not ready on two nodes";
+  return tries;
+}
+
+std::string Healer::why_backs_off(const Placement& first) {
+  auto [own, all] = tries_against(first);
+  if (!history(revision_for(first)).proven && own.open + own.failed != 0)
+    return "its revision is not ready on two nodes";
+  // What keeps others from being ready does not affect a workload that has stayed ready elsewhere.
+  const auto has_stayed_ready = [&](const Placement* other) {
+    return works(*other) && other->ready_at <= unready_since(first);
+  };
+  if (std::ranges::any_of(draft_.copies_of(record_).current, has_stayed_ready)) all = {};
   const WallTime by_workload = next_try_of_workload(own);
   const WallTime until = std::max(by_workload, next_try_of_cluster(all));
   if (until <= draft_.now()) return "";
@@ -203,10 +241,11 @@ std::string Healer::why_backs_off(const Placement& first) {
 }
 
 Choice Healer::choose(const Placement& first) const {
-  const WorkloadSpec& spec = spec_of(record_, first.revision);
+  const std::uint64_t revision = revision_for(first);
+  const WorkloadSpec& spec = spec_of(record_, revision);
   PlacementRequest request{
-      .gone = first.node, .with_grounds = true, .revision = first.revision, .after_loss = true};
-  if (record_.roll.open() && first.revision == record_.revision)
+      .gone = first.node, .with_grounds = true, .revision = revision, .after_loss = true};
+  if (record_.roll.open() && revision == record_.revision)
     request.excluded = {record_.roll.refused_on};
   for (const auto& [second, one] : draft_.second_tries()) {
     if (one.workload != first.workload || one.outcome == SecondTry::Outcome::Won ||
@@ -225,14 +264,16 @@ bool Healer::place_second(const Placement& first) {
   Choice choice = choose(first);
   std::string why = why_backs_off(first);
   // A drain whose successors fail goes back.
-  if (first.exclusive && !first.was_ready && (choice.node.empty() || first.is_second) &&
-      !draft_.nodes().vacated.contains(first.node)) {
-    if (NodeName former = draining_node_for(draft_, record_); !former.empty()) {
-      choice = {former, former + " is draining, but the instance is not ready elsewhere"};
-      why.clear();
-    }
+  const NodeName& former = first.drained_from;
+  if (!first.was_ready && (choice.node.empty() || first.is_second || !why.empty()) &&
+      former != first.node && takes_back(draft_, record_, former)) {
+    choice = {former, former + " is draining, but the instance is not ready elsewhere"};
+    why.clear();
   }
-  if (choice.node.empty()) return false;
+  if (choice.node.empty()) {
+    if (first.was_ready) remark("no node has room for a second instance");
+    return false;
+  }
   if (why.empty()) why = holds_.why_no_move(first);
   if (!why.empty()) {
     remark(why);
@@ -240,14 +281,15 @@ bool Healer::place_second(const Placement& first) {
   }
   choice.reason += "; " + how_it_is(first);
   const InstanceId replaced = first.instance;
-  placer_.place_second(record_, std::move(choice), first, history(first.revision).proven);
+  placer_.place_second(record_, std::move(choice), first, revision_for(first),
+                       history(revision_for(first)).proven);
   const Placement& newest = *draft_.occupancy().copies_of(record_.spec.name).back();
   if (newest.replaces == replaced && !newest.exclusive) draft_.set_aside(newest);
   return true;
 }
 
 void Healer::place_seconds() {
-  if (!is_enabled() || !may_heal(record_.spec)) return;
+  if (!is_enabled() || !draft_.circumstances().heals || !may_heal(record_.spec)) return;
   const std::vector<InstanceId> candidates =
       instances_that(draft_.occupancy().copies_of(record_.spec.name),
                      [&](const Placement& copy) { return is_candidate(copy); });
@@ -256,12 +298,16 @@ void Healer::place_seconds() {
   const auto has_lease = [](const Placement* copy) { return copy->status.pid != 0; };
   if (record_.spec.exclusive && std::ranges::any_of(draft_.copies_of(record_).stopping, has_lease))
     return;
-  const std::optional<WallTime> not_before = dependencies_up_since();
-  if (!not_before) return;
+  if (Copies::ready(draft_.copies_of(record_).current) >= record_.replicas() ||
+      !what_is_missing(draft_.state(), record_.pins).empty())
+    return;
+  std::map<NodeName, std::optional<WallTime>> dependencies_up;
   const Placements all = draft_.occupancy().copies_of(record_.spec.name);
   for (const Placement* copy : all) {
-    if (!std::ranges::binary_search(candidates, copy->instance) || !is_late(*copy, *not_before))
-      continue;
+    if (!std::ranges::binary_search(candidates, copy->instance) || !is_late(*copy)) continue;
+    const auto [up, is_new] = dependencies_up.try_emplace(copy->node);
+    if (is_new) up->second = dependencies_up_since(copy->node);
+    if (!up->second || !is_late(*copy, *up->second)) continue;
     if (stays_with_its_data(record_, *copy)) {
       remark("it stays on its node, where it keeps data");
     } else if (!place_second(*copy) || record_.spec.exclusive) {
@@ -272,7 +318,7 @@ void Healer::place_seconds() {
 
 void Healer::remark(const std::string& text) {
   std::string& why = draft_.plan().waits[record_.spec.name];
-  if (!why.ends_with(text)) why += (why.empty() ? "" : "; ") + text;
+  if (why.find(text) == std::string::npos) why += (why.empty() ? "" : "; ") + text;
 }
 
 }  // namespace muster::failover

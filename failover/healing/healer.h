@@ -31,14 +31,23 @@ class Healer {
   [[nodiscard]] bool serves(const Placement& copy);
   [[nodiscard]] const StartHistory& history(std::uint64_t revision);
   // Wakes the planner when that changes.
-  [[nodiscard]] bool is_late(const Placement& copy, WallTime not_before = {});
+  [[nodiscard]] bool is_late(const Placement& copy, WallTime not_before = {},
+                             Duration at_least = {});
 
   void settle(const Placement& second, bool spares_standbys);
   void finish_won(const Placement& first, const Placement& second, bool spares_standbys);
 
+  [[nodiscard]] std::uint64_t revision_for(const Placement& first) const;  // of its second one
   [[nodiscard]] bool is_candidate(const Placement& copy);
+  struct Tries {
+    TryCount own;
+    TryCount all;
+  };
+  [[nodiscard]] Tries tries_against(const Placement& first);
   // Since when everything that it starts after or uses has been available; nothing: it is not.
-  [[nodiscard]] std::optional<WallTime> dependencies_up_since();
+  [[nodiscard]] std::optional<WallTime> dependencies_up_since(const NodeName& node);
+  [[nodiscard]] std::optional<WallTime> up_since(const std::string& workload,
+                                                 const NodeName& node) const;
   [[nodiscard]] std::string why_backs_off(const Placement& first);  // empty: it does not
   [[nodiscard]] Choice choose(const Placement& first) const;
   bool place_second(const Placement& first);  // false: no further one in this plan

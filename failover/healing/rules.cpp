@@ -15,6 +15,8 @@ using std::chrono::seconds;
 
 constexpr Duration kMargin = seconds(8);  // beyond twice the time that a start has needed
 constexpr Duration kAfterCrash = seconds(1);
+constexpr Duration kRecoveryAfterCrash = seconds(40);
+constexpr Duration kFirstDelay = seconds(30);
 constexpr Duration kDelayMax = minutes(30);
 
 // So many tries are free. After them each one waits twice as long as the one before.
@@ -39,11 +41,16 @@ StartHistory history_of(const WorkloadRecord& record, const Placements& placed,
   const Roll& roll = record.roll;
   const bool was_whole = revision == record.revision ? roll.stage == Stage::Done || roll.like != 0
                                                      : revision == roll.stable;
-  bool proven = was_whole || record.start_time.revision == revision;
+  // A revision of new files takes over the instances that are ready, and their history.
+  const bool is_on_trial = roll.open() && revision == record.revision;
+  bool proven = was_whole || (record.start_time.revision == revision && !is_on_trial);
   std::uint32_t ms = record.start_time.ms;
   for (const Placement* copy : placed) {
     if (!copy->was_ready && !counts_as_ready(spec_of(record, copy->revision), *copy, now)) continue;
-    proven = proven || copy->revision == revision;
+    const bool has_shown =
+        !is_on_trial || (is_new(record, *copy) &&
+                         (copy->proof != Proof::None || !took_change_in_place(record, *copy)));
+    proven = proven || (copy->revision == revision && has_shown);
     ms = std::max(ms, start_ms_of(*copy));
   }
   return {proven, std::chrono::milliseconds(ms)};
@@ -62,12 +69,21 @@ Duration bound_of(const WorkloadSpec& spec, const Placement& copy, const StartHi
   if (!history.proven && !has_failed_at_once(copy))
     bound = std::max(2 * history.took, update_of(spec).deadline / 2);
   const bool starts = !going_nowhere(copy) && !copy.status.was_ready;
+  // A turn would end a program that is repairing what its crash has left.
+  if (starts && copy.exclusive && copy.was_ready && copy.status.pid != 0)
+    bound = std::max(bound, kRecoveryAfterCrash);
   return starts && spec.startup ? std::max(bound, longest_start(*spec.startup)) : bound;
 }
 
+Duration least_bound_of_second(std::uint32_t failed) {
+  return std::min(kFirstDelay * (1U << std::min(failed, 8U)), kDelayMax);
+}
+
+// In the same time, a second instance without a probe shows that it does not exit either.
 Duration recovery_time_of(const WorkloadSpec& spec) {
-  const Duration probing =
-      spec.readiness ? spec.readiness->period * spec.readiness->success_threshold : seconds(1);
+  const Duration probing = spec.readiness
+                               ? spec.readiness->period * spec.readiness->success_threshold
+                               : kDefaultRestartDelay;
   return probing + seconds(1);
 }
 
@@ -77,7 +93,7 @@ void TryCount::add(const SecondTry& one) {
   last = std::max(last, one.at);
 }
 
-WallTime next_try_of_workload(const TryCount& tries) { return next_try(tries, 1, seconds(30)); }
+WallTime next_try_of_workload(const TryCount& tries) { return next_try(tries, 1, kFirstDelay); }
 WallTime next_try_of_cluster(const TryCount& tries) { return next_try(tries, 3, minutes(2)); }
 
 }  // namespace muster::failover

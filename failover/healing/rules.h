@@ -28,6 +28,9 @@ struct StartHistory {
 [[nodiscard]] inline WallTime unready_since(const Placement& copy) {
   return copy.unready_since == WallTime{} ? copy.placed_at : copy.unready_since;
 }
+// After so many have `failed`. Its node may need much longer for a first start, and the next second
+// instance would not be placed sooner.
+[[nodiscard]] Duration least_bound_of_second(std::uint32_t failed);
 // It has crashed, or could not be started, and has never been ready.
 [[nodiscard]] bool has_failed_at_once(const Placement& copy);
 // An instance that has been ready may take so long to show that it is ready again.

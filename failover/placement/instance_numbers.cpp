@@ -42,8 +42,8 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
         one->revision == next.revision ? Holder::SameRevision : Holder::OtherRevision;
     holders[*one->index] = std::max(holders[*one->index], holder);
   }
-  const std::vector<IndexHome> homes =
-      next.is_second ? std::vector<IndexHome>() : homes_of(record, placed);
+  if (next.is_second && inherited) return inherited;
+  const std::vector<IndexHome> homes = homes_of(record, placed);
   for (const Holder taken_by : {Holder::None, Holder::OtherRevision}) {
     for (auto home = homes.rbegin(); home != homes.rend(); ++home) {
       if (home->node == next.node && holders[home->index] == taken_by) return home->index;
@@ -68,24 +68,33 @@ void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Pl
   const WorkloadSpec& spec = record.spec;
   const Placements& placed = nodes.copies_of(spec.name);
   const std::vector<IndexHome> homes = homes_of(record, placed);
-  std::set<std::uint32_t> reachable;
+  std::map<std::uint32_t, NodeName> newest;  // of each index, among the nodes that could take it
   for (const IndexHome& home : homes) {
     const NodeRecord* node = nodes.node(home.node);
     if (node != nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
-        home.node != request.gone)
-      reachable.insert(home.index);
+        home.node != request.gone && std::ranges::count(request.given_up_on, home.node) == 0)
+      newest[home.index] = home.node;
   }
-  // A spare node would take an index away from its data, so each one is replaced where it is.
-  request.only_at_home = record.roll.open() && uses_index(spec) && !has_active(spec) &&
-                         update_of(spec).make_room && record.replicas() > 1 &&
-                         replaces == nullptr && reachable.size() == record.replicas();
+  // A spare node would take an index away from its volume, so each one is replaced where it is.
+  request.only_at_home = record.roll.open() && !spec.host_volumes.empty() && !spec.exclusive &&
+                         !has_active(spec) && update_of(spec).make_room && replaces == nullptr &&
+                         newest.size() == record.replicas();
   std::set<std::uint32_t> taken;
+  std::set<NodeName> in_use;
   for (const Placement* one : placed) {
     const bool yields = request.only_at_home && one->revision != record.revision;
-    if (one->index && one != replaces && one->wanted == Wanted::Run && !one->lost && !yields)
-      taken.insert(*one->index);
+    if (!one->index || one == replaces || one->wanted == Wanted::Stop || one->lost || yields)
+      continue;
+    taken.insert(*one->index);
+    in_use.insert(one->node);
   }
-  for (const IndexHome& home : homes) request.homes[home.node] |= !taken.contains(home.index);
+  for (const IndexHome& home : homes) {
+    if (record.replicas() > 1 && taken.contains(home.index) && !in_use.contains(home.node))
+      request.homes[home.node] = false;
+  }
+  for (const auto& [index, node] : newest) {
+    if (!taken.contains(index)) request.homes[node] = true;
+  }
 }
 
 bool stays_with_its_data(const WorkloadRecord& record, const Placement& copy) {

@@ -33,7 +33,7 @@ struct Unusual {
   std::map<InstanceId, InstanceId> seconds;  // likewise: those set aside, and their first ones
   // An exclusive instance that has gone back to a draining node gets its chance there first.
   [[nodiscard]] bool moves(const Placement& copy) const {
-    return (vacated.contains(copy.node) && !(copy.exclusive && copy.is_second)) ||
+    return (vacated.contains(copy.node) && !(copy.is_second && copy.node == copy.drained_from)) ||
            ousted.contains(copy.instance);
   }
   // An instance that cannot renew its lease is as good as lost.
@@ -83,6 +83,11 @@ struct Tally {
 [[nodiscard]] bool is_available(const WorkloadRecord& record, const Placement& copy);
 // Its gates count now: the way back is held up by none.
 [[nodiscard]] bool is_gated(const WorkloadRecord& record);
+// It ran on its node before the open rollout began, so a failure now is not that node's.
+[[nodiscard]] inline bool took_change_in_place(const WorkloadRecord& record,
+                                               const Placement& copy) {
+  return record.roll.open() && copy.placed_at < record.applied_at;
+}
 // Of the stable revision, placed during the rollout, and ready or on its way.
 [[nodiscard]] bool stands_in(const WorkloadRecord& record, const Placement& copy);
 

@@ -176,8 +176,8 @@ void Placer::place(const WorkloadRecord& record, Choice choice, const Placement*
 }
 
 void Placer::place_second(const WorkloadRecord& record, Choice choice, const Placement& first,
-                          bool proven) {
-  PlaceInstance command{record.spec.name,         first.revision,
+                          std::uint64_t revision, bool proven) {
+  PlaceInstance command{record.spec.name,         revision,
                         std::move(choice.node),   0,
                         std::move(choice.reason), std::move(choice.grounds)};
   command.is_second = true;

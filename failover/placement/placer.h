@@ -40,7 +40,7 @@ class Placer {
   void place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
              std::uint64_t revision = 0);
   void place_second(const WorkloadRecord& record, Choice choice, const Placement& first,
-                    bool proven);  // as PlaceInstance::is_second
+                    std::uint64_t revision, bool proven);  // as PlaceInstance::is_second
   [[nodiscard]] bool preempt(const WorkloadRecord& record, std::string_view only = {});
   void find_no_room(const WorkloadRecord& record);
 

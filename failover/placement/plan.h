@@ -73,6 +73,7 @@ struct Circumstances {
   // Once a plan has so many commands, or was as much work, new instances wait for the next plan.
   // With twice as many, replacements wait too, unless their workload has a lease.
   std::size_t commands_max = SIZE_MAX;
+  bool heals = true;  // false: instances are late only on paper, and get no second ones
   // Called with the name of each workload before it is planned, and with none afterwards.
   std::function<void(std::string_view workload)> on_workload{};
 };

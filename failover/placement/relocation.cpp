@@ -37,6 +37,7 @@ class Relocation {
   [[nodiscard]] std::size_t count_unhindered() const;
   [[nodiscard]] bool has_tried_enough(std::uint64_t revision) const;
   [[nodiscard]] bool has_better_node(const Placement& copy) const;
+  [[nodiscard]] NodeName draining_node() const;
   void move_unstartable(const Placement& copy);
 
   PlanDraft& draft_;
@@ -97,6 +98,14 @@ bool Relocation::has_better_node(const Placement& copy) const {
           hindrance(copy, draft_.state().nodes.at(choice.node)) == nullptr);
 }
 
+// The former instance comes back where its drain has time left.
+NodeName Relocation::draining_node() const {
+  for (const NodeName& name : draft_.nodes().vacated) {
+    if (takes_back(draft_, record_, name)) return name;
+  }
+  return {};
+}
+
 void Relocation::move_unstartable(const Placement& copy) {
   if (stays_with_its_data(record_, copy))
     return draft_.wait(record_, how_it_is(copy) + "; it stays on its node, where it keeps data");
@@ -112,7 +121,7 @@ void Relocation::move_unstartable(const Placement& copy) {
   const auto moved = draft_.state().placements.find(copy.replaces);
   if (moved != draft_.state().placements.end() && !moved->second.moves_to.empty()) return;
   if (!is_replaced(copy) && (has_tried_enough(copy.revision) || !has_better_node(copy))) {
-    const NodeName former = record_.spec.exclusive ? draining_node_for(draft_, record_) : "";
+    const NodeName former = record_.spec.exclusive ? draining_node() : "";
     if (former.empty()) {
       const std::string failures = start_failures_text(record_, copy.revision);
       if (!failures.empty()) draft_.wait(record_, "no node can start it: " + failures);
@@ -194,15 +203,12 @@ void Relocation::spread_standbys() {
 
 }  // namespace
 
-NodeName draining_node_for(const PlanDraft& draft, const WorkloadRecord& record) {
-  for (const NodeName& name : draft.nodes().vacated) {
-    const NodeRecord& node = draft.state().nodes.at(name);
-    if (node.leaves() || node.cut_off || draft.now() >= node.drain_by ||
-        !ever_fits(node, record.spec) || start_failure(record, record.revision, node) != nullptr)
-      continue;
-    if (draft.occupancy().has_room_on(name, record.spec)) return name;
-  }
-  return {};
+bool takes_back(const PlanDraft& draft, const WorkloadRecord& record, const NodeName& name) {
+  if (!draft.nodes().vacated.contains(name)) return false;
+  const NodeRecord& node = draft.state().nodes.at(name);
+  return !node.leaves() && !node.cut_off && draft.now() < node.drain_by &&
+         ever_fits(node, record.spec) && start_failure(record, record.revision, node) == nullptr &&
+         draft.occupancy().has_room_on(name, record.spec);
 }
 
 const Placement* surplus_twin(PlanDraft& draft, const WorkloadRecord& record) {

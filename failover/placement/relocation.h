@@ -13,8 +13,9 @@ namespace muster::failover {
 
 void find_ousted(PlanDraft& draft, const WorkloadRecord& record);
 
-// A node that can take the workload's instance back while its drain has time left; empty: none.
-[[nodiscard]] NodeName draining_node_for(const PlanDraft& draft, const WorkloadRecord& record);
+// This node can take an instance of the workload back while its drain has time left.
+[[nodiscard]] bool takes_back(const PlanDraft& draft, const WorkloadRecord& record,
+                              const NodeName& name);
 // The workload is complete and ready, but this instance has the index of another; null: none has.
 [[nodiscard]] const Placement* surplus_twin(PlanDraft& draft, const WorkloadRecord& record);
 

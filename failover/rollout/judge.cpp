@@ -121,7 +121,8 @@ bool RolloutJudge::blame(const WorkloadRecord& record, const Placement& copy, st
            one.second.at >= record.applied_at && one.second.outcome != SecondTry::Outcome::Won;
   });
   const bool may_move = record.spec.restart.elsewhere && record.spec.restart.attempts == 0 &&
-                        !stays_with_its_data(record, copy) && copy.proof == Proof::None &&
+                        !stays_with_its_data(record, copy) && !took_change_in_place(record, copy) &&
+                        copy.proof == Proof::None &&
                         draft_.circumstances().version >= kHealingSince;
   if (!was_tried && may_move && record.roll.like == 0 && has_another_node(record, copy.node))
     return refuse(record, copy.node, std::move(why));

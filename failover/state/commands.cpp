@@ -8,6 +8,7 @@
 #include "base/model/instance_index.h"
 #include "base/problem.h"
 #include "failover/state/applying.h"
+#include "failover/state/healing_records.h"
 #include "failover/state/workload_index.h"
 
 namespace muster::failover {
@@ -106,6 +107,7 @@ Status check_comment(std::string_view what, std::string_view text, std::size_t m
 
 Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& command) {
   state.index = std::max(state.index, index);
+  if (state.version < kHealingSince && command.version >= kHealingSince) suppose_readiness(state);
   state.version = std::max(state.version, command.version);
   if (!command.request.empty()) {
     if (const auto done = state.requests.find(command.request)) return answer_of(*done, command);

@@ -33,12 +33,15 @@ bool remember_readiness(ClusterState& state, const Placement& copy, WallTime at)
   if (spec.job || !counts_as_ready(spec, copy, at)) return false;
   const StartTime time = next_start_time(record.start_time, copy);
   const IndexHome home{copy.node, copy.index.value_or(0)};
+  const auto newest =
+      std::ranges::find(record.homes.rbegin(), record.homes.rend(), home.index, &IndexHome::index);
   const bool is_new_home =
-      copy.index && keeps_data(spec) && !std::ranges::count(record.homes, home);
+      copy.index && keeps_data(spec) && (newest == record.homes.rend() || *newest != home);
   if (time == record.start_time && !is_new_home) return true;
   WorkloadRecord& edited = state.workloads[copy.workload];
   edited.start_time = time;
   if (!is_new_home) return true;
+  std::erase(edited.homes, home);
   edited.homes.push_back(home);
   if (edited.homes.size() > kIndexHomesMax) edited.homes.erase(edited.homes.begin());
   return true;
@@ -50,26 +53,72 @@ std::string trouble_of(const InstanceStatus& status) {
   return why.empty() ? "it is " + std::string(to_text(status.phase)) : shortened(why);
 }
 
+// One workload says little about a node, however often it fails there.
+void forget_lost_work(NodeRecord& node, const std::string& workload) {
+  for (std::size_t at = node.lost_work.size(); at-- > 0;) {
+    if (node.lost_work.at(at).what.starts_with(workload + " (")) node.lost_work.erase(at);
+  }
+}
+
 // The workload runs elsewhere, so the fault was that of the node.
 void blame_node(ClusterState& state, const SecondTry& tried, WallTime at) {
   if (WorkloadRecord* record = state.workloads.edit(tried.workload))
     add_start_failure(record->start_failures, {tried.from, tried.revision, at, tried.why});
   NodeRecord* node = state.nodes.edit(tried.from);
   if (node == nullptr) return;
+  forget_lost_work(*node, tried.workload);
   node->lost_work.push_back({at, tried.workload + " (" + tried.why + ")"});
   if (node->lost_work.size() > kLostWorkUntilAvoided) node->lost_work.erase(0);
+}
+
+// A winner that fails soon afterwards shows that the fault was the workload's.
+void take_win_back(ClusterState& state, const Placement& winner, WallTime at) {
+  constexpr std::chrono::minutes kWinCertainAfter{5};
+  const auto found = std::as_const(state).second_tries.find(winner.instance);
+  if (found == state.second_tries.end() || found->second.outcome != SecondTry::Outcome::Won ||
+      at - winner.ready_at >= kWinCertainAfter)
+    return;
+  const NodeName from = found->second.from;
+  state.second_tries[winner.instance].outcome = SecondTry::Outcome::Failed;
+  if (NodeRecord* node = state.nodes.edit(from)) forget_lost_work(*node, winner.workload);
 }
 
 }  // namespace
 
 void note_report(ClusterState& state, Placement& copy, const InstanceStatus& said, WallTime at) {
   if (state.version < kHealingSince) return;
-  copy.start_ms = std::max(copy.start_ms, said.start_ms);
+  if (said.start_ms != 0 && said.start_ms != copy.status.start_ms)
+    copy.start_ms = std::max(copy.start_ms / 2, said.start_ms);
   if (copy.status.phase != Phase::Ready) return;
   const bool ends = said.phase != Phase::Ready || said.restarts != copy.status.restarts;
+  if (ends && copy.wanted == Wanted::Run) take_win_back(state, copy, at);
   if (!ends || !remember_readiness(state, copy, at)) return;
   copy.was_ready = true;
   copy.unready_since = at;
+}
+
+// Earlier versions did not record that, and an instance must not leave its data for lack of it.
+void suppose_readiness(ClusterState& state) {
+  const ClusterState& known = state;
+  state.placements.edit_if(
+      [&](const Placement& copy) {
+        const auto record = known.workloads.find(copy.workload);
+        return record != known.workloads.end() && copy.status.phase != Phase::Pending &&
+               keeps_data(spec_of(record->second, copy.revision));
+      },
+      [](Placement& copy) { copy.was_ready = true; });
+}
+
+void note_placed(ClusterState& state, Placement& copy) {
+  const ClusterState& known = state;
+  const auto before = known.placements.find(copy.replaces);
+  if (known.version < kHealingSince || !copy.exclusive || before == known.placements.end()) return;
+  const auto node = known.nodes.find(before->second.node);
+  if (node != known.nodes.end() && node->second.maintenance == Maintenance::Draining) {
+    copy.drained_from = node->first;
+  } else if (!before->second.was_ready && before->second.status.phase != Phase::Ready) {
+    copy.drained_from = before->second.drained_from;
+  }
 }
 
 void note_forgotten(ClusterState& state, InstanceId instance, WallTime at) {
@@ -92,9 +141,14 @@ void open_second_try(ClusterState& state, Placement& second, bool proven, WallTi
   const auto first = known.placements.find(second.replaces);
   if (known.version < kHealingSince || first == known.placements.end()) return;
   second.is_second = true;
+  using Kind = SecondTry::Kind;
+  Kind kind = first->second.was_ready ? Kind::Instance : proven ? Kind::Revision : Kind::Nothing;
+  if (const auto turn = known.second_tries.find(second.replaces);
+      turn != known.second_tries.end() && first->second.is_second)
+    kind = turn->second.kind;
   state.second_tries.put(second.instance,
                          {second.replaces, second.workload, second.revision, first->second.node,
-                          second.node, at, trouble_of(first->second.status), proven});
+                          second.node, at, trouble_of(first->second.status), kind});
   if (known.second_tries.size() > kSecondTriesMax)
     state.second_tries.erase(InstanceId{known.second_tries.begin()->first});
 }
@@ -131,7 +185,8 @@ Applying::Said Applying::operator()(const KeepSecond& c) {
   tried->outcome = SecondTry::Outcome::Won;
   const SecondTry won = *tried;
   // An exclusive workload may have failed on several nodes in turn.
-  for (auto one = state.second_tries.find(c.instance); one != state.second_tries.end();) {
+  for (auto one = state.second_tries.find(c.instance);
+       c.blames_node && one != state.second_tries.end();) {
     if (one->second.from != second.node) blame_node(state_, one->second, at_);
     one = state.second_tries.find(one->second.first);
     if (one != state.second_tries.end() && one->second.outcome != SecondTry::Outcome::Failed) break;

@@ -211,6 +211,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
     placement.revision = record.revision;
   }
   const bool was_given_up = take_over(placement);
+  note_placed(state_, placement);
   if (c.is_second) open_second_try(state_, placement, c.proven, at_);
   std::string text =
       events_.announce("placed", placement,

@@ -10,6 +10,8 @@
 
 namespace muster::failover {
 
+void suppose_readiness(ClusterState& state);             // when it reaches that version
+void note_placed(ClusterState& state, Placement& copy);  // it is about to be
 // `copy` is of `state`, and its status is about to become `said`.
 void note_report(ClusterState& state, Placement& copy, const InstanceStatus& said, WallTime at);
 void note_forgotten(ClusterState& state, InstanceId instance, WallTime at);  // it is about to be

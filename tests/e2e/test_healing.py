@@ -11,15 +11,20 @@ import unittest
 
 import cluster as harness
 import lan
-from shared import ClusterCase
 from test_hung_mount import DEVICE, hung_mount
 
 PORT = 8080
 
 
-class Healing(ClusterCase):
+class Healing(unittest.TestCase):
+    """On a cluster of its own: second instances that have failed in other tests would hold these back."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(harness.Cluster(masters=3, workers=2, label="healing"))
+
     def setUp(self):
-        super().setUp()
+        self.cluster.restore()
         self.faults = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def spec(self, name="web", node="n4", **keys):

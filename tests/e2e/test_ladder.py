@@ -95,7 +95,7 @@ class Ladder(LadderCase):
 
     def test_the_events_of_a_crash_loop_are_folded(self):
         since = self.cluster.last_event()
-        self.apply("exit 3", name="loop", restart={"initialDelay": "100ms", "maxDelay": "100ms"})
+        self.apply("exit 3", name="loop", restart={"initialDelay": "100ms", "maxDelay": "100ms", "elsewhere": False})
         self.wait_copy("20 restarts", lambda one: one["restarts"] >= 20, "loop")
         exits = [one for one in self.cluster.events(since) if one["kind"] == "instance-backoff"]
         self.cluster.remove("loop")

@@ -177,6 +177,53 @@ TEST_F(Heals, TheClientsOfADatabaseThatIsAwayAreLeftWhereTheyAre) {
   }
 }
 
+TEST_F(Heals, AProgramThatExitsSoonOnEveryNodeIsLeftWhereItIs) {
+  WorkloadSpec unprobed = service("web", 6);
+  unprobed.readiness = {};
+  for (const WorkloadSpec& spec : {unprobed, service("web", 6)}) {
+    form({spec});
+    world->lasts = [](const WorkloadSpec&) { return std::pair(Duration(5s), true); };
+    crash_all();
+    world->run_for(5min);
+    EXPECT_LE(extra(), 5U);
+    for (const auto& [name, node] : state().nodes)
+      EXPECT_EQ(why_avoided(node, {}, world->wall_of("n1")), "");
+  }
+}
+
+TEST_F(Heals, AnOutageOfOtherWorkloadsDoesNotHoldAFailoverBack) {
+  form({on_n4(service("web")), service("a"), service("b"), service("c"), service("d")});
+  world->is_unready_on = [](const NodeName&, const std::string& name) { return name != "web"; };
+  world->run_for(75s);
+  world->crashes_on = [first = NodeName()](const NodeName& node, const WorkloadSpec& spec) mutable {
+    if (first.empty() && spec.name == "web") first = node;
+    return spec.name == "web" && node == first;
+  };
+  world->power_off("n4");
+  EXPECT_TRUE(is_served_within(10s));
+}
+
+TEST_F(Heals, ASecondInstanceInADrainHasTheIndexOfTheDrainedOne) {
+  form({on_n4(service("web"))});
+  crashing = {"n5"};
+  world->write(world->coordinator(), MaintainNode{"n4", Maintenance::Draining, 1h});
+  world->run_for(15s);
+  ASSERT_EQ(nodes_of(), Nodes{"n6"});
+  EXPECT_EQ(placements_of(state(), "web").front()->index, 0U);
+}
+
+TEST_F(Heals, ServicesThatUseEachOtherLeaveASickNode) {
+  std::vector<WorkloadSpec> pair{on_n4(service("web")), on_n4(service("api"))};
+  for (std::size_t i = 0; i < 2; ++i) {
+    pair[i].auto_port = true;
+    pair[i].uses = {pair[1 - i].name};
+  }
+  form(pair);
+  unready = {"n4"};
+  world->run_for(1min);
+  EXPECT_EQ(serving("web") + serving("api"), 2U);
+}
+
 TEST_F(Heals, ASickNodeLosesAllItsWorkAndIsThenChosenLast) {
   std::vector<WorkloadSpec> many;
   for (int i = 0; i < 20; ++i) many.push_back(on_n4(service("web" + std::to_string(i))));
@@ -207,7 +254,6 @@ TEST_F(Heals, AnIndexStaysWithItsDataThroughRebootsAndARestart) {
   WorkloadSpec spec = service("web", 3);
   spec.host_volumes = {"data"};
   spec.port = 80;
-  spec.command.emplace_back("$(MUSTER_INDEX)");
   form({spec});
   const auto indexes = [&] {
     std::map<NodeName, std::uint32_t> found;

@@ -98,6 +98,8 @@ void World::end_process(HostId id, std::int64_t pid, Duration after, const std::
 }
 
 void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
+  if (effect.signal == agent::Signal::Kill)
+    post(id, host.life, kEndTakes, agent::ProcessKilled{effect.instance, effect.pid});
   // Who leaves without being heard cannot wait for lists, nor who has lost a lease.
   const bool drains = effect.spec.service && effect.pid != 0 && !host.leaving &&
                       lease_of(effect.spec) == Duration{0};

@@ -29,8 +29,7 @@ bool is_own_address(const IpAddress& ip) {
 }
 
 // proc(5): an address is printed in words of 32 bits, each in the machine's byte order.
-bool is_bound(const IpAddress& ip, std::uint16_t port) {
-  const std::string text = ip.text();
+static bool is_bound(const std::string& text, std::uint16_t port) {
   const bool is_six = text.find(':') != std::string::npos;
   std::array<std::uint32_t, 4> words{};
   if (::inet_pton(is_six ? AF_INET6 : AF_INET, text.c_str(), words.data()) != 1) return false;
@@ -51,6 +50,11 @@ bool is_bound(const IpAddress& ip, std::uint16_t port) {
     }
   }
   return false;
+}
+
+// An IPv6 socket may have an IPv4 address.
+bool is_bound(const IpAddress& ip, std::uint16_t port) {
+  return is_bound(ip.text(), port) || is_bound("::ffff:" + ip.text(), port);
 }
 
 }  // namespace muster::workloads

@@ -172,6 +172,16 @@ std::vector<std::string> control_groups_of(std::int64_t pid, const std::string& 
   return groups;
 }
 
+std::string control_group_of(std::int64_t pid) {
+  const ControlGroupPaths paths =
+      control_group_paths(text_of("/proc/" + std::to_string(pid) + "/cgroup"));
+  const ControlGroupPaths found = control_group_directories(paths, text_of("/proc/self/mountinfo"));
+  for (const char* const hierarchy : {kUnified, kNamed}) {
+    if (found.contains(hierarchy) && paths.at(hierarchy) != "/") return found.at(hierarchy);
+  }
+  return {};
+}
+
 // cgroups(7): a list may name a process twice, and groups come and go while it is read.
 std::vector<std::int64_t> control_group_members(const std::string& directory) {
   std::set<std::int64_t> members;

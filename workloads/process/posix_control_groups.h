@@ -41,6 +41,9 @@ struct MountPoint {
 // The directories of the groups named `name` in which `pid` is, one of version 2 first.
 [[nodiscard]] std::vector<std::string> control_groups_of(std::int64_t pid, const std::string& name);
 
+// The directory of the group in which a service manager keeps `pid`; empty: there is none.
+[[nodiscard]] std::string control_group_of(std::int64_t pid);
+
 // Ids of all processes in the group and those below it, some of which may have ended since.
 [[nodiscard]] std::vector<std::int64_t> control_group_members(const std::string& directory);
 

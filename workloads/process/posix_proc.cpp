@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <csignal>
 #include <ctime>
 #include <filesystem>
 #include <limits>
@@ -154,6 +155,23 @@ bool read_environment(std::int64_t pid,
     if (equals != std::string_view::npos) take(entry.substr(0, equals), entry.substr(equals + 1));
   }
   return true;
+}
+
+bool is_dying(std::int64_t pid) {
+  constexpr std::uint64_t kKillBit = std::uint64_t{1} << 8;
+  const std::optional<std::string> status = read_proc("/proc/" + std::to_string(pid) + "/status");
+  if (!status) return ::kill(static_cast<pid_t>(pid), 0) != 0 && errno == ESRCH;
+  for (const std::string_view key : {"\nSigPnd:\t", "\nShdPnd:\t"}) {
+    const std::size_t at = status->find(key);
+    std::uint64_t pending = 0;
+    if (at != std::string::npos)
+      std::from_chars(status->data() + at + key.size(), status->data() + status->size(), pending,
+                      16);
+    if ((pending & kKillBit) != 0) return true;
+  }
+  // Its only thread has given up its memory.
+  return status->find("\nThreads:\t1\n") != std::string::npos &&
+         status->find("\nVmSize:") == std::string::npos;
 }
 
 Duration age(std::uint64_t start_time) {

@@ -39,6 +39,9 @@ struct ProcStat {
 // Of a zombie, as waitpid(2) gives it. Empty: it is gone, or this process may not know.
 [[nodiscard]] std::optional<int> wait_status_of(std::int64_t pid);
 
+// It has received SIGKILL, or is exiting, so it runs no further code. True also if it is gone.
+[[nodiscard]] bool is_dying(std::int64_t pid);
+
 // Of a process that has this start_time.
 [[nodiscard]] Duration age(std::uint64_t start_time);
 

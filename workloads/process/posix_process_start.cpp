@@ -245,7 +245,7 @@ bool too_late(const Plan& plan) {
 
 [[noreturn]] void run_child(const Plan& plan) {
   reset_signals();
-  if (plan.not_after != Duration{0}) kill_unless_executed_by(plan.not_after);
+  if (plan.not_after != Duration{0}) kill_unless_executed_by(plan.not_after + kExecMayTake);
   if (::setsid() < 0) give_up(plan, Step::Session, errno);
   ::umask(022);
   if (::dup2(plan.input, 0) < 0 || ::dup2(plan.output, 1) < 0 || ::dup2(plan.errors, 2) < 0) {

@@ -9,6 +9,9 @@
 
 namespace muster::workloads {
 
+// An execve(2) that has begun in time gets so much longer: a lease may have been renewed since.
+inline constexpr Duration kExecMayTake = std::chrono::seconds(5);
+
 // In the child; async-signal-safe. `deadline`: on CLOCK_BOOTTIME.
 void kill_unless_executed_by(Duration deadline) noexcept;
 // In the parent, of a child that it has not reaped.

@@ -388,7 +388,6 @@ void Instance::tick(Instant now) {
     ending->kill_at = now + kKillRepeat;  // a process in uninterruptible sleep takes its time
     hooks_.drop();
     signal(Signal::Kill);
-    await_end(now);
   }
   if (ending == nullptr) {
     carry_out(probes_.tick(ProbeRole::Startup, now), now);

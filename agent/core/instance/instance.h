@@ -65,6 +65,7 @@ class Instance {
   void on(const ProcessStarted& event, Instant now);
   void on(const ProcessNotStarted& event, Instant now);
   void on(const ProcessChanged& event, Instant now);
+  void on(const ProcessKilled& event, Instant now);
   void on(const ProcessExited& event, Instant now);
   // `late`: this agent was stalled, so an overdue check says nothing about the process.
   void on(const CheckEnded& event, bool late, Instant now);

@@ -34,6 +34,10 @@ bool is_workload_down(const discovery::ServiceList& list, const std::string& wor
 
 }  // namespace
 
+void Instance::on(const ProcessKilled& event, Instant now) {
+  if (std::holds_alternative<Ending>(stage_) && event.pid == status_.pid) await_end(now);
+}
+
 void Instance::await_end(Instant now) { end_awaited_since_ = std::min(end_awaited_since_, now); }
 
 void Instance::end_awaited() {
@@ -42,7 +46,7 @@ void Instance::end_awaited() {
   if (lease_) lease_->term().let_lapse(false);
 }
 
-// A process has had its SIGKILL from the kernel. Whether another driver has acted is not known.
+// Another driver may still have something to clean up.
 bool Instance::may_give_up_end() const {
   const auto* ending = std::get_if<Ending>(&stage_);
   return ending != nullptr && ending->doom.empty() && spec().driver == "process" &&

@@ -201,6 +201,7 @@ void Supervisor::on(const InstanceSaved& event, Instant now) { tell(event, now);
 void Supervisor::on(const ProcessStarted& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessNotStarted& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessChanged& event, Instant now) { tell(event, now); }
+void Supervisor::on(const ProcessKilled& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
 void Supervisor::on(const CheckEnded& event, Instant now) { tell(event, now, late(now)); }
 void Supervisor::on(const HookEnded& event, Instant now) { tell(event, now); }

@@ -52,6 +52,7 @@ class Supervisor {
   void on(const ProcessStarted& event, Instant now);
   void on(const ProcessNotStarted& event, Instant now);
   void on(const ProcessChanged& event, Instant now);
+  void on(const ProcessKilled& event, Instant now);
   void on(const ProcessExited& event, Instant now);
   void on(const CheckEnded& event, Instant now);
   void set_busy_percent(std::uint32_t percent) { context_.busy.set_percent(percent); }

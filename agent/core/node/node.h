@@ -157,6 +157,7 @@ class Node {
   void on(const SnapshotEncoded& event, Instant now) { on_master(event, now); }
   void on(const DeliveryEnded& event, Instant now) { on_master(event, now); }
   void on(const ProcessChanged& event, Instant now) { supervisor_.on(event, now); }
+  void on(const ProcessKilled& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessExited& event, Instant now) { supervisor_.on(event, now); }
   void on(const CheckEnded& event, Instant now) { supervisor_.on(event, now); }
   void on(const HookEnded& event, Instant now) { supervisor_.on(event, now); }

@@ -92,12 +92,13 @@ void AsioFitness::check(const CheckStart& order, const configuration::Variables&
                         Checked done) {
   const rpc::StartChecked hangs{order.check.spec.name, order.check.revision,
                                 "the file system of its program or its working directory hangs"};
-  if (overdue_.contains(hangs.workload)) return asio::post(io_, [done, hangs] { done(hangs); });
+  if (overdue_.contains({hangs.workload, hangs.revision}))
+    return asio::post(io_, [done, hangs] { done(hangs); });
   const auto waiting = std::make_shared<Checked>(std::move(done));
   const auto timer = std::make_shared<asio::steady_timer>(io_, kStartCheckMax);
   timer->async_wait([this, timer, waiting, hangs](const asio::error_code& error) {
     if (error || !*waiting) return;
-    overdue_.insert(hangs.workload);
+    overdue_.emplace(hangs.workload, hangs.revision);
     std::exchange(*waiting, nullptr)(hangs);
   });
   checks_.run([this, order, variables, waiting, data_dir = data_dir_]() -> PosixLane::Finish {
@@ -116,7 +117,7 @@ void AsioFitness::check(const CheckStart& order, const configuration::Variables&
 
 void AsioFitness::on_checked(const std::shared_ptr<Checked>& done, const CheckStart& order,
                              const rpc::StartChecked& result) {
-  overdue_.erase(result.workload);
+  overdue_.erase({result.workload, result.revision});
   const Checked answer = std::exchange(*done, nullptr);
   if (!answer) return;
   const WorkloadSpec& spec = order.check.spec;

@@ -42,7 +42,7 @@ class AsioFitness {
   AsioImages& images_;
   const std::string data_dir_;
   Happened happened_;
-  std::set<std::string> overdue_;  // workloads of which a check hangs
+  std::set<std::pair<std::string, std::uint64_t>> overdue_;  // revisions of which a check hangs
   PosixLane checks_;
   asio::thread_pool links_thread_{1};
   asio::steady_timer links_timer_{links_thread_};

@@ -11,6 +11,7 @@
 #include "agent/runtime/host/spdlog_journal.h"
 #include "base/quantity.h"
 #include "workloads/process/posix_lineage.h"
+#include "workloads/process/posix_start_deadline.h"
 
 namespace muster::agent {
 namespace {
@@ -54,7 +55,8 @@ struct AsioLaunches::Shared {
 Result<Launched> AsioLaunches::Shared::launch(workloads::Launch launch) {
   workloads::ProcessStart& start = launch.start;
   const bool has_lease = start.not_after != Duration{0};
-  if (!has_lease) start.not_after = (control_now() + kLaunchMax).time_since_epoch();
+  if (!has_lease)
+    start.not_after = (control_now() + kLaunchMax - workloads::kExecMayTake).time_since_epoch();
   auto lock = lock_outputs();
   if (!lock) return start_hangs();
   const Result<Descriptor> output = outputs.open(start.instance, launch.workload);

@@ -167,6 +167,22 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     });
   }
 
+  void confirm_kill(const SignalProcess& order) {
+    const Process process{order.pid, order.start_time};
+    const auto copy = copies_.find(process);
+    const bool is_process = copy != copies_.end();
+    ending_.run(
+        [this, is_process, event = ProcessKilled{order.instance, order.pid},
+         lineage = is_process ? copy->second.lineage : Lineage{.leader = process}]() mutable {
+          if (!is_process) lineage.control_group = workloads::control_group_of(event.pid);
+          const std::vector<ProcStat> left = workloads::members_of(lineage);
+          const auto is_dying = [](const ProcStat& one) { return workloads::is_dying(one.pid); };
+          if (left.empty() || !is_dying({.pid = event.pid}) || !std::ranges::all_of(left, is_dying))
+            return Finish();
+          return on_control_thread(this, [this, event] { post_(event); });
+        });
+  }
+
   void open_output(InstanceId instance, const std::string& workload, Opened then) {
     launches_.with_outputs(
         [this, instance, workload, then = std::move(then)](workloads::PosixOutputs* outputs) {
@@ -410,6 +426,7 @@ void AsioProcesses::refer_output(const StartProcess& order, const std::string& u
 }
 void AsioProcesses::watch(const WatchProcess& order) { impl_->adopt(order); }
 void AsioProcesses::signal(const SignalProcess& order) { impl_->signal(order); }
+void AsioProcesses::confirm_kill(const SignalProcess& order) { impl_->confirm_kill(order); }
 void AsioProcesses::open_output(InstanceId instance, const std::string& workload, Opened then) {
   impl_->open_output(instance, workload, std::move(then));
 }

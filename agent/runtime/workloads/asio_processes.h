@@ -33,6 +33,8 @@ class AsioProcesses : public InstanceDriver {
   // Terminate: SIGTERM for the process group. When its leader has ended, what is left gets SIGTERM
   // too, and ProcessExited follows when nothing is left. Kill: SIGKILL for all that it started.
   void signal(const SignalProcess& order) override;
+  // Of any driver, after its Kill: posts ProcessKilled if that is true. Pre: it has a pid.
+  void confirm_kill(const SignalProcess& order);
   // Of an instance of another driver: `unit` is where systemd's journal has its output.
   void refer_output(const StartProcess& order, const std::string& unit);
   // For an instance that conmon writes for: the other end of N.pipe

@@ -207,6 +207,7 @@ void AsioWorkloads::act(SignalProcess& effect) {
   if (effect.signal == Signal::Kill) fencers_.before_kill(effect.instance);
   if (InstanceDriver* driver = driver_of(effect.spec)) {
     driver->signal(effect);
+    if (effect.signal == Signal::Kill && effect.pid != 0) processes_.confirm_kill(effect);
     if (driver != &units_ || effect.signal != Signal::Kill) return;
     if (fencers_.lease_ends(effect.instance) <= control_now()) units_.kill(effect);
     return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <csignal>
+#include <filesystem>
 #include <set>
 #include <thread>
 #include <utility>
@@ -31,15 +32,21 @@ InstanceId number_in(std::string_view text) {
   return number;
 }
 
-// Of this node's agent, by the variables that it was started with; 0: of none.
-InstanceId instance_by_variables(std::int64_t pid, const Surroundings& around, bool any_agent) {
+// By the variables that it was started with; 0: of none of this node. A data_dir that was made
+// again gives the agent another id, but no other agent in this network has its address.
+InstanceId instance_by_variables(std::int64_t pid, const Surroundings& around) {
+  constexpr const char* kAddressVariable = "MUSTER_HTTP_ADDRESS";
   std::map<std::string, std::string> said;
   workloads::read_environment(pid, [&](std::string_view name, std::string_view value) {
     if (name.starts_with("MUSTER_")) said.emplace(name, value);
   });
-  const bool is_ours = said["MUSTER_CLUSTER"] == around.cluster &&
-                       said["MUSTER_NODE"] == around.node &&
-                       (any_agent || said[kAgentVariable] == around.agent_id);
+  if (said["MUSTER_CLUSTER"] != around.cluster || said["MUSTER_NODE"] != around.node) return 0;
+  std::error_code error;
+  const bool has_address = around.env.contains(kAddressVariable) &&
+                           said[kAddressVariable] == around.env.at(kAddressVariable) &&
+                           std::filesystem::equivalent("/proc/" + std::to_string(pid) + "/ns/net",
+                                                       "/proc/self/ns/net", error);
+  const bool is_ours = has_address || said[kAgentVariable] == around.agent_id;
   return is_ours && workloads::in_our_pid_namespace(pid) ? number_in(said["MUSTER_INSTANCE_ID"])
                                                          : 0;
 }
@@ -48,15 +55,13 @@ InstanceId instance_by_variables(std::int64_t pid, const Surroundings& around, b
 InstanceId instance_of(std::int64_t pid, const Surroundings& around) {
   const workloads::Launcher& launcher = *around.launcher;
   if (!launcher.is_service() && launcher.groups().members.empty())
-    return instance_by_variables(pid, around, false);
+    return instance_by_variables(pid, around);
   const std::string groups =
       workloads::read_proc("/proc/" + std::to_string(pid) + "/cgroup").value_or("");
   const std::string prefix = "/" + control_group_prefix(around);
   if (const std::size_t at = groups.find(prefix); at != std::string::npos)
     return number_in(std::string_view(groups).substr(at + prefix.size()));
-  // A data_dir that was made again gives the agent another id. A machine has one muster.service.
-  const bool is_in_scope = launcher.is_service() && groups.find(".scope/muster-") != groups.npos;
-  return is_in_scope ? instance_by_variables(pid, around, true) : 0;
+  return groups.find("/muster-") != std::string::npos ? instance_by_variables(pid, around) : 0;
 }
 
 std::vector<ProcStat> find_orphans(const std::set<InstanceId>& known, const Surroundings& around) {
@@ -95,7 +100,11 @@ bool is_stranded(const rpc::Assignment& stored, const Surroundings& around) {
     return false;
   const WorkloadSpec& spec = stored.spec;
   const auto names_it = [&](const std::string& text) {
-    return text.find(stored.address) != std::string::npos;
+    const auto is_digit = [&](std::size_t at) {
+      return at < text.size() && text[at] >= '0' && text[at] <= '9';
+    };
+    const std::size_t at = text.find(stored.address);
+    return at != std::string::npos && !is_digit(at - 1) && !is_digit(at + stored.address.size());
   };
   const auto is_bound = [&](const NamedPort& one) {
     return workloads::is_bound(*former, one.port);

@@ -25,6 +25,11 @@ struct PlanTest : StateTest {
     made.state_version = kStateVersion;
     return made;
   }
+  // For tests that leave an instance unready for long.
+  static WorkloadSpec without_healing(WorkloadSpec spec) {
+    spec.restart.elsewhere = false;
+    return spec;
+  }
   void up(const NodeName& name, std::uint32_t cpu_millis = 4000) {
     now(NodeUp{info(name, cpu_millis)});
   }

@@ -347,7 +347,7 @@ class Examples {
     InstanceStatus status{.instance = kFirst + 2, .phase = Phase::Ready, .why = ""};
     status.start_ms = 1200;
     now(ReportInstances{{status}});
-    now(KeepSecond{kFirst + 2, true});
+    now(KeepSecond{kFirst + 2, true, true});
     now(KeepSecond{kFirst + 2, true});  // it is none any more
     now(place);
     status.phase = Phase::Running;

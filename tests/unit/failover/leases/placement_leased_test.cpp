@@ -101,7 +101,7 @@ using GroupPlanTest = PlanTest;
 
 TEST_F(GroupPlanTest, MembersShareNoNodeAndOneIsMadeActiveWhenItIsReady) {
   nodes(2);
-  now(PutWorkload{group("db", 2)});
+  now(PutWorkload{without_healing(group("db", 2))});
   EXPECT_TRUE(decided<Activate>().empty());
   EXPECT_EQ(where("db"), (Names{"n1", "n2"}));
   EXPECT_EQ(state.unplaceable.at("db")[0],

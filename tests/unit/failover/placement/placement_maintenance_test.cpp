@@ -48,7 +48,7 @@ TEST_F(MaintenancePlanTest, WhatNoOtherNodeTakesStaysUntilTheDeadline) {
 
 TEST_F(MaintenancePlanTest, TheDeadlineWaitsForNoReplacement) {
   nodes(2);
-  run(spec("web", 1));
+  run(without_healing(spec("web", 1)));
   drain("n1");
   wall = turn().again;
   EXPECT_EQ(stopped(), Ids{1});

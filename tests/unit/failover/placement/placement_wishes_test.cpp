@@ -11,7 +11,7 @@ struct OnReturnTest : PlanTest {
   void replace(OnReturn rule) {
     state = {};
     nodes(2);
-    WorkloadSpec web = spec("web", 1);
+    WorkloadSpec web = without_healing(spec("web", 1));
     web.on_return = rule;
     run(web);
     wall += 1min;

@@ -107,6 +107,7 @@ TEST_F(RolloutTest, TheDeadlineRunsFromTheBeginningAlsoWithoutANode) {
 }
 
 TEST_F(RolloutTest, PromotionBeginsTheDeadlineAnewAndNoneRunsBefore) {
+  web = without_healing(web);
   web.update->promote = Promotion::Manual;
   begin();
   finish();
@@ -124,6 +125,7 @@ TEST_F(RolloutTest, PromotionBeginsTheDeadlineAnewAndNoneRunsBefore) {
 }
 
 TEST_F(RolloutTest, ThreeRestartsRevertKeepingTheCopiesAndTheSpecIsRefused) {
+  web = without_healing(web);
   begin();
   finish();
   crashes(5, 2);
@@ -137,7 +139,19 @@ TEST_F(RolloutTest, ThreeRestartsRevertKeepingTheCopiesAndTheSpecIsRefused) {
   EXPECT_EQ(roll(), RollState::Rolling);
 }
 
+TEST_F(RolloutTest, ThreeRestartsOnOneNodeAreTriedOnAnotherBeforeTheRevert) {
+  begin();
+  finish();
+  const NodeName first = placement(5).node;
+  crashes(5);
+  ASSERT_EQ(roll(), RollState::Rolling);
+  EXPECT_NE(placement(6).node, first);
+  crashes(6);
+  EXPECT_EQ(roll(), RollState::Reverted);
+}
+
 TEST_F(RolloutTest, ARevertIsNeverReverted) {
+  web = without_healing(web);
   begin();
   finish();
   after(10s);
@@ -242,7 +256,7 @@ TEST_F(RolloutTest, AClockThatIsSetNeitherFailsItNorMakesACopyHealthy) {
 }
 
 TEST_F(RolloutTest, AnExclusiveCopyEndsFirstAndComesBack) {
-  web = exclusive("web");
+  web = without_healing(exclusive("web"));
   begin();
   turn();
   EXPECT_EQ(copies("web"), Ids{2});

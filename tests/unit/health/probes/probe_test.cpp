@@ -65,11 +65,24 @@ TEST_F(ProbeTest, AStartIsToldOnceAndRestsUntilANewProcess) {
   EXPECT_EQ(probe->deadline(), kNever);
   probe->reset(now);
   EXPECT_FALSE(probe->passing());
-  answer({false, false});
-  EXPECT_EQ(verdicts, std::vector<bool>{true});
-  answer({false});
+  const Instant began = now;
+  while (probe->deadline() < began + seconds(19)) answer({false});
+  EXPECT_EQ(verdicts, std::vector<bool>{true}) << "extra checks do not count";
+  while (probe->deadline() <= began + seconds(20)) answer({false});
   EXPECT_EQ(verdicts, (std::vector<bool>{true, false})) << "that there was none is told as well";
   EXPECT_EQ(probe->deadline(), kNever);
+}
+
+TEST_F(ProbeTest, ChecksComeQuicklyUntilTheFirstSuccess) {
+  make(ProbeRole::Readiness);
+  const Instant began = now;
+  while (probe->deadline() < began + seconds(1)) answer({false});
+  answer({true});
+  EXPECT_TRUE(probe->passing());
+  EXPECT_LE(now - began, milliseconds(1125));
+  answer({false});
+  EXPECT_GE(now - began, seconds(11));
+  EXPECT_GE(probe->deadline() - now, seconds(9));
 }
 
 TEST_F(ProbeTest, ReadinessIsFailureAndLivenessSuccessUntilAResultSaysOtherwise) {

@@ -85,10 +85,12 @@ TEST_F(SupervisorTest, WhatDoesNotStartIsEndedWithTheGraceOfThatProbe) {
   item.spec.startup = probe(2);
   item.spec.startup->termination_grace = 2s;
   running(item);
-  next();
-  check(only<RunCheck>()[0], false);
-  next();
-  check(only<RunCheck>()[0], false);
+  const Instant began = now;
+  do {  // extra checks come in between, and do not count
+    next();
+    check(only<RunCheck>()[0], false);
+  } while (only<SignalProcess>().empty() && now - began < 1min);
+  EXPECT_GE(now - began, item.spec.startup->period * 49 / 50);
   ASSERT_EQ(only<SignalProcess>().size(), 1U);
   EXPECT_EQ(only<SignalProcess>()[0].signal, Signal::Terminate);
   EXPECT_EQ(supervisor->deadline(), now + 2s);

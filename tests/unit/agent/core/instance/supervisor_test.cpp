@@ -108,7 +108,11 @@ TEST_F(SupervisorTest, RestartsWithABackOffThatDoublesUpToItsCap) {
     started(1, attempt, ++pid);
   }
   EXPECT_EQ(status().restarts, 7U);
-  now += 600s;  // twice the cap of running: all is forgiven
+  now += 10s;  // a good run: the restart does not wait, and the delay begins again
+  exited(pid);
+  EXPECT_EQ(supervisor->deadline(), now);
+  next();
+  started(1, ++attempt, ++pid);
   exited(pid);
   EXPECT_EQ(supervisor->deadline(), now + 10s);
 }

@@ -72,6 +72,9 @@ const StartHistory& Healer::history(std::uint64_t revision) {
 }
 
 bool Healer::is_late(const Placement& copy, WallTime not_before, Duration at_least) {
+  // New files, such as those of a rollback, may be the cure.
+  if (is_new(record_, copy) && took_change_in_place(record_, copy))
+    not_before = std::max(not_before, draft_.since(record_.applied_at));
   const WallTime since =
       std::max({draft_.since(unready_since(copy)), draft_.circumstances().began, not_before});
   const Duration bound =

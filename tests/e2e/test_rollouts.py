@@ -323,8 +323,8 @@ class Deaths(Rolling, SharedCase):
     def bad_version(self, **keys):
         delay = f"{1200 * harness.SCALE:.0f}ms"  # three of them outlast a failover
         self.put("app", conf="good")
-        self.start(reader(self.notes, update={"minReady": "500ms"}, restart={"initialDelay": delay, "maxDelay": delay},
-                          **keys))
+        restart = {"initialDelay": delay, "maxDelay": delay, "elsewhere": False}  # or a second node tries it too
+        self.start(reader(self.notes, update={"minReady": "500ms"}, restart=restart, **keys))
         with Course(self.cluster, "app") as course:
             self.put("app", conf="die")
             tried = self.wait(lambda: self.noted(text="die"), "a copy to try it")[0][0]

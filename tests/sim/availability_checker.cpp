@@ -31,6 +31,17 @@ std::optional<WorkloadSpec> working_spec(const ClusterState& state, const Worklo
 
 }  // namespace
 
+bool needs_operator(const ClusterState& state, const WorkloadSpec& spec) {
+  const Placements copies = placements_of(state, spec.name);
+  return std::ranges::any_of(copies, [&](const Placement* holder) {
+    return spec.group && failover::may_stay_active(state, *holder) &&
+           std::ranges::all_of(copies, [&](const Placement* one) {
+             return one->lost || failover::fence_of(state, *holder, *one, copies).kind ==
+                                     failover::HolderFence::Kind::None;
+           });
+  });
+}
+
 std::size_t AvailabilityChecker::serving(const WorkloadRecord& record) const {
   const WorkloadSpec& spec = record.spec;
   const std::vector<NodeName> holders =
@@ -67,16 +78,8 @@ bool AvailabilityChecker::is_held_and_told(const ClusterState& state,
                                            const WorkloadRecord& record) const {
   if (state.brake) return fires(state, "alertname", "BrakeEngaged");
   const bool flaps = record.setbacks.size() >= Brakes().flaps;
-  // Only an operator can say that a member in failsafe mode is gone with all that it knows.
-  const Placements copies = placements_of(state, record.spec.name);
-  const bool may_be_active = std::ranges::any_of(copies, [&](const Placement* holder) {
-    return record.spec.group && failover::may_stay_active(state, *holder) &&
-           std::ranges::all_of(copies, [&](const Placement* one) {
-             return one->lost || failover::fence_of(state, *holder, *one, copies).kind ==
-                                     failover::HolderFence::Kind::None;
-           });
-  });
-  return (flaps || may_be_active) && fires(state, "workload", record.spec.name);
+  return (flaps || needs_operator(state, record.spec)) &&
+         fires(state, "workload", record.spec.name);
 }
 
 void AvailabilityChecker::complain(const char* rule, const ClusterState& state,

@@ -15,6 +15,9 @@ namespace muster::sim {
 inline constexpr const char* kGood = "good";
 inline constexpr const char* kNeverReady = "never ready";
 
+// Only an operator can say that a member in failsafe mode is gone with all that it knows.
+[[nodiscard]] bool needs_operator(const ClusterState& state, const WorkloadSpec& spec);
+
 class AvailabilityChecker {
  public:
   static constexpr Duration kReadyWithin = std::chrono::seconds(50);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "availability_checker.h"
 #include "base/model/instance_index.h"
 #include "base/quantity.h"
 #include "failover/placement/instances.h"
@@ -66,13 +67,14 @@ bool Healing::is_served(const ClusterState& state, const WorkloadSpec& spec) con
   });
 }
 
-// Every member that is left has its data on the sick node.
+// Every member that is left has its data on the sick node, or the member there may still be active.
 bool Healing::stays_and_pages(const ClusterState& state, const WorkloadSpec& spec) const {
   const bool stays =
       keeps_data(spec) &&
       std::ranges::all_of(placements_of(state, spec.name),
                           [&](const Placement* one) { return one->node == sick_ || one->lost; });
-  return stays && std::ranges::any_of(state.alerts, [&](const auto& one) {
+  return (stays || needs_operator(state, spec)) &&
+         std::ranges::any_of(state.alerts, [&](const auto& one) {
            return !one.second.over && text_in(one.second.labels, "workload") == spec.name;
          });
 }

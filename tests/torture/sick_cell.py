@@ -15,7 +15,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / name) for n
 import cluster as harness  # noqa: E402
 from sick_bed import BALANCER, DYING, SICK, WORKLOADS, Bed  # noqa: E402
 from sick_clients import Client, Watcher, overlaps  # noqa: E402
-from sick_faults import CELLS, CLIENT_ONLY, FLAP, NEED_A_RESTART, Cell  # noqa: E402
+from sick_faults import CELLS, CLIENT_ONLY, FLAP, NEED_A_RESTART, UNPROBED, Cell  # noqa: E402
 from sick_systemd import PodmanBed, UnitBed  # noqa: E402
 
 BEDS = {"process": Bed, "unit": UnitBed, "podman": PodmanBed}
@@ -55,6 +55,8 @@ class Trial:
     def may_stay(self, client: Client) -> bool:
         """An instance that has been ready on its node and keeps data there is not replaced. A floating IP and a group
         have a second instance that can serve, and a replicated service must keep its other replica."""
+        if (self.cell.name, client.workload.name) in UNPROBED:
+            return True
         if not (self.bed.keeps_data or self.cell.part == "volume"):
             return False
         if not any(SICK in sample.nodes for sample in list(client.samples)):

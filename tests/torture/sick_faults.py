@@ -19,6 +19,8 @@ MODES = ("fails", "hangs", "slow", "flaps")
 NEED_A_RESTART = ("data_dir", "artifact", "link")
 # The node's own probes pass, so only a client can see these faults. They do not fail the run.
 CLIENT_ONLY = {"port-hangs": "a firewall drops the ports for other hosts"}
+# The node cannot run the workload's only check, so only a client can see the fault. It must page.
+UNPROBED = {("pids-hangs", "group-runs")}
 FLAP = (20.0, 5.0)  # seconds with the fault, and without it
 STARVE = (5.0, 0.25)  # the same for pids and memory that are slow to get
 PORTS = f"{WORKLOADS[0].port}-{WORKLOADS[-1].port}"

@@ -255,11 +255,15 @@ void AsioContainers::await_end(Copy& copy) {
   const Result<int> pidfd = workloads::open_pidfd(copy.process.pid, copy.process.start_time);
   if (pidfd) {
     copy.end.emplace(io_, *pidfd);
-    copy.end->async_wait(
-        asio::posix::stream_descriptor::wait_read,
-        [go_on = still(copy, [this](Copy& same) { on_end(same); })](const asio::error_code& error) {
-          if (!error) go_on();
-        });
+    // Asio can end a wait with an event of a descriptor that was closed just before.
+    const auto look = [this](Copy& same) {
+      const bool is_over = workloads::has_ended(same.process.pid, same.process.start_time);
+      is_over ? on_end(same) : await_end(same);
+    };
+    copy.end->async_wait(asio::posix::stream_descriptor::wait_read,
+                         [go_on = still(copy, look)](const asio::error_code& error) {
+                           if (!error) go_on();
+                         });
     return;
   }
   // It is gone, or no descriptor can be had: then it is looked at again and again.

@@ -301,7 +301,10 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     copy->second.leader->async_wait(
         asio::posix::stream_descriptor::wait_read,
         [self = shared_from_this(), process](const asio::error_code& error) {
-          if (!error && !self->stopped_) self->on_leader_end(process);
+          if (error || self->stopped_) return;
+          // Asio can end a wait with an event of a descriptor that was closed just before.
+          const bool ended = workloads::has_ended(process.pid, process.start_time);
+          ended ? self->on_leader_end(process) : self->await_leader(process);
         });
   }
 

@@ -7,13 +7,17 @@
 #include <variant>
 
 #include <asio/buffer.hpp>
+#include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
+#include <asio/posix/stream_descriptor.hpp>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include "agent/net/asio_rpc.h"
 #include "agent/runtime/workloads/asio_processes.h"
 #include "base/wire/protobuf_codec.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 namespace {
@@ -31,6 +35,43 @@ TEST(AsioProcesses, TellsOfAProcessThatIsGoneOnlyAfterTheCall) {
   while (told == 0 && io.run_one_for(5s) > 0) {
   }
   EXPECT_EQ(told, 1U);
+}
+
+// Both pipes are ready in one round of the loop. The handler that runs first closes the other pipe,
+// whose event is still queued when the process's descriptor takes its place.
+TEST(AsioProcesses, AnEventOfAClosedDescriptorEndsNoProcess) {
+  asio::io_context io;
+  std::size_t ended = 0;
+  AsioProcesses processes(io, Surroundings{}, [&](const Event& event) {
+    ended += holds_alternative<ProcessExited>(event) ? 1 : 0;
+  });
+  workloads::ProcessStart start;
+  start.command = {"sleep", "60"};
+  start.output_path = "/dev/null";
+  start.as_root = true;
+  const Result<workloads::Process> child = workloads::start_process(start);
+  ASSERT_TRUE(child.has_value()) << child.error().text;
+  std::array<std::optional<asio::posix::stream_descriptor>, 2> pipes;
+  for (std::size_t own = 0; own < pipes.size(); ++own) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(::pipe(ends.data()), 0);
+    ::close(ends[1]);
+    pipes[own]
+        .emplace(io, ends[0])
+        .async_wait(asio::posix::stream_descriptor::wait_read,
+                    [&, own](const asio::error_code& error) {
+                      if (error) return;
+                      pipes[1 - own].reset();
+                      processes.watch({7, child->pid, child->start_time, {}});
+                    });
+  }
+  const auto work = asio::make_work_guard(io);
+  io.run_for(500ms);
+  EXPECT_EQ(ended, 0U);
+  processes.signal({7, child->pid, child->start_time, Signal::Kill, {}});
+  while (ended == 0 && io.run_one_for(5s) > 0) {
+  }
+  EXPECT_EQ(ended, 1U);
 }
 
 TEST(AsioRpc, ClosesAStreamWhosePeerDoesNotReadOnlyAfterTheCall) {

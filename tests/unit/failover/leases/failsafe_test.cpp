@@ -184,6 +184,19 @@ TEST_F(FailsafeGateTest, WithoutProofOnlyAPlainReplicaMayTry) {
   EXPECT_FALSE(check(2).unproven);
 }
 
+TEST_F(FailsafeGateTest, APlainReplicaDoesNotWaitForEverForANodeThatConfirmsNothing) {
+  ASSERT_TRUE(put(NodeFailed{"n1", "silent"}));
+  EXPECT_FALSE(lets_in(3));
+  now += 10s;
+  state.workloads["lb"].spec.group.reset();
+  EXPECT_FALSE(lets_in(3));
+  now += 100ms;
+  EXPECT_TRUE(check(3).unproven);
+  EXPECT_TRUE(lets_in(3));
+  state.workloads["lb"].spec.group.emplace();
+  EXPECT_FALSE(lets_in(3));
+}
+
 TEST_F(FailsafeGateTest, AfterARestoreAPromiseToAnUnknownInstanceIsHonoured) {
   state.placements[1].status.newest_peer = 0;
   EXPECT_TRUE(lets_in(2, true));

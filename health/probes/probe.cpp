@@ -21,6 +21,7 @@ constexpr Duration kKnownWithin = std::chrono::seconds(1);  // whether what ran 
 
 // Extra checks add an eighth to the time that a start takes, within these bounds.
 constexpr Duration kExtraGapMin = std::chrono::milliseconds(50);
+constexpr Duration kExtraGapMinIfBusy = std::chrono::milliseconds(250);
 constexpr Duration kExtraGapMax = std::chrono::seconds(1);
 constexpr Duration kExtraChecksFor = std::chrono::minutes(5);
 
@@ -111,8 +112,8 @@ void Probe::on_result(std::uint64_t id, CheckResult result, Instant now, bool ex
 // A busy machine gets fewer of them.
 void Probe::plan_extra(bool excused, Instant now) {
   if (has_passed_ || quick_since_ == kNever || now - quick_since_ > kExtraChecksFor) return;
-  extra_at_ = now + (excused ? kExtraGapMax
-                             : std::clamp((now - quick_since_) / 8, kExtraGapMin, kExtraGapMax));
+  const Duration least = excused ? kExtraGapMinIfBusy : kExtraGapMin;
+  extra_at_ = now + std::clamp((now - quick_since_) / 8, least, kExtraGapMax);
 }
 
 bool Probe::hold(CheckResult result, bool excused, Instant now) {

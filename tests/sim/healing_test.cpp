@@ -36,7 +36,9 @@ struct Heals : testing::Test {
   void form(const std::vector<WorkloadSpec>& specs, Duration start_takes = 1s) {
     unready.clear();
     crashing.clear();
-    world = std::make_unique<World>(WorldOptions{.nodes = 7}, 1);
+    WorldOptions options;
+    options.nodes = 7;
+    world = std::make_unique<World>(options, 1);
     for (const NodeName& name : world->names()) {
       NodeInfo& info = world->configure(name).info;
       info.takes_workloads = !info.master;

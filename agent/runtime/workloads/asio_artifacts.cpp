@@ -21,7 +21,8 @@ std::string source_of(const Artifacts& artifacts) {
   for (const Artifact& one : artifacts) {
     source += "\n" + one.url;
     for (const auto* headers : {&one.headers, &one.secret_headers}) {
-      for (const auto& [name, value] : *headers) source += "\n" + name + ":" + value;
+      for (const auto& [name, value] : *headers)
+        source.append("\n").append(name).append(":").append(value);
     }
   }
   return source;

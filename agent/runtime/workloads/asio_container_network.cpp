@@ -63,8 +63,8 @@ void AsioContainerNetwork::with_network(std::function<void()> then) {
 
 void AsioContainerNetwork::prepare(bool names,
                                    std::function<void(const workloads::ContainerHost&)> then) {
-  static const bool kHasCgroupV2 = ::access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
-  if (!names) return then({kHasCgroupV2});
+  static const bool has_cgroup_v2 = ::access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
+  if (!names) return then({has_cgroup_v2});
   with_network([this, then = std::move(then)] {
     const Status serving = serves_names_ ? Status()
                            : network_    ? serve_names_(network_->gateway, network_->subnet)
@@ -72,7 +72,7 @@ void AsioContainerNetwork::prepare(bool names,
     serves_names_ = serving.has_value();
     if (!serving) {
       say(Level::Warning, "containers cannot resolve service names: " + serving.error().text);
-      return then({kHasCgroupV2});
+      return then({has_cgroup_v2});
     }
     // The agent refuses other names, and resolvers then ask the next server.
     asio::post(thread_, [this, then, gateway = network_->gateway.text()] {
@@ -82,7 +82,7 @@ void AsioContainerNetwork::prepare(bool names,
         servers =
             workloads::outside_name_servers(text_in("/run/systemd/resolve/resolv.conf", kBytesMax));
       servers.insert(servers.begin(), gateway);
-      asio::post(io_, [then, servers] { then({kHasCgroupV2, servers}); });
+      asio::post(io_, [then, servers] { then({has_cgroup_v2, servers}); });
     });
   });
 }
@@ -91,7 +91,7 @@ void AsioContainerNetwork::look(std::map<InstanceId, Address> ports, Instant now
                                 std::function<void(const Findings&)> then) {
   if (ports.empty()) return then({});
   if (std::exchange(is_looking_, true)) return;
-  with_network([=, this] {
+  with_network([this, now, ports = std::move(ports), then = std::move(then)] {
     is_looking_ = network_.has_value();
     if (!network_) return;
     asio::post(thread_, [=, this, network = *network_] {

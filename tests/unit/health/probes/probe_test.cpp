@@ -85,6 +85,14 @@ TEST_F(ProbeTest, ChecksComeQuicklyUntilTheFirstSuccess) {
   EXPECT_GE(probe->deadline() - now, seconds(9));
 }
 
+TEST_F(ProbeTest, ABusyMachineStillNoticesAStartSoon) {
+  make(ProbeRole::Readiness);
+  const Instant began = now;
+  while (probe->deadline() <= began + seconds(1))
+    probe->on_result(advance().value().id, CheckResult::Failed, now, true);
+  EXPECT_EQ(probe->deadline() - began, milliseconds(1250));
+}
+
 TEST_F(ProbeTest, ReadinessIsFailureAndLivenessSuccessUntilAResultSaysOtherwise) {
   make(ProbeRole::Readiness);
   EXPECT_FALSE(probe->passing());

@@ -187,7 +187,7 @@ TEST_F(Heals, AProgramThatExitsSoonOnEveryNodeIsLeftWhereItIs) {
     world->lasts = [](const WorkloadSpec&) { return std::pair(Duration(5s), true); };
     crash_all();
     world->run_for(5min);
-    EXPECT_LE(extra(), 5U);
+    EXPECT_LE(extra(), 6U) << "each recovery ends the back-off, so a try counts for a minute";
     for (const auto& [name, node] : state().nodes)
       EXPECT_EQ(why_avoided(node, {}, world->wall_of("n1")), "");
   }

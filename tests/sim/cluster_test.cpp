@@ -153,11 +153,12 @@ TEST_F(Cluster, KeepsTheWantedNumberWhenALostNodeComesBackAlive) {
 TEST_F(Cluster, RestartsACopyThatDies) {
   form(5);
   apply(2);
+  world->run_for(15s);  // one that has never run well gets a second instance instead
   const auto placement = world->state()->placements.begin()->second;
   world->kill_process(placement.node, placement.status.pid);
-  ASSERT_TRUE(world->run_until([&] { return ready() == 1; }, 2s));
-  ASSERT_TRUE(world->run_until([&] { return ready() == 2; }, 15s));
-  EXPECT_EQ(world->state()->placements.begin()->second.status.restarts, 1U);
+  const auto restarts = [&] { return world->state()->placements.begin()->second.status.restarts; };
+  ASSERT_TRUE(world->run_until([&] { return restarts() == 1 && ready() == 2; }, 2s));
+  EXPECT_EQ(world->state()->placements.begin()->first, placement.instance);
   expect_calm();
 }
 

@@ -47,7 +47,7 @@ TEST(AsioProcesses, AnEventOfAClosedDescriptorEndsNoProcess) {
   });
   workloads::ProcessStart start;
   start.command = {"sleep", "60"};
-  start.output_path = "/dev/null";
+  start.output = STDERR_FILENO;
   start.as_root = true;
   const Result<workloads::Process> child = workloads::start_process(start);
   ASSERT_TRUE(child.has_value()) << child.error().text;

@@ -124,7 +124,14 @@ bool RolloutJudge::blame(const WorkloadRecord& record, const Placement& copy, st
                         !stays_with_its_data(record, copy) && !took_change_in_place(record, copy) &&
                         copy.proof == Proof::None &&
                         draft_.circumstances().version >= kHealingSince;
-  if (!was_tried && may_move && record.roll.like == 0 && has_another_node(record, copy.node))
+  // Without a free node a try costs a healthy instance, and too many may be missing already.
+  const Copies& copies = draft_.copies_of(record);
+  const bool is_short =
+      Copies::ready(copies.old) + Copies::ready(copies.current) + 1 < record.replicas();
+  const bool can_try =
+      has_another_node(record, copy.node) &&
+      (!is_short || !draft_.occupancy().choose(record.spec, {}, copy.node).node.empty());
+  if (!was_tried && may_move && record.roll.like == 0 && can_try)
     return refuse(record, copy.node, std::move(why));
   return step(record, RollStep::Fail, std::move(why));
 }

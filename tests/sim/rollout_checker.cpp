@@ -151,8 +151,12 @@ void RolloutChecker::check_placed(const ClusterState& state, const WorkloadRecor
   bool placed_bad = false;
   for (const auto& [id, copy] : state.placements) {
     if (copy.workload != record.spec.name || copy.lost) continue;
-    if (copy.is_second)
-      continue;  // it stands for one that is not ready, and only one of them stays
+    // A second instance stands for one that is not ready, and only one of them stays.
+    const auto replaced = state.placements.find(copy.replaces);
+    const bool ends_beside_it = copy.wanted == Wanted::Stop && replaced != state.placements.end() &&
+                                !replaced->second.lost &&
+                                replaced->second.revision == copy.revision;
+    if (copy.is_second || ends_beside_it) continue;
     const bool is_bad =
         copy.revision == record.revision && (nature == "crashes" || nature == "refused");
     ++all;

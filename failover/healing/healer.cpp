@@ -157,9 +157,7 @@ bool Healer::is_candidate(const Placement& copy) {
   if (copy.status.phase == Phase::Ready || !stays(copy) || cannot_start(copy.status)) return false;
   if (revision_for(copy) == 0) return false;
   if (record_.spec.restart.attempts != 0 && going_nowhere(copy)) return false;  // that decides
-  const auto& seconds = draft_.nodes().seconds;
-  if (seconds.contains(copy.instance) ||
-      std::ranges::any_of(seconds, [&](const auto& one) { return one.second == copy.instance; }))
+  if (draft_.nodes().seconds.contains(copy.instance) || draft_.nodes().has_second(copy))
     return false;
   if (history(revision_for(copy)).proven) return true;
   if (took_change_in_place(record_, copy)) return false;

@@ -58,21 +58,21 @@ FailsafeGate::Verdict FailsafeGate::check(const ClusterState& state, const Place
   for (const Placement* holder : all) {
     if (holder->instance == successor.instance || !may_stay_active(state, *holder)) continue;
     const Kind fence = fence_of(state, *holder, successor, all).kind;
-    const auto has_waited = [&](std::uint64_t key, int times) {
-      return now >= withheld_.try_emplace(key, now).first->second +
+    const auto has_waited = [&](SinceByToken& since, int times) {
+      return now >= since.try_emplace(holder->token, now).first->second +
                         times * LeaseTimes{holder->lease}.wait();
     };
     // A node that never confirms what it is told is as good as out of reach.
     const bool is_unfenced =
         fence == Kind::None || (fence == Kind::Reachable && is_out_of_reach(state, *holder) &&
-                                has_waited(~holder->token, kWaitsForConfirmation));
+                                has_waited(unconfirmed_, kWaitsForConfirmation));
     if (is_unfenced && only_shares_address(spec) && !ask.promised) {
       verdict.unproven = true;
       continue;
     }
     if (fence == Kind::None) return {unfenced_text(*holder)};
     const bool has_ended =
-        fence == Kind::Successor || (fence == Kind::Withheld && has_waited(holder->token, 1));
+        fence == Kind::Successor || (fence == Kind::Withheld && has_waited(withheld_, 1));
     if (ask.promised || !has_ended) return {instance_text(*holder) + " may still be active"};
   }
   return verdict;

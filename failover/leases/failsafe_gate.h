@@ -30,8 +30,9 @@ class FailsafeGate {
   [[nodiscard]] bool is_address_in_doubt(const ClusterState& state, const Placement& successor,
                                          const WorkloadSpec& spec) const;
 
-  // By the fencing token of a holder: since when one of its promises is known to be withheld.
-  std::map<std::uint64_t, Instant> withheld_;
+  using SinceByToken = std::map<std::uint64_t, Instant>;  // the fencing token of a holder
+  SinceByToken withheld_;     // one of its promises is known to be withheld
+  SinceByToken unconfirmed_;  // its node has not confirmed that it is to stop
   std::map<std::string, std::set<InstanceId>> holders_;  // by each of Promisers::addresses
 };
 

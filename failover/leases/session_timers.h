@@ -20,8 +20,9 @@
 namespace muster::failover {
 
 // muster finds a failed node within a second, and Consul's clients expect to survive several.
-// `consul lock` gives up about 11 s after a cut, and then allows its program 5 s to end.
-inline constexpr Duration kFailedNodeGrace = std::chrono::seconds(16);
+// `consul lock` gives up about 11 s after a cut, and then allows its program 5 s to end. This
+// counts from the verdict, which comes about a second after the cut.
+inline constexpr Duration kFailedNodeGrace = std::chrono::seconds(15);
 
 class SessionTimers {
  public:

@@ -15,6 +15,11 @@ bool going_nowhere(const Placement& copy) {
          (done(copy) && copy.status.failed);
 }
 
+bool Unusual::has_second(const Placement& first) const {
+  return std::ranges::any_of(seconds,
+                             [&](const auto& one) { return one.second == first.instance; });
+}
+
 std::uint32_t Copies::ready(const Placements& copies) {
   return static_cast<std::uint32_t>(
       std::count_if(copies.begin(), copies.end(),

@@ -36,6 +36,7 @@ struct Unusual {
     return (vacated.contains(copy.node) && !(copy.is_second && copy.node == copy.drained_from)) ||
            ousted.contains(copy.instance);
   }
+  [[nodiscard]] bool has_second(const Placement& first) const;
   // An instance that cannot renew its lease is as good as lost.
   [[nodiscard]] bool has_lost(const Placement& copy) const {
     return copy.lost || (copy.leased() && cut_off.contains(copy.node));

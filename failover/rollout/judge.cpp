@@ -29,11 +29,6 @@ std::string last_end(const ClusterState& state, const Placement& copy) {
   return "";
 }
 
-bool has_second(const PlanDraft& draft, const Placement& first) {
-  return std::ranges::any_of(draft.nodes().seconds,
-                             [&](const auto& one) { return one.second == first.instance; });
-}
-
 std::string pause_text(const WorkloadRecord& record) {
   const Roll& roll = record.roll;
   return "its rollout is paused" + (roll.pause == Pause::Asked ? "" : " (" + roll.why + ")") +
@@ -182,7 +177,7 @@ bool RolloutJudge::judge_copies(const WorkloadRecord& record, const Placements& 
         copy->setbacks() - std::min(copy->setbacks(), copy->restarts_before);
     const bool over = done(*copy) && status.failed && given_up(record, *copy) != GivenUp::There;
     if (over) return step(record, RollStep::Fail, how_it_is(*copy));
-    if (restarts >= kRestartsFatal && copy->node != passed && !has_second(draft_, *copy)) {
+    if (restarts >= kRestartsFatal && copy->node != passed && !draft_.nodes().has_second(*copy)) {
       return blame(record, *copy,
                    instance_text(*copy) + " was restarted " + std::to_string(restarts) + " times" +
                        last_end(draft_.state(), *copy) + "; see `muster logs " +

@@ -128,7 +128,7 @@ class ConsulKeys(unittest.TestCase):
         killed, _ = self.cluster.kill_node("n4")
         self.assertEqual(ended.result(), [])
         self.wait(lambda: master.put(f"lock?acquire={second}"), "the lock")
-        self.assertGreater(time.monotonic() - killed, 16 + 2)  # a failed node has 16 s to come back
+        self.assertGreater(time.monotonic() - killed, 15 + 2)  # a failed node has 15 s to come back
         self.assertEqual((master.get("lock")["Session"], master.get("lock")["LockIndex"]), (second, 2))
         self.cluster.wait_event("session-expired", since, f"session/{first}", "serfHealth")
         self.assertEqual(master.ask("PUT", f"session/renew/{first}").status, 404)

@@ -151,7 +151,8 @@ class Rollouts(Rolling, ClassCase):
 
     def test_at_its_deadline_it_pauses_with_an_alert_if_it_says_so(self):
         self.place(self.spec(1, name="slow"))
-        stuck = self.spec(2, name="slow", update={"deadline": "1s", "onFailure": "pause"}, **NEVER_READY)
+        stuck = self.spec(2, name="slow", update={"deadline": "1s", "onFailure": "pause"},
+                          restart={"elsewhere": False}, **NEVER_READY)
         self.assertRegex(self.apply(stuck, "--wait", status=1), "paused: no more instances became healthy within 1s")
         self.assertIn("within 1s", json.dumps(self.wait_alert("RolloutFailed", "slow")))
         self.wait_metric("muster_rollout_state", "slow", lambda value: value == STATES.index("failed"))

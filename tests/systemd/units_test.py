@@ -131,7 +131,8 @@ class Units(bed.Bed):
             self.assertEqual(shown, {"MainPID": str(copy["pid"])})
 
     def test_a_command_runs_as_a_service_with_its_limits(self):
-        self.apply((EXAMPLES / "service.yaml").read_text(), "--wait", "--timeout", "20s")
+        # A crash soon after the start would otherwise be healed on another node.
+        self.apply((EXAMPLES / "service.yaml").read_text() + "constraints: [node == n2]\n", "--wait", "--timeout", "20s")
         copy, = self.copies_of("beacon")
         unit = f"muster-bed-beacon-{copy['instance']}"
         wanted = {"MainPID": str(copy["pid"]), "MemoryMax": str(64 << 20), "TasksMax": "16",
@@ -227,7 +228,7 @@ class Units(bed.Bed):
             self.assertFalse([text for text in self.phases(name)[len(events):] if "ready" not in text], name)
         plain, = before[1]
         self.kill("n2", plain["pid"])
-        self.wait_for("its end to be seen", lambda: self.copies_of("plain", "backoff"))
+        self.wait_for("its restart", lambda: [one for one in self.copies_of("plain") if one["restarts"] == 1])
 
     def test_a_unit_that_ends_for_good_is_done(self):
         self.unit("once", "once.service")

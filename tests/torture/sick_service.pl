@@ -59,7 +59,7 @@ sub fork_or_die {
   }
 }
 
-sub demote { unlink($role) or $!{ENOENT} or die "$role: $!\n" }
+sub demote { !-e $role or unlink($role) or $!{ENOENT} or die "$role: $!\n" }
 
 sub serve {
   my ($start, $parent) = (time . ".$$", $$);

@@ -104,5 +104,6 @@ class PodmanBed(SystemdBed):
             self.cluster.shell(name, f"podman import {archive} {IMAGE}")
 
     def driver_keys(self, workload: Workload) -> dict[str, Any]:
+        writes = self.part == "volume" or workload.kind == "group"  # a writable volume counts as data
         return {"driver": "podman", "image": IMAGE, "command": [PROGRAM, *self.arguments("serve", workload)],
-                "volumes": [f"{self.shared}:{self.shared}"]}
+                "volumes": [f"{self.shared}:{self.shared}{'' if writes else ':ro'}"]}

@@ -41,24 +41,26 @@ struct AsioLaunches::Shared {
   explicit Shared(const Surroundings& around)
       : launcher(around.launcher), outputs("/proc/self/exe", around.outputs) {}
 
-  Result<Launched> launch(workloads::Launch launch);
+  Result<Launched> launch(workloads::Launch launch, std::uint64_t number);
   std::unique_lock<std::timed_mutex> lock_outputs() {
     return {outputs_mutex, std::chrono::system_clock::now() + kLaunchMax};
   }
 
   const std::shared_ptr<workloads::Launcher> launcher;
   std::timed_mutex outputs_mutex;
-  workloads::PosixOutputs outputs;  // with that mutex, as the next
+  workloads::PosixOutputs outputs;  // with that mutex, as the next two
   bool said_no_pipes = false;
+  std::uint64_t last_begun = 0;  // the highest number of a start
 };
 
-Result<Launched> AsioLaunches::Shared::launch(workloads::Launch launch) {
+Result<Launched> AsioLaunches::Shared::launch(workloads::Launch launch, std::uint64_t number) {
   workloads::ProcessStart& start = launch.start;
   const bool has_lease = start.not_after != Duration{0};
   if (!has_lease)
     start.not_after = (control_now() + kLaunchMax - workloads::kExecMayTake).time_since_epoch();
   auto lock = lock_outputs();
   if (!lock) return start_hangs();
+  last_begun = std::max(last_begun, number);
   const Result<Descriptor> output = outputs.open(start.instance, launch.workload);
   if (output) start.output = output->get();
   if (!output && !std::exchange(said_no_pipes, true)) {
@@ -93,10 +95,10 @@ void AsioLaunches::launch(workloads::Launch launch, Done done) {
   starts_[instance] = {std::move(done), began};
   // With a lease, "not started" must be certain. That lease runs out instead.
   if (launch.start.not_after == Duration{0}) await(instance, began);
-  lane_.run([this, shared = shared_, open = open_, began, instance,
+  lane_.run([this, shared = shared_, open = open_, began, instance, number = ++last_start_,
              launch = std::move(launch)]() mutable -> PosixLane::Finish {
     *began = control_now();
-    return [this, open, instance, launched = shared->launch(std::move(launch))] {
+    return [this, open, instance, launched = shared->launch(std::move(launch), number)] {
       asio::post(io_, [this, open, instance, launched] {
         if (*open) on_launched(instance, launched);
       });
@@ -132,10 +134,17 @@ std::vector<InstanceId> AsioLaunches::under_way() const {
   return instances;
 }
 
-void AsioLaunches::with_outputs(std::function<PosixLane::Finish(workloads::PosixOutputs*)> work) {
+void AsioLaunches::with_outputs(OutputsWork work) {
   lane_.run([shared = shared_, work = std::move(work)] {
     const auto lock = shared->lock_outputs();
     return work(lock ? &shared->outputs : nullptr);
+  });
+}
+
+void AsioLaunches::clean_up(OutputsWork work) {
+  with_outputs([shared = shared_, known = last_start_,
+                work = std::move(work)](workloads::PosixOutputs* outputs) {
+    return work(outputs != nullptr && shared->last_begun <= known ? outputs : nullptr);
   });
 }
 

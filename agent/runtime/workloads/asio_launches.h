@@ -34,7 +34,10 @@ class AsioLaunches {
   // Both in order with the starts, as PosixLane::run(). Where the output files hang, `work` is
   // called with null.
   void run(PosixLane::Work work) { lane_.run(std::move(work)); }
-  void with_outputs(std::function<PosixLane::Finish(workloads::PosixOutputs*)> work);
+  using OutputsWork = std::function<PosixLane::Finish(workloads::PosixOutputs*)>;
+  void with_outputs(OutputsWork work);
+  // For work that removes what no known instance uses: also null if a later start has overtaken it.
+  void clean_up(OutputsWork work);
 
  private:
   struct Shared;
@@ -49,6 +52,7 @@ class AsioLaunches {
   std::shared_ptr<Shared> shared_;  // with the work
   std::shared_ptr<bool> open_ = std::make_shared<bool>(true);
   std::map<InstanceId, Start> starts_;
+  std::uint64_t last_start_ = 0;  // starts are numbered
   PosixLane lane_;
 };
 

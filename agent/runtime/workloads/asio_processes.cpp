@@ -213,8 +213,8 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     const bool sweeps = std::exchange(looked_after_, running) != running || now >= sweep_at_;
     if (sweeps) sweep_at_ = now + kSweepEvery;
     for (const InstanceId instance : launches_.under_way()) running.push_back(instance);
-    launches_.with_outputs([this, around = around_, running = std::move(running),
-                            sweeps](workloads::PosixOutputs* outputs) {
+    launches_.clean_up([this, around = around_, running = std::move(running),
+                        sweeps](workloads::PosixOutputs* outputs) {
       if (outputs != nullptr) {
         if (sweeps) remove_empty_groups(around, running);
         outputs->attend(running);

@@ -17,6 +17,7 @@ constexpr Duration kRefreshAfter = std::chrono::seconds(5);  // of latency and m
 constexpr Duration kGatherNews = milliseconds(20);
 constexpr Duration kLostAfter = std::chrono::seconds(2);  // the timeout
 constexpr std::uint32_t kOverlappingRunsMax = 8;
+constexpr std::size_t kUnspreadChecksMax = 16;
 // A check may have been deleted, or the node cordoned, while the agent was away.
 constexpr Duration kAwaitCoordinator = std::chrono::seconds(3);
 constexpr Duration kAwaitOrders = std::chrono::minutes(1);  // a new coordinator sends them in steps
@@ -29,6 +30,13 @@ std::size_t rank_of(CheckState state) { return static_cast<std::size_t>(state); 
 // A timeout that is longer than the period must not slow a network check down.
 std::uint32_t runs_at_once(const ProbeSpec& probe) {
   return is_local(probe.kind) ? 1 : kOverlappingRunsMax;
+}
+
+// Fractions of the golden ratio fill a period evenly, however many checks there are.
+Duration place_in_period(std::size_t number, Duration period) {
+  return number <= kUnspreadChecksMax
+             ? Duration{0}
+             : period / 1000 * static_cast<Duration::rep>(number * 618 % 1000);
 }
 
 bool is_ttl(const CheckSpec& spec) { return spec.probe.kind == ProbeKind::Heartbeat; }
@@ -117,6 +125,7 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
   if (check.order) agenda_.erase({check.due, order.spec.name});
   Check fresh{.order = std::make_shared<const CheckOrder>(order),
               .first_run = last_run_ + 1,
+              .is_queued = check.is_queued,
               .unreported = check.unreported,
               .report = {.name = {}, .stamp = order.stamp}};
   check = std::move(fresh);
@@ -125,6 +134,8 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
   keep_soon(now);
   last_runs_.erase(order.spec.name);
   if (is_ttl(order.spec)) return schedule(check, now + probe.period);
+  // Programs run for seconds, so the gap between first runs does not keep them apart.
+  if (probe.kind == ProbeKind::Exec) check.advance = place_in_period(checks_.size(), probe.period);
   next_first_run_ = std::max(next_first_run_ + kBetweenFirstRuns, now);
   schedule(check, now + probe.initial_delay + (next_first_run_ - now) % probe.period);
 }
@@ -156,7 +167,8 @@ void CheckRunner::tick(Instant now) {
     agenda_.erase(agenda_.begin());
     const ProbeSpec& probe = check.order->spec.probe;
     // It keeps its place in the period, however late this is.
-    schedule(check, now + probe.period - (now - check.due) % probe.period);
+    const Duration late = now - check.due + std::exchange(check.advance, Duration{0});
+    schedule(check, now + probe.period - late % probe.period);
     if (is_ttl(check.order->spec)) {
       ++changes_;
       count(check, failed("TTL expired"), now);
@@ -174,13 +186,33 @@ void CheckRunner::tick(Instant now) {
 }
 
 void CheckRunner::start(Check& check, Instant now) {
+  check.is_late = false;
+  if (check.order->spec.probe.kind == ProbeKind::Exec) {
+    if (program_runs_.size() >= kProgramsAtOnce) {
+      if (!std::exchange(check.is_queued, true)) queued_.push_back(check.order->spec.name);
+      return;
+    }
+    program_runs_.insert(last_run_ + 1);
+  }
   ++check.running;
   check.started_at = now;
-  check.is_late = false;
   effects_.emplace_back(RunProbe{check.order, ++last_run_});
 }
 
+void CheckRunner::start_queued(Instant now) {
+  while (!queued_.empty() && program_runs_.size() < kProgramsAtOnce) {
+    const auto found = checks_.find(queued_.front());
+    queued_.pop_front();
+    if (found == checks_.end() || !std::exchange(found->second.is_queued, false)) continue;
+    const CheckSpec& spec = found->second.order->spec;
+    if (spec.probe.kind == ProbeKind::Exec && why_check_forbidden(spec, rights_).empty())
+      start(found->second, now);
+  }
+}
+
 void CheckRunner::on(const ProbeEnded& event, Instant now) {
+  program_runs_.erase(event.run);
+  start_queued(now);
   const auto found = checks_.find(event.check);
   if (found == checks_.end() || event.run < found->second.first_run) return;
   Check& check = found->second;

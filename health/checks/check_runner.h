@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -71,6 +72,8 @@ using LastRuns = CowMap<std::string, LastRun>;  // by check
 
 class CheckRunner {
  public:
+  static constexpr std::size_t kProgramsAtOnce = 256;  // further ones wait for their turn
+
   // Pre: `wall` outlives it.
   explicit CheckRunner(const WallAnchor& wall) : wall_(wall) {}
 
@@ -103,6 +106,8 @@ class CheckRunner {
     std::uint32_t running = 0;
     Instant started_at{};     // of the newest run
     bool is_late = false;     // a run was due while too many were running
+    bool is_queued = false;   // it is in queued_
+    Duration advance{};       // its second run comes so much early, to find its place in the period
     bool unreported = false;  // it is in unreported_
     // By CheckState: how many results in a row were that bad or worse.
     std::array<int, 4> bad_in_row{};
@@ -118,6 +123,7 @@ class CheckRunner {
   void follow_restored(Instant now);
   void schedule(Check& check, Instant due);
   void start(Check& check, Instant now);
+  void start_queued(Instant now);
   void count(Check& check, ProbeResult result, Instant now);
   [[nodiscard]] static bool advance_state(Check& check, CheckState seen);  // true: it has changed
   void act(Check& check, Instant now);
@@ -131,6 +137,8 @@ class CheckRunner {
   std::set<std::pair<Instant, std::string_view>> agenda_;  // the names lie in the orders
   Instant next_first_run_{};
   std::uint64_t last_run_ = 0;
+  std::set<std::uint64_t> program_runs_;  // that have not ended
+  std::deque<std::string> queued_;        // checks whose programs wait
   std::vector<std::string> unreported_;
   Instant report_at_ = kNever;
   LastRuns last_runs_;

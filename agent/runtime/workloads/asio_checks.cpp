@@ -17,7 +17,8 @@ namespace {
 using health::ProbeResult;
 
 constexpr std::size_t kCheckProbesMax = 4096;  // at once
-constexpr std::size_t kPluginsMax = 256;
+// CheckRunner starts no more than half of them. The rest is for those that survive being killed.
+constexpr std::size_t kPluginsMax = 2 * health::CheckRunner::kProgramsAtOnce;
 constexpr Duration kActionTimeout = std::chrono::minutes(1);
 constexpr Duration kSaveTimeout = std::chrono::seconds(2);  // a disk that hangs stops no action
 

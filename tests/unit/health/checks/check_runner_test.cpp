@@ -66,6 +66,33 @@ TEST_F(CheckRunnerTest, RunsStoredChecksWhenNoCoordinatorAnswers) {
   EXPECT_EQ(probes[0].order->spec.name, "shop");
 }
 
+TEST_F(CheckRunnerTest, ProgramsQueueForTheirFirstRunAndAreSpreadAfterIt) {
+  spec.probe.kind = ProbeKind::Exec;
+  spec.probe.period = 100s;
+  for (int i = 0; i < 300; ++i) {
+    spec.name = "plugin-" + std::to_string(i);
+    order();
+  }
+  std::vector<RunProbe> probes = pass(1s);
+  EXPECT_EQ(probes.size(), CheckRunner::kProgramsAtOnce);
+  std::set<std::string> ran;
+  const auto end_all = [&] {
+    for (std::size_t i = 0; i < probes.size(); ++i) {
+      ran.insert(probes[i].order->spec.name);
+      runner.on(ProbeEnded{probes[i].order->spec.name, probes[i].run, {}}, now);
+      take(probes);
+    }
+  };
+  end_all();
+  EXPECT_EQ(ran.size(), 300U);
+  for (int tenth = 0; tenth < 20; ++tenth) {
+    probes = pass(10s);
+    EXPECT_LT(probes.size(), 50U);
+    EXPECT_GT(probes.size(), 20U);
+    end_all();
+  }
+}
+
 TEST_F(CheckRunnerTest, ForgetsStoredChecksThatTheCoordinatorDoesNotOrder) {
   runner.restore({{{spec, 1}}}, now);
   kept.put("stale", {});

@@ -1,7 +1,9 @@
 #include "discovery/traffic/posix_haproxy.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <filesystem>
 #include <sstream>
 #include <system_error>
 #include <thread>
@@ -108,8 +110,15 @@ Status PosixHaproxy::reload() {
 
 // An HAProxy that an older agent has started writes its access log into its other log.
 Status PosixHaproxy::rotate_access_log() {
-  return workloads::rotate_if_larger(directory_ + "/" + kAccessLog, kAccessLogBytesMax,
-                                     kAccessLogsKept)
+  const std::string path = directory_ + "/" + kAccessLog;
+  std::error_code missing;
+  const std::uint64_t size = std::filesystem::file_size(path, missing);
+  const std::uint64_t growth = missing ? 0 : size - std::min(size, access_log_bytes_);
+  // Before it is too large: by the next call it may have grown twice as much again.
+  const std::uint64_t limit =
+      kAccessLogBytesMax - std::min<std::uint64_t>(2 * growth, kAccessLogBytesMax * 3 / 4);
+  access_log_bytes_ = missing || size > limit ? 0 : size;
+  return workloads::rotate_if_larger(path, limit, kAccessLogsKept, kAccessLogBytesMax)
       .and_then([&] {
         return workloads::rotate_if_larger(directory_ + kRouterLog, kRouterLogBytesMax, 1);
       });

@@ -51,6 +51,7 @@ class PosixHaproxy {
   std::shared_ptr<workloads::Launcher> launcher_;
   std::optional<workloads::Process> master_;
   std::int64_t worker_ = 0;
+  std::uint64_t access_log_bytes_ = 0;  // after the last rotate_access_log()
 };
 
 }  // namespace muster::discovery

@@ -157,6 +157,19 @@ class Artifacts(OwnCase):
         self.assertIn("artifacts.max_bytes, 3MiB", self.muster("apply", "--wait", "-f", file, status=1))
         self.assertIn("3", self.cached())
 
+    def test_what_nobody_has_used_for_a_week_is_removed(self):
+        self.begin(1, 0)
+        for version in "123":
+            self.start(self.spec(self.publish(f"{version}.tgz", release(version))))
+            self.printed(f"version {version}")
+        self.wait(lambda: len(self.cluster.workload("app")["instances"]) == 1, "the older instances to be forgotten")
+        self.cluster.stop("n1")
+        for file in self.cluster.nodes["n1"].data.glob("artifacts/*/version"):
+            if file.read_text() != "2":
+                os.utime(file.parent, (1e9, 1e9))
+        self.cluster.start()
+        self.cluster.wait_for(lambda: self.cached() == ["2", "3"], "the unused old one to be removed", 20, 0.1)
+
     def test_a_download_is_shown_and_is_tried_again_after_a_failure_of_the_server(self):
         self.begin(1, 0)
         artifact, answers = self.publish("app.tgz", release("1")), threading.Event()

@@ -1,7 +1,9 @@
 #include "workloads/artifacts/posix_artifact_cache.h"
 
 #include <cerrno>
+#include <chrono>
 #include <system_error>
+#include <tuple>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -18,6 +20,16 @@ namespace fs = std::filesystem;
 
 // The agent's own state is on the same disk.
 constexpr std::uint64_t kFreeBytesKept = std::uint64_t{128} << 20;
+constexpr std::uint64_t kDiskPercentMax = 80;  // beyond it only artifacts in use are kept
+constexpr auto kUnusedKeptFor = std::chrono::hours(7 * 24);
+
+// As df counts it.
+bool would_crowd_disk(const std::string& directory, std::uint64_t bytes) {
+  std::error_code error;
+  const fs::space_info disk = fs::space(directory, error);
+  const std::uint64_t used = disk.capacity - disk.free;
+  return !error && used + bytes > (used + disk.available) / 100 * kDiskPercentMax;
+}
 
 std::uint64_t bytes_below(const fs::path& directory) {
   std::uint64_t bytes = kEntryBytes;
@@ -74,7 +86,7 @@ bool ArtifactCache::is_cached(const std::string& key) {
   return ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) == 0 || ::access(path.c_str(), F_OK) == 0;
 }
 
-bool ArtifactCache::remove_oldest(Need need) {
+bool ArtifactCache::remove_oldest(Need need, fs::file_time_type unused_since) {
   std::error_code error;
   std::unique_lock keeping(keep_mutex_);
   auto needed = in_use_;
@@ -86,7 +98,7 @@ bool ArtifactCache::remove_oldest(Need need) {
     one->second.used_at = fs::last_write_time(directory_ + "/" + one->first, error);
     if (oldest == entries_.end() || one->second.used_at < oldest->second.used_at) oldest = one;
   }
-  if (oldest == entries_.end()) return false;
+  if (oldest == entries_.end() || oldest->second.used_at > unused_since) return false;
   const std::string path = directory_ + "/" + oldest->first;
   fs::rename(path, path + ".old", error);  // never is a part of it under its name
   if (error && error != std::errc::no_such_file_or_directory) return false;
@@ -103,6 +115,23 @@ bool ArtifactCache::remove_oldest(Need need) {
   return true;
 }
 
+void ArtifactCache::relieve_disk(std::uint64_t coming_bytes) {
+  while (would_crowd_disk(directory_, coming_bytes) && remove_oldest(Need::Ahead)) {
+  }
+}
+
+void ArtifactCache::trim() {
+  const std::lock_guard lock(mutex_);
+  load();
+  std::unique_lock keeping(keep_mutex_);
+  const std::set<std::string> in_use = in_use_;
+  keeping.unlock();
+  for (const std::string& key : in_use) std::ignore = is_cached(key);  // notes the time
+  while (remove_oldest(Need::Ahead, fs::file_time_type::clock::now() - kUnusedKeptFor)) {
+  }
+  relieve_disk(0);
+}
+
 Status ArtifactCache::reserve(const std::string& key, std::uint64_t bytes, Need need) {
   if (cancelled_) return fail(Code::Exhausted, "the agent is stopping");
   const std::lock_guard lock(mutex_);
@@ -113,6 +142,7 @@ Status ArtifactCache::reserve(const std::string& key, std::uint64_t bytes, Need 
     if (!remove_oldest(need))
       return fail(Code::Exhausted, "it does not fit beside the artifacts in use into " + limit);
   }
+  relieve_disk(bytes);
   for (std::error_code error; fs::space(directory_, error).available < kFreeBytesKept + bytes;) {
     if (!remove_oldest(need)) return fail(Code::Exhausted, directory_ + " is nearly full");
   }

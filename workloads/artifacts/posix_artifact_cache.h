@@ -32,6 +32,10 @@ class ArtifactCache {
   [[nodiscard]] Status fetch(const Artifacts& artifacts, const DownloadSecrets& secrets, Need need,
                              const std::function<void()>& before_download);
 
+  // Removes what has not been used for a week, and unused artifacts while the disk is more than
+  // 80 % full.
+  void trim();
+
   // The next three do not wait for the disk.
   [[nodiscard]] std::string directory_of(const Artifacts& artifacts) const;
   // Keys that are never removed, and those that are not removed for Need::Ahead.
@@ -50,7 +54,10 @@ class ArtifactCache {
   [[nodiscard]] Status fill(const std::string& key, const std::string& draft_key,
                             const Artifacts& artifacts, const DownloadSecrets& secrets, Need need);
   [[nodiscard]] Status reserve(const std::string& key, std::uint64_t bytes, Need need);
-  [[nodiscard]] bool remove_oldest(Need need);  // with mutex_ held; false: all are needed
+  // These two with mutex_ held. False: all are needed, or were used since.
+  [[nodiscard]] bool remove_oldest(Need need, std::filesystem::file_time_type unused_since =
+                                                  std::filesystem::file_time_type::max());
+  void relieve_disk(std::uint64_t coming_bytes);
 
   const std::string directory_;
   const std::uint64_t bytes_max_;

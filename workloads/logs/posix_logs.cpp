@@ -1,7 +1,9 @@
 #include "workloads/logs/posix_logs.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <string_view>
 #include <system_error>
 #include <vector>
 
@@ -35,16 +37,27 @@ std::string rotated(const std::string& path, int age) {
   return age == 0 ? path : path + "." + std::to_string(age);
 }
 
-// Copies all that is in `from`, to the moment before it returns.
-Status copy(int from, const std::string& from_path, const std::string& to_path) {
+// To the first line that begins at `offset` or later.
+void seek_line(int file, std::uint64_t offset) {
+  std::vector<char> block(kBlockBytes);
+  const ssize_t got = ::pread(file, block.data(), block.size(), static_cast<off_t>(offset - 1));
+  const std::size_t end =
+      std::string_view(block.data(), got < 0 ? 0 : static_cast<std::size_t>(got)).find('\n');
+  ::lseek(file, static_cast<off_t>(offset + (end == std::string_view::npos ? 0 : end)), SEEK_SET);
+}
+
+// Copies all that is in `from`, to the moment before it returns, or `left` bytes of it.
+Status copy(int from, const std::string& from_path, const std::string& to_path,
+            std::uint64_t left) {
   const Descriptor to = open_file(to_path, O_WRONLY | O_CREAT | O_TRUNC);
   if (to.get() < 0) return file_error("make", to_path, errno);
   std::vector<char> block(kBlockBytes);
   while (true) {
-    const ssize_t got = ::read(from, block.data(), block.size());
+    const ssize_t got = ::read(from, block.data(), std::min<std::uint64_t>(block.size(), left));
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return file_error("read", from_path, errno);
     if (got == 0) return {};
+    left -= static_cast<std::uint64_t>(got);
     if (!write_all(to.get(), {block.data(), static_cast<std::size_t>(got)})) {
       return file_error("write", to_path, errno);
     }
@@ -53,7 +66,8 @@ Status copy(int from, const std::string& from_path, const std::string& to_path) 
 
 }  // namespace
 
-Status rotate_if_larger(const std::string& path, std::uint64_t max_bytes, int keep) {
+Status rotate_if_larger(const std::string& path, std::uint64_t max_bytes, int keep,
+                        std::uint64_t kept_bytes_max) {
   struct stat info {};
   const bool small =
       ::lstat(path.c_str(), &info) == 0
@@ -74,7 +88,9 @@ Status rotate_if_larger(const std::string& path, std::uint64_t max_bytes, int ke
   if (keep > 0) {
     const std::string fresh = path + ".new";
     ::unlink(rotated(path, keep).c_str());  // first: a full disk needs its space for the copy
-    if (Status copied = copy(file.get(), path, fresh); !copied) {
+    const auto size = static_cast<std::uint64_t>(info.st_size);
+    if (size > kept_bytes_max) seek_line(file.get(), size - kept_bytes_max);
+    if (Status copied = copy(file.get(), path, fresh, kept_bytes_max); !copied) {
       ::unlink(fresh.c_str());
       return copied;
     }

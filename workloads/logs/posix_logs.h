@@ -18,6 +18,8 @@ namespace muster::workloads {
 // Does nothing while the file is not larger than `max_bytes`, or not there. Keeps `keep` older
 // files; 0: what is cut off is gone. After an error (Exhausted: disk full; PermissionDenied) the
 // newest output is still all there, in a file that grows on. One caller a path at a time.
-[[nodiscard]] Status rotate_if_larger(const std::string& path, std::uint64_t max_bytes, int keep);
+// Of a file that has grown beyond `kept_bytes_max`, the newest lines are kept.
+[[nodiscard]] Status rotate_if_larger(const std::string& path, std::uint64_t max_bytes, int keep,
+                                      std::uint64_t kept_bytes_max = UINT64_MAX);
 
 }  // namespace muster::workloads

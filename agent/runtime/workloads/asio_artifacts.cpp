@@ -13,6 +13,7 @@ namespace {
 using Need = workloads::ArtifactCache::Need;
 
 constexpr Duration kPrefetchAgain = std::chrono::minutes(5);
+constexpr Duration kTrimEvery = std::chrono::seconds(30);
 constexpr Duration kPrefetchRetry = std::chrono::seconds(30);
 
 // Its key in the cache, and where it comes from: a corrected URL does not wait for the wrong one.
@@ -89,6 +90,17 @@ void AsioArtifacts::update_kept() {
   for (const auto& [source, fetch] : fetches_) in_use.insert(key_in(source));
   for (const auto& [source, due] : ahead_) ahead.insert(key_in(source));
   cache_.keep(std::move(in_use), std::move(ahead));
+}
+
+void AsioArtifacts::trim(Instant now) {
+  if (now < trim_at_) return;
+  trim_at_ = now + kTrimEvery;
+  update_kept();
+  const Status begun = workers_.run([this, next = trim_at_] {
+    cache_.trim();
+    asio::post(io_, [this, next] { trim_at_ = next; });
+  });
+  if (begun) trim_at_ = kNever;
 }
 
 void AsioArtifacts::prefetch(const std::vector<Prefetch>& wanted, const DownloadSecrets& secrets,

@@ -44,6 +44,8 @@ class AsioArtifacts {
   void release(InstanceId instance);
   // Downloads one of those that are missing. To be called every few seconds.
   void prefetch(const std::vector<Prefetch>& wanted, const DownloadSecrets& secrets, Instant now);
+  // Likewise, once all instances of this node are known: removes those that are not worth keeping.
+  void trim(Instant now);
 
  private:
   struct Fetch {
@@ -64,6 +66,7 @@ class AsioArtifacts {
   std::map<InstanceId, std::string> held_;
   std::map<std::string, Instant> ahead_;  // and when each is looked for next
   bool is_prefetching_ = false;
+  Instant trim_at_{};     // kNever while that is under way
   PosixWorkers workers_;  // end before what they use
 };
 

@@ -384,6 +384,7 @@ void AsioWorkloads::look_after(const View& view) {
   }
   processes_.look_after(running);
   artifacts_.prefetch(downloads_.prefetches, downloads_.secrets, control_now());
+  if (view.settled) artifacts_.trim(control_now());
   if (podman_.empty()) return;
   look_for_podman(view.self);
   if (without_podman_ == 0) containers_.look_after({running.begin(), running.end()}, view.settled);

@@ -132,7 +132,8 @@ class Units(bed.Bed):
 
     def test_a_command_runs_as_a_service_with_its_limits(self):
         # A crash soon after the start would otherwise be healed on another node.
-        self.apply((EXAMPLES / "service.yaml").read_text() + "constraints: [node == n2]\n", "--wait", "--timeout", "20s")
+        spec = (EXAMPLES / "service.yaml").read_text() + "constraints: [node == n2]\n"
+        self.apply(spec, "--wait", "--timeout", "20s")
         copy, = self.copies_of("beacon")
         unit = f"muster-bed-beacon-{copy['instance']}"
         wanted = {"MainPID": str(copy["pid"]), "MemoryMax": str(64 << 20), "TasksMax": "16",

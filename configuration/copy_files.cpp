@@ -103,8 +103,9 @@ std::vector<Composed> compose(const std::map<std::string, FileSpec>& files, cons
       one.bytes = fail(
           Code::NotFound,
           pin != nullptr && pin->version != 0
-              ? what +
-                    " has not come from the coordinator: `muster masters` says if that lacks a key"
+              ? what + (one.secret ? " has not come from the coordinator: `muster masters` says if "
+                                     "that lacks a key"
+                                   : " is on its way from the coordinator")
               : "there is no " + what);
     } else if (file.source != FileSource::Template) {
       one.bytes = supply->bytes;

@@ -93,9 +93,13 @@ void Listing::follow(const ClusterState& state) {
     if (either->second.port == 0) return;
     copies.insert(either->first);
   });
-  std::set<NodeName> nodes;
+  std::map<NodeName, std::set<std::string>> owners;  // the IDs of services; "": the node itself
+  const auto note_owner = [&](const NodeName& node, const std::string& id) {
+    owners[node].insert(id);
+    registering_.insert(node);
+  };
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
-    nodes.insert((is != nullptr ? is : was)->first);
+    owners[(is != nullptr ? is : was)->first].insert("");
     if (was != nullptr && is != nullptr && shown(was->second) == shown(is->second)) return;
     if (const auto* either = is != nullptr ? is : was) concern(placements_on(state, either->first));
     follow_node(value_of(was), value_of(is));
@@ -104,17 +108,21 @@ void Listing::follow(const ClusterState& state) {
   state.checks.changes_since(state_.checks, [&](const auto* was, const auto* is) {
     const CheckSpec& spec = (is != nullptr ? is : was)->second.spec;
     if (!spec.workload.empty()) probed.insert(spec.workload);
-    if (spec.registered) registering_.insert(*nodes.insert(spec.registered->node).first);
+    for (const auto* one : {was, is}) {  // a check may move to another service
+      if (one != nullptr && one->second.spec.registered)
+        note_owner(one->second.spec.registered->node, one->second.spec.registered->service_id);
+    }
   });
   state.registrations.changes_since(state_.registrations, [&](const auto* was, const auto* is) {
-    registering_.insert(*nodes.insert((is != nullptr ? is : was)->second.node).first);
+    const Registration& either = (is != nullptr ? is : was)->second;
+    note_owner(either.node, either.id);
     if (was == nullptr) return;
     const std::string service = listed_name(was->second.name);
     if (is != nullptr && listed_name(is->second.name) == service) return;
     erase(service, registered_endpoint_id(was->second.node, was->second.id));
     services.insert(service);
   });
-  for (const NodeName& node : nodes) follow_registered(node, state, services, copies);
+  for (const auto& [node, ids] : owners) follow_registered(node, ids, state, services, copies);
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     concern(placements_of(state, (is != nullptr ? is : was)->first));
     follow_workload(was != nullptr ? &was->second.spec : nullptr,
@@ -139,8 +147,9 @@ bool Listing::is_critical(const NodeName& node) const {
   return listed != nodes_.end() && worst_of(listed->second.checks) == Health::Critical;
 }
 
-void Listing::follow_registered(const NodeName& node, const ClusterState& state,
-                                std::set<std::string>& services, std::set<InstanceId>& copies) {
+void Listing::follow_registered(const NodeName& node, const std::set<std::string>& owners,
+                                const ClusterState& state, std::set<std::string>& services,
+                                std::set<InstanceId>& copies) {
   const auto record = state.nodes.find(node);
   if (record == state.nodes.end()) return static_cast<void>(nodes_.erase(node));
   ChecksByOwner checks = listed_checks(state, node);
@@ -156,16 +165,24 @@ void Listing::follow_registered(const NodeName& node, const ClusterState& state,
              !nodes_.contains(node) || nodes_.at(node) != listed) {
     nodes_.put(node, std::move(listed));
   }
-  const std::string prefix = registration_key(node, "");
-  for (auto at = state.registrations.lower_bound(prefix);
-       at != state.registrations.end() && at->first.starts_with(prefix); ++at) {
-    const Registration& one = at->second;
+  const auto follow = [&](const std::string& key, const Registration& one) {
     const std::string service = listed_name(one.name);
     put(service, registered_endpoint_id(node, one.id),
         registered_endpoint(one, std::move(checks[one.id]), record->second, node_health));
-    const auto before = state_.registrations.find(at->first);
+    const auto before = state_.registrations.find(key);
     if (before == state_.registrations.end() || before->second != one) services.insert(service);
+  };
+  if (!owners.contains("")) {
+    for (const std::string& id : owners) {
+      const auto found = state.registrations.find(registration_key(node, id));
+      if (found != state.registrations.end()) follow(found->first, found->second);
+    }
+    return;
   }
+  const std::string prefix = registration_key(node, "");
+  for (auto at = state.registrations.lower_bound(prefix);
+       at != state.registrations.end() && at->first.starts_with(prefix); ++at)
+    follow(at->first, at->second);
 }
 
 void Listing::follow_node(const NodeRecord* was, const NodeRecord* is) {

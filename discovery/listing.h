@@ -29,8 +29,10 @@ class Listing {
   void follow_copy(InstanceId instance, const ClusterState& state);
   // The registered services of a node, and its entry in nodes(). Adds to `services` and `copies`
   // what has to be looked at again.
-  void follow_registered(const NodeName& node, const ClusterState& state,
-                         std::set<std::string>& services, std::set<InstanceId>& copies);
+  // `owners`: the IDs of those that have changed; with "" all may have.
+  void follow_registered(const NodeName& node, const std::set<std::string>& owners,
+                         const ClusterState& state, std::set<std::string>& services,
+                         std::set<InstanceId>& copies);
   [[nodiscard]] bool is_critical(const NodeName& node) const;  // by a check of the node itself
   void restate(const std::string& service, const ClusterState& state);
   void put(const std::string& service, EndpointId id, Endpoint endpoint);

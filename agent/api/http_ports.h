@@ -50,7 +50,8 @@ struct WriteRequest {
   CommandBody body;
   std::string id;  // the same on a retry: then it is done once
   Caller caller;
-  std::uint64_t asked = 0;  // Command::asked
+  std::uint64_t asked = 0;        // Command::asked
+  std::size_t request_bytes = 0;  // as the client has sent it
 };
 struct ReadRequest {
   std::string path;
@@ -92,6 +93,7 @@ struct AuditRecord {
   std::string subject;  // what it is about where the path does not say: "node n4"; never a secret
   int status = 0;
   std::string request_id;
+  std::uint64_t skipped = 0;  // requests of this caller since its last line (audit_limits.h)
 };
 
 template <class Value>
@@ -127,6 +129,9 @@ struct HttpPorts {
 
   std::function<void(WriteRequest, Done<Outcome>)> write;
   std::function<void(ReadRequest, Done<ReadAnswer>)> read;
+  // Something large is moving between this agent and another, so a read may only be slow. May be
+  // left out.
+  std::function<bool()> is_transferring;
   std::function<void(health::TtlUpdated)> update_ttl;  // of a check that runs on this node
   // Calls `ask` at once; the agent takes its writes and reads in one turn. May be left out.
   std::function<void(const std::function<void()>& ask)> together;

@@ -83,6 +83,8 @@ std::string last_answer(const ApiResponse& response, bool head_only) {
   std::string out = "HTTP/1.1 " + std::to_string(response.status) + " Refused\r\nContent-Type: ";
   out += response.content_type;
   out += "\r\nContent-Length: " + std::to_string(response.body.size());
+  for (const auto& [name, value] : response.headers)
+    out.append("\r\n").append(name).append(": ").append(value);
   out += "\r\nCache-Control: no-store\r\nConnection: close\r\n\r\n";
   if (!head_only) out += response.body;
   return out;

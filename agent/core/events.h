@@ -83,6 +83,16 @@ struct FrameArrived {
   StreamId stream = 0;
   rpc::Frame frame;
 };
+struct StreamProgress {  // a large frame is moving, in either direction; a few times a second
+  StreamId stream = 0;
+  bool sending = false;  // frames wait at this end
+};
+struct InputDelayed {  // the streams of agents without leases are read so late; 0: no longer
+  Duration delay{0};
+};
+struct LongTurn {  // of the control thread, which has just ended
+  Duration took{0};
+};
 struct LogDurable {  // every write of the consensus log up to this ticket
   std::uint64_t ticket = 0;
 };
@@ -193,10 +203,11 @@ struct RulesEvaluated {
 struct WriteRequested {  // answered by one WriteDone
   std::uint64_t request = 0;
   CommandBody body;
-  std::string request_id;       // of the client; the same on a retry
-  Actor by{};                   // who asks, as this node made sure
-  std::string authorization{};  // a secret, what the client showed: agents are not believed
-  std::uint64_t asked = 0;      // Command::asked
+  std::string request_id;         // of the client; the same on a retry
+  Actor by{};                     // who asks, as this node made sure
+  std::string authorization{};    // a secret, what the client showed: agents are not believed
+  std::uint64_t asked = 0;        // Command::asked
+  std::size_t request_bytes = 0;  // as the client has sent it
 };
 struct ReadRequested {  // answered by one AnswerRead or one ReadDone
   std::uint64_t request = 0;
@@ -288,7 +299,8 @@ using Event =
             LeaveRequested, RestartRequested, Tick, AddressChanged, FencersChanged, RulesEvaluated,
             MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
             PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded, health::ProbeEnded,
-            health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled>;
+            health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled, StreamProgress,
+            InputDelayed, LongTurn>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

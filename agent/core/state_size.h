@@ -15,6 +15,10 @@ inline constexpr std::size_t kLargeState = 5'000;
 [[nodiscard]] inline std::size_t size_of(const ClusterState& state) {  // to compare with that
   return state.workloads.size() + state.placements.size() / 4;
 }
+// So large that a master's work can delay its heartbeats.
+[[nodiscard]] inline bool is_large_cluster(const ClusterState& state) {
+  return size_of(state) + 2 * state.nodes.size() > kLargeState / 5;
+}
 [[nodiscard]] inline bool is_large_with_alerts(const ClusterState& state) {
   return size_of(state) + state.alerts.size() > kLargeState;
 }

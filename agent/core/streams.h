@@ -16,6 +16,7 @@ namespace muster::agent {
 struct OpenStream {  // answered by exactly one StreamOpened or StreamClosed
   StreamId stream = 0;
   Address to;
+  bool urgent = false;  // of a master, or for leases: a busy coordinator serves it first
 };
 struct SendFrame {  // dropped in silence when the stream is closed meanwhile
   StreamId stream = 0;

@@ -9,6 +9,7 @@
 #include "agent/api/consul.h"
 #include "agent/api/page.h"
 #include "agent/api/secrets.h"
+#include "agent/api/transfer_time.h"
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
 
@@ -187,7 +188,8 @@ void AsioConsulCall::audit(int status) {
 
 template <class Value>
 Done<Value> AsioConsulCall::back_here(Done<Value> then) {
-  if (connection_ != nullptr) connection_->wake_after(kConsulStepPatience);
+  if (connection_ != nullptr)
+    connection_->wake_after(kConsulStepPatience + transfer_time(body.size()));
   return [self = shared_from_this(), then = std::move(then)](Result<Value> value) {
     self->context_->post([self, then, value = std::move(value)]() mutable {
       if (!self->answered_) then(std::move(value));
@@ -202,7 +204,7 @@ void AsioConsulCall::propose(CommandBody command, Done<Outcome> then) {
   std::string request = "consul-" + id;
   if (proposals_++ > 0) request += "/" + std::to_string(proposals_);
   retry_until_.reset();
-  try_write({std::move(command), std::move(request), caller}, then);
+  try_write({std::move(command), std::move(request), caller, 0, body.size()}, then);
 }
 
 void AsioConsulCall::try_write(const WriteRequest& request, const Done<Outcome>& then) {
@@ -269,6 +271,9 @@ void AsioConsulCall::on_view() {
 
 void AsioConsulCall::on_deadline() {
   if (after_hold_) return end_hold();
+  const auto& is_transferring = context_->agent.is_transferring;
+  if (!writes() && is_transferring && is_transferring())
+    return connection_->wake_after(kConsulStepPatience);
   answer(consul_refusal(500, std::string("the coordinator did not answer in time") +
                                  (proposals_ > 0 ? ": it may or may not have been done" : "")));
 }

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -33,6 +34,8 @@ class ConsulContext {
   const HttpPorts agent;
   const bool write;  // consul.write
   std::shared_ptr<const View> view;
+  // From that view, by request target, while some client is still being sent them.
+  std::map<std::string, std::weak_ptr<const std::string>> answers;
   identity::Attempts attempts;
   std::random_device random;
   std::atomic<std::size_t> bytes_in_use{0};  // reserved by the calls that exist

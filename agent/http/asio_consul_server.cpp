@@ -1,7 +1,7 @@
 #include "agent/http/asio_consul_server.h"
 
-#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -48,8 +48,6 @@ std::shared_ptr<const std::string> consul_bytes(const ApiResponse& answer, bool 
 
 class ConsulServer::Client final : public HttpConnection, private AsioConsulCall::Connection {
  public:
-  using Answers = std::map<std::string, std::shared_ptr<const std::string>>;  // by target
-
   Client(ConsulServer& owner, ConnectionPtr connection)
       : HttpConnection(*owner.server_, std::move(connection)),
         context_(owner.context_),
@@ -68,17 +66,27 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
     if (call_) call_->on_view();
   }
 
-  void on_news(Answers& made) {
-    if (!held_ || must_wait(*held_, *view_)) return;
-    std::shared_ptr<const std::string>& bytes = made[target_];
-    if (!bytes) bytes = consul_bytes(consul_answer(*held_, *view_));
-    respond(bytes);
+  // Returns the answer, if it has sent one.
+  std::shared_ptr<const std::string> on_news() {
+    return held_ && !must_wait(*held_, *view_) ? answer_held() : nullptr;
   }
 
  private:
+  std::shared_ptr<const std::string> answer_held() {
+    const auto known = context_->answers.find(target_);
+    auto bytes = known == context_->answers.end() ? nullptr : known->second.lock();
+    if (!bytes) {
+      bytes = consul_bytes(consul_answer(*held_, *view_));
+      if (context_->answers.size() < kClientsMax) context_->answers[target_] = bytes;
+    }
+    respond(bytes);
+    return bytes;
+  }
+
   void on_request(const HttpHead& head) override {
     if (asks_by_a_name(head)) return refuse(421, "ask by address, or as localhost");
     last_ = !head.keep_alive || head.old;
+    only_reads_ = head.method == "GET";
     body_ = HttpBodyReader(head);
     const std::string_view path = head.target.substr(0, head.target.find('?'));
     if (const ConsulRoute* route = find_consul_route(head.method, path))
@@ -142,7 +150,8 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
   void on_deadline() override {
     if (call_ && !body_.done()) return refuse(408, "the rest of the body did not come in time");
     if (call_) return call_->on_deadline();
-    held_ ? respond(consul_bytes(consul_answer(*held_, *view_))) : end();
+    if (!held_) return end();
+    answer_held();
   }
   void on_end() override { forget_request(); }
   [[nodiscard]] bool is_amid_request() const override { return call_ && !body_.done(); }
@@ -164,6 +173,8 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
   }
 
   void respond(std::shared_ptr<const std::string> bytes) {
+    if (!claim_answer(bytes.get(), bytes->size()) && only_reads_)
+      bytes = consul_bytes(consul_refusal(429, kNoRoomForAnswer), last_);
     forget_request();
     set_client_timeout();
     send(std::move(bytes));
@@ -185,6 +196,7 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
   bool closes_after_call_ = false;
   std::string target_;
   std::optional<ConsulRead> held_;
+  bool only_reads_ = false;
   bool first_ = true;
   bool watching_ = false;
 };
@@ -223,10 +235,11 @@ void ConsulServer::published(std::shared_ptr<const View> view) {
   asio::post(server_->io(), [this, view = std::move(view)]() mutable {
     const bool changed = view->services.index != context_->view->services.index;
     context_->view = std::move(view);
-    Client::Answers made;
+    context_->answers.clear();
+    std::set<std::shared_ptr<const std::string>> made;  // kept for the next client that waits
     for (const auto& client : server_->connections<Client>()) {
       client->on_view();
-      if (changed) client->on_news(made);
+      if (changed) made.insert(client->on_news());
     }
   });
 }

@@ -164,6 +164,8 @@ void DoorClient::scrape() {
 
 // --- its answer ---
 void DoorClient::answer(ApiResponse response) {
+  if (!head_only_ && !claim_answer(this, response.body.size()))
+    response = problem(503, "busy", kNoRoomForAnswer).with("Retry-After", "1");
   const auto& headers = house_.config->headers;
   out_ = "HTTP/1.1 " + std::to_string(response.status) + " ";
   const auto line = [this](std::string_view name, std::string_view value) {
@@ -199,6 +201,7 @@ void DoorClient::refuse(int status, const std::string& why) {
 
 void DoorClient::on_flushed() {
   out_.shrink_to_fit();
+  release_answer();
   // Not from here: who sends many requests at once would make the stack as deep as they are many.
   asio::post(server_.io(), [self = shared_as<DoorClient>()] {
     if (!self->client_->is_shut) self->next_request();

@@ -83,6 +83,7 @@ void FrontClient::on_request(const HttpHead& head) {
   chunked_up_ = head.body == HttpBody::Chunked;
   keep_client_ = head.keep_alive;
   head_only_ = head.method == "HEAD";
+  only_reads_ = head.method == "GET";
   sent_ = in_body_ = false;
   const bool wants_continue = head.wants_continue;
   const bool bodiless = head.body == HttpBody::None;
@@ -236,6 +237,11 @@ bool FrontClient::take_answer() {
     if (!*head) return true;
     const std::size_t bytes = (*head)->bytes;
     if ((*head)->status >= 200) {
+      // A thread of the server holds it. A change has been made, so its answer is never refused.
+      if (!claim_answer(this, (*head)->bodiless ? 0 : (*head)->length) && only_reads_) {
+        refuse(503, kNoRoomForAnswer);
+        return false;
+      }
       in_body_ = true;
       reply_ = HttpBodyReader(**head);
       chunked_down_ = (*head)->body == HttpBody::Chunked && !(*head)->bodiless;
@@ -287,6 +293,7 @@ void FrontClient::answer_ended() {
 
 void FrontClient::give_back() {
   const ConnectionPtr upstream = std::exchange(upstream_, nullptr);
+  release_answer();
   if (upstream == nullptr) return;
   if (keep_upstream_ && !gone_ && sent_ && up_.empty() && answer_.empty()) {
     house_.upstream.release(upstream);
@@ -314,7 +321,9 @@ void FrontClient::refuse(int status, const std::string& why) {
   deadline_max_ = kNever;
   if (upstream_ != nullptr) house_.upstream.discard(std::exchange(upstream_, nullptr));
   if (in_body_ || last_) return end();
-  out_ += last_answer(problem(status, "refused", why), head_only_);
+  ApiResponse refusal = problem(status, "refused", why);
+  if (why == kNoRoomForAnswer) refusal.with("Retry-After", "1");
+  out_ += last_answer(refusal, head_only_);
   last_ = true;
   set_client_timeout();
   if (!writing_) flush();

@@ -90,6 +90,7 @@ class FrontClient : public HttpConnection {
   bool sent_ = false;        // the request, whole
   bool keep_client_ = true;  // after this request
   bool head_only_ = false;
+  bool only_reads_ = false;
 
   std::string answer_;    // from the server, not taken yet
   bool in_body_ = false;  // of the answer

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <asio/post.hpp>
+
 #include "agent/net/posix_clock.h"
 
 namespace muster::agent {
@@ -21,6 +23,8 @@ void HttpConnection::end() {
   if (client_->is_shut) return;
   const auto self = shared_from_this();
   client_->shut();
+  release_answer();
+  shared_out_.reset();
   on_end();
   server_.connections_.erase(this);
 }
@@ -91,10 +95,24 @@ void HttpConnection::flush() {
       return resume_on(*client_, step.outcome, &HttpConnection::flush);
     }
     sent += step.bytes;
+    if (claim_) claim_->on_read(control_now());
   }
   out_.clear();
-  shared_out_.reset();
+  if (std::exchange(shared_out_, nullptr)) release_answer();
   last_ ? linger() : on_flushed();
+}
+
+bool HttpConnection::claim_answer(const void* identity, std::size_t bytes) {
+  static AnswerBudget budget;
+  release_answer();
+  if (bytes <= AnswerBudget::kFreeBytes) return true;
+  const auto evict = [&io = server_.io(), weak = weak_from_this()] {
+    asio::post(io, [weak] {
+      if (const auto self = weak.lock()) self->end();
+    });
+  };
+  claim_ = budget.claim({identity, bytes, evict}, control_now());
+  return claim_ != nullptr;
 }
 
 void HttpConnection::send(std::shared_ptr<const std::string> bytes) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "agent/http/answer_budget.h"
 #include "agent/http/asio_http_server.h"
 #include "agent/net/asio_connection.h"
 #include "agent/net/http_head.h"
@@ -39,6 +40,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   [[nodiscard]] virtual bool is_amid_request() const { return !in_.empty(); }
 
   static constexpr std::size_t kLingerBytesMax = std::size_t{1} << 20;  // for a port without bodies
+  static constexpr const char* kNoRoomForAnswer =
+      "too many large answers wait for their clients: try again in a second";
 
   using Step = void (HttpConnection::*)();
   void read_head();
@@ -48,6 +51,9 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   void flush();
   // Without a copy: thousands of clients may get the same response. Pre: out_ is empty.
   void send(std::shared_ptr<const std::string> bytes);
+  // Before an answer is sent, and until release_answer(). False: it is to be refused.
+  [[nodiscard]] bool claim_answer(const void* identity, std::size_t bytes);
+  void release_answer() { claim_.reset(); }
   void linger();
   void set_timeout(Duration timeout);
   void set_client_timeout() { set_timeout(server_.options_.client_timeout); }
@@ -76,6 +82,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
  private:
   bool lingering_ = false;
+  std::unique_ptr<AnswerBudget::Claim> claim_;
   std::shared_ptr<const std::string> shared_out_;  // stands in for out_ after send()
   std::size_t shared_sent_ = 0;
 };

@@ -9,6 +9,7 @@
 
 #include "agent/api/alertmanager.h"
 #include "agent/api/secrets.h"
+#include "agent/net/posix_clock.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "identity/token.h"
@@ -74,10 +75,26 @@ std::string query_of(const Exchange& exchange) {
 constexpr std::size_t kLargeAnswerBytes = std::size_t{1} << 20;
 
 // An agent that has just started, or whose coordinator died, knows another one within a second or
-// so.
-bool electing(const View& view) {
-  return view.master != nullptr && !view.master->has_leader && !view.master->quorum_lost;
+// so. A change may find that out before the view does.
+bool electing(const View& view, bool changes) {
+  constexpr Duration kElectionWithin = std::chrono::seconds(3);
+  if (view.master != nullptr)
+    return !view.master->quorum_lost && (changes || !view.master->has_leader);
+  return changes && (view.registered || (view.alone_since != kNever &&
+                                         control_now() - view.alone_since < kElectionWithin));
 }
+
+// One of the few answers that are made at once: each takes several times its size meanwhile.
+class Making {
+ public:
+  explicit Making(std::counting_semaphore<>& turns) : turns_(turns) { turns_.acquire(); }
+  ~Making() { turns_.release(); }
+  Making(const Making&) = delete;
+  Making& operator=(const Making&) = delete;
+
+ private:
+  std::counting_semaphore<>& turns_;
+};
 
 }  // namespace
 
@@ -106,7 +123,7 @@ int Handlers::finish(Exchange& exchange, const AuditTrail& trail,
     response = problem(500, "internal error", error.what());
   }
   if (response.status == 503 && response.header("Retry-After").empty() &&
-      exchange.path().starts_with("/v1/") && electing(*ports_.view())) {
+      exchange.path().starts_with("/v1/") && electing(*ports_.view(), exchange.method() != "GET")) {
     response.with("Retry-After", "1");
   }
   if (response.status >= 400) response.body = without_secrets(std::move(response.body));
@@ -191,13 +208,12 @@ ApiResponse Handlers::answer(Exchange& exchange, AuditTrail& trail) {
   return response;
 }
 
-Error Handlers::no_answer(Asking asked) {
+Error Handlers::no_answer(Asking asked, Duration waited) {
   if (waiters_->stopping()) {
     if (asked == Asking::Read) return {Code::Unavailable, "this agent is stopping: ask another"};
     return {Code::Unknown, "this agent is stopping: it may or may not have been done; ask another"};
   }
-  return {Code::Unknown, "no answer in " +
-                             std::to_string(static_cast<int>(seconds(options_.patience))) +
+  return {Code::Unknown, "no answer in " + std::to_string(static_cast<int>(seconds(waited))) +
                              " s: it may or may not have been done"};
 }
 
@@ -263,6 +279,7 @@ ApiResponse Handlers::own_read(const OpenRequest& request) {
       if (auto refused = await_news(request, **held)) return std::move(*refused);
     }
   }
+  const Making making(making_);
   auto answer = answer_read(*ports_.view(), request.exchange.path(), request.exchange.query());
   return answer ? std::move(*answer) : no_coordinator(*ports_.view());
 }
@@ -324,6 +341,7 @@ std::optional<ApiResponse> Handlers::forwarded_wait(const OpenRequest& request, 
 }
 
 ApiResponse Handlers::stale_read(const OpenRequest& request, const std::string& query) {
+  const Making making(making_);
   const auto view = ports_.view();
   auto answer = answer_read(*view, request.exchange.path(), query);
   if (!answer) return no_coordinator(*view);
@@ -336,9 +354,13 @@ ApiResponse Handlers::stale_read(const OpenRequest& request, const std::string& 
 }
 
 ApiResponse Handlers::ask(const ReadRequest& read) {
-  auto got = waiters_->wait<Result<ReadAnswer>>(options_.patience, [&](const auto& slot) {
-    ports_.read(read, [slot](Result<ReadAnswer> answer) { slot->put(std::move(answer)); });
-  });
+  auto got = waiters_->wait<Result<ReadAnswer>>(
+      options_.patience,
+      [&](const auto& slot) {
+        ports_.read(read, [slot](Result<ReadAnswer> answer) { slot->put(std::move(answer)); });
+      },
+      ports_.is_transferring);
+  const Making making(making_);
   return answer_from(std::move(got), read);
 }
 

@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <semaphore>
 #include <set>
 #include <string>
 #include <utility>
@@ -107,7 +108,7 @@ class Handlers {
                                    std::optional<OpenRequest>& request);
   int finish(Exchange& exchange, const AuditTrail& trail, const std::function<ApiResponse()>& make);
   enum class Asking : std::uint8_t { Read, Change };
-  Error no_answer(Asking asked = Asking::Read);
+  Error no_answer(Asking asked = Asking::Read, Duration waited = {});
   template <class Value, class Ask>
   Result<Value> wait_for(Asking asking, Duration patience, Ask ask);
 
@@ -160,6 +161,7 @@ class Handlers {
   std::vector<std::pair<ReadRequest, Done<ReadAnswer>>> shortcuts_;  // the front's thread
   std::atomic<int> waiting_{0};                                      // for the control thread
   std::atomic<int> watching_{0};                                     // for news
+  std::counting_semaphore<> making_{4};                              // of answers from the state
   std::mutex abandoned_mutex_;
   std::set<std::uint16_t> abandoned_;
   std::mutex attempts_mutex_;
@@ -176,7 +178,7 @@ Result<Value> Handlers::wait_for(Asking asking, Duration patience, Ask ask) {
     ask([slot](Result<Value> value) { slot->put(std::move(value)); });
   });
   if (got) return std::move(*got);
-  return tl::unexpected<Error>(no_answer(asked));
+  return tl::unexpected<Error>(no_answer(asked, patience));
 }
 
 }  // namespace muster::agent

@@ -5,6 +5,7 @@
 
 #include "agent/api/page.h"
 #include "agent/api/secrets.h"
+#include "agent/api/transfer_time.h"
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_api.h"
 #include "agent/http/handlers.h"
@@ -92,8 +93,10 @@ ApiResponse Handlers::change(OpenRequest& request) {
 
 Result<Outcome> Handlers::OpenRequest::propose(CommandBody command, std::string command_id) {
   return handlers.wait_for<Outcome>(
-      Asking::Change, handlers.options_.patience, [&](Done<Outcome> done) {
-        agent.write({std::move(command), std::move(command_id), caller, asked}, std::move(done));
+      Asking::Change, handlers.options_.patience + transfer_time(body.size()),
+      [&](Done<Outcome> done) {
+        agent.write({std::move(command), std::move(command_id), caller, asked, body.size()},
+                    std::move(done));
       });
 }
 

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -66,12 +67,16 @@ class Slot : public Awaited {
 class Waiters {
  public:
   // Waits for the value that `ask` has somebody put into the slot that it is given.
+  // After `patience` it goes on for as long as `waits_longer` says so.
   template <class Value, class Ask>
-  std::optional<Value> wait(Duration patience, Ask ask) {
+  std::optional<Value> wait(Duration patience, Ask ask,
+                            const std::function<bool()>& waits_longer = {}) {
     const auto slot = std::make_shared<Slot<Value>>();
     if (!add(slot.get())) return std::nullopt;
     ask(slot);
     auto value = slot->take(patience);
+    while (!value && waits_longer && waits_longer() && !stopping())
+      value = slot->take(std::chrono::seconds(1));
     remove(slot.get());
     return value;
   }

@@ -105,7 +105,8 @@ AsioHandshakes::Refused refused_of(const Channel& channel) {
 
 }  // namespace
 
-AsioHandshakes::AsioHandshakes(asio::io_context& io) : io_(io) {}
+AsioHandshakes::AsioHandshakes(asio::io_context& io, AsioBacklog* backlog)
+    : io_(io), backlog_(backlog) {}
 
 // What join() may throw means a broken system: the end of the process is right then.
 // NOLINTNEXTLINE(bugprone-exception-escape)
@@ -158,8 +159,29 @@ void AsioHandshakes::queue_step(Id id) {
   // We have said something: the dear half of the work is done, and the peer waits for the rest.
   // What we ask of others is little, and must not wait for what others ask of us.
   const Channel& channel = *guest.connection->channel;
-  queue_.push(id, channel.speaks_first() || channel.bytes_sent() > 0);
+  bool goes_first = channel.speaks_first() || channel.bytes_sent() > 0;
+  if (!goes_first && backlog_ != nullptr) {
+    goes_first = guest.connection->urgent = channel.is_asked_for_priority();
+    if (!goes_first) {
+      unadmitted_.push_back(id);
+      if (unadmitted_.size() == 1) admit_later();
+      return;
+    }
+  }
+  queue_.push(id, goes_first);
   put_to_work();
+}
+
+void AsioHandshakes::admit_later() {
+  backlog_->add([this, alive = alive_] {
+    if (!*alive) return;
+    for (std::size_t left = kAdmittedAtOnce; left > 0 && !unadmitted_.empty(); --left) {
+      queue_.push(unadmitted_.front(), false);
+      unadmitted_.pop_front();
+    }
+    if (!unadmitted_.empty()) admit_later();
+    put_to_work();
+  });
 }
 
 void AsioHandshakes::put_to_work() {

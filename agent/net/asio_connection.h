@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -21,6 +22,7 @@
 #include <asio/steady_timer.hpp>
 #include <asio/thread_pool.hpp>
 
+#include "agent/net/asio_backlog.h"
 #include "agent/net/openssl_channel.h"
 #include "agent/net/step_queue.h"
 #include "base/ids.h"
@@ -56,6 +58,7 @@ struct Connection {
   std::optional<Channel> channel;  // once connected
   bool stepping = false;           // on the thread of handshakes
   bool is_shut = false;
+  bool urgent = false;  // it goes before other connections
 };
 using ConnectionPtr = std::shared_ptr<Connection>;
 
@@ -72,7 +75,9 @@ class AsioHandshakes {
   // Nothing refused: the other end is known. Not called when the connection was shut meanwhile.
   using Done = std::function<void(const std::optional<Refused>&)>;
 
-  explicit AsioHandshakes(asio::io_context& io);
+  // With a backlog, new clients are let in a few at a time, each time that it has been worked off.
+  // So they come no faster than they can be served.
+  explicit AsioHandshakes(asio::io_context& io, AsioBacklog* backlog = nullptr);
   ~AsioHandshakes();  // NOLINT(bugprone-exception-escape): see the definition
   AsioHandshakes(const AsioHandshakes&) = delete;
   AsioHandshakes& operator=(const AsioHandshakes&) = delete;
@@ -86,6 +91,7 @@ class AsioHandshakes {
  private:
   // At most so many steps are with the worker: enough for it to find the next one.
   static constexpr std::size_t kStepsAtWork = 4;
+  static constexpr std::size_t kAdmittedAtOnce = 8;
   struct Guest {
     ConnectionPtr connection;
     Done done;
@@ -94,6 +100,7 @@ class AsioHandshakes {
   using Id = std::uint64_t;  // in the order of arrival
 
   void queue_step(Id id);
+  void admit_later();
   void put_to_work();
   void work(Id id, Guest& guest);
   void step_when(Id id, Channel::Outcome wanted);
@@ -103,6 +110,8 @@ class AsioHandshakes {
   void make_room();
 
   asio::io_context& io_;
+  AsioBacklog* backlog_;
+  std::deque<Id> unadmitted_;  // while it is not empty, their turn is in the backlog
   std::map<Id, Guest> under_way_;
   StepQueue queue_;  // of ids; some may have ended meanwhile
   std::size_t at_work_ = 0;

@@ -1,7 +1,7 @@
 #include "agent/net/asio_rpc.h"
 
 #include <algorithm>
-#include <deque>
+#include <array>
 #include <map>
 #include <utility>
 #include <vector>
@@ -11,8 +11,11 @@
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 
+#include "agent/net/asio_backlog.h"
 #include "agent/net/asio_connection.h"
-#include "agent/net/frame_head.h"
+#include "agent/net/framed_stream.h"
+#include "agent/net/posix_clock.h"
+#include "agent/net/posix_socket.h"
 #include "base/io/asio_sockets.h"
 #include "base/wire/protobuf_codec.h"
 #include "identity/openssl_tls.h"
@@ -22,37 +25,30 @@ namespace {
 
 using asio::ip::tcp;
 
-// A first frame is a Hello: small. Whoever has not said it gets no more memory than this.
-constexpr std::size_t kFirstFrameMax = 4096;
-constexpr std::size_t kGatheredMax = std::size_t{64} << 10;  // of small frames, in one write
 constexpr std::size_t kReadMax = std::size_t{64} << 10;
-constexpr std::size_t kKeptMax = std::size_t{64} << 10;  // of memory, once a large frame is through
-constexpr int kReadsInARow = 16;                         // before others have their turn
+constexpr std::size_t kIdleBufferMax = 1024;
+constexpr int kReadsInARow = 16;               // before others have their turn
+constexpr std::size_t kWrittenAtOnceMax = 32;  // streams that are not urgent, in one flush()
 constexpr auto kFlushPatience = std::chrono::seconds(1);
 
-// How a TLS handshake begins: a record of that kind, of version 3.x.
-bool looks_like_tls(std::size_t length) { return length >> 16 == 0x1603; }
-
-// A large frame is through: the memory for it is not kept for the little that is left.
-void drop_memory(std::string& text) {
-  if (text.capacity() > kKeptMax && text.size() < text.capacity() / 4) text.shrink_to_fit();
-}
-
 struct Stream : Connection {
-  using Connection::Connection;
-  Address at;             // of the peer
-  bool open = false;      // it stands: frames may go
-  bool closing = false;   // by us: nobody is told
-  bool greeted = false;   // its first frame has come
-  bool overfull = false;  // its peer does not read: nothing more is sent
-  bool dirty = false;     // something waits for flush()
-  bool stuck = false;     // the kernel takes no more: it is waited for
-  std::deque<std::string> queue;
+  template <class From>
+  Stream(From&& from, std::shared_ptr<StreamContext> context)
+      : Connection(std::forward<From>(from)), frames(std::move(context)) {}
+  [[nodiscard]] bool is_urgent() const { return urgent || has_leases; }
+
+  Address at;               // of the peer
+  bool open = false;        // it stands: frames may go
+  bool closing = false;     // by us: nobody is told
+  bool overfull = false;    // its peer does not read: nothing more is sent
+  bool dirty = false;       // something waits for flush()
+  bool stuck = false;       // the kernel takes no more: it is waited for
+  bool lingers = false;     // all is written, and the peer's end is waited for
+  bool has_leases = false;  // by its last heartbeat
+  FramedStream frames;
   std::string out;          // what is being written
   std::size_t gone = 0;     // of `out`
-  std::size_t queued = 0;   // bytes in the queue and in `out`
-  std::string inbox;        // what has come and is no whole frame yet
-  std::size_t waiting = 0;  // the memory that the inbox takes
+  std::size_t waiting = 0;  // the memory for what has come and is no whole frame yet
   AsioRpc::Traffic counted;
 };
 using StreamPtr = std::shared_ptr<Stream>;
@@ -67,8 +63,9 @@ class AsioRpc::Impl {
         accept_retry_(io),
         tls_(std::move(tls)),
         handlers_(std::move(handlers)),
-        scratch_(kReadMax) {
-    if (tls_ != nullptr) handshakes_ = std::make_unique<AsioHandshakes>(io);
+        scratch_(kReadMax),
+        backlog_(io, handlers_.on_delay) {
+    if (tls_ != nullptr) handshakes_ = std::make_unique<AsioHandshakes>(io, &backlog_);
   }
 
   Status listen(const Address& address) {
@@ -88,8 +85,9 @@ class AsioRpc::Impl {
     return {};
   }
 
-  void connect(StreamId id, const Address& to) {
-    auto stream = std::make_shared<Stream>(io_);
+  void connect(StreamId id, const Address& to, bool urgent) {
+    auto stream = std::make_shared<Stream>(io_, context_);
+    stream->urgent = urgent;
     stream->at = to;
     streams_[id] = stream;
     asio::error_code error;
@@ -112,29 +110,23 @@ class AsioRpc::Impl {
     if (found == streams_.end()) return;
     const StreamPtr stream = found->second;
     if (stream->overfull) return;
-    std::string bytes = encode(frame);
-    if (bytes.size() > rpc::kFrameBytesMax) {
-      return drop(stream, "unsent_frame",
-                  "a frame of " + std::to_string(bytes.size()) + " bytes is not sent to it");
+    if (const Status queued = stream->frames.send(frame, control_now()); !queued) {
+      stream->overfull = queued.error().code == Code::Exhausted;
+      drop(stream, stream->overfull ? "queue_full" : "unsent_frame", queued.error().text);
+      if (stream->overfull) end_later(id, stream, "the peer does not read");
+    } else if (stream->open && !std::exchange(stream->dirty, true)) {
+      dirty_.emplace_back(id, stream);
     }
-    bytes = with_length(bytes);
-    if (stream->queued + bytes.size() > kQueueBytesMax) {
-      stream->overfull = true;
-      drop(stream, "queue_full", "it does not read what is sent to it");
-      return end_later(id, stream, "the peer does not read");
-    }
-    const bool large = bytes.size() > kKeptMax;
-    stream->queued += bytes.size();
-    stream->queue.push_back(std::move(bytes));
-    // Gathering saves nothing with it, and one for each of a thousand agents would lie in memory.
-    if (large && stream->open) return write_out(id, stream);
-    if (stream->open && !std::exchange(stream->dirty, true)) dirty_.emplace_back(id, stream);
   }
 
   void flush() {
-    for (const auto& [id, stream] : std::exchange(dirty_, {})) {
-      stream->dirty = false;
-      write_out(id, stream);
+    std::size_t written = 0;
+    for (auto& [id, stream] : std::exchange(dirty_, {})) {
+      auto write = [this, id = id, stream = stream] {
+        stream->dirty = false;
+        write_out(id, stream);
+      };
+      stream->is_urgent() || ++written <= kWrittenAtOnceMax ? write() : backlog_.add(write);
     }
   }
 
@@ -145,6 +137,7 @@ class AsioRpc::Impl {
     streams_.erase(found);
     account(*stream, 0);  // the rest goes with the stream, which may be in the middle of it
     stream->closing = true;
+    stream->frames.close(control_now());
     if (!stream->open) return stream->shut();
     write_out(id, stream);
     if (stream->is_shut) return;
@@ -191,6 +184,7 @@ class AsioRpc::Impl {
       if (tls_ == nullptr) return opened(id, stream, std::nullopt);
       if (handlers_.on_reached) handlers_.on_reached(id);
       if (!is_current(id, stream)) return;
+      if (stream->urgent) stream->channel->ask_for_priority();
       handshakes_->begin(stream, [this, id, stream](const auto& refused) {
         if (!is_current(id, stream)) return;
         if (refused) {
@@ -207,7 +201,8 @@ class AsioRpc::Impl {
   }
 
   void opened(StreamId id, const StreamPtr& stream, const Peer& peer) {
-    started(id, stream);
+    stream->urgent = true;    // an agent opens few streams, and all lead to masters
+    started(id, stream, "");  // so any of them may continue what another has begun to send
     handlers_.on_opened(id, peer);
   }
 
@@ -216,7 +211,7 @@ class AsioRpc::Impl {
         [this, acceptor = acceptor_](const asio::error_code& error, tcp::socket socket) {
           if (!acceptor->is_open()) return;
           if (error) return accept_later();
-          auto stream = std::make_shared<Stream>(std::move(socket));
+          auto stream = std::make_shared<Stream>(std::move(socket), context_);
           stream->at = stream->peer();
           if (streams_.size() >= kStreamsMax) {
             drop(stream, "too_many_streams", "as many streams stand as this agent bears");
@@ -246,7 +241,7 @@ class AsioRpc::Impl {
     const StreamId id = next_accepted_ += 2;
     streams_[id] = stream;
     handlers_.on_accepted(id, peer);
-    if (is_current(id, stream)) started(id, stream);
+    if (is_current(id, stream)) started(id, stream, peer ? peer->name : stream->at.host);
   }
 
   // Out of descriptors, most likely: a loop that tries at once would only burn the processor.
@@ -261,6 +256,7 @@ class AsioRpc::Impl {
     set_options(stream.socket);
     retransmit_promptly(stream.socket);
     const int descriptor = stream.socket.native_handle();
+    keep_little_unsent(descriptor);
     if (tls_ == nullptr) {
       stream.channel.emplace(descriptor);
     } else {
@@ -268,7 +264,8 @@ class AsioRpc::Impl {
     }
   }
 
-  void started(StreamId id, const StreamPtr& stream) {
+  void started(StreamId id, const StreamPtr& stream, const std::string& peer) {
+    stream->frames.set_peer(peer);
     stream->open = true;
     write_out(id, stream);
     // Records may have come along with the end of the handshake.
@@ -281,14 +278,15 @@ class AsioRpc::Impl {
     stream->await(wanted, [this, id, stream](const asio::error_code& error) {
       if (!is_current(id, stream)) return;
       if (error) return end(id, error.message());
-      read(id, stream);
+      stream->is_urgent() ? read(id, stream) : read_later(id, stream);
     });
   }
 
   void read_later(StreamId id, const StreamPtr& stream) {
-    asio::post(io_, [this, id, stream] {
+    const auto work = [this, id, stream] {
       if (is_current(id, stream)) read(id, stream);
-    });
+    };
+    stream->is_urgent() ? asio::post(io_, work) : backlog_.add(work);
   }
 
   void read(StreamId id, const StreamPtr& stream) {
@@ -308,7 +306,7 @@ class AsioRpc::Impl {
 
   void ended_by_peer(StreamId id, const StreamPtr& stream) {
     // In TLS 1.3 a client hears only now that its certificate was refused.
-    if (stream->channel->tls() != nullptr && !stream->greeted &&
+    if (stream->channel->tls() != nullptr && !stream->frames.is_greeted() &&
         stream->channel->refusal() == identity::TlsRefusal::RefusedByPeer) {
       drop(stream, "tls_refused_by_peer", stream->channel->why());
     }
@@ -316,18 +314,30 @@ class AsioRpc::Impl {
   }
 
   void take(StreamId id, const StreamPtr& stream, std::string_view bytes) {
-    if (stream->inbox.empty()) {  // whole frames, most of the time: nothing is copied
-      const std::size_t used = take_frames(id, stream, bytes);
-      stream->inbox.append(bytes.substr(used));
-    } else {
-      stream->inbox.append(bytes);
-      const std::size_t used = take_frames(id, stream, stream->inbox);
-      stream->inbox.erase(0, used);
-      drop_memory(stream->inbox);
+    const auto on_frame = [&](rpc::Frame frame) {
+      note_urgency(*stream, frame);
+      handlers_.on_frame(id, std::move(frame));
+      return is_current(id, stream);
+    };
+    const auto read_path = [&] { return path_of(stream->socket.native_handle()); };
+    const Instant now = control_now();
+    if (const auto broken = stream->frames.receive(bytes, on_frame, read_path, now)) {
+      drop(stream, broken->reason, broken->why);
+      return end(id, broken->why);
     }
     if (!is_current(id, stream)) return;
-    account(*stream, stream->inbox.empty() ? 0 : stream->inbox.capacity());
+    write_out(id, stream);  // receipts, and what they have made room for
+    account(*stream, stream->frames.memory());
     if (waiting_ > kWaitingBytesMax) cut_largest();
+    if (is_current(id, stream) && stream->frames.take_progress(now) && handlers_.on_progress)
+      handlers_.on_progress(id, stream->frames.is_sending());
+  }
+
+  static void note_urgency(Stream& stream, const rpc::Frame& frame) {
+    if (const auto* hello = get_if<rpc::Hello>(&frame))
+      stream.urgent = stream.urgent || hello->purpose == rpc::Purpose::Master;
+    if (const auto* beat = get_if<rpc::Heartbeat>(&frame))
+      stream.has_leases = !beat->leases.empty();
   }
 
   void account(Stream& stream, std::size_t waiting) {
@@ -343,50 +353,11 @@ class AsioRpc::Impl {
     end(largest->first, "the memory for frames is full");
   }
 
-  // Hands in every whole frame, and returns how many bytes they were. A handler may close the
-  // stream.
-  std::size_t take_frames(StreamId id, const StreamPtr& stream, std::string_view bytes) {
-    std::size_t used = 0;
-    while (bytes.size() - used >= kHeadBytes) {
-      const std::string_view rest = bytes.substr(used);
-      const std::size_t size = length_at(rest);
-      const std::size_t max = stream->greeted ? rpc::kFrameBytesMax : kFirstFrameMax;
-      if (size == 0 || size > max) {
-        oversized(id, stream, size);
-        return bytes.size();
-      }
-      if (rest.size() < kHeadBytes + size) break;
-      Result<rpc::Frame> frame = decode_frame(rest.substr(kHeadBytes, size));
-      if (!frame) {
-        drop(stream, "malformed", frame.error().text);
-        end(id, frame.error().text);
-        return bytes.size();
-      }
-      used += kHeadBytes + size;
-      stream->greeted = true;
-      handlers_.on_frame(id, std::move(*frame));
-      if (!is_current(id, stream)) return bytes.size();
-    }
-    return used;
-  }
-
-  void oversized(StreamId id, const StreamPtr& stream, std::size_t size) {
-    if (!stream->greeted && looks_like_tls(size)) {
-      const std::string why =
-          "it speaks TLS, and this agent has no identity: `muster join` gives it one";
-      drop(stream, "tls_unexpected", why);
-      return end(id, why);
-    }
-    const std::string why = "a frame of " + std::to_string(size) + " bytes";
-    drop(stream, "oversized", why);
-    end(id, why);
-  }
-
   // --- writing ---
   // A frame fits into the kernel's buffer nearly always: then no handler has to run for it, nor
   // does the loop go round again. Errors end the stream later: nobody is called back from here.
   void write_out(StreamId id, const StreamPtr& stream) {
-    if (stream->stuck || stream->is_shut) return;
+    if (stream->stuck || stream->is_shut || stream->lingers) return;
     while (stream->gone < stream->out.size() || gather(*stream)) {
       const Channel::Step step =
           stream->channel->write(std::string_view(stream->out).substr(stream->gone));
@@ -401,9 +372,22 @@ class AsioRpc::Impl {
         });
       }
       stream->gone += step.bytes;
-      stream->queued -= step.bytes;
     }
-    if (stream->closing) stream->shut();
+    if (!stream->closing) return;
+    if (!stream->frames.expects_receipts()) return stream->shut();
+    stream->lingers = true;
+    stream->end_sending();
+    linger(stream);
+  }
+
+  // A receipt for a closed socket would reset the connection before the peer has read everything.
+  static void linger(const StreamPtr& stream) {
+    std::array<char, 4096> ignored{};
+    const Moved moved = receive(stream->socket.native_handle(), ignored.data(), ignored.size());
+    if (moved.bytes == 0 && !would_block(moved.error)) return stream->shut();
+    stream->await(Channel::Outcome::WantsRead, [stream](const asio::error_code& error) {
+      if (!error && !stream->is_shut) linger(stream);
+    });
   }
 
   // The next piece to be written; false: there is none. TLS makes a record of each write, and a
@@ -411,18 +395,8 @@ class AsioRpc::Impl {
   static bool gather(Stream& stream) {
     stream.gone = 0;
     stream.out.clear();
-    drop_memory(stream.out);
-    while (!stream.queue.empty()) {
-      std::string& next = stream.queue.front();
-      if (stream.out.empty()) {
-        stream.out = std::move(next);
-      } else if (stream.out.size() + next.size() <= kGatheredMax) {
-        stream.out += next;
-      } else {
-        break;
-      }
-      stream.queue.pop_front();
-    }
+    stream.frames.fill(stream.out, control_now());
+    if (stream.out.empty() && stream.out.capacity() > kIdleBufferMax) stream.out.shrink_to_fit();
     return !stream.out.empty();
   }
 
@@ -449,6 +423,7 @@ class AsioRpc::Impl {
     const StreamPtr stream = found->second;
     streams_.erase(found);
     account(*stream, 0);
+    stream->frames.close(control_now());
     stream->shut();
     handlers_.on_closed(id, why);
   }
@@ -461,6 +436,9 @@ class AsioRpc::Impl {
   std::unique_ptr<AsioHandshakes> handshakes_;       // likewise
   Handlers handlers_;
   std::vector<char> scratch_;  // what is read passes through here: idle streams hold no buffer
+  AsioBacklog backlog_;
+  std::shared_ptr<StreamContext> context_ = std::make_shared<StreamContext>(
+      StreamContext{[](const rpc::Frame& frame) { return encode(frame); }, decode_frame});
   std::map<StreamId, StreamPtr> streams_;
   std::vector<std::pair<StreamId, StreamPtr>> dirty_;
   std::size_t waiting_ = 0;  // bytes, in all inboxes
@@ -488,7 +466,9 @@ std::unique_ptr<AsioRpc> AsioRpc::client(asio::io_context& io,
       new AsioRpc(std::make_unique<Impl>(io, std::move(tls), std::move(handlers))));
 }
 
-void AsioRpc::connect(StreamId stream, const Address& to) { impl_->connect(stream, to); }
+void AsioRpc::connect(StreamId stream, const Address& to, bool urgent) {
+  impl_->connect(stream, to, urgent);
+}
 void AsioRpc::send(StreamId stream, const rpc::Frame& frame) { impl_->send(stream, frame); }
 void AsioRpc::flush() { impl_->flush(); }
 void AsioRpc::close(StreamId stream) { impl_->close(stream); }

@@ -1,10 +1,11 @@
 // How do frames travel between agents?
 //
-// A driver (Asio, TCP; TLS 1.3 where the agent has an identity). Length-framed protobuf: 4 bytes
-// big-endian, then a Frame. Lives on the control thread's io_context and is called there only. It
-// knows no meaning of frames; it bounds their size, the queue of each stream and the number of
-// streams, and cuts off who breaks the rules. Under TLS both ends show the certificate of a node of
-// this cluster; whether it is the node that was meant is for the caller to say.
+// A driver (Asio, TCP; TLS 1.3 where the agent has an identity). It carries the bytes of
+// framed_stream.h. Lives on the control thread's io_context and is called there only. It bounds the
+// number of streams and their memory, and cuts off who breaks the rules. The streams of masters and
+// of agents with leases are served at once, and all others through a backlog (asio_backlog.h).
+// Under TLS both ends show the certificate of a node of this cluster; whether it is the node that
+// was meant is for the caller to say.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include "base/ids.h"
 #include "base/model/identity.h"
 #include "base/model/rpc.h"
+#include "base/time.h"
 
 namespace asio {
 class io_context;
@@ -44,6 +46,9 @@ class AsioRpc {
     std::function<void(StreamId, const std::string& why)> on_closed;  // not after close()
     std::function<void(StreamId, rpc::Frame)> on_frame;
     std::function<void(const Dropped&)> on_dropped;  // hostile or wrong input
+    // A large frame is moving; `sending`: frames wait at this end. May be empty.
+    std::function<void(StreamId, bool sending)> on_progress;
+    std::function<void(Duration)> on_delay;  // of the backlog; may be empty
   };
   struct Traffic {  // since the beginning, on the wire
     std::uint64_t bytes_received = 0;
@@ -61,10 +66,11 @@ class AsioRpc {
                                          Handlers handlers);
   ~AsioRpc();  // NOLINT(bugprone-exception-escape): see the definition
 
-  void connect(StreamId stream, const Address& to);
-  // Queued frames leave in order. A stream whose peer does not read them is closed when
-  // kQueueBytesMax are waiting. A frame that the peer would refuse for its size is dropped: it
-  // would end this stream and each one after it, and with them the leases of that node.
+  // `urgent`: the other end shall not let it wait behind the handshakes of other agents.
+  void connect(StreamId stream, const Address& to, bool urgent = false);
+  // Queued frames leave in the order of frame_lanes.h. A stream whose peer does not read them is
+  // closed when too many are waiting. A frame that the peer would refuse for its size is dropped:
+  // it would end this stream and each one after it, and with them the leases of that node.
   void send(StreamId stream, const rpc::Frame& frame);
   // Writes what send() has queued, for each stream as one piece. To be called when a batch of
   // effects is through: until then nothing leaves.
@@ -77,7 +83,6 @@ class AsioRpc {
 
   // Of frames that have come in part, on all streams: whoever goes beyond is cut off.
   static constexpr std::size_t kWaitingBytesMax = std::size_t{256} << 20;
-  static constexpr std::size_t kQueueBytesMax = 2 * rpc::kFrameBytesMax;
   static constexpr std::size_t kStreamsMax = 16384;
 
  private:

@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t kRecordBytesMax = 16384;
 constexpr const char* kClosed = "the peer closed the connection";
 constexpr std::size_t kCallBytesMax = std::size_t{1} << 30;  // OpenSSL counts in int
+// A name for ALPN, which is in the clear, and which older agents ignore.
+constexpr std::string_view kPriorityProtocol = "muster-priority";
 
 }  // namespace
 
@@ -108,6 +110,17 @@ Channel& Channel::operator=(Channel&& other) noexcept {
   return *this;
 }
 Channel::~Channel() = default;
+
+void Channel::ask_for_priority() {
+  std::string list(1, static_cast<char>(kPriorityProtocol.size()));
+  list += kPriorityProtocol;
+  CHECK(SSL_set_alpn_protos(ssl_.get(), reinterpret_cast<const unsigned char*>(list.data()),
+                            static_cast<unsigned>(list.size())) == 0);
+}
+
+bool Channel::is_asked_for_priority() const {
+  return has_waiting_text(wire_->descriptor, kPriorityProtocol);
+}
 
 Channel::Step Channel::shake() {
   if (ssl_ == nullptr) return {Outcome::Done, 0};

@@ -33,6 +33,9 @@ class Channel {
   Channel& operator=(Channel&&) noexcept;
   ~Channel();
 
+  // A client's hello may ask to be answered before others. Both: before the first shake().
+  void ask_for_priority();
+  [[nodiscard]] bool is_asked_for_priority() const;
   // A part of the handshake; of a plain channel none is missing. Takes about a millisecond of
   // processor for the signatures; of a client that has gone since its hello, nothing.
   Step shake();

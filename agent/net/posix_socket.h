@@ -4,6 +4,9 @@
 #pragma once
 
 #include <cstddef>
+#include <string_view>
+
+#include "agent/net/send_window.h"
 
 namespace muster::agent {
 
@@ -17,5 +20,10 @@ struct Moved {
 [[nodiscard]] bool would_block(int error);
 // It has said its last, or the connection is broken; what it said before may wait to be received.
 [[nodiscard]] bool peer_has_gone(int descriptor);
+// The first packet that waits to be received has this text. It stays there.
+[[nodiscard]] bool has_waiting_text(int descriptor, std::string_view text);
+// The kernel takes bytes only shortly before it can send them, so that later ones can go first.
+void keep_little_unsent(int descriptor);
+[[nodiscard]] PathReading path_of(int descriptor);  // zeros, if the kernel does not say
 
 }  // namespace muster::agent

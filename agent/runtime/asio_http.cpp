@@ -29,6 +29,7 @@ namespace {
 constexpr std::size_t kRelayedBytesMax = rpc::kFrameBytesMax - 1024;
 
 constexpr int kReadsForOthersMax = 16;
+constexpr Duration kTransferPauseMax = std::chrono::seconds(6);  // more than Questions::kPatience
 
 // Of a cluster with this state. A join token names the authority that its node will meet.
 Result<NewSecret> new_secret(const ClusterState& state, const TokenRecord& token) {
@@ -118,6 +119,8 @@ void AsioHttp::act(WriteDone& effect) {
 void AsioHttp::act(ReadDone& effect) {
   auto waiting = reads_.extract(effect.request);
   if (!waiting) return;
+  if (effect.body.empty() && effect.status == 504)
+    return waiting.mapped()(fail(Code::Timeout, "the coordinator did not answer in time"));
   if (effect.body.empty()) {
     return waiting.mapped()(ReadAnswer(no_coordinator(*behind_.views.read())));
   }
@@ -205,7 +208,11 @@ Result<Caller> AsioHttp::authenticate(const Credentials& shown) {
   return caller;
 }
 
-void AsioHttp::audit(const AuditRecord& record) {
+void AsioHttp::audit(AuditRecord record) {
+  std::unique_lock lock(audit_limits_mutex_);
+  if (!audit_limits_.admit(record, control_now()))
+    return behind_.instruments.count("muster_audit_skipped_total", {});
+  lock.unlock();
   const Status written = audit_->write(record, wall_now());
   if (written) return;
   behind_.instruments.count("muster_audit_lost_total", {});
@@ -261,7 +268,8 @@ void AsioHttp::offer_changes(HttpPorts& ports) {
                             std::move(request.id),
                             std::move(request.caller.actor),
                             std::move(request.caller.authorization),
-                            request.asked};
+                            request.asked,
+                            request.request_bytes};
     });
   };
   ports.read = [this](ReadRequest request, Done<ReadAnswer> done) {
@@ -276,6 +284,9 @@ void AsioHttp::offer_changes(HttpPorts& ports) {
       return ReadRequested{last_request_, std::move(request.path), std::move(request.query),
                            std::move(request.caller.authorization)};
     });
+  };
+  ports.is_transferring = [this] {
+    return control_now() - behind_.network.progress_at() < kTransferPauseMax;
   };
   ports.update_ttl = [this](health::TtlUpdated update) {
     hand_in([update = std::move(update)]() -> Event { return update; });

@@ -18,6 +18,7 @@
 #include <asio/io_context.hpp>
 #include <asio/thread_pool.hpp>
 
+#include "agent/api/audit_limits.h"
 #include "agent/api/http_ports.h"
 #include "agent/api/view.h"
 #include "agent/config/config.h"
@@ -94,11 +95,13 @@ class AsioHttp {
   void start_task(TaskRequest request, Done<ApiResponse> done);
   [[nodiscard]] std::shared_ptr<const ClusterState> who_may_ask() const;
   Result<Caller> authenticate(const Credentials& shown);  // on the threads of HTTP
-  void audit(const AuditRecord& record);                  // likewise
+  void audit(AuditRecord record);                         // likewise
   void dropped(const char* what, const std::string& reason, const std::string& meaning,
                const Address& from);  // likewise; counted, and said as DropNotices has it
 
   Behind behind_;
+  std::mutex audit_limits_mutex_;
+  AuditLimits audit_limits_;
   std::unique_ptr<PosixAudit> audit_;
   std::unique_ptr<CivetwebServer> server_;
   std::unique_ptr<AsioTlsFront> front_;

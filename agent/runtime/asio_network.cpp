@@ -76,6 +76,11 @@ Status AsioNetwork::open_rpc(const ListenConfig& listen,
   handlers.on_frame = [this](StreamId stream, rpc::Frame frame) {
     happened_(FrameArrived{stream, std::move(frame)});
   };
+  handlers.on_progress = [this](StreamId stream, bool sending) {
+    progress_at_ = control_now();
+    happened_(StreamProgress{stream, sending});
+  };
+  handlers.on_delay = [this](Duration delay) { happened_(InputDelayed{delay}); };
   handlers.on_dropped = [this](const AsioRpc::Dropped& what) {
     instruments_.count("muster_rpc_dropped_total", {{"reason", what.reason}});
     say_dropped("RPC", what.reason, what.meaning, what.from);
@@ -108,7 +113,9 @@ void AsioNetwork::act(health::AnswerStreamPing& effect) {
   gossip_->answer_stream_ping(effect.exchange, effect.packet);
 }
 
-void AsioNetwork::act(OpenStream& effect) { rpc_->connect(effect.stream, effect.to); }
+void AsioNetwork::act(OpenStream& effect) {
+  rpc_->connect(effect.stream, effect.to, effect.urgent);
+}
 
 void AsioNetwork::act(SendFrame& effect) { rpc_->send(effect.stream, effect.frame); }
 

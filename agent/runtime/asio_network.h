@@ -59,6 +59,8 @@ class AsioNetwork {
   };
   void note_traffic();                    // for traffic(), from now on
   [[nodiscard]] Traffic traffic() const;  // any thread
+  // When a large frame was last seen to move. Any thread.
+  [[nodiscard]] Instant progress_at() const { return progress_at_; }
 
  private:
   Status open_gossip(const ListenConfig& listen, std::shared_ptr<health::OpensslSealer> sealer);
@@ -75,6 +77,7 @@ class AsioNetwork {
   Instant reach_unsaid_until_{};
   std::unique_ptr<health::AsioGossip> gossip_;
   std::unique_ptr<AsioRpc> rpc_;
+  std::atomic<Instant> progress_at_{Instant{}};
   std::atomic<std::size_t> streams_{0};
   std::atomic<std::uint64_t> rpc_received_{0};
   std::atomic<std::uint64_t> rpc_sent_{0};

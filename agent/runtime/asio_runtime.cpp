@@ -33,6 +33,7 @@ constexpr auto kPublishRest = std::chrono::seconds(1);
 constexpr auto kPublishForMember = std::chrono::milliseconds(1);
 constexpr auto kChores = std::chrono::seconds(5);
 constexpr auto kLastWordsWithin = std::chrono::seconds(2);
+constexpr auto kLongTurn = std::chrono::milliseconds(40);
 constexpr auto kLeapMin = std::chrono::milliseconds(250);
 // Whoever waits for this agent to start waits no longer for a coordinator to take it: boots do.
 constexpr auto kSettleMax = std::chrono::seconds(3);
@@ -147,6 +148,10 @@ void Runtime::happened(std::span<const Event> events) {
   const Instant now = control_now();
   for (const Event& event : events) node_.handle(event, now);
   carry_out(now);
+  const Instant ended = control_now();
+  if (ended - now < kLongTurn) return;
+  node_.handle(LongTurn{ended - now}, ended);
+  carry_out(ended);
 }
 
 // Effects are carried out in the order in which they were decided. A driver never calls back

@@ -121,6 +121,11 @@ const std::vector<Declaration> kDeclarations{
      "Requests whose token, certificate or password failed authentication, or was not looked at "
      "after many."},
     {Counter, "muster_audit_lost_total", {}, "Changes that could not be written to the audit log."},
+    {Counter,
+     "muster_audit_skipped_total",
+     {},
+     "Requests that changed nothing and were left out of the audit log, because their caller sent "
+     "too many."},
     {Gauge,
      "muster_lease_remaining_seconds",
      {},

@@ -8,6 +8,7 @@
 #include "base/model/floating_ip.h"
 #include "base/model/instance_index.h"
 #include "base/model/rpc.h"
+#include "failover/consensus/command_pieces.h"
 #include "failover/consensus/raft_check.h"
 #include "failover/consensus/state_check.h"
 #include "failover/state/commands.h"
@@ -170,10 +171,12 @@ Result<ClusterState> replay(const raft::Stored& stored, const Codec& codec) {
     state = std::move(*decoded);
   }
   raft::Index index = stored.first;
+  CommandJoiner joiner;
   for (const raft::Entry& entry : stored.entries) {
     const raft::Index at = index++;
-    if (at <= stored.snapshot.index || entry.type != raft::EntryType::Command) continue;
-    const auto command = codec.decode_command(*entry.data);
+    const raft::Blob bytes = at <= stored.snapshot.index ? nullptr : joiner.take(entry);
+    if (bytes == nullptr) continue;
+    const auto command = codec.decode_command(*bytes);
     if (!command) {
       return fail(Code::DataLoss, "entry " + std::to_string(at) +
                                       " of the log cannot be read: " + command.error().text);

@@ -118,7 +118,10 @@ void RaftEngine::advance(Instant now) { now_ms_ = std::max(now_ms_, to_ms(now));
 void RaftEngine::stop(const std::string& what, const Error& error) {
   if (failed_) return;
   failed_ = true;
-  if (leading_) leading_->transfers.clear();
+  if (leading_) {
+    leading_->transfers.clear();
+    fail_unfinished_commands();
+  }
   receiver_.drop();
   fail_reads("consensus has stopped here");
   end_change(Code::Unavailable, "consensus has stopped here");
@@ -162,12 +165,13 @@ void RaftEngine::change_role() {
   const bool leads = role() == raft::Role::Leader;
   if (leads == leading_.has_value()) return;
   if (leads) {
-    leading_ = Leading{};
+    leading_ = Leading{.since_ms = now_ms_};
     return;
   }
   if (leading_->barrier != 0 && applied_ >= leading_->barrier) {
     current_ms_ = std::max(current_ms_, quorum_heard_ms());
   }
+  fail_unfinished_commands();
   const auto proposals = std::move(leading_->proposals);
   leading_.reset();
   fail_reads("this master is not the coordinator any more");
@@ -194,8 +198,8 @@ void RaftEngine::apply() {
         id = proposal.mapped().id;
       }
     }
-    if (entry->type == raft::EntryType::Command) {
-      effects_.emplace_back(Applied{applied_, entry->term, entry->data, id});
+    if (raft::Blob command = joiner_.take(*entry)) {
+      effects_.emplace_back(Applied{applied_, entry->term, std::move(command), id});
     } else if (entry->type == raft::EntryType::Change) {
       committed_changes_.emplace_back(applied_, entry->data);
     }
@@ -285,6 +289,7 @@ Status RaftEngine::transfer(MasterId to, Instant now) {
 void RaftEngine::tick(Instant now) {
   if (!running()) return;
   advance(now);
+  if (tolerates_slowness_ && now_ms_ >= library_.timeout_at()) allow_for_slowness();
   if (now_ms_ >= library_.timeout_at()) {
     const raft::Role before = role();
     carry_out("a timeout", library_.timeout(now_ms_, kRule12));
@@ -292,6 +297,7 @@ void RaftEngine::tick(Instant now) {
   }
   if (reads_.open_round() != 0 && now_ms_ >= probe_again_ms_) send_probes();
   advance_transfers();
+  keep_followers_alive();
   finish();
 }
 
@@ -302,6 +308,7 @@ Instant RaftEngine::deadline() const {
       now_ms_ + std::max<std::uint64_t>(1, to_ms(options_.heartbeat_interval) / 10);
   std::uint64_t at = library_.timeout_at();
   if (reads_.open_round() != 0) at = std::min(at, probe_again_ms_);
+  if (needs_keep_alive()) at = std::min(at, leading_->keep_alive_ms);
   if (!waiting_.empty()) at = std::min(at, batch_ms_ + kBatchPatienceMs);
   if (succession_ && succession_->at_ms > now_ms_) at = std::min(at, succession_->at_ms);
   if (hand_over_ && hand_over_->until_ms != 0) at = std::min(at, hand_over_->until_ms);
@@ -375,6 +382,7 @@ void RaftEngine::finish() {
   follow_up();
   release_writes();
   submit_waiting();
+  submit_pieces();
   advance_hand_over();
   if (!running()) return;
   memory_.reach(term(), last_index());

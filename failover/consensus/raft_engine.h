@@ -20,7 +20,10 @@
 #include "base/ids.h"
 #include "base/model/raft_types.h"
 #include "base/time.h"
+#include "failover/consensus/append_flow.h"
+#include "failover/consensus/command_pieces.h"
 #include "failover/consensus/entry_log.h"
+#include "failover/consensus/leader_patience.h"
 #include "failover/consensus/raft_effects.h"
 #include "failover/consensus/raft_library.h"
 #include "failover/consensus/raft_memory.h"
@@ -80,6 +83,8 @@ class RaftEngine {
   // Each ends in one Applied or one ProposalFailed with its id, which is not 0. They go in one
   // write, with those that came while the disk was busy.
   void propose(std::vector<std::pair<std::uint64_t, std::string>> commands, Instant now);
+  // Likewise for a large one, which later proposals may overtake (command_pieces.h).
+  void propose_in_pieces(std::uint64_t id, std::string command, Instant now);
   // A linearizable read: ends in one ReadReady or one ReadFailed with this id. A new leader answers
   // when it has applied what was agreed on before it.
   void read(std::uint64_t id, Instant now);
@@ -102,6 +107,9 @@ class RaftEngine {
   // not gone, it would lose its office and nothing else. Ignored unless `leader` is the one that is
   // followed.
   void leader_gone(MasterId leader, Instant now);
+  // For a cluster so large that work can keep a master silent for an election timeout. Followers
+  // then wait longer for a leader that has been slow, and the leader for its followers.
+  void tolerate_slowness(bool tolerates) { tolerates_slowness_ = tolerates; }
   void tick(Instant now);
 
   [[nodiscard]] Instant deadline() const;  // tick() has nothing to do before this moment
@@ -135,6 +143,7 @@ class RaftEngine {
   }  // its leader asked for that election
 
  private:
+  static constexpr std::uint64_t kKeepAliveRound = 0;  // of a ReadProbe; those of reads begin at 1
   enum class WriteKind { Vote, Entries, OwnSnapshot, Install };
   struct Write {
     std::uint64_t ticket = 0;
@@ -161,6 +170,10 @@ class RaftEngine {
     std::map<MasterId, std::uint64_t> reminded_ms{};  // of how far it was
     std::map<MasterId, SnapshotSender> transfers{};
     std::set<MasterId> awaiting_snapshot{};  // their transfers begin when one is in memory
+    std::map<MasterId, AppendFlow> flows{};
+    std::uint64_t keep_alive_ms = 0;  // not again before
+    CommandSplitter splitter{};
+    std::uint64_t since_ms = 0;
   };
   struct Followed {  // the last leader that was heard
     MasterId leader = 0;
@@ -218,6 +231,8 @@ class RaftEngine {
   std::optional<PendingChange> change_;
   std::optional<Awaited> awaited_;
   Followed followed_;
+  bool tolerates_slowness_ = false;
+  LeaderPatience patience_;
   std::optional<Succession> succession_;
   std::string election_reason_;
   bool handed_over_ = false;
@@ -227,6 +242,7 @@ class RaftEngine {
 
   EntryLog log_;  // what the library believes to be in the log, durable or not
   raft::Index applied_ = 0;
+  CommandJoiner joiner_;
   std::uint64_t applied_bytes_ = 0;  // since the start
   raft::SnapshotMeta snapshot_;      // the last one that is durable
   raft::Blob snapshot_data_;         // null: there is none, or it is not in memory
@@ -272,6 +288,8 @@ class RaftEngine {
   void receive_append(MasterId from, const std::string& address, raft::AppendEntries append);
   void receive_chunk(MasterId from, const std::string& address, const raft::SnapshotChunk& chunk);
   void receive_install(MasterId from, const std::string& address, raft::InstallSnapshot install);
+  void receive_probe(MasterId from, const std::string& address, const raft::ReadProbe& probe);
+  void receive_echo(MasterId from, const std::string& address, const raft::ReadEcho& echo);
   void receive_snapshot_ack(MasterId from, const raft::SnapshotAck& ack);
   void receive_result(MasterId from, const std::string& address,
                       const raft::AppendEntriesResult& result);
@@ -323,6 +341,15 @@ class RaftEngine {
   void fail_proposals(std::vector<std::pair<std::uint64_t, std::string>> commands,
                       const Error& error);
   void note_timeout(raft::Role before);
+
+  void submit_pieces();
+  void fail_unfinished_commands();
+  [[nodiscard]] bool is_busy_with(MasterId follower) const;
+  [[nodiscard]] bool needs_keep_alive() const;
+  void keep_followers_alive();
+  void note_follower_alive(MasterId follower, const std::string& address);
+  void note_leader_heard(MasterId leader);
+  void allow_for_slowness();
 
   void send(MasterId to, const std::string& address, raft::Message message);
   void serve_reads();

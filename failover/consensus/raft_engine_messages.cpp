@@ -11,8 +11,8 @@
 namespace muster::failover {
 namespace {
 
-// An AppendEntries is cut here, so that no number of large commands exceeds a frame.
-constexpr std::size_t kAppendBytesMax = std::size_t{4} << 20;
+// An AppendEntries is cut here, so that a follower keeps what has arrived when its stream breaks.
+constexpr std::size_t kAppendBytesMax = std::size_t{256} << 10;
 constexpr std::uint16_t kFeatures = 1;       // as the library says in this version
 constexpr std::uint16_t kCapacity = 0xffff;  // the store reports a full disk by itself
 // Beyond that a follower that is far behind learns a little later that it is not any more.
@@ -118,13 +118,9 @@ void RaftEngine::receive(MasterId from, const std::string& address, const raft::
     if (voted->granted && voted->term > term() + 1) return;
     feed(from, address, *voted);
   } else if (const auto* probe = get_if<raft::ReadProbe>(&message)) {
-    if (probe->term != term() || role() != raft::Role::Follower || leader() != from) return;
-    send(from, address, raft::ReadEcho{probe->term, probe->round});
-    flush_outbox();
+    receive_probe(from, address, *probe);
   } else if (const auto* echo = get_if<raft::ReadEcho>(&message)) {
-    if (echo->term != term() || role() != raft::Role::Leader) return;
-    leading_->heard_ms[from] = now_ms_;
-    reads_.on_echo(from, echo->round);
+    receive_echo(from, address, *echo);
   } else if (const auto* vote = get_if<raft::RequestVote>(&message)) {
     note_vote(from, *vote);
     // Rule 14: without a vote the library never takes its leader for gone, and hears nobody else.
@@ -135,6 +131,31 @@ void RaftEngine::receive(MasterId from, const std::string& address, const raft::
   } else if (const auto* now = get_if<raft::TimeoutNow>(&message)) {
     take_over(from, *now);
   }
+}
+
+void RaftEngine::receive_probe(MasterId from, const std::string& address,
+                               const raft::ReadProbe& probe) {
+  if (probe.term != term() || role() != raft::Role::Follower || leader() != from) return;
+  if (probe.round == kKeepAliveRound) {
+    library_.heard_leader(now_ms_);
+    note_leader_heard(from);
+  }
+  send(from, address, raft::ReadEcho{probe.term, probe.round});
+  flush_outbox();
+}
+
+void RaftEngine::receive_echo(MasterId from, const std::string& address,
+                              const raft::ReadEcho& echo) {
+  if (echo.term != term() || role() != raft::Role::Leader) return;
+  leading_->heard_ms[from] = now_ms_;
+  if (echo.round != kKeepAliveRound) return reads_.on_echo(from, echo.round);
+  note_follower_alive(from, address);
+}
+
+// To the library the follower confirms once more what it has confirmed before.
+void RaftEngine::note_follower_alive(MasterId follower, const std::string& address) {
+  feed(follower, address,
+       raft::AppendEntriesResult{term(), 0, library_.match_index(follower), kFeatures, kCapacity});
 }
 
 // A term has one leader. The library asserts that and does not survive a second one.
@@ -225,6 +246,7 @@ void RaftEngine::receive_result(MasterId from, const std::string& address,
   }
   if (role() == raft::Role::Leader && result.term == term()) {
     leading_->heard_ms[from] = now_ms_;
+    if (result.rejected != 0) leading_->flows[from].on_refused();
   }
   feed(from, address, result);
 }
@@ -239,8 +261,9 @@ void RaftEngine::feed(MasterId from, const std::string& address, const LibraryBo
   if (const auto* append = get_if<raft::AppendEntries>(&message)) as_leader = append->term;
   if (const auto* install = get_if<raft::InstallSnapshot>(&message)) as_leader = install->term;
   if (as_leader != 0 && as_leader == term() && role() == raft::Role::Follower) {
-    followed_ = {from, as_leader, now_ms_};
+    note_leader_heard(from);
   }
+  if (leading_) leading_->flows[from].on_confirmed(library_.match_index(from));
   carry_out(std::move(*step));
 }
 
@@ -273,8 +296,12 @@ void RaftEngine::enqueue(LibraryMessage message) {
 void RaftEngine::enqueue_entries(const LibraryMessage& message) {
   auto part = get<raft::AppendEntries>(message.message);
   part.reached = reminder(message.to);
-  raft::Index next = part.prev_index + 1;
-  const raft::Index end = next + message.entries;
+  AppendFlow::Range range{part.prev_index, part.prev_index + message.entries};
+  if (leading_) range = leading_->flows[message.to].take(range, log_);
+  if (std::exchange(part.prev_index, range.after) != range.after)
+    part.prev_term = term_of(range.after);
+  raft::Index next = range.after + 1;
+  const raft::Index end = range.last + 1;
   do {
     part.entries.reserve(end - next);
     std::size_t bytes = 0;

@@ -73,6 +73,7 @@ void RaftEngine::own_snapshot_durable(const Write& write) {
 void RaftEngine::install_durable(const Write& write) {
   set_snapshot(write.meta, write.data);
   applied_ = write.meta.index;
+  joiner_ = {};
   snapshot_bytes_ = applied_bytes_;
   effects_.emplace_back(Restore{write.meta.index, write.data});
   carry_out("installing a snapshot", library_.persisted_snapshot(now_ms_, write.meta));
@@ -80,6 +81,7 @@ void RaftEngine::install_durable(const Write& write) {
 
 void RaftEngine::want_snapshot() {
   if (next_snapshot_ || library_.installing() || now_ms_ < snapshot_retry_ms_) return;
+  if (joiner_.has_pieces()) return;
   const raft::Index fresh = applied_ - snapshot_.index;
   const std::uint64_t bytes = applied_bytes_ - snapshot_bytes_;
   const bool reached = fresh >= options_.snapshot_threshold || bytes >= kThresholdBytes;
@@ -179,6 +181,7 @@ void RaftEngine::start_transfer(MasterId to) {
     leading_->awaiting_snapshot.insert(to);
     return;
   }
+  leading_->flows.try_emplace(to);
   auto& transfers = leading_->transfers;
   const auto found = transfers.find(to);
   if (found == transfers.end()) {

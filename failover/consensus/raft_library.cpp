@@ -380,6 +380,11 @@ Result<LibraryUpdate> RaftLibrary::stand(Millis now) {
   return out;
 }
 
+void RaftLibrary::heard_leader(Millis now) {
+  CHECK(core_->handle.state == RAFT_FOLLOWER);
+  core_->handle.election_timer_start = now;
+}
+
 Result<LibraryUpdate> RaftLibrary::submit(Millis now, const std::vector<raft::Entry>& entries) {
   void* batch = new_batch();
   std::vector<raft_entry> submitted = to_library(entries, batch);

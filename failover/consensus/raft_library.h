@@ -78,6 +78,7 @@ class RaftLibrary {
   // Stands for election now, and is heard by those who believe to have a leader. It asks first, as
   // above. Pre: a follower with a vote, nothing is being written or installed.
   Result<LibraryUpdate> stand(Millis now);
+  void heard_leader(Millis now);  // a follower's election timeout begins anew
   Result<LibraryUpdate> submit(Millis now, const std::vector<raft::Entry>& entries);
   Result<LibraryUpdate> transfer(Millis now, MasterId to);  // 0: to whom the library likes
 

@@ -11,9 +11,10 @@
 namespace muster::failover {
 namespace {
 
-// More would only delay the heartbeats behind it; a link of 50 ms still carries 40 MB/s.
+// A link of 50 ms still carries 40 MB/s.
 constexpr std::size_t kWindow = 2;
-// A window takes so long on a link of 16 Mbit/s. Doubled while nothing comes back.
+// A window takes so long on a link of 16 Mbit/s. Doubled while nothing comes back, and
+// longer on a link that has shown to be slower.
 constexpr SnapshotSender::Millis kRetry = 1000;
 constexpr SnapshotSender::Millis kRetryMax = 8000;
 // What is made room for on the word of the first chunk.
@@ -74,8 +75,8 @@ void SnapshotSender::on_ack(std::uint64_t offset, Millis now) {
   if (chunk < acked_) sent_ = chunk;
   acked_ = chunk;
   sent_ = std::max(sent_, acked_);
+  retry_ = std::clamp(3 * (now - progress_), kRetry, kRetryMax);
   last_ = progress_ = now;
-  retry_ = kRetry;
 }
 
 void SnapshotSender::ask_again(Millis now) {

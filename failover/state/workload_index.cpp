@@ -132,6 +132,10 @@ void index_workloads(ClusterState& state) {
   state.workloads.changes_since(index.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr) remove_from_index(index, was->first, was->second);
     if (is != nullptr) add_to_index(index, is->first, is->second);
+    // Most changes of a record are steps of its rollout.
+    if (was != nullptr && is != nullptr && was->second.spec == is->second.spec &&
+        was->second.former == is->second.former)
+      return;
     note(was);
     note(is);
   });

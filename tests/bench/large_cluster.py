@@ -13,6 +13,7 @@ import subprocess
 import time
 
 import cluster as harness
+import cpu_quota
 import idle as usage
 import peers
 
@@ -27,11 +28,12 @@ CAP = 120.0
 class Bed:
     """Use it as a context manager."""
 
-    def __init__(self, agents):
-        self.agents = agents
+    def __init__(self, agents, quota):
+        self.agents, self.quota = agents, quota
         self.cluster = peers.SecuredCluster(agents, workers=2)
         self.lost = agents * LOST_PERCENT // 100
         self.loads = []
+        self.first_term = 0
 
     def __enter__(self):
         return self
@@ -41,6 +43,8 @@ class Bed:
             load.kill()
             load.wait()
         self.cluster.close()
+        if self.quota:
+            self.quota.close()
 
     def wait(self, condition, what, every=0.25):
         return harness.wait_for(condition, what, CAP, every, self.cluster.tail)
@@ -99,7 +103,16 @@ class Bed:
     def placed(self):
         """How many instances the coordinator has seen placed since its start."""
         _, text = self.cluster.request(self.coordinator().name, "GET", "/metrics", timeout=10)
-        return int(re.search(rb'^muster_commands_total\{kind="place.instance"\} (\d+)', text, re.MULTILINE)[1])
+        found = re.search(rb'^muster_commands_total\{kind="place.instance"\} (\d+)', text, re.MULTILINE)
+        return int(found[1]) if found else 0  # one that has started from a snapshot has seen none
+
+    def term(self):
+        return self.read("/v1/status")["term"]
+
+    def start(self, *names):
+        self.cluster.start(*names)
+        for node in self.cluster.masters() if self.quota else ():
+            self.quota.hold(node.name, node.agent.pid)
 
     def exclusive_processes(self):
         return {lease: {one.group for one in self.cluster.processes(f"lease-{lease}")} for lease in LEASES}
@@ -112,7 +125,7 @@ class Bed:
 
 
 def deploy(bed, add):
-    began = time.monotonic()
+    began, bed.first_term = time.monotonic(), bed.term()
     bed.start_light_agents()
     add("all agents are registered", "s", bed.registered_after(began))
     bed.apply({"name": f"lease-{lease}", "command": ["/bin/sleep", "1h"], "exclusive": True, "lease": f"{lease}s",
@@ -141,24 +154,26 @@ def watch_idle(bed, add):
 
 def lose_masters(bed, add):
     cluster, victim = bed.cluster, bed.coordinator().name
-    before = bed.exclusive_processes()
+    before, term = bed.exclusive_processes(), bed.term()
+    add("elections until then", "terms", term - bed.first_term, max=0)
     killed, _ = cluster.kill_node(victim)
     add("coordinator killed: all registered", "s", bed.registered_after(killed), max=8)
-    cluster.start(victim)
+    bed.start(victim)
     bed.wait(bed.is_converged, "the cluster to recover")
     after = bed.exclusive_processes()
     kept = [lease for lease in LEASES if before[lease] and before[lease] == after[lease]]
-    add("shortest lease that kept its process", "s", min(kept, default=math.inf), max=max(LEASES))
+    add("shortest lease that kept its process", "s", min(kept, default=math.inf), max=min(LEASES))
+    add("further elections after that one", "terms", bed.term() - term - 1, max=0)
     masters = [node.name for node in cluster.masters()]
     killed, _ = cluster.kill_node(*masters)
-    cluster.start(*masters)
+    bed.start(*masters)
     add("all masters killed: all registered", "s", bed.registered_after(killed))
     bed.wait(bed.is_converged, "the cluster to recover")
     add("other nodes declared failed", "nodes", bed.failures(), max=0)
 
 
 def lose_nodes(bed, add):
-    before, began = bed.placed(), time.monotonic()
+    before, term, began = bed.placed(), bed.term(), time.monotonic()
     bed.loads[-1].kill()
     bed.wait(lambda: bed.read("/v1/brake")["engaged"], "the brake", 0.1)
     add(f"{LOST_PERCENT} % killed: the brake is engaged", "s", time.monotonic() - began)
@@ -173,21 +188,25 @@ def lose_nodes(bed, add):
     add(f"{LOST_PERCENT} % killed: all have failed", "s", time.monotonic() - began)
     add(f"{LOST_PERCENT} % killed: their instances moved", "%",
         100 * (bed.placed() - before) / (bed.lost * INSTANCES_PER_AGENT), max=5)
+    add(f"{LOST_PERCENT} % killed: elections", "terms", bed.term() - term, max=0)
 
 
-def measure(agents, figures, trials, say):
+def measure(agents, share, figures, trials, say):
+    """`share`: of a core, for each master; None: no quota."""
+    label = f"{agents}-quota" if share else agents
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
     def add(name, unit, value, **targets):
-        say(f"{agents}: {name}: {value:.2f} {unit}")
-        figures.add(f"{agents}: {name}", unit, value, **targets)
+        say(f"{label}: {name}: {value:.2f} {unit}")
+        figures.add(f"{label}: {name}", unit, value, **targets)
     for _ in range(trials):
-        with Bed(agents) as bed:
-            bed.cluster.start()
+        with Bed(agents, share and cpu_quota.CpuQuota(share)) as bed:
+            bed.start()
             bed.coordinator()
             for act in (deploy, watch_idle, lose_masters, lose_nodes):
                 act(bed, add)
 
 
-MODES = {str(agents): functools.partial(measure, agents) for agents in (500, 2000, 5000)}
+MODES = {str(agents): functools.partial(measure, agents, None) for agents in (500, 2000, 5000)}
+MODES["2000-quota"] = functools.partial(measure, 2000, 1 / 3)

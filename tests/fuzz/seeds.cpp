@@ -5,6 +5,7 @@
 #include <fstream>
 #include <string>
 
+#include "agent/net/stream_records.h"
 #include "base/model/gossip.h"
 #include "base/wire/protobuf_codec.h"
 #include "health/membership/gossip_frame.h"
@@ -22,6 +23,20 @@ void write(const std::filesystem::path& path, const std::string& bytes) {
   std::filesystem::create_directories(path.parent_path());
   std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes;
   std::printf("%s, %zu bytes\n", path.c_str(), bytes.size());
+}
+
+std::string every_kind_of_record() {
+  const std::string frame = encode(rpc::Frame(rpc::ReadReply{1, 200, "in two pieces"}));
+  const auto total = static_cast<std::uint32_t>(frame.size());
+  const std::string_view bytes = frame;
+  std::string out;
+  for (const agent::StreamRecord& record : std::initializer_list<agent::StreamRecord>{
+           agent::FramePiece{agent::Lane::Requests, total, 0, bytes.substr(0, 5)},
+           agent::WholeFrame{bytes}, agent::Receipt{4096},
+           agent::ResumeOffer{agent::Lane::Requests, 1, 70'000, 1},
+           agent::FramePiece{agent::Lane::Requests, total, 5, bytes.substr(5)}})
+    agent::append_record(out, record);
+  return out;
 }
 
 gossip::Claim claim(gossip::MemberState state, const std::string& name) {
@@ -303,6 +318,7 @@ int main(int argc, char** argv) {
   write_messages(corpus / "stream_frame", SealKind::Stream, encode(sync));
   write(corpus / "stream_frame" / "plain_ping",
         std::string{health::kStreamPingMark, 2} + encode(packet(gossip::PacketKind::Ping)));
+  write(corpus / "records" / "every_kind", every_kind_of_record());
   write_keyrings(corpus / "keyring");
   write_requests(corpus / "http_head");
   const auto fixtures = corpus.parent_path().parent_path() / "fixtures";

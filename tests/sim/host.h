@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "agent/core/node/node.h"
+#include "agent/net/framed_stream.h"
 #include "answers.h"
 #include "base/time.h"
 #include "collector/history/history.h"
@@ -59,15 +60,19 @@ struct Floating {
   agent::HoldAddress::Check check = agent::HoldAddress::Check::Delays;
 };
 
+// What a stream carries: bytes on a shaped link, and else the frames themselves.
+using Carried = std::variant<agent::Event, std::string>;
+
 // One end of a stream.
 struct StreamEnd {
   HostId peer = 0;
   std::uint64_t peer_life = 0;
-  StreamId peer_stream = 0;          // 0: not connected yet
-  Instant last{};                    // arrival of what was sent last: all stays in order
-  std::deque<agent::Event> waiting;  // sent and not acknowledged, while the link is cut
+  StreamId peer_stream = 0;     // 0: not connected yet
+  Instant last{};               // arrival of what was sent last: all stays in order
+  std::deque<Carried> waiting;  // sent and not acknowledged, while the link is cut
   Instant stalled_since = kNever;
   Instant first_said = kNever;  // when a master sent what had waited for this stream
+  std::shared_ptr<agent::FramedStream> frames{};  // on a shaped link
 };
 
 using InstanceWrite = std::variant<agent::SaveInstance, agent::ForgetStored>;
@@ -83,9 +88,10 @@ inline constexpr std::size_t kDatagramsKept = 200;
 
 struct Host {
   agent::NodeOptions options;
-  std::unique_ptr<agent::Node> node;  // null: the agent is dead
-  std::uint64_t life = 0;             // of the agent; what was meant for an older one is lost
-  bool off = false;                   // the whole machine
+  std::unique_ptr<agent::Node> node;              // null: the agent is dead
+  std::shared_ptr<agent::StreamContext> streams;  // of its shaped links; null: it has had none
+  std::uint64_t life = 0;  // of the agent; what was meant for an older one is lost
+  bool off = false;        // the whole machine
   bool leaving = false;
   Instant started{};  // the agent
   Duration ran{};     // agents of earlier lives

@@ -12,6 +12,8 @@ namespace {
 // The first retransmission of Linux; each further one waits twice as long.
 constexpr Duration kRetransmit = std::chrono::milliseconds(200);
 constexpr int kRetransmitsMax = 6;
+constexpr std::size_t kPacketBytes = 1448;
+constexpr std::size_t kPacketHeadBytes = 52;
 
 }  // namespace
 
@@ -76,6 +78,20 @@ Duration Network::trip(HostId from, HostId to, Rng& rng) const {
   Duration trip = exponential(link.latency, link.tail, rng);
   if (link.spike_percent > 0 && rng.chance(link.spike_percent)) trip += rng.below(link.spike);
   return trip;
+}
+
+Duration Network::enqueue(HostId from, HostId to, std::size_t bytes, Instant now) {
+  const std::uint64_t rate = quality(from, to).bits_per_second;
+  if (rate == 0) return Duration{0};
+  const std::uint64_t bits = 8 * (bytes + (bytes / kPacketBytes + 1) * kPacketHeadBytes);
+  Instant& until = sends_until_[from];
+  until = std::max(until, now) + Duration(static_cast<Duration::rep>(bits * 1'000'000'000 / rate));
+  return until - now;
+}
+
+bool Network::fits(HostId from, HostId to, std::size_t bytes) const {
+  const std::size_t most = quality(from, to).packet_bytes_max;
+  return most == 0 || std::min(bytes, kPacketBytes) + kPacketHeadBytes <= most;
 }
 
 Duration Network::stream_trip(HostId from, HostId to, Rng& rng) const {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <utility>
 #include <vector>
@@ -26,6 +27,10 @@ struct LinkQuality {
   Duration spike{};                                  // ... by up to so much
   unsigned loss_percent = 0;                         // of datagrams; frames are sent again
   unsigned duplicate_percent = 0;
+  // With either of these two, streams that are opened carry bytes, as the RPC driver does.
+  std::uint64_t bits_per_second = 0;  // of all that its sender sends on such links; 0: no limit
+  std::size_t packet_bytes_max = 0;   // larger packets are lost without a word; 0: none is
+  [[nodiscard]] bool is_shaped() const { return bits_per_second != 0 || packet_bytes_max != 0; }
 };
 
 // min + an exponential of this mean, at most twenty means.
@@ -58,6 +63,10 @@ class Network {
   [[nodiscard]] Duration trip(HostId from, HostId to, Rng& rng) const;
   // The same for a part of a stream, with the time that its losses cost.
   [[nodiscard]] Duration stream_trip(HostId from, HostId to, Rng& rng) const;
+  // How long these bytes wait for those before them, and take to leave. The queue has no limit.
+  [[nodiscard]] Duration enqueue(HostId from, HostId to, std::size_t bytes, Instant now);
+  // Whether the first packet of so many bytes gets through.
+  [[nodiscard]] bool fits(HostId from, HostId to, std::size_t bytes) const;
 
  private:
   std::size_t hosts_;
@@ -65,6 +74,7 @@ class Network {
   std::map<std::pair<HostId, HostId>, LinkQuality> links_;
   std::vector<unsigned char> cuts_;  // how many there are of from * hosts + to
   std::map<std::pair<HostId, HostId>, Instant> mended_;
+  std::map<HostId, Instant> sends_until_;
 };
 
 }  // namespace muster::sim

@@ -180,6 +180,10 @@ void RolloutChecker::check_end(const ClusterState& state, const WorkloadRecord& 
   const std::tuple progress(state.term, record.revision, roll.stage, roll.pause,
                             ever_healthy_.size() + (roll.refused_on.empty() ? 0 : 1));
   if (std::exchange(progress_, progress) != progress) progress_at_ = world_.now();
+  // The deadline starts again when the coordinator's time is corrected, which takes two masters.
+  const auto is_down = [&](const auto& master) { return !world_.alive(master.first); };
+  if (state.coordinator == wrong_clock_ && std::ranges::any_of(state.masters, is_down))
+    progress_at_ = world_.now();
   const Duration still = world_.now() - std::max(progress_at_, clocks_set_at_ + kClocksReadWithin);
   const std::string which = "revision " + std::to_string(record.revision);
   if (roll.open() && roll.pause == Pause::No && still > record.spec.update->deadline + 2s)

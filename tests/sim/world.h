@@ -233,10 +233,15 @@ class World {
   void end_exchange(std::uint64_t exchange, std::optional<gossip::Sync> sync);
   void end_ping(std::uint64_t exchange, std::optional<gossip::Packet> answer);
   void connect(HostId from, StreamId stream, HostId to, Duration wait);
-  void carry(HostId from, StreamId stream, agent::Event event);
+  void carry(HostId from, StreamId stream, Carried carried);
+  // world_shaped_links.cpp
+  void shape_stream(HostId id, StreamEnd& end);
+  void send_bytes(HostId from, StreamId stream);
+  void receive_bytes(HostId id, StreamId stream, const std::string& bytes);
+
   void land(HostId from, StreamId stream, HostId to, std::uint64_t life, StreamId to_stream,
-            agent::Event event);
-  void stall(HostId from, StreamId stream, StreamEnd& end, agent::Event event);
+            Carried carried);
+  void stall(HostId from, StreamId stream, StreamEnd& end, Carried carried);
   void resume_streams();
   void resume(HostId from, StreamId stream);
   void break_stream(HostId host, StreamId stream, const std::string& why);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/wire/protobuf_codec.h"
 #include "world.h"
 
 namespace muster::sim {
@@ -71,8 +72,10 @@ void World::act(HostId id, Host& /*host*/, health::SendPacket& effect) {
 
 void World::send_datagram(HostId from, HostId to, gossip::Packet packet) {
   if (network_.loses(from, to, rng_)) return;
+  const std::size_t bytes = network_.quality(from, to).is_shaped() ? encode(packet).size() : 0;
+  if (!network_.fits(from, to, bytes)) return;
   const Address& sender = hosts_[from].options.info.gossip;
-  at(now() + network_.trip(from, to, rng_),
+  at(now() + network_.enqueue(from, to, bytes, now()) + network_.trip(from, to, rng_),
      [this, from, to, event = agent::PacketArrived{sender, std::move(packet)}]() mutable {
        Host& receiver = hosts_[to];
        if (receiver.off) return;
@@ -161,6 +164,10 @@ void World::connect(HostId from, StreamId stream, HostId to, Duration wait) {
   end->second.peer_stream = other;
   end->second.last = now() + trip;
   ends_[{to, other}] = StreamEnd{from, life, stream, now() + 2 * trip, {}, kNever};
+  if (network_.quality(from, to).is_shaped() || network_.quality(to, from).is_shaped()) {
+    shape_stream(from, end->second);
+    shape_stream(to, ends_.at({to, other}));
+  }
   at(now() + trip, [this, from, stream, to, other, peer_life = peer.life] {
     land(from, stream, to, peer_life, other, agent::StreamAccepted{other});
   });
@@ -184,24 +191,31 @@ void World::act(HostId id, Host& host, agent::SendFrame& effect) {
     consensus_.said(id, end.peer, consensus->message, host.log.durable(), now(),
                     end.first_said == now());
   }
+  if (const auto& frames = found->second.frames) {
+    if (!frames->send(effect.frame, now()))
+      return break_stream(id, effect.stream, "it cannot be sent");
+    return send_bytes(id, effect.stream);
+  }
   carry(id, effect.stream, agent::FrameArrived{found->second.peer_stream, std::move(effect.frame)});
 }
 
 // Towards the peer, behind what was sent before. Pre: the stream is connected.
-void World::carry(HostId from, StreamId stream, agent::Event event) {
+void World::carry(HostId from, StreamId stream, Carried carried) {
   StreamEnd& end = ends_.at({from, stream});
-  if (!mutual(from, end.peer) || !end.waiting.empty()) {
-    return stall(from, stream, end, std::move(event));
-  }
-  end.last = std::max(end.last, now() + network_.stream_trip(from, end.peer, rng_));
+  const auto* bytes = std::get_if<std::string>(&carried);
+  const std::size_t size = bytes == nullptr ? 0 : bytes->size();
+  if (!mutual(from, end.peer) || !end.waiting.empty() || !network_.fits(from, end.peer, size))
+    return stall(from, stream, end, std::move(carried));
+  const Duration queued = network_.enqueue(from, end.peer, size, now());
+  end.last = std::max(end.last, now() + queued + network_.stream_trip(from, end.peer, rng_));
   at(end.last, [this, from, stream, to = end.peer, life = end.peer_life,
-                to_stream = end.peer_stream, event = std::move(event)]() mutable {
-    land(from, stream, to, life, to_stream, std::move(event));
+                to_stream = end.peer_stream, carried = std::move(carried)]() mutable {
+    land(from, stream, to, life, to_stream, std::move(carried));
   });
 }
 
 void World::land(HostId from, StreamId stream, HostId to, std::uint64_t life, StreamId to_stream,
-                 agent::Event event) {
+                 Carried carried) {
   Host& host = hosts_[to];
   if (host.off) return;
   const auto end = ends_.find({to, to_stream});
@@ -213,6 +227,9 @@ void World::land(HostId from, StreamId stream, HostId to, std::uint64_t life, St
     if (same && mutual(from, to)) break_stream(from, stream, "reset");
     return;
   }
+  if (const auto* bytes = std::get_if<std::string>(&carried))
+    return receive_bytes(to, to_stream, *bytes);
+  auto& event = std::get<agent::Event>(carried);
   if (holds_alternative<agent::StreamClosed>(event)) ends_.erase(end);
   arrive(to, life, std::move(event));
 }
@@ -231,8 +248,8 @@ void World::act(HostId id, Host& /*host*/, agent::CloseStream& effect) {
 }
 
 // What is sent into a cut waits for its end, but not for ever.
-void World::stall(HostId from, StreamId stream, StreamEnd& end, agent::Event event) {
-  end.waiting.push_back(std::move(event));
+void World::stall(HostId from, StreamId stream, StreamEnd& end, Carried carried) {
+  end.waiting.push_back(std::move(carried));
   if (end.stalled_since != kNever) return;
   end.stalled_since = now();
   at(now() + kUnacknowledged, [this, from, stream, since = now(), life = hosts_[from].life] {
@@ -256,9 +273,9 @@ void World::resume(HostId from, StreamId stream) {
   const auto found = ends_.find({from, stream});
   if (found == ends_.end() || found->second.waiting.empty()) return;
   if (!mutual(from, found->second.peer)) return;
-  std::deque<agent::Event> waiting = std::exchange(found->second.waiting, {});
+  std::deque<Carried> waiting = std::exchange(found->second.waiting, {});
   found->second.stalled_since = kNever;
-  for (agent::Event& event : waiting) carry(from, stream, std::move(event));
+  for (Carried& carried : waiting) carry(from, stream, std::move(carried));
 }
 
 // Seen by this end alone: the other one notices when it sends.

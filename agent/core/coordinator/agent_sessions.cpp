@@ -217,6 +217,7 @@ void AgentSessions::take(StreamId stream, AgentSession& agent, const rpc::Regist
   agent.admitting = 0;
   agent.admitted = false;
   agent.last_heard = agent.registered_at = now;
+  input_delay_.on_registration(now);
   agent.given_up = false;
   agent.info = registration.info;
   agent.master_id = registration.master_id;
@@ -324,7 +325,8 @@ void AgentSessions::cut_silent(Instant now) {
   silence_check_ = now + options_.silence_max / 2;
   for (auto it = agents_.begin(); it != agents_.end();) {
     const AgentSession& agent = it->second;
-    if (!agent.registered || now - agent.last_heard < options_.silence_max + 2 * agent.slack()) {
+    const Instant heard = std::max(agent.last_heard, agent.progress_at) + input_delay_.now();
+    if (!agent.registered || now - heard < options_.silence_max + 2 * agent.slack()) {
       ++it;
       continue;
     }

@@ -16,6 +16,7 @@
 #include "agent/core/clock_watch.h"
 #include "agent/core/coordinator/command_batch.h"
 #include "agent/core/coordinator/coordinator_options.h"
+#include "agent/core/coordinator/input_delay.h"
 #include "agent/core/coordinator/sighting.h"
 #include "agent/core/electorate.h"
 #include "base/model/rpc.h"
@@ -29,6 +30,8 @@ struct AgentSession {
   std::uint64_t admitting = 0;  // the batch that takes it in; 0: none yet
   Instant last_heard{};
   Instant registered_at{};
+  Instant progress_at{};     // a large frame was moving then
+  Instant receives_until{};  // it gets no further config sets before
   // Its registration, while another agent is registered under its name at another address: it is
   // taken when that one is gone, and refused when that one is heard again.
   std::optional<rpc::Register> contends;
@@ -106,6 +109,8 @@ class AgentSessions {
   // may still give promises.
   void prune_reports(StreamId stream, const ClusterState& state);
 
+  [[nodiscard]] InputDelay& input_delay() { return input_delay_; }
+  [[nodiscard]] const InputDelay& input_delay() const { return input_delay_; }
   // The last heartbeat of an agent that is no master.
   [[nodiscard]] Instant workers_heard() const { return workers_heard_; }
   [[nodiscard]] const Agents& all() const { return agents_; }
@@ -168,6 +173,7 @@ class AgentSessions {
   Address leader_rpc_;
   std::uint64_t term_ = 0;
   bool active_ = false;
+  InputDelay input_delay_;
   Instant silence_check_ = kNever;
   Instant workers_heard_ = Instant::min();
   rpc::Facts facts_;

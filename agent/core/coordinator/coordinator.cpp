@@ -26,7 +26,9 @@ constexpr std::size_t kIdleWorkloadsPerPause = 25;
 constexpr std::size_t kIdlePairsMax = 500'000;
 constexpr std::size_t kInstancesPerPause = 1000;  // likewise, that a plan has read
 constexpr std::size_t kPlannedCommandsMax = 500;
-constexpr Duration kClocksHeardWithin = std::chrono::seconds(2);  // of the other masters
+constexpr Duration kCrowdPauseMax = std::chrono::milliseconds(400);
+constexpr Duration kProgressWithin = std::chrono::milliseconds(600);  // of a large frame
+constexpr Duration kClocksHeardWithin = std::chrono::seconds(2);      // of the other masters
 constexpr std::chrono::seconds kClockSetMin{2};  // less is what time services do, or a busy machine
 
 }  // namespace
@@ -64,9 +66,9 @@ void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Inst
              dirty_;
     dirty_ = sessions_.on_heartbeat(stream, beat, now) || dirty_;
     dirty_ = term_->silent.erase(agent.node) != 0 || dirty_;
-    term_->updates.on_heartbeat(stream);
+    if (now >= agent.receives_until) term_->updates.on_heartbeat(stream);
     term_->witnesses.on_heartbeat(stream, agent.node, beat, now);
-    set_pace(agent, ack);
+    set_pace(agent, ack, now);
     if (term_->granting &&
         term_->granting->on_heartbeat(stream, {agent.node, agent.info.boot}, beat, now)) {
       dirty_ = true;  // an instance that has ended may be forgotten now
@@ -75,10 +77,11 @@ void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Inst
   effects_.emplace_back(SendFrame{stream, std::move(ack)});
 }
 
-void Coordinator::set_pace(const AgentSession& agent, rpc::HeartbeatAck& ack) const {
+void Coordinator::set_pace(const AgentSession& agent, rpc::HeartbeatAck& ack, Instant now) const {
   ack.lease_ms = rpc::slack_ms_of(failover::kLease + agent.slack());
   if (agent.info.master || !term_->granting || term_->granting->needs_leases(agent.node)) return;
-  ack.slack_ms = rpc::slack_ms_of(heartbeat_slack(nodes_));
+  ack.slack_ms =
+      rpc::slack_ms_of(heartbeat_slack(nodes_) + sessions_.input_delay().slack(nodes_, now));
   ack.reconnect_ms = rpc::slack_ms_of(reconnect_wait(nodes_));
 }
 
@@ -102,6 +105,13 @@ void Coordinator::on_status(StreamId stream, const rpc::StatusReport& report, In
   if (sessions_.registered(stream) == nullptr) return;
   sessions_.on_status(stream, report, now);
   dirty_ = true;
+}
+
+void Coordinator::on_progress(StreamId stream, bool sending, Instant now) {
+  AgentSession* agent = sessions_.registered(stream);
+  if (agent == nullptr) return;
+  agent->progress_at = now;
+  agent->receives_until = sending ? now + kProgressWithin : now;
 }
 
 void Coordinator::on_config(StreamId stream, const AgentsReport& report) {
@@ -395,6 +405,10 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
     term_->fitness.on_admitting(sessions_.registered_on(stream));
     not_before_ = std::max(not_before_, now + options_.pause);
   }
+  // A batch looks at every node, so while thousands register each batch shall take many of them.
+  if (now < sessions_.input_delay().crowd_until() && !admitted.empty() &&
+      admitted.size() < AgentSessions::kAdmittedPerBatch)
+    rest_until(now + std::min(reconnect_wait(sightings_.size()) / 4, kCrowdPauseMax));
   sessions_.add_partings(batch);
   batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
   if (written_for_ >= kConditionsSince) batch.add_all(term_->fitness.take_changes(batch.scratch()));

@@ -6,6 +6,7 @@
 // flight at a time, so a plan never rests on what is not yet known to be committed.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -51,6 +52,8 @@ class Coordinator {
   // `wall`: what the answer says of this machine's clock.
   void on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Instant now, WallTime wall = {});
   void on_status(StreamId stream, const rpc::StatusReport& report, Instant now);
+  void on_progress(StreamId stream, bool sending, Instant now);
+  void on_input_delay(Duration delay, Instant now) { sessions_.input_delay().set(delay, now); }
 
   void on_witness_report(StreamId stream, const rpc::WitnessReport& report, Instant now);
   void on_config(StreamId stream, const AgentsReport& report);
@@ -108,6 +111,7 @@ class Coordinator {
   [[nodiscard]] bool awaits_clocks(const ClusterState& state, Instant now) const;
   [[nodiscard]] NodeFitness* fitness() { return term_ ? &term_->fitness : nullptr; }
   [[nodiscard]] const NodeFitness* fitness() const { return term_ ? &term_->fitness : nullptr; }
+  void rest_until(Instant until) { not_before_ = std::max(not_before_, until); }  // with batches
   // Proposes what is due. Pre: `state` is the applied state.
   void step(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -167,7 +171,7 @@ class Coordinator {
   };
 
   void on_stream_closed(StreamId stream, const NodeName& node);
-  void set_pace(const AgentSession& agent, rpc::HeartbeatAck& ack) const;
+  void set_pace(const AgentSession& agent, rpc::HeartbeatAck& ack, Instant now) const;
   void grant_leases(const ClusterState& state, Instant now);
   void heed_clock(WallTime wall, Instant now);
   [[nodiscard]] bool is_clock_believed(const ClusterState& state, WallTime wall, Instant now) const;

@@ -54,6 +54,7 @@ void FailureVerdicts::follow(const ClusterState& state) {
   std::erase_if(watched_, [&](const NodeName& node) {
     if (!is_settled(state, node)) return false;
     unheard_.erase(node);
+    lapsed_.erase(node);
     expected_.erase(node);
     return true;
   });
@@ -161,7 +162,8 @@ bool FailureVerdicts::is_contradicted(const NodeName& node, Instant now) {
   if (agent == nullptr) return false;
   const Instant since = contradicted_.try_emplace(node, now).first->second;
   const Instant until =
-      std::min(agent->beat_at + kBeatShowsLife + agent->slack(), since + options_.doubt_max);
+      std::min(agent->beat_at + kBeatShowsLife + agent->slack() + sessions_.input_delay().now(),
+               since + options_.doubt_max);
   return waits_until(until, now);
 }
 
@@ -181,13 +183,14 @@ std::vector<CommandBody> FailureVerdicts::take_cut_offs(const ClusterState& stat
     const bool alive = record != state.nodes.end() && record->second.state == NodeState::Alive;
     if (!alive || has_stream(node) || node == self_) {
       unheard_.erase(node);
+      lapsed_.erase(node);
       // It may have been under another coordinator.
       if (alive && record->second.cut_off) changes.emplace_back(NodeCutOff{node, false});
       continue;
     }
-    const Instant due =
-        unheard_.try_emplace(node, std::max(now, all_registered_by) + options_.unheard_max)
-            .first->second;
+    const Instant first_due = std::max(now, all_registered_by) + options_.unheard_max;
+    Instant due = unheard_.try_emplace(node, first_due).first->second;
+    if (!lapsed_.contains(node)) due = std::max(due, sessions_.input_delay().crowd_until());
     if (record->second.cut_off) continue;
     if (now >= due) {
       changes.emplace_back(NodeCutOff{node, true});
@@ -213,6 +216,7 @@ std::vector<NodeName> FailureVerdicts::forgettable(const ClusterState& state, Wa
 
 void FailureVerdicts::on_lease_lapsed(const NodeName& node, Instant now) {
   unheard_[node] = now;
+  lapsed_.insert(node);
   watched_.insert(node);
 }
 
@@ -224,6 +228,7 @@ void FailureVerdicts::begin(Instant now) {
   failures_since_ = kNever;
   suspected_.clear();
   unheard_.clear();
+  lapsed_.clear();
   expected_.clear();
   contradicted_.clear();
 }
@@ -279,7 +284,8 @@ std::set<NodeName> FailureVerdicts::silent(Instant now) const {
   const bool all_had_time_to_register = now - began_ >= kSilentAfter;
   std::set<NodeName> nodes = all_had_time_to_register ? unheard() : std::set<NodeName>();
   for (const auto& [stream, agent] : sessions_.all()) {
-    if (agent.registered && now - agent.last_heard >= kSilentAfter + agent.slack())
+    if (agent.registered &&
+        now - agent.last_heard >= kSilentAfter + agent.slack() + sessions_.input_delay().now())
       nodes.insert(agent.node);
   }
   return nodes;

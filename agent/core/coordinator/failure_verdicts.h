@@ -81,10 +81,11 @@ class FailureVerdicts {
   const AgentSessions& sessions_;
   Instant began_{};
   CowMap<NodeName, NodeRecord> nodes_;  // as follow() has last seen them
-  std::set<NodeName> watched_;          // those of them that may need a verdict
-  std::set<NodeName> suspects_;         // of membership
-  Instant failures_since_ = kNever;     // some have been due without a break
-  std::set<NodeName> doubted_;          // not seen alive since quorum_back_
+  std::set<NodeName> lapsed_;        // of the unheard: they renew no lease, and are cut off at once
+  std::set<NodeName> watched_;       // those of them that may need a verdict
+  std::set<NodeName> suspects_;      // of membership
+  Instant failures_since_ = kNever;  // some have been due without a break
+  std::set<NodeName> doubted_;       // not seen alive since quorum_back_
   Instant quorum_back_{};
   Instant patient_until_{};
   std::map<NodeName, Instant> contradicted_;   // failed to membership and registered, since when

@@ -126,7 +126,8 @@ void Witnesses::open(const ClusterState& state, Instant now) {
 }
 
 bool Witnesses::step(const ClusterState& state, Instant not_before, Instant now) {
-  for (const StreamId stream : heartbeats_.take_overdue(options_.probe_interval))
+  const Duration grace = options_.probe_interval + sessions_.input_delay().now();
+  for (const StreamId stream : heartbeats_.take_overdue(grace))
     to_open_.emplace(sessions_.registered_on(stream), 0);
   const bool small = state.nodes.size() <= kSmallCluster;
   if (small || now < not_before) {

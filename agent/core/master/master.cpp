@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/core/state_size.h"
 #include "identity/joining.h"
 
 namespace muster::agent {
@@ -162,6 +163,15 @@ void Master::on_consensus(const NodeName& from, MasterId id, const Address& rpc,
   settle(now);
 }
 
+void Master::on(const StreamProgress& event, Instant now) {
+  coordinator_.on_progress(event.stream, event.sending, now);
+  reads_.relays().on_progress(event.stream, now);
+}
+
+void Master::on(const LongTurn& event, Instant now) {
+  rest_until(rests_.on_long_turn(event.took, coordinator_.sessions().input_delay().now(), now));
+}
+
 void Master::on(const SnapshotEncoded& event, Instant now) {
   engine_->provide_snapshot(event.index, event.data, now);
   settle(now);
@@ -226,6 +236,8 @@ void Master::watch_disk(Instant now) {
   if (!disk_.is_time_to_hand_over(now) || engine_->role() != raft::Role::Leader) return;
   // Renewals need no disk, but votes do: without a majority of working disks nobody would lead.
   if (disk_.hangs() ? !engine_->is_behind() : disks_.is_lost()) return;
+  // Its writer may only lack CPU time. The other disks are a quorum meanwhile.
+  if (disk_.hangs() && rests_.is_slow(now) && is_large_cluster(state())) return;
   if (engine_->transfer(0, now)) {
     emit(Notice{Level::Warning, "handing leadership over: this disk fails"});
   }

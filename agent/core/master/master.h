@@ -27,6 +27,7 @@
 #include "agent/core/master/proposals.h"
 #include "agent/core/master/quorum_reads.h"
 #include "agent/core/master/replica.h"
+#include "agent/core/master/rests.h"
 #include "agent/core/master/secret_upkeep.h"
 #include "agent/core/master/voter_changes.h"
 #include "failover/consensus/raft_engine.h"
@@ -77,6 +78,9 @@ class Master {
   [[nodiscard]] rpc::HelloReply reply_to_master(const NodeName& from) const;
   void tell_masters(rpc::HelloReply& reply) const;  // who they are, in which cluster
 
+  void on(const StreamProgress& event, Instant now);
+  void on(const InputDelayed& event, Instant now) { coordinator_.on_input_delay(event.delay, now); }
+  void on(const LongTurn& event, Instant now);
   void on(const LogDurable& event, Instant now);
   void on(const LogHealth& event, Instant now);
   void on(const SnapshotEncoded& event, Instant now);
@@ -155,6 +159,7 @@ class Master {
   void evaluate_alerts(Instant now);
   [[nodiscard]] std::uint32_t alerts_version() const;
   bool step_alerts(Instant now);  // false: nothing was proposed
+  void rest_until(Instant until);
   void submit_own_commands(Instant now);
   void on(const failover::Applied& applied, Instant now);
   void on(const failover::Restore& restore, Instant now);
@@ -248,6 +253,7 @@ class Master {
   SecretUpkeep upkeep_;
   MasterAlerts alerts_;
   RuleWarnings rule_warnings_;
+  Rests rests_;
   bool facts_due_ = false;
 };
 

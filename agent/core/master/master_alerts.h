@@ -39,6 +39,10 @@ class MasterAlerts {
     if (now < not_before_) next_evaluation_ = std::min(next_evaluation_, not_before_);
     return now >= not_before_;
   }
+  void rest_until(Instant until) {
+    not_before_ = std::max(not_before_, until);
+    next_evaluation_ = std::max(next_evaluation_, until);
+  }
   void evaluate_own(std::optional<WallTime> quorum_lost_since, const ClusterState& state,
                     WallTime wall, Instant now);
   void deliver_own(WallTime wall, Instant now);

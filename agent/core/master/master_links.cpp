@@ -91,7 +91,7 @@ bool MasterLinks::open(const NodeName& master, Link& link, Instant now) {
   link.stream = ids_.next();
   link.give_up_at = now + kConnectPatience;
   by_stream_[link.stream] = master;
-  effects_.emplace_back(OpenStream{link.stream, link.to});
+  effects_.emplace_back(OpenStream{link.stream, link.to, true});
   return true;
 }
 

@@ -59,6 +59,14 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   if (Status ok = admit_command(state(), proposal->command, common.version, proposals_.pending());
       !ok)
     return finish(origin, tl::unexpected(ok.error()));
+  // Only clients' writes: nothing depends on their order among others.
+  const bool is_write =
+      holds_alternative<LocalWrite>(origin) || holds_alternative<RemoteWrite>(origin);
+  if (is_write && proposal->bytes.size() > failover::kCommandPieceBytes &&
+      std::min(state().version, common.version) >= failover::kCommandPiecesSince) {
+    auto [number, bytes] = proposals_.begin(std::move(*proposal));
+    return engine_->propose_in_pieces(number, std::move(bytes), now);
+  }
   if (proposals_.gather(std::move(*proposal), now) || !options_.gather)
     propose(proposals_.take_gathered(), now);
 }

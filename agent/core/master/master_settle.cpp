@@ -7,6 +7,7 @@
 #include "agent/core/common_version.h"
 #include "agent/core/coordinator/rule_warnings.h"
 #include "agent/core/master/master.h"
+#include "agent/core/state_size.h"
 #include "base/overloaded.h"
 #include "failover/consensus/state_check.h"
 
@@ -15,6 +16,7 @@ namespace {
 
 // A master runs once a second at least. After a longer gap it has heard nobody, whoever has spoken.
 constexpr Duration kStalledAfter = std::chrono::milliseconds(1500);
+constexpr Duration kPlanningTurnWithin = std::chrono::milliseconds(20);  // after an evaluation
 
 // The journal has the coordinator's decisions. Pre: `command` has made the newest event.
 std::optional<Notice> notice_of_decision(const Command& command, const ClusterState& state) {
@@ -43,6 +45,7 @@ void Master::settle(Instant now) {
     publish_facts();
     follow_alerting();
     if (replica_.take_changed()) {
+      engine_->tolerate_slowness(is_large_cluster(state()));
       coordinator_.on_state(state());
       if (coordinating_ && alerts_.on_state_changed(now)) evaluate_alerts(now);
     }
@@ -52,6 +55,11 @@ void Master::settle(Instant now) {
     coordinator_.step(state(), cluster_time(now), now);
   } while (drain_coordinator(now) || drain_engine(now) || replica_.is_changed() || proposed);
   drain_links(now);
+}
+
+void Master::rest_until(Instant until) {
+  coordinator_.rest_until(until);
+  alerts_.rest_until(until);
 }
 
 // Not a part of the coordinator's batches: none of them changes a plan.
@@ -105,6 +113,9 @@ void Master::evaluate_alerts(Instant now) {
   }
   alerts_.evaluate_cluster(state(), coordinator_.brakes(), around, breaker_.suspension(), wall,
                            now);
+  const Instant until = rests_.after_work(now);
+  coordinator_.rest_until(until);
+  alerts_.rest_until(until + kPlanningTurnWithin);
 }
 
 // A master that is new to the record counts as an old one for a moment. But none that is too old
@@ -229,6 +240,7 @@ void Master::on(const failover::Applied& applied, Instant now) {
     facts_due_ = true;
     refresh_electorate();
   }
+  if (own && holds_alternative<InBatch>(own->origin)) rest_until(rests_.after_work(now));
   if (own) finish(own->origin, result);
 }
 

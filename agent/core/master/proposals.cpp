@@ -37,12 +37,15 @@ std::vector<Proposal> Proposals::take_gathered() {
 
 Proposals::Numbered Proposals::begin(std::vector<Proposal> proposals) {
   Numbered numbered;
-  for (Proposal& proposal : proposals) {
-    if (const auto* part = std::get_if<InBatch>(&proposal.origin)) ++batches_[part->batch];
-    numbered.emplace_back(++last_, std::exchange(proposal.bytes, {}));
-    in_flight_.emplace(last_, std::move(proposal));
-  }
+  for (Proposal& proposal : proposals) numbered.push_back(begin(std::move(proposal)));
   return numbered;
+}
+
+Proposals::Numbered::value_type Proposals::begin(Proposal proposal) {
+  if (const auto* part = std::get_if<InBatch>(&proposal.origin)) ++batches_[part->batch];
+  std::string bytes = std::exchange(proposal.bytes, {});
+  in_flight_.emplace(++last_, std::move(proposal));
+  return {last_, std::move(bytes)};
 }
 
 std::optional<Proposal> Proposals::take(std::uint64_t number) {

@@ -67,6 +67,7 @@ class Proposals {
 
   // From here on they are in flight, until take().
   [[nodiscard]] Numbered begin(std::vector<Proposal> proposals);
+  [[nodiscard]] Numbered::value_type begin(Proposal proposal);
   [[nodiscard]] std::optional<Proposal> take(
       std::uint64_t number);  // nothing: it is another master's
   [[nodiscard]] std::size_t pending() const { return gathered_.size() + in_flight_.size(); }

@@ -1,5 +1,6 @@
 #include "agent/core/master/relays.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "agent/api/logs.h"
@@ -54,16 +55,30 @@ std::optional<Effect> Relays::on_reply(StreamId from, const rpc::ReadReply& repl
   return answer;
 }
 
+void Relays::on_progress(StreamId stream, Instant now) {
+  for (auto& [id, open] : open_) {
+    if (open.to == stream) open.until = now + kPatience;
+  }
+}
+
+Instant Relays::deadline() const {
+  Instant first = kNever;
+  for (const auto& [id, open] : open_) first = std::min(first, open.until);
+  return first;
+}
+
 std::vector<Effect> Relays::tick(Instant now) {
   std::vector<Effect> out;
-  for (; deadline() <= now; open_.erase(open_.begin())) {
-    const Open& late = open_.begin()->second;
+  std::erase_if(open_, [&](const auto& one) {
+    const Open& late = one.second;
+    if (now < late.until) return false;
     out.push_back(
         refusal_to(late.asked,
                    {Code::Timeout, late.node + " did not answer the coordinator: it is busy, cut "
                                                "off, or its agent is older than 0.9.0"},
                    "try again, or ask that agent itself"));
-  }
+    return true;
+  });
   return out;
 }
 

@@ -27,10 +27,9 @@ class Relays {
                                const ClusterState& state, Instant now);
   // Nothing: that stream was not asked this, or is too late.
   [[nodiscard]] std::optional<Effect> on_reply(StreamId from, const rpc::ReadReply& reply);
+  void on_progress(StreamId stream, Instant now);  // its answers may only be slow
   [[nodiscard]] std::vector<Effect> tick(Instant now);
-  [[nodiscard]] Instant deadline() const {
-    return open_.empty() ? kNever : open_.begin()->second.until;
-  }
+  [[nodiscard]] Instant deadline() const;
 
  private:
   struct Open {
@@ -39,7 +38,7 @@ class Relays {
     StreamId to = 0;
     Instant until{};
   };
-  std::map<std::uint64_t, Open> open_;  // by id, and so by age
+  std::map<std::uint64_t, Open> open_;  // by id
   std::uint64_t last_ = 0;
 };
 

@@ -28,6 +28,12 @@ rpc::Hello hello_of(const NodeOptions& options, const std::string& cluster_id) {
   return hello;
 }
 
+SessionOptions session_options(const NodeOptions& options) {
+  SessionOptions session = options.session;
+  session.is_master = options.info.master;
+  return session;
+}
+
 std::vector<std::pair<NodeName, Address>> listed(const std::map<NodeName, Address>& masters) {
   return {masters.begin(), masters.end()};
 }
@@ -53,8 +59,8 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
       trust_(options_.secured, options_.cluster),
       cluster_id_(recovered.cluster_id),
       masters_(recovered.masters),
-      session_(options_.session, listed(options_.masters), hello_of(options_, cluster_id_), ids_,
-               rng_, now),
+      session_(session_options(options_), listed(options_.masters), hello_of(options_, cluster_id_),
+               ids_, rng_, now),
       renewing_(options_.info.name, options_.certificate),
       supervisor_(options_.cluster, options_.info.name, options_.info.rpc.host, wall_, rng_,
                   recovered.instances, now, options_.files_dir),
@@ -137,6 +143,10 @@ void Node::on(const GossipUnreachable& event, Instant now) {
 void Node::on(const Strained& event, Instant now) {
   swim_.on_strain(event.strain.loop_lag, event.strain.cpu);
   supervisor_.on(event, now);
+}
+
+void Node::on(const LongTurn& event, Instant now) {
+  if (master_) master_->on(event, now);
 }
 
 void Node::on(const InstanceSaved& event, Instant now) {

@@ -128,6 +128,9 @@ class Node {
   void on(const NobodyListens& event, Instant now);
   void on(const StreamClosed& event, Instant now);
   void on(const FrameArrived& event, Instant now);
+  void on(const StreamProgress& event, Instant now);
+  void on(const InputDelayed& event, Instant now);
+  void on(const LongTurn& event, Instant now);
   void on(const FactsStored& event, Instant now);
   void on(const CertificateRequestMade& event, Instant now);
   void on(const CertificateStored& event, Instant now);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/api/routes.h"
+#include "agent/api/transfer_time.h"
 #include "agent/core/common_version.h"
 #include "agent/core/node/node.h"
 #include "failover/placement/assignment_list.h"
@@ -101,6 +102,19 @@ void Node::on(const FrameArrived& event, Instant now) {
   if (master_ && master_->owns(event.stream)) {
     master_->on_link_frame(event.stream, event.frame, now);
   }
+}
+
+void Node::on(const StreamProgress& event, Instant now) {
+  if (session_.owns(event.stream)) {
+    session_.on_progress(now);
+    questions_.on_progress(now);
+  } else if (master_) {
+    master_->on(event, now);
+  }
+}
+
+void Node::on(const InputDelayed& event, Instant now) {
+  if (master_) master_->on(event, now);
 }
 
 void Node::on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, Instant now) {
@@ -363,10 +377,11 @@ void Node::on(const WriteRequested& event, Instant now) {
   command.asked = event.asked;
   const std::uint64_t id = questions_.next_id();
   rpc::Frame write = rpc::Write{id, std::move(command), event.authorization};
+  const Duration patience = Questions::kPatience + transfer_time(event.request_bytes);
   if (!master_ || !master_->active()) {
-    return ask(id, event.request, write, Questions::kPatience, now);
+    return ask(id, event.request, write, patience, now);
   }
-  questions_.taken(id, event.request, write);
+  questions_.taken(id, event.request, write, patience);
   master_->write(event.request, std::move(get<rpc::Write>(write).command), now);
 }
 

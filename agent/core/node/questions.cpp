@@ -61,14 +61,25 @@ void Questions::sent(std::uint64_t id, std::uint64_t request, const rpc::Frame& 
   keep(id, std::move(question));
 }
 
-void Questions::taken(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame) {
+void Questions::taken(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame,
+                      Duration patience) {
   if (!may_be_repeated(frame)) return;
   Question question{};
+  question.patience = patience;
   question.request = request;
   question.write = true;
   question.again = frame;
   taken_.emplace(request, id);
   keep(id, std::move(question));
+}
+
+void Questions::on_progress(Instant now) {
+  const Instant until = now + kPatience;
+  while (!due_.empty() && due_.begin()->first < until) {
+    const std::uint64_t id = due_.extract(due_.begin()).value().second;
+    asked_.at(id).give_up_at = until;
+    due_.emplace(until, id);
+  }
 }
 
 void Questions::keep(std::uint64_t id, Question question) {
@@ -121,7 +132,7 @@ bool Questions::answered_here(const WriteDone& done, Instant now) {
   Question question = std::move(found->second);
   forget(found);
   question.open = true;
-  question.give_up_at = now + kPatience;
+  question.give_up_at = now + question.patience;
   keep(id, std::move(question));
   return false;
 }

@@ -31,7 +31,10 @@ class Questions {
   // The question `frame`, which carries `id`, was sent to the coordinator for `request`.
   void sent(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame, Instant give_up_at);
   // Likewise, but this node coordinates and answers `request` itself; see answered_here().
-  void taken(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame);
+  void taken(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame,
+             Duration patience = kPatience);
+  // Bytes are moving on the coordinator's stream, so an answer may only be slow.
+  void on_progress(Instant now);
 
   // What the client hears; none: it was not asked, or it is to be asked again.
   [[nodiscard]] std::optional<Effect> answer(const rpc::WriteReply& reply);
@@ -51,6 +54,7 @@ class Questions {
     std::uint64_t request = 0;
     bool write = false;
     Instant give_up_at = kNever;
+    Duration patience{};              // of one that is taken here, should it have to be asked again
     std::optional<rpc::Frame> again;  // none: it is not asked twice
     bool open = false;                // nobody is asked just now
     bool repeated = false;

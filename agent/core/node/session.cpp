@@ -40,10 +40,10 @@ void Session::connect(NodeName name, Address to, Instant now) {
   }
   state_ = State::Connecting;
   stream_ = ids_.next();
-  on_trial_ = false;
+  on_trial_ = is_second_try_ = false;
   peer_ = std::move(name);
   deadline_ = now + options_.connect_timeout;
-  effects_.emplace_back(OpenStream{stream_, std::move(to)});
+  effects_.emplace_back(OpenStream{stream_, std::move(to), options_.is_master || !wanted_.empty()});
 }
 
 void Session::connect_next(Instant now) {
@@ -138,14 +138,14 @@ void Session::on_reached(StreamId stream, Instant now) {
   if (!owns(stream) || state_ != State::Connecting) return;
   unreached_.erase(peer_);
   state_ = State::Shaking;
-  deadline_ = now + reply_timeout_;
+  deadline_ = now + reply_timeout_ + busy_allowance();
 }
 
 void Session::on_opened(StreamId stream, Instant now) {
   if (!owns(stream) || (state_ != State::Connecting && state_ != State::Shaking)) return;
   state_ = State::Asking;
   unreached_.erase(peer_);
-  deadline_ = now + reply_timeout_;
+  deadline_ = now + reply_timeout_ + busy_allowance();
   named_cluster_ = !hello_.cluster_id.empty();
   effects_.emplace_back(SendFrame{stream_, hello_});
 }
@@ -159,8 +159,17 @@ void Session::note_unreached(const std::string& why, Instant now) {
 void Session::on_closed(StreamId stream, const std::string& why, Instant now) {
   if (!owns(stream)) return;
   note_unreached(why, now);
+  // A firewall or a VPN may have reset it. If the coordinator is gone, its host says so at once.
+  const auto same = address_of(peer_);
+  if (state_ == State::Registered && successor_.empty() && same &&
+      (reconnect_wait_ == Duration{0} || !wanted_.empty())) {
+    drop(why, now, now);
+    connect(peer_, *same, now);
+    is_second_try_ = true;
+    return;
+  }
   if (state_ != State::Waiting) avoid_coordinator(now);
-  const bool was_good = state_ == State::Registered || state_ == State::Waiting;
+  const bool was_good = state_ == State::Registered || state_ == State::Waiting || is_second_try_;
   if (was_good) retry_ = options_.retry_initial;
   const NodeName successor = successor_;
   drop(why, was_good ? now : now + retry_ + rng_.below(retry_), now);
@@ -191,8 +200,8 @@ void Session::on_ack(const rpc::HeartbeatAck& ack, Instant now) {
                     std::chrono::milliseconds(ack.lease_ms));
   const Duration before = std::exchange(slack_, rpc::slack_of(ack.slack_ms));
   if (slack_ == Duration{0} && before != Duration{0}) beat_now(now);
-  silence_slack_ = 2 * std::max(before, slack_);
   reconnect_wait_ = rpc::slack_of(ack.reconnect_ms);
+  silence_slack_ = 2 * std::max(before, slack_) + busy_allowance();
 }
 
 void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
@@ -312,7 +321,7 @@ void Session::tick(Instant now) {
     case State::Connecting: avoid_coordinator(now); [[fallthrough]];
     case State::Waiting: return give_up("no answer in time", now);
     case State::Registered: {
-      if (now - last_ack_ >= options_.silence_max + silence_slack_) {
+      if (now - std::max(last_ack_, last_progress_) >= options_.silence_max + silence_slack_) {
         avoid_coordinator(now);
         return give_up("the coordinator is silent", now);
       }

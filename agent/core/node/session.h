@@ -42,6 +42,7 @@ struct SessionOptions {
   Duration retry_cap = std::chrono::milliseconds(500);
   // When every master that is known belongs to another cluster, which will not change soon.
   Duration foreign_pause = std::chrono::seconds(10);
+  bool is_master = false;  // this agent
 };
 
 struct SessionUp {  // registered: Node sends Register itself through send()
@@ -79,6 +80,7 @@ class Session {
   void on_closed(StreamId stream, const std::string& why, Instant now);
   // HelloReply and HeartbeatAck; other frames are Node's business.
   void on_frame(StreamId stream, const rpc::Frame& frame, Instant now);
+  void on_progress(Instant now) { last_progress_ = now; }  // of a large frame, on its stream
   // This node, a master itself, learnt who the coordinator is.
   void on_coordinator(const NodeName& name, Instant now);
   // Word of mouth has it that this master became coordinator in `term`. An agent without a
@@ -158,6 +160,10 @@ class Session {
   // `foreign`: whoever says it belongs to another cluster.
   void on_refusal(const std::string& why, bool foreign, Instant now);
   void list_masters();
+  // In a large cluster: thousands that give up on a slow master and come back make it slower still.
+  [[nodiscard]] Duration busy_allowance() const {
+    return wanted_.empty() ? 5 * reconnect_wait_ : Duration{0};
+  }
   [[nodiscard]] std::optional<Address> address_of(const NodeName& name) const;
 
   SessionOptions options_;
@@ -165,9 +171,10 @@ class Session {
   Masters told_;
   Masters configured_;
   Masters heard_;
-  Masters masters_;        // these three, each name once
-  Masters trials_;         // of try_once()
-  bool on_trial_ = false;  // the last stream was for one of them
+  Masters masters_;             // these three, each name once
+  Masters trials_;              // of try_once()
+  bool on_trial_ = false;       // the last stream was for one of them
+  bool is_second_try_ = false;  // of the coordinator whose stream has broken
   rpc::Hello hello_;
   bool named_cluster_ = false;  // the one that was sent last
   StreamIds& ids_;
@@ -193,6 +200,7 @@ class Session {
   std::string refusal_;            // the last one; empty: none since it was registered
   Instant deadline_;
   Instant last_ack_{};
+  Instant last_progress_{};
   Duration slack_{};           // HeartbeatAck::slack_ms
   Duration silence_slack_{};   // added to SessionOptions::silence_max
   Duration reconnect_wait_{};  // HeartbeatAck::reconnect_ms

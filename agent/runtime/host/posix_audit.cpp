@@ -26,16 +26,17 @@ std::string why(int error) { return std::generic_category().message(error); }
 }  // namespace
 
 std::string audit_line(const AuditRecord& record, WallTime at) {
-  const nlohmann::ordered_json line{{"time", rfc3339(at)},
-                                    {"who", record.by.name},
-                                    {"role", record.by.role},
-                                    {"from", record.by.address},
-                                    {"method", record.method},
-                                    {"path", record.path},
-                                    {"subject", record.subject},
-                                    {"status", record.status},
-                                    {"outcome", outcome_of(record.status)},
-                                    {"request_id", record.request_id}};
+  nlohmann::ordered_json line{{"time", rfc3339(at)},
+                              {"who", record.by.name},
+                              {"role", record.by.role},
+                              {"from", record.by.address},
+                              {"method", record.method},
+                              {"path", record.path},
+                              {"subject", record.subject},
+                              {"status", record.status},
+                              {"outcome", outcome_of(record.status)},
+                              {"request_id", record.request_id}};
+  if (record.skipped != 0) line["skipped"] = record.skipped;
   return write_ascii_json(line) + "\n";
 }
 

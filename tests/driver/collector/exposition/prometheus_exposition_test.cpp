@@ -66,6 +66,7 @@ void fill(Instruments& instruments) {
   instruments.count("muster_http_dropped_total", {{"reason", "tls_expired"}});
   instruments.count("muster_http_auth_failures_total", {});
   instruments.count("muster_audit_lost_total", {});
+  instruments.count("muster_audit_skipped_total", {});
   instruments.count("muster_collector_timeouts_total", {{"collector", "filesystem"}});
   instruments.count("muster_alerts_notifications_total",
                     {{"receiver", "ops"}, {"outcome", "delivered"}});
@@ -99,7 +100,7 @@ TEST(Instruments, AreCleanForPromtoolWhenNewAndWhenFull) {
   const std::string text = instruments.text();
   const Verdict full = promtool(text);
   EXPECT_EQ(full.exit_code, 0) << full.complaints << text;
-  EXPECT_EQ(lines_with(text, "# TYPE ").size(), 58U) << text;
+  EXPECT_EQ(lines_with(text, "# TYPE ").size(), 59U) << text;
 }
 
 TEST(Instruments, TogetherWithTheHostsMetricsOnlyNodeExportersNamesAreComplainedOf) {

@@ -59,6 +59,28 @@ TEST(RaftCluster, AnotherLeadsSoonAfterTheLeaderDies) {
   }
 }
 
+TEST(RaftCluster, ALargeClusterKeepsALeaderThatHasBeenSlowButNotOneThatIsGone) {
+  for (const bool is_large : {false, true}) {
+    Cluster cluster(3, 1);
+    const MasterId leader = cluster.elect();
+    const raft::Term term = cluster.master(leader).role.term;
+    for (MasterId id = 1; id <= 3; ++id) cluster.master(id).engine->tolerate_slowness(is_large);
+    for (const int silence : {200, 1000}) {
+      cluster.run(seconds(1));
+      cluster.isolate(leader);
+      cluster.run(milliseconds(silence));
+      cluster.isolate(leader, false);
+    }
+    cluster.run(seconds(1));
+    const MasterId next = cluster.elect();
+    EXPECT_EQ(cluster.master(next).role.term == term, is_large);
+    cluster.crash(next);
+    cluster.alarm(next);
+    EXPECT_NE(cluster.elect(milliseconds(400)), 0U);
+    EXPECT_TRUE(cluster.wrong.empty()) << cluster.wrong.front();
+  }
+}
+
 TEST(RaftCluster, AMajorityOfTwoGoesOnAndTheThirdCatchesUp) {
   Cluster cluster(3, 3);
   const MasterId leader = cluster.elect();

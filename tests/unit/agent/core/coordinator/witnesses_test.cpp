@@ -310,6 +310,8 @@ TEST_F(WitnessesTest, InALargeClusterOnlyAgentsWithoutLeasesAreSlowedDown) {
   pass(100ms);
   EXPECT_EQ(pace_of(10), std::pair(0U, 0U));
   EXPECT_EQ(pace_of(11), std::pair(0U, 0U)) << "a standby may take the address over by itself";
+  EXPECT_EQ(pace_of(8), std::pair(1600U, 600U)) << "they have only just registered";
+  now += 15s;
   EXPECT_EQ(pace_of(8), std::pair(200U, 600U));
   EXPECT_EQ(pace_of(9), std::pair(0U, 0U));
   EXPECT_EQ(heartbeat_slack(1000), Duration{0});

@@ -401,12 +401,17 @@ TEST_F(SessionTest, StaysWithACoordinatorThatAnswers) {
 
 TEST_F(SessionTest, ABrokenStreamIsReplacedAtOnce) {
   register_now();
+  const NodeName coordinator = session.coordinator();
   session.on_closed(stream, "reset", now);
   take();
   ASSERT_EQ(only<SessionDown>().size(), 1U);
   EXPECT_EQ(only<SessionDown>()[0].why, "reset");
+  ASSERT_EQ(only<OpenStream>().size(), 1U);
+  EXPECT_EQ(session.peer(), coordinator) << "a firewall may have reset it";
+  session.on_closed(only<OpenStream>()[0].stream, "connection refused", now);
   wait(0s);
   EXPECT_EQ(only<OpenStream>().size(), 1U);
+  EXPECT_NE(session.peer(), coordinator);
 }
 
 TEST_F(SessionTest, ACoordinatorThatStepsDownIsHeardUntilItKnowsAnother) {

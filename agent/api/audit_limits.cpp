@@ -1,0 +1,40 @@
+#include "agent/api/audit_limits.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kRefillPerByte = std::chrono::seconds(1);
+constexpr Duration kAuditAllowance = kRefillPerByte * (512 << 10);
+constexpr std::size_t kAuditLineBytes = 200;  // beside its texts
+constexpr std::size_t kAuditCallersMax = 8192;
+
+// With 504 nobody knows.
+bool changed_nothing(const AuditRecord& record) {
+  return (record.status >= 400 && record.status != 504) || record.by.role == to_text(Role::Viewer);
+}
+
+}  // namespace
+
+bool AuditLimits::admit(AuditRecord& record, Instant now) {
+  if (!changed_nothing(record)) return true;
+  const bool has_room = callers_.size() < kAuditCallersMax || callers_.contains(record.by.name);
+  Allowance& caller = callers_[has_room ? record.by.name : ""];
+  const std::size_t bytes =
+      kAuditLineBytes + record.path.size() + record.subject.size() + record.request_id.size();
+  const Instant full_at =
+      std::max(caller.full_at, now) + kRefillPerByte * static_cast<Duration::rep>(bytes);
+  if (full_at - now <= kAuditAllowance) {
+    caller.full_at = full_at;
+  } else if (!std::has_single_bit(++caller.beyond)) {  // so the log shows how many there were
+    ++caller.skipped;
+    return false;
+  }
+  record.skipped = std::exchange(caller.skipped, 0);
+  return true;
+}
+
+}  // namespace muster::agent

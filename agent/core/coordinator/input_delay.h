@@ -1,0 +1,63 @@
+// How late a busy coordinator reads its agents, and how much less it asks of them for that.
+//
+// A core; owned by AgentSessions. Masters and agents with leases are always read at once.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+
+#include "agent/core/coordinator/agent_pacing.h"
+#include "base/time.h"
+
+namespace muster::agent {
+
+class InputDelay {
+ public:
+  void set(Duration delay, Instant now) {
+    delay_ = delay;
+    relieve(kReliefPerDelay * delay, now);
+  }
+  // An agent's silence counts only beyond this.
+  [[nodiscard]] Duration now() const { return delay_; }
+  // Added to heartbeat_slack(). It fades slowly, and a small cluster gains nothing by it.
+  [[nodiscard]] Duration slack(std::size_t nodes, Instant now) const {
+    return std::min(relief(now), kReliefPerDelay * heartbeat_slack(nodes) + reconnect_wait(nodes));
+  }
+
+  void on_registration(Instant now) {
+    if (now - counted_from_ > std::chrono::seconds(1)) {
+      counted_from_ = now;
+      registrations_ = 0;
+    }
+    if (++registrations_ < kCrowdPerSecond) return;
+    crowd_until_ = now + kCrowdLasts;
+    relieve(kReliefForCrowd, now);
+  }
+  // Until then an agent that has not registered may only be waiting for its turn.
+  [[nodiscard]] Instant crowd_until() const { return crowd_until_; }
+
+ private:
+  static constexpr std::size_t kCrowdPerSecond = 20;
+  static constexpr Duration kCrowdLasts = std::chrono::seconds(10);
+  static constexpr Duration kReliefForCrowd = std::chrono::seconds(2);
+  static constexpr int kReliefPerDelay = 4;
+  static constexpr Duration kReliefMax = std::chrono::seconds(4);
+  static constexpr int kFadesWithin = 5;  // times its length
+
+  void relieve(Duration wanted, Instant now) {
+    relief_ = std::max(relief(now), std::min(wanted, kReliefMax));
+    set_at_ = now;
+  }
+  [[nodiscard]] Duration relief(Instant now) const {
+    return std::max(Duration{0}, relief_ - (now - set_at_) / kFadesWithin);
+  }
+
+  Duration delay_{0};
+  Duration relief_{0};
+  Instant set_at_{};
+  Instant counted_from_{};
+  std::size_t registrations_ = 0;
+  Instant crowd_until_ = Instant::min();
+};
+
+}  // namespace muster::agent

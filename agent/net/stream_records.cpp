@@ -12,9 +12,11 @@ constexpr std::size_t kPieceHeadBytes = 10;
 constexpr std::size_t kReceiptBytes = 9;
 constexpr std::size_t kOfferBytes = 18;
 constexpr std::size_t kBufferKeptBytes = std::size_t{64} << 10;  // once a large frame is through
-enum RecordKind : std::uint8_t { kPieceRecord = 1, kReceiptRecord = 2, kOfferRecord = 3 };
+constexpr std::uint8_t kPieceRecord = 1;
+constexpr std::uint8_t kReceiptRecord = 2;
+constexpr std::uint8_t kOfferRecord = 3;
 
-void begin_record(std::string& out, RecordKind kind, std::size_t bytes) {
+void begin_record(std::string& out, std::uint8_t kind, std::size_t bytes) {
   append_big_endian(out, static_cast<std::uint32_t>(kNotAFrame | bytes));
   out.push_back(static_cast<char>(kind));
 }

@@ -100,8 +100,8 @@ Instant MasterAlerts::deadline() const {
 
 void MasterAlerts::begin(raft::Term term, const ClusterState& state, std::uint32_t version,
                          WallTime wall, Instant now) {
-  role_.emplace(Role{std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, now),
-                     term, version, wall});
+  role_.emplace(Role{nullptr, term, version, wall});
+  role_->dispatcher = std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, now);
   if (is_large_with_alerts(state)) role_->evaluates_from = now + kEvaluateEvery;
 }
 

@@ -65,7 +65,15 @@ class Configuring:
 
     def start(self, spec):
         self.cluster.apply(spec)
-        self.wait(lambda: self.cluster.settled(json.loads(spec)["name"]), "its copies to be ready")
+        workload = json.loads(spec)
+        self.wait(lambda: self.cluster.settled(workload["name"]), "its copies to be ready")
+        # Without a probe, a reader is ready before its first line has run.
+        if READER in workload.get("command", ()) and workload["env"].get("NOTES") == str(self.notes):
+            self.wait(lambda: self.have_read(workload["name"]), "its instances to read their file")
+
+    def have_read(self, name):
+        started = {line[1] for line in self.noted("start")}
+        return all(str(one["instance"]) in started for one in self.cluster.instances(name) if not one["lost"])
 
     def noted(self, what=None, text=None):
         """(node, instance, pid, what, text) of each line that readers have written."""

@@ -51,6 +51,7 @@ class Agent {
   void on_leader_heard(const NodeName& leader, std::uint64_t term);
 
  private:
+  void drain();
   void carry_out(agent::SessionEffect effect);
   void open(const agent::OpenStream& order, std::shared_ptr<void> permit);
   void on_frame(StreamId stream, const rpc::Frame& frame);
@@ -178,12 +179,17 @@ Agent::Agent(Agents& all, const AgentOptions& options, std::string name)
   session_.set_wall({now(), agent::wall_now()});
 }
 
-void Agent::settle() {
-  if (now() >= session_.deadline()) session_.tick(now());
+void Agent::drain() {
   for (auto effects = session_.take_effects(); !effects.empty();
        effects = session_.take_effects()) {
     for (agent::SessionEffect& effect : effects) carry_out(std::move(effect));
   }
+}
+
+void Agent::settle() {
+  drain();  // as in a real agent, the registration goes before the first heartbeat
+  if (now() >= session_.deadline()) session_.tick(now());
+  drain();
   if (session_.deadline() != sleeps_until_) sleep();
 }
 

@@ -239,6 +239,7 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
     word_wait_ = options_.word_interval;
     next_word_ = std::min(next_word_, now + word_wait_);
     last_ack_ = now;
+    slack_ = {};  // this coordinator has granted none, and would take a long pause for silence
     deadline_ = now;
     effects_.emplace_back(SessionUp{peer_});
     return;

@@ -231,6 +231,22 @@ TEST_F(SessionTest, SlackStretchesHeartbeatsUntilALeaseIsWanted) {
   EXPECT_EQ(next_beat(200ms, 1600), 0U);
 }
 
+TEST_F(SessionTest, SlackEndsWithTheRegistrationForWhichItWasGranted) {
+  register_now();
+  wait(0s);
+  const rpc::Heartbeat beat = beats().at(0);
+  session.on_frame(
+      stream,
+      rpc::HeartbeatAck{.sequence = beat.sequence, .sent_at_ns = beat.sent_at_ns, .slack_ms = 5000},
+      now);
+  reply(rpc::HelloReply{});
+  reply(here());
+  wait(0s);
+  EXPECT_EQ(beats().at(0).slack_ms, 0U);
+  wait(options.heartbeat_interval);
+  EXPECT_EQ(beats().size(), 1U);
+}
+
 TEST_F(SessionTest, AnAgentWithoutLeasesLetsOthersReconnectFirst) {
   register_now();
   wait(0s);

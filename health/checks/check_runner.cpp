@@ -18,6 +18,7 @@ constexpr Duration kGatherNews = milliseconds(20);
 constexpr Duration kLostAfter = std::chrono::seconds(2);  // the timeout
 constexpr std::uint32_t kOverlappingRunsMax = 8;
 constexpr std::size_t kUnspreadChecksMax = 16;
+constexpr Duration kQuickRunMax = std::chrono::seconds(1);
 // A check may have been deleted, or the node cordoned, while the agent was away.
 constexpr Duration kAwaitCoordinator = std::chrono::seconds(3);
 constexpr Duration kAwaitOrders = std::chrono::minutes(1);  // a new coordinator sends them in steps
@@ -189,7 +190,8 @@ void CheckRunner::start(Check& check, Instant now) {
   check.is_late = false;
   if (check.order->spec.probe.kind == ProbeKind::Exec) {
     if (program_runs_.size() >= kProgramsAtOnce) {
-      if (!std::exchange(check.is_queued, true)) queued_.push_back(check.order->spec.name);
+      if (!std::exchange(check.is_queued, true))
+        queued_.at(check.is_quick ? 1 : 0).push_back(check.order->spec.name);
       return;
     }
     program_runs_.insert(last_run_ + 1);
@@ -200,9 +202,11 @@ void CheckRunner::start(Check& check, Instant now) {
 }
 
 void CheckRunner::start_queued(Instant now) {
-  while (!queued_.empty() && program_runs_.size() < kProgramsAtOnce) {
-    const auto found = checks_.find(queued_.front());
-    queued_.pop_front();
+  while (!(queued_[0].empty() && queued_[1].empty()) && program_runs_.size() < kProgramsAtOnce) {
+    std::deque<std::string>& queue = queued_.at(next_queue_++ % 2);
+    if (queue.empty()) continue;
+    const auto found = checks_.find(queue.front());
+    queue.pop_front();
     if (found == checks_.end() || !std::exchange(found->second.is_queued, false)) continue;
     const CheckSpec& spec = found->second.order->spec;
     if (spec.probe.kind == ProbeKind::Exec && why_check_forbidden(spec, rights_).empty())
@@ -217,6 +221,7 @@ void CheckRunner::on(const ProbeEnded& event, Instant now) {
   if (found == checks_.end() || event.run < found->second.first_run) return;
   Check& check = found->second;
   --check.running;
+  check.is_quick = now - check.started_at < kQuickRunMax;
   if (event.run > check.counted_run) {
     check.counted_run = event.run;
     count(check, event.result, now);

@@ -107,6 +107,7 @@ class CheckRunner {
     Instant started_at{};     // of the newest run
     bool is_late = false;     // a run was due while too many were running
     bool is_queued = false;   // it is in queued_
+    bool is_quick = false;    // its last run was
     Duration advance{};       // its second run comes so much early, to find its place in the period
     bool unreported = false;  // it is in unreported_
     // By CheckState: how many results in a row were that bad or worse.
@@ -138,7 +139,10 @@ class CheckRunner {
   Instant next_first_run_{};
   std::uint64_t last_run_ = 0;
   std::set<std::uint64_t> program_runs_;  // that have not ended
-  std::deque<std::string> queued_;        // checks whose programs wait
+  // Checks whose programs wait, by Check::is_quick. The two queues take turns, so programs that
+  // hang delay a quick one only until the next few of them end.
+  std::array<std::deque<std::string>, 2> queued_;
+  std::size_t next_queue_ = 0;
   std::vector<std::string> unreported_;
   Instant report_at_ = kNever;
   LastRuns last_runs_;

@@ -93,6 +93,28 @@ TEST_F(CheckRunnerTest, ProgramsQueueForTheirFirstRunAndAreSpreadAfterIt) {
   }
 }
 
+TEST_F(CheckRunnerTest, AQuickProgramDoesNotWaitBehindAllThatHang) {
+  spec.probe.kind = ProbeKind::Exec;
+  spec.probe.period = 10s;
+  spec.name = "quick";
+  order();
+  const RunProbe first = pass(10ms).at(0);
+  runner.on(ProbeEnded{"quick", first.run, {}}, now);
+  for (int i = 0; i < 600; ++i) {
+    spec.name = "hangs-" + std::to_string(i);
+    order();
+  }
+  const std::vector<RunProbe> hanging = pass(11s);
+  ASSERT_EQ(hanging.size(), CheckRunner::kProgramsAtOnce);
+  std::vector<RunProbe> next;
+  for (const RunProbe& ended : {hanging[0], hanging[1]}) {
+    runner.on(ProbeEnded{ended.order->spec.name, ended.run, {}}, now);
+    take(next);
+  }
+  ASSERT_EQ(next.size(), 2U);
+  EXPECT_TRUE(next[0].order->spec.name == "quick" || next[1].order->spec.name == "quick");
+}
+
 TEST_F(CheckRunnerTest, ForgetsStoredChecksThatTheCoordinatorDoesNotOrder) {
   runner.restore({{{spec, 1}}}, now);
   kept.put("stale", {});

@@ -138,6 +138,10 @@ bool CurlRequest::prepare() {
   set(CURLOPT_WRITEDATA, this);
   set(CURLOPT_SOCKOPTFUNCTION, &CurlRequest::on_socket);
   set(CURLOPT_SOCKOPTDATA, this);
+  if (request_.limits_window) {
+    set(CURLOPT_CLOSESOCKETFUNCTION, &CurlRequest::close_socket);
+    set(CURLOPT_CLOSESOCKETDATA, this);
+  }
   set(CURLOPT_PRIVATE, this);
   // From one redirect to the next, in memory.
   if (request_.follow_all_redirects) set(CURLOPT_COOKIEFILE, "");
@@ -212,6 +216,7 @@ std::size_t CurlRequest::on_header(char* bytes, std::size_t size, std::size_t co
 
 std::size_t CurlRequest::on_body(char* bytes, std::size_t size, std::size_t count, void* self) {
   auto& request = *static_cast<CurlRequest*>(self);
+  if (request.request_.limits_window) request.limit_window(size * count);
   if (request.request_.on_body && request.good()) {
     const bool more = request.request_.on_body(std::string_view(bytes, size * count));
     return more ? size * count : 0;
@@ -236,6 +241,7 @@ int CurlRequest::on_socket(void* self, curl_socket_t made, curlsocktype /*purpos
   auto& request = *static_cast<CurlRequest*>(self);
   request.had_socket_ = true;
   const HttpRequest& asked = request.request_;
+  if (asked.limits_window) request.sockets_.push_back(made);
   const bool closes = std::any_of(asked.headers.begin(), asked.headers.end(), [](const auto& one) {
     return one.first == "Connection" && one.second == "close";
   });

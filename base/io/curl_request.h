@@ -10,10 +10,12 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <curl/curl.h>
 
 #include "base/io/curl_transfers.h"
+#include "base/io/receive_window.h"
 
 namespace muster {
 
@@ -55,6 +57,7 @@ class CurlRequest {
   static std::size_t on_header(char* bytes, std::size_t size, std::size_t count, void* self);
   static std::size_t on_body(char* bytes, std::size_t size, std::size_t count, void* self);
   static int on_socket(void* self, curl_socket_t made, curlsocktype purpose);
+  static int close_socket(void* self, curl_socket_t socket);
   static int on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t);
   template <class Value>
   void set(CURLoption option, Value value) {
@@ -65,6 +68,7 @@ class CurlRequest {
   void set_method();
   void set_tls();
   void set_proxy();
+  void limit_window(std::size_t received);
   bool follow();
   [[nodiscard]] bool may_follow(const std::string& target) const;
   [[nodiscard]] bool stays_in_domain(const std::string& target);  // on another host
@@ -92,6 +96,8 @@ class CurlRequest {
   int redirects_ = 0;
   std::string first_host_;  // from the first redirect on
   bool had_socket_ = false;
+  std::vector<curl_socket_t> sockets_;  // that are open, with HttpRequest::limits_window
+  std::optional<ReceiveWindow> window_;
   Duration given_;                           // request_.timeout before any redirect
   CURLcode refused_ = CURLE_OK;              // the first option that libcurl did not take
   std::unique_ptr<CURL, EasyDeleter> easy_;  // last: its destructor may use what is above

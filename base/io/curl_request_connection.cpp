@@ -1,6 +1,11 @@
-// The part of CurlRequest that sets up the connection: the proxy and TLS.
+// The part of CurlRequest that sets up the connection: the proxy, TLS and the window.
+#include <chrono>
+
+#include <unistd.h>
+
 #include "base/io/curl_request.h"
 #include "base/io/posix_file.h"
+#include "base/io/posix_socket.h"
 #include "base/problem.h"
 
 namespace muster {
@@ -16,6 +21,20 @@ long curl_tls_versions(int least, int most) {
     return version == 0 ? 0L : static_cast<long>(CURL_SSLVERSION_TLSv1_0) + (version - 10);
   };
   return number(least) | (number(most) << kMaxShift);
+}
+
+int CurlRequest::close_socket(void* self, curl_socket_t socket) {
+  auto& request = *static_cast<CurlRequest*>(self);
+  std::erase(request.sockets_, socket);
+  request.window_.reset();  // a redirect leads over another path
+  return ::close(socket);
+}
+
+void CurlRequest::limit_window(std::size_t received) {
+  if (sockets_.empty()) return;
+  const Instant now(std::chrono::steady_clock::now().time_since_epoch());
+  if (!window_) window_.emplace(round_trip_of(sockets_.front()), now);
+  limit_receive_window(sockets_.front(), window_->on_received(received, now));
 }
 
 void CurlRequest::set_proxy() {

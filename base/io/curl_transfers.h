@@ -63,6 +63,8 @@ struct HttpRequest {
   std::function<bool(std::string_view)> on_body;
   // Called at least once a second; false ends the request, which then was not reached.
   std::function<bool()> goes_on;
+  // A download: its receive window is kept so small that it fills no queue on its path.
+  bool limits_window = false;
 };
 
 struct HttpTimes {  // of a request and its redirects together

@@ -16,6 +16,18 @@ void delay_acknowledgements(int socket) {
   ::setsockopt(socket, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
 }
 
+void limit_receive_window(int socket, std::size_t bytes) {
+  const auto window = static_cast<int>(bytes);
+  ::setsockopt(socket, IPPROTO_TCP, TCP_WINDOW_CLAMP, &window, sizeof window);
+}
+
+Duration round_trip_of(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+  return std::chrono::microseconds(info.tcpi_rtt);
+}
+
 void offer_datagram(std::string_view name, std::string_view bytes) {
   sockaddr_un to{};
   if (name.empty() || name.size() > sizeof to.sun_path) return;

@@ -3,12 +3,19 @@
 // A driver (POSIX), without state. Any thread; nothing blocks, and nothing may depend on it.
 #pragma once
 
+#include <cstddef>
 #include <string_view>
+
+#include "base/time.h"
 
 namespace muster {
 
 // tcp(7), TCP_QUICKACK: before connect(), the first bytes then end the handshake.
 void delay_acknowledgements(int socket);
+
+// tcp(7), TCP_WINDOW_CLAMP. The kernel may raise it again with each read.
+void limit_receive_window(int socket, std::size_t bytes);
+[[nodiscard]] Duration round_trip_of(int socket);  // of what it has sent; 0: not known
 
 // To a socket of unix(7), an abstract one where `name` begins with @. It is lost when nobody reads.
 void offer_datagram(std::string_view name, std::string_view bytes);

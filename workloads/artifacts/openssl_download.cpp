@@ -43,6 +43,7 @@ Result<HttpRequest> request_for(const Artifact& artifact, const DownloadSecrets&
   request.url = artifact.url;
   request.timeout = kDownloadMax;
   request.follow_all_redirects = true;
+  request.limits_window = true;
   request.headers.assign(artifact.headers.begin(), artifact.headers.end());
   for (const auto& [header, name] : artifact.secret_headers) {
     const auto secret = secrets.find(name);

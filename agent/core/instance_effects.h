@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -142,6 +143,8 @@ struct InstanceContext {
   std::string files_dir{};  // has a directory for each copy with files
   Instant started{};        // this agent
   Instant alone_since{};    // it has heard no coordinator; kNever: it is registered
+  // Secrets for downloads that the coordinator has named, and that have not arrived yet.
+  std::set<std::string> secrets_to_come{};
 };
 
 [[nodiscard]] configuration::Variables variables_of(const InstanceContext& context,

@@ -143,7 +143,8 @@ InstanceFiles::Process Instance::process() const {
 void Instance::on_stock(WallTime at, Instant now) {
   if (files_) files_->on_stock(at, now);
   follow_dependencies(now);
-  if (std::holds_alternative<Awaiting>(stage_) && !spec().uses.empty()) launch(now);
+  const bool needs_stock = !spec().uses.empty() || !download_secrets_of(spec()).empty();
+  if (std::holds_alternative<Awaiting>(stage_) && needs_stock) launch(now);
 }
 
 void Instance::on(const FilesWritten& event, Instant now) {

@@ -127,6 +127,11 @@ std::string Instance::why_not_yet(Instant now) const {
     if (!context_.stock.services.services.contains(name))
       return "waits for service " + name + ": there is none";
   }
+  // One that has run has its downloads.
+  for (const std::string& name : download_secrets_of(spec())) {
+    if (status_.restarts == 0 && context_.secrets_to_come.contains(name))
+      return "waits for secret " + name;
+  }
   if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
   if (!spec().exclusive) return "";
   if (!lease_->term().held(now)) return why_no_lease();

@@ -132,6 +132,20 @@ void Supervisor::on_supplies(const ConfigUpdate& news, Instant now) {
   tell_stock(news.at, now);
 }
 
+void Supervisor::await_download_secrets(const Pins& pins, Instant now) {
+  std::set<std::string> missing;
+  for (const Pin& pin : pins) {
+    if (configuration::supply_of(context_.stock, pins, pin.source, pin.name) == nullptr)
+      missing.insert(pin.name);
+  }
+  if (std::exchange(context_.secrets_to_come, missing) == missing) return;
+  for (auto& [id, instance] : instances_) {
+    if (download_secrets_of(instance.spec()).empty()) continue;
+    instance.on_stock(context_.wall.wall_at(now), now);
+    changed(instance, now);
+  }
+}
+
 void Supervisor::tell_stock(WallTime at, Instant now) {
   for (auto& [id, instance] : instances_) {
     const WorkloadSpec& spec = instance.spec();

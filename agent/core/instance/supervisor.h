@@ -43,6 +43,7 @@ class Supervisor {
   // What copies are told of those that they use, and wait for.
   void on_services(const discovery::ServiceList& services, Instant now);
   void on_supplies(const ConfigUpdate& news, Instant now);
+  void await_download_secrets(const Pins& pins, Instant now);  // those that the stock lacks
   [[nodiscard]] const configuration::Stock& stock() const { return context_.stock; }
   // Ends everything: this node leaves. Returns when the last one is killed, if it must be.
   Instant stop_all(Instant now);

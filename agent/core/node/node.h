@@ -225,7 +225,7 @@ class Node {
   void on(const FilesWritten& event, Instant now) { supervisor_.on(event, now); }
   void on(const AgentsConfigUsed& event, Instant now);
   void on_supplies(const ConfigUpdate& news, Instant now);
-  void set_downloads(std::vector<Prefetch> prefetches);
+  void set_downloads(std::vector<Prefetch> prefetches, Instant now);
   void tell_files(const FilesTold& told, Instant now);
   void measure_propagation(WallTime caused_at, Instant now);
   bool drain_trial();

@@ -19,12 +19,13 @@ const char* reason_of(Code failure) {
 
 void Node::on_supplies(const ConfigUpdate& news, Instant now) {
   supervisor_.on_supplies(news, now);
-  set_downloads(downloads_.prefetches);
+  set_downloads(downloads_.prefetches, now);
   drain_supervisor(now);  // files are written first
   emit(KeepSupplies{news});
 }
 
-void Node::set_downloads(std::vector<Prefetch> prefetches) {
+void Node::set_downloads(std::vector<Prefetch> prefetches, Instant now) {
+  supervisor_.await_download_secrets(download_secrets_, now);
   SetDownloads wanted{std::move(prefetches),
                       configuration::secrets_in(supervisor_.stock(), download_secrets_)};
   if (wanted == downloads_) return;

@@ -303,7 +303,7 @@ void Node::on_facts(const rpc::Facts& facts, Instant now) {
 void Node::on_assignments(const rpc::Assignments& assignments, Instant now) {
   images_ = assignments.images;
   download_secrets_ = assignments.download_secrets;
-  set_downloads(assignments.prefetches);
+  set_downloads(assignments.prefetches, now);
   const Result<rpc::Assignments> unpacked = failover::unpack_assignments(assignments);
   if (!unpacked) emit(Notice{Level::Error, "assignments are ignored: " + unpacked.error().text});
   // Changes to a list that was never received would stop all the other instances.
@@ -377,11 +377,11 @@ void Node::on(const WriteRequested& event, Instant now) {
   command.asked = event.asked;
   const std::uint64_t id = questions_.next_id();
   rpc::Frame write = rpc::Write{id, std::move(command), event.authorization};
-  const Duration patience = Questions::kPatience + transfer_time(event.request_bytes);
+  const Duration timeout = Questions::kPatience + transfer_time(event.request_bytes);
   if (!master_ || !master_->active()) {
-    return ask(id, event.request, write, patience, now);
+    return ask(id, event.request, write, timeout, now);
   }
-  questions_.taken(id, event.request, write, patience);
+  questions_.taken(id, event.request, write, timeout);
   master_->write(event.request, std::move(get<rpc::Write>(write).command), now);
 }
 

@@ -25,6 +25,24 @@ TEST_F(SupervisorTest, ACopyIsSavedBeforeItIsStartedAndItsProcessAfter) {
   EXPECT_EQ(phase(), Phase::Ready) << "without a readiness probe";
 }
 
+TEST_F(SupervisorTest, AStartWaitsForADownloadSecretThatIsOnItsWay) {
+  begin();
+  const Pins pins{{FileSource::Secret, "registry", 1}};
+  rpc::Assignment assignment = run(1);
+  assignment.spec.image_pull_secret = "registry";
+  supervisor->await_download_secrets(pins, now);
+  assign({assignment});
+  saved(1);
+  EXPECT_TRUE(only<StartProcess>().empty());
+  EXPECT_EQ(status().why, "waits for secret registry");
+  ConfigUpdate news;
+  news.changed.put(supply_name(pins[0]), {1, std::make_shared<const std::string>("made-up")});
+  supervisor->on_supplies(news, now);
+  supervisor->await_download_secrets(pins, now);
+  tick_at(now);
+  EXPECT_EQ(only<StartProcess>().size(), 1U);
+}
+
 TEST_F(SupervisorTest, WhatCannotBeSavedIsNotStartedAndIsTriedAgain) {
   begin();
   assign({run(1)});

@@ -200,12 +200,12 @@ void Listing::follow_node(const NodeRecord* was, const NodeRecord* is) {
 }
 
 void Listing::follow_workload(const WorkloadSpec* was, const WorkloadSpec* is) {
-  if (was != nullptr && !listed_as(*was).empty()) {
-    const std::string service = listed_as(*was);
+  if (const std::string service = was != nullptr ? listed_as(*was) : ""; !service.empty()) {
     workloads_[service].erase(was->name);
     for (const Address& address : was->external) erase(service, id_of(was->name, address));
   }
-  if (is != nullptr && !listed_as(*is).empty()) workloads_[listed_as(*is)].insert(is->name);
+  if (const std::string service = is != nullptr ? listed_as(*is) : ""; !service.empty())
+    workloads_[service].insert(is->name);
 }
 
 void Listing::follow_external(const std::string& workload, const ClusterState& state) {

@@ -12,9 +12,10 @@ constexpr Duration kAuditAllowance = kRefillPerByte * (512 << 10);
 constexpr std::size_t kAuditLineBytes = 200;  // beside its texts
 constexpr std::size_t kAuditCallersMax = 8192;
 
-// With 504 nobody knows.
+// With 504 nobody knows. The Consul API says that with 500.
 bool changed_nothing(const AuditRecord& record) {
-  return (record.status >= 400 && record.status != 504) || record.by.role == to_text(Role::Viewer);
+  const bool is_unknown = record.status == 500 || record.status == 504;
+  return (record.status >= 400 && !is_unknown) || record.by.role == to_text(Role::Viewer);
 }
 
 }  // namespace

@@ -129,7 +129,7 @@ struct HttpPorts {
 
   std::function<void(WriteRequest, Done<Outcome>)> write;
   std::function<void(ReadRequest, Done<ReadAnswer>)> read;
-  // Something large is moving between this agent and another, so a read may only be slow. May be
+  // Something large is moving between this agent and another, so an answer may only be slow. May be
   // left out.
   std::function<bool()> is_transferring;
   std::function<void(health::TtlUpdated)> update_ttl;  // of a check that runs on this node

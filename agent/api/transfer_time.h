@@ -1,6 +1,6 @@
-// How much longer a large change may take than a small one.
+// How much longer a large change or answer may take than a small one.
 //
-// A pure function.
+// Pure.
 #pragma once
 
 #include <cstddef>
@@ -15,5 +15,8 @@ namespace muster::agent {
   return std::chrono::seconds(20) +
          std::chrono::microseconds(8) * static_cast<Duration::rep>(request_bytes);
 }
+
+// An answer is waited for while bytes move, but no longer than this.
+inline constexpr Duration kSlowAnswerMax = std::chrono::minutes(10);
 
 }  // namespace muster::agent

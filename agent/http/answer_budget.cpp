@@ -8,9 +8,10 @@ namespace muster::agent {
 std::unique_ptr<AnswerBudget::Claim> AnswerBudget::claim(Answer answer, Instant now) {
   // No answer is too large for it, and the largest leaves room for others.
   answer.bytes = std::min(answer.bytes, kBytesMax / 2);
+  const std::size_t limit = kBytesMax + (answer.bytes <= kSmallAnswerMax ? kReservedBytes : 0);
   const std::lock_guard lock(mutex_);
   if (!reader_counts_.contains(answer.identity)) {
-    while (bytes_ + answer.bytes > kBytesMax) {
+    while (bytes_ + answer.bytes > limit) {
       Reader& slowest = readers_.front();
       if (now - slowest.read_at < kStalledAfter) return nullptr;
       release(slowest);

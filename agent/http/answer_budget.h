@@ -19,6 +19,9 @@ class AnswerBudget {
  public:
   static constexpr std::size_t kFreeBytes = std::size_t{64} << 10;  // of each answer
   static constexpr std::size_t kBytesMax = std::size_t{48} << 20;
+  // Answers up to that size, such as /metrics, may go so far beyond it: downloads keep none out.
+  static constexpr std::size_t kSmallAnswerMax = std::size_t{1} << 20;
+  static constexpr std::size_t kReservedBytes = std::size_t{8} << 20;
   static constexpr Duration kStalledAfter = std::chrono::seconds(1);
 
   class Claim;

@@ -153,6 +153,7 @@ bool AsioConsulCall::add_to_body(std::string_view bytes) {
     return false;
   }
   body += bytes;
+  body_bytes_ = body.size();
   return true;
 }
 
@@ -189,7 +190,7 @@ void AsioConsulCall::audit(int status) {
 template <class Value>
 Done<Value> AsioConsulCall::back_here(Done<Value> then) {
   if (connection_ != nullptr)
-    connection_->wake_after(kConsulStepPatience + transfer_time(body.size()));
+    connection_->wake_after(kConsulStepPatience + transfer_time(body_bytes_));
   return [self = shared_from_this(), then = std::move(then)](Result<Value> value) {
     self->context_->post([self, then, value = std::move(value)]() mutable {
       if (!self->answered_) then(std::move(value));
@@ -204,7 +205,7 @@ void AsioConsulCall::propose(CommandBody command, Done<Outcome> then) {
   std::string request = "consul-" + id;
   if (proposals_++ > 0) request += "/" + std::to_string(proposals_);
   retry_until_.reset();
-  try_write({std::move(command), std::move(request), caller, 0, body.size()}, then);
+  try_write({std::move(command), std::move(request), caller, 0, body_bytes_}, then);
 }
 
 void AsioConsulCall::try_write(const WriteRequest& request, const Done<Outcome>& then) {
@@ -272,8 +273,10 @@ void AsioConsulCall::on_view() {
 void AsioConsulCall::on_deadline() {
   if (after_hold_) return end_hold();
   const auto& is_transferring = context_->agent.is_transferring;
-  if (!writes() && is_transferring && is_transferring())
+  if (is_transferring && is_transferring() && waited_for_transfers_ < kSlowAnswerMax) {
+    waited_for_transfers_ += kConsulStepPatience;
     return connection_->wake_after(kConsulStepPatience);
+  }
   answer(consul_refusal(500, std::string("the coordinator did not answer in time") +
                                  (proposals_ > 0 ? ": it may or may not have been done" : "")));
 }

@@ -107,6 +107,8 @@ class AsioConsulCall final : public ConsulCall,
   std::string raw_query_;
   std::string authorization_;  // a secret
   std::size_t reserved_bytes_;
+  std::size_t body_bytes_ = 0;  // as read: a command may take the body
+  Duration waited_for_transfers_{0};
   unsigned proposals_ = 0;
   bool answered_ = false;
   std::optional<Instant> retry_until_;  // of the present step, once it has found no coordinator

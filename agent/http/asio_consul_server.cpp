@@ -236,11 +236,24 @@ void ConsulServer::published(std::shared_ptr<const View> view) {
     const bool changed = view->services.index != context_->view->services.index;
     context_->view = std::move(view);
     context_->answers.clear();
-    std::set<std::shared_ptr<const std::string>> made;  // kept for the next client that waits
-    for (const auto& client : server_->connections<Client>()) {
-      client->on_view();
-      if (changed) made.insert(client->on_news());
-    }
+    auto clients = server_->connections<Client>();
+    for (const auto& client : clients) client->on_view();
+    if (changed) answer_waiting(std::move(clients));
+  });
+}
+
+// After some megabytes, the sockets get a turn: only then is it known who reads, and is the memory
+// of the others freed.
+void ConsulServer::answer_waiting(std::vector<std::shared_ptr<Client>> clients) {
+  std::set<std::shared_ptr<const std::string>> made;  // kept for the next client that waits
+  for (std::size_t bytes = 0; !clients.empty() && bytes <= AnswerBudget::kBytesMax / 8;
+       clients.pop_back()) {
+    const auto answer = clients.back()->on_news();
+    if (answer != nullptr && made.insert(answer).second) bytes += answer->size();
+  }
+  if (clients.empty()) return;
+  asio::post(server_->io(), [this, rest = std::move(clients), made = std::move(made)]() mutable {
+    answer_waiting(std::move(rest));
   });
 }
 

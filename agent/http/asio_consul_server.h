@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <vector>
 
 #include "agent/api/http_ports.h"
 #include "agent/api/view.h"
@@ -33,6 +34,7 @@ class ConsulServer {
  private:
   class Client;
   ConsulServer(bool write, HttpPorts agent);
+  void answer_waiting(std::vector<std::shared_ptr<Client>> clients);
 
   std::unique_ptr<AsioHttpServer> server_;
   std::shared_ptr<ConsulContext> context_;

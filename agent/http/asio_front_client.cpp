@@ -44,6 +44,9 @@ bool FrontClient::certified() const {
 }
 
 void FrontClient::on_deadline() {
+  const BehindFront& server = house_.options.server;
+  if (compose_ && server.is_transferring && server.is_transferring())
+    return set_timeout(server.shortcut_patience);
   if (compose_) return compose();
   if (last_ || !out_.empty()) return end();
   if (waits_for_turn_) return refuse(503, "too many requests wait here: try again");
@@ -322,7 +325,7 @@ void FrontClient::refuse(int status, const std::string& why) {
   if (upstream_ != nullptr) house_.upstream.discard(std::exchange(upstream_, nullptr));
   if (in_body_ || last_) return end();
   ApiResponse refusal = problem(status, "refused", why);
-  if (why == kNoRoomForAnswer) refusal.with("Retry-After", "1");
+  if (status == 503) refusal.with("Retry-After", "1");
   out_ += last_answer(refusal, head_only_);
   last_ = true;
   set_client_timeout();

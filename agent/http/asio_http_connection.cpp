@@ -6,6 +6,7 @@
 #include <asio/post.hpp>
 
 #include "agent/net/posix_clock.h"
+#include "agent/net/posix_socket.h"
 
 namespace muster::agent {
 namespace {
@@ -106,6 +107,8 @@ bool HttpConnection::claim_answer(const void* identity, std::size_t bytes) {
   static AnswerBudget budget;
   release_answer();
   if (bytes <= AnswerBudget::kFreeBytes) return true;
+  // Or the kernel would hold megabytes of it, and hide for long that the client reads.
+  keep_little_unsent(client_->socket.native_handle());
   const auto evict = [&io = server_.io(), weak = weak_from_this()] {
     asio::post(io, [weak] {
       if (const auto self = weak.lock()) self->end();

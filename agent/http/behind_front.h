@@ -36,6 +36,8 @@ struct BehindFront {
   std::function<bool()> crowded{};
   // Follows each crowded(): the front's own ports of the connections whose clients have gone.
   std::function<void(std::set<std::uint16_t>)> abandoned{};
+  // HttpPorts::is_transferring: a shortcut waits longer. May be left out.
+  std::function<bool()> is_transferring{};
 };
 
 }  // namespace muster::agent

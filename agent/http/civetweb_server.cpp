@@ -48,7 +48,8 @@ class CivetwebServer::Server {
             [this] { handlers_.begin_shortcuts(); },
             options_.patience,
             [this] { return handlers_.crowded(); },
-            [this](std::set<std::uint16_t> ports) { handlers_.abandoned(std::move(ports)); }};
+            [this](std::set<std::uint16_t> ports) { handlers_.abandoned(std::move(ports)); },
+            handlers_.is_transferring()};
   }
   void published(const std::shared_ptr<const View>& view) { handlers_.published(view); }
   // Once civetweb is told to stop it writes nothing more.

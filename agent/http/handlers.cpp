@@ -279,7 +279,8 @@ ApiResponse Handlers::own_read(const OpenRequest& request) {
       if (auto refused = await_news(request, **held)) return std::move(*refused);
     }
   }
-  const Making making(making_);
+  std::optional<Making> making;
+  if (request.route.role) making.emplace(making_);  // /healthz and /readyz wait for nobody
   auto answer = answer_read(*ports_.view(), request.exchange.path(), request.exchange.query());
   return answer ? std::move(*answer) : no_coordinator(*ports_.view());
 }

@@ -48,6 +48,9 @@ class Handlers {
   // Those of BehindFront.
   [[nodiscard]] bool crowded() const { return 2 * watching_ >= CivetwebServer::kWatchingMax; }
   void abandoned(std::set<std::uint16_t> ports);
+  [[nodiscard]] const std::function<bool()>& is_transferring() const {
+    return ports_.is_transferring;
+  }
   void published(const std::shared_ptr<const View>& view) { watches_.published(view); }
   // Ends every wait; returns when the requests have their answers, or after `patience`.
   void stop(Duration patience) {
@@ -89,8 +92,9 @@ class Handlers {
 
     Handlers& handlers;
     Exchange& exchange;
-    std::uint64_t asked = 0;  // of a change: Command::asked
-    bool may_join = false;    // it has a join token that is good, as far as is known here
+    std::uint64_t asked = 0;     // of a change: Command::asked
+    std::size_t body_bytes = 0;  // as read: a command may take the body
+    bool may_join = false;       // it has a join token that is good, as far as is known here
   };
 
   struct AuditTrail {  // what is known of a request when it has its answer
@@ -110,7 +114,8 @@ class Handlers {
   enum class Asking : std::uint8_t { Read, Change };
   Error no_answer(Asking asked = Asking::Read, Duration waited = {});
   template <class Value, class Ask>
-  Result<Value> wait_for(Asking asking, Duration patience, Ask ask);
+  Result<Value> wait_for(Asking asking, Duration patience, Ask ask,
+                         const std::function<bool()>& waits_longer = {});
 
   // --- who asks: handlers_callers.cpp ---
   [[nodiscard]] bool misdirected(const Exchange& exchange, const Route& route);
@@ -171,12 +176,14 @@ class Handlers {
 // What `ask` has somebody put into the slot that it is given; it fails as that fails, or when
 // nothing came in time.
 template <class Value, class Ask>
-Result<Value> Handlers::wait_for(Asking asking, Duration patience, Ask ask) {
+Result<Value> Handlers::wait_for(Asking asking, Duration patience, Ask ask,
+                                 const std::function<bool()>& waits_longer) {
   Asking asked = Asking::Read;  // what was never passed on has changed nothing
-  auto got = waiters_->wait<Result<Value>>(patience, [&](const auto& slot) {
+  const auto pass_on = [&](const auto& slot) {
     asked = asking;
     ask([slot](Result<Value> value) { slot->put(std::move(value)); });
-  });
+  };
+  auto got = waiters_->wait<Result<Value>>(patience, pass_on, waits_longer);
   if (got) return std::move(*got);
   return tl::unexpected<Error>(no_answer(asked, patience));
 }

@@ -77,6 +77,7 @@ ApiResponse Handlers::change(OpenRequest& request) {
                    "nothing was done: send the whole request again");
   }
   if (asked_for > 0) request.body = std::move(*read);
+  request.body_bytes = request.body.size();
   request.asked = asked_by(request.exchange, request.body);
   request.now = wall_now();
   const Admission admission(waiting_, CivetwebServer::kWaitingMax);
@@ -93,11 +94,12 @@ ApiResponse Handlers::change(OpenRequest& request) {
 
 Result<Outcome> Handlers::OpenRequest::propose(CommandBody command, std::string command_id) {
   return handlers.wait_for<Outcome>(
-      Asking::Change, handlers.options_.patience + transfer_time(body.size()),
+      Asking::Change, handlers.options_.patience + transfer_time(body_bytes),
       [&](Done<Outcome> done) {
-        agent.write({std::move(command), std::move(command_id), caller, asked, body.size()},
+        agent.write({std::move(command), std::move(command_id), caller, asked, body_bytes},
                     std::move(done));
-      });
+      },
+      agent.is_transferring);
 }
 
 Result<ReadAnswer> Handlers::OpenRequest::newest_state() {

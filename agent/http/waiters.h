@@ -14,6 +14,7 @@
 #include <set>
 #include <utility>
 
+#include "agent/api/transfer_time.h"
 #include "base/time.h"
 
 namespace muster::agent {
@@ -67,7 +68,7 @@ class Slot : public Awaited {
 class Waiters {
  public:
   // Waits for the value that `ask` has somebody put into the slot that it is given.
-  // After `patience` it goes on for as long as `waits_longer` says so.
+  // After `patience` it goes on while `waits_longer` says so, for kSlowAnswerMax at most.
   template <class Value, class Ask>
   std::optional<Value> wait(Duration patience, Ask ask,
                             const std::function<bool()>& waits_longer = {}) {
@@ -75,8 +76,11 @@ class Waiters {
     if (!add(slot.get())) return std::nullopt;
     ask(slot);
     auto value = slot->take(patience);
-    while (!value && waits_longer && waits_longer() && !stopping())
-      value = slot->take(std::chrono::seconds(1));
+    constexpr Duration kStep = std::chrono::seconds(1);
+    for (Duration waited{0}; !value && waited < kSlowAnswerMax; waited += kStep) {
+      if (!waits_longer || !waits_longer() || stopping()) break;
+      value = slot->take(kStep);
+    }
     remove(slot.get());
     return value;
   }

@@ -29,6 +29,7 @@ constexpr std::size_t kReadMax = std::size_t{64} << 10;
 constexpr std::size_t kIdleBufferMax = 1024;
 constexpr int kReadsInARow = 16;               // before others have their turn
 constexpr std::size_t kWrittenAtOnceMax = 32;  // streams that are not urgent, in one flush()
+constexpr std::size_t kUnsentAnswersMax = std::size_t{64} << 20;  // a quarter on one stream
 constexpr auto kFlushPatience = std::chrono::seconds(1);
 
 struct Stream : Connection {
@@ -156,6 +157,15 @@ class AsioRpc::Impl {
     }
   }
 
+  [[nodiscard]] bool has_room_for_answer(StreamId id) const {
+    std::size_t all = 0;
+    for (const auto& [other, stream] : streams_) {
+      const std::size_t bytes = stream->frames.unsent_answers();
+      if (other == id && bytes > kUnsentAnswersMax / 4) return false;
+      all += bytes;
+    }
+    return all <= kUnsentAnswersMax;
+  }
   [[nodiscard]] std::size_t streams() const { return streams_.size(); }
   [[nodiscard]] Traffic traffic() const { return traffic_; }
   [[nodiscard]] Address address() const { return plain_address(acceptor_->local_endpoint()); }
@@ -472,6 +482,9 @@ void AsioRpc::connect(StreamId stream, const Address& to, bool urgent) {
 void AsioRpc::send(StreamId stream, const rpc::Frame& frame) { impl_->send(stream, frame); }
 void AsioRpc::flush() { impl_->flush(); }
 void AsioRpc::close(StreamId stream) { impl_->close(stream); }
+bool AsioRpc::has_room_for_answer(StreamId stream, std::size_t bytes) const {
+  return bytes <= 4 * kPieceBytesMax || impl_->has_room_for_answer(stream);
+}
 std::size_t AsioRpc::streams() const { return impl_->streams(); }
 AsioRpc::Traffic AsioRpc::traffic() const { return impl_->traffic(); }
 Address AsioRpc::address() const { return impl_->address(); }

@@ -77,6 +77,8 @@ class AsioRpc {
   void flush();
   // What is queued is still sent, for at most a second; on_closed is not called.
   void close(StreamId stream);
+  // False: too many large answers wait to be sent, on this stream or on all.
+  [[nodiscard]] bool has_room_for_answer(StreamId stream, std::size_t bytes) const;
   [[nodiscard]] std::size_t streams() const;
   [[nodiscard]] Traffic traffic() const;
   [[nodiscard]] Address address() const;  // where it listens

@@ -9,30 +9,25 @@
 #include <string>
 #include <string_view>
 
-#include "base/error.h"
+#include "base/big_endian.h"
 
 namespace muster::agent {
 
 inline constexpr std::size_t kHeadBytes = 4;
 
+inline void append_frame_head(std::string& out, std::size_t frame_bytes) {
+  append_big_endian(out, static_cast<std::uint32_t>(frame_bytes));
+}
+
 [[nodiscard]] inline std::string with_length(const std::string& body) {
-  const auto size = static_cast<std::uint32_t>(body.size());
   std::string framed;
-  framed.reserve(body.size() + kHeadBytes);
-  for (const int shift : {24, 16, 8, 0}) {
-    framed.push_back(static_cast<char>((size >> shift) & 0xffU));
-  }
+  append_frame_head(framed, body.size());
   return framed += body;
 }
 
 // Of the body. Pre: bytes.size() >= kHeadBytes.
 [[nodiscard]] inline std::size_t length_at(std::string_view bytes) {
-  CHECK(bytes.size() >= kHeadBytes);
-  std::size_t length = 0;
-  for (const char byte : bytes.substr(0, kHeadBytes)) {
-    length = (length << 8) | static_cast<unsigned char>(byte);
-  }
-  return length;
+  return take_big_endian<std::uint32_t>(bytes);
 }
 
 }  // namespace muster::agent

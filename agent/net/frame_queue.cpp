@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/net/frame_head.h"
+
 namespace muster::agent {
 namespace {
 
@@ -15,6 +17,13 @@ constexpr Duration kOvertakenAfter = std::chrono::milliseconds(250);
 void FrameQueue::push(Lane lane, Bytes frame, Instant now) {
   bytes_ += frame->size();
   lanes_.at(static_cast<std::size_t>(lane)).frames.push_back({++pushed_, now, std::move(frame)});
+}
+
+std::size_t FrameQueue::memory_of(Lane lane) const {
+  std::size_t bytes = 0;
+  for (const Waiting& frame : lanes_.at(static_cast<std::size_t>(lane)).frames)
+    bytes += frame.bytes->size();
+  return bytes;
 }
 
 FrameQueue::LaneQueue* FrameQueue::next_lane(bool has_room, Instant now) {

@@ -38,6 +38,7 @@ class FrameQueue {
   [[nodiscard]] SendWindow& window() { return window_; }
   [[nodiscard]] const SendWindow& window() const { return window_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }  // that wait
+  [[nodiscard]] std::size_t memory_of(Lane lane) const;       // its frames, whole
 
  private:
   struct Waiting {

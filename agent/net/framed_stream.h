@@ -62,6 +62,7 @@ class FramedStream {
   [[nodiscard]] bool is_greeted() const { return greeted_; }  // its first frame has come
   [[nodiscard]] bool is_sending() const { return queue_.bytes() != 0; }
   [[nodiscard]] bool expects_receipts() const;
+  [[nodiscard]] std::size_t unsent_answers() const { return queue_.memory_of(Lane::Requests); }
   // For what has come, and is no whole frame yet.
   [[nodiscard]] std::size_t memory() const { return reader_.memory() + assembler_.memory(); }
 

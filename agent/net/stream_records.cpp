@@ -47,10 +47,6 @@ BrokenStream bad_length(std::size_t length) {
 
 }  // namespace
 
-void append_frame_head(std::string& out, std::size_t frame_bytes) {
-  append_big_endian(out, static_cast<std::uint32_t>(frame_bytes));
-}
-
 void append_record(std::string& out, const StreamRecord& record) {
   std::visit(Overloaded{
                  [&](const WholeFrame& frame) {

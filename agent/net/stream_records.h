@@ -38,7 +38,6 @@ struct ResumeOffer {
 using StreamRecord = std::variant<WholeFrame, FramePiece, Receipt, ResumeOffer>;
 
 void append_record(std::string& out, const StreamRecord& record);
-void append_frame_head(std::string& out, std::size_t frame_bytes);
 
 struct BrokenStream {
   std::string reason;  // a label of metrics: "malformed", "oversized", "tls_unexpected"

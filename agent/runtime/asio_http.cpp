@@ -78,6 +78,12 @@ void AsioHttp::reply(StreamId stream, rpc::ReadReply answer) {
                                   "this answer is too large to be relayed by another agent: ask "
                                   "the coordinator directly");
     answer = {answer.id, refusal.status, std::move(refusal.body)};
+  } else if (!behind_.network.has_room_for_answer(stream, answer.body.size())) {
+    const ApiResponse refusal =
+        problem(503, "busy", "too many large answers are on their way from the coordinator",
+                "try again in a few seconds")
+            .with("Retry-After", "5");
+    answer = {answer.id, refusal.status, packed(refusal)};
   }
   SendFrame frame{stream, std::move(answer)};
   behind_.network.act(frame);

@@ -59,6 +59,9 @@ class AsioNetwork {
   };
   void note_traffic();                    // for traffic(), from now on
   [[nodiscard]] Traffic traffic() const;  // any thread
+  [[nodiscard]] bool has_room_for_answer(StreamId stream, std::size_t bytes) const {
+    return rpc_->has_room_for_answer(stream, bytes);
+  }
   // When a large frame was last seen to move. Any thread.
   [[nodiscard]] Instant progress_at() const { return progress_at_; }
 

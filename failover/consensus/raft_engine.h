@@ -23,12 +23,12 @@
 #include "failover/consensus/append_flow.h"
 #include "failover/consensus/command_pieces.h"
 #include "failover/consensus/entry_log.h"
-#include "failover/consensus/leader_patience.h"
 #include "failover/consensus/raft_effects.h"
 #include "failover/consensus/raft_library.h"
 #include "failover/consensus/raft_memory.h"
 #include "failover/consensus/raft_reads.h"
 #include "failover/consensus/snapshot_transfer.h"
+#include "failover/consensus/timeout_extension.h"
 
 namespace muster::failover {
 
@@ -232,7 +232,7 @@ class RaftEngine {
   std::optional<Awaited> awaited_;
   Followed followed_;
   bool tolerates_slowness_ = false;
-  LeaderPatience patience_;
+  TimeoutExtension extension_;
   std::optional<Succession> succession_;
   std::string election_reason_;
   bool handed_over_ = false;

@@ -59,19 +59,19 @@ void RaftEngine::keep_followers_alive() {
 
 void RaftEngine::note_leader_heard(MasterId leader) {
   const std::uint64_t due_ms = followed_.heard_ms + to_ms(options_.heartbeat_interval);
-  if (followed_.term == term() && now_ms_ > due_ms) patience_.on_late(now_ms_ - due_ms, now_ms_);
+  if (followed_.term == term() && now_ms_ > due_ms) extension_.on_late(now_ms_ - due_ms, now_ms_);
   followed_ = {leader, term(), now_ms_};
 }
 
 // Before the library looks at its timers.
 void RaftEngine::allow_for_slowness() {
   if (role() == raft::Role::Follower && leader() != 0)
-    library_.heard_leader(std::min(now_ms_, followed_.heard_ms + patience_.extra(now_ms_)));
+    library_.heard_leader(std::min(now_ms_, followed_.heard_ms + extension_.extra(now_ms_)));
   for (const raft::Server& server : library_.configuration()) {
     if (!running() || !leading_ || server.id == self_ || !server.voter) continue;
     const auto heard = leading_->heard_ms.find(server.id);
     const bool is_known = heard != leading_->heard_ms.end();
-    if (now_ms_ - (is_known ? heard->second : leading_->since_ms) < LeaderPatience::kMax)
+    if (now_ms_ - (is_known ? heard->second : leading_->since_ms) < TimeoutExtension::kMax)
       note_follower_alive(server.id, server.address);
   }
 }

@@ -6,6 +6,7 @@ import pathlib
 import re
 import resource
 import socket
+import subprocess
 import unittest
 
 import cluster as harness
@@ -21,9 +22,9 @@ class Budgets(unittest.TestCase):
                                     f"consul: {{listen: '{self.node.address}:8500', write: true}}\n")
         self.cluster.start().wait_whole()
 
-    def resident_mib(self):
+    def resident_mib(self, field="VmRSS"):
         status = pathlib.Path(f"/proc/{self.node.agent.pid}/status").read_text()
-        return int(re.search(r"VmRSS:\s+(\d+)", status)[1]) >> 10
+        return int(re.search(field + r":\s+(\d+)", status)[1]) >> 10
 
     def stalled_reader(self, port, path):
         client = self.enterContext(socket.socket())
@@ -33,14 +34,35 @@ class Budgets(unittest.TestCase):
         client.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
         return client
 
-    def test_readers_that_stall_share_one_budget_and_give_way_to_one_that_reads(self):
-        _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-        for i in range(200):
+    def register(self, numbers):
+        """30 KB each."""
+        for i in numbers:
             service = json.dumps({"name": "web", "id": f"web-{i}", "port": 1000 + i,
                                   "tags": [f"{k}" + "t" * 2000 for k in range(15)]})
             self.assertEqual(harness.request(self.node.address, "PUT", "/v1/agent/service/register", service,
                                              port=8500, timeout=10).status, 200)
+
+    def unsent_mib(self):
+        """In the kernel's buffers."""
+        sockets = subprocess.run(["ss", "-Htn", "src", self.node.address], capture_output=True, text=True, check=True)
+        return sum(int(line.split()[2]) for line in sockets.stdout.splitlines()) >> 20
+
+    def test_blocking_queries_that_end_together_share_the_budget(self):
+        self.register(range(200))
+        self.assert_is_served()
+        path = "/v1/health/service/web"
+        index = harness.request(self.node.address, "GET", path, port=8500, timeout=10).headers["X-Consul-Index"]
+        clients = [self.stalled_reader(8500, f"{path}?index={index}&wait={100 + i}s") for i in range(40)]
+        before = self.resident_mib("VmHWM")
+        self.register([200])
+        self.assertEqual({client.recv(12)[9:] for client in clients} - {b"429"}, {b"200"})
+        if not harness.SCALE > 1:
+            self.assertLess(self.resident_mib("VmHWM") - before, 128)
+
+    def test_readers_that_stall_share_one_budget_and_give_way_to_one_that_reads(self):
+        _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        self.register(range(200))
         before = peak = self.resident_mib()
         for i in range(READERS):  # 25 different answers of 6 MB
             self.stalled_reader(8500, f"/v1/health/service/web?wait={1 + min(i, 24)}s").recv(100)
@@ -48,7 +70,7 @@ class Budgets(unittest.TestCase):
             if i == 30:
                 self.assert_is_served()
         if not harness.SCALE > 1:  # sanitizers keep what is freed
-            self.assertLess(peak - before, 128)
+            self.assertLess(peak - before + self.unsent_mib(), 128)
 
     def assert_is_served(self):
         def whole_answer():

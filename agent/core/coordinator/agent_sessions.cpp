@@ -217,7 +217,7 @@ void AgentSessions::take(StreamId stream, AgentSession& agent, const rpc::Regist
   agent.admitting = 0;
   agent.admitted = false;
   agent.last_heard = agent.registered_at = now;
-  input_delay_.on_registration(now);
+  if (registration_rate_.count(now)) input_delay_.on_crowd(now);
   agent.given_up = false;
   agent.info = registration.info;
   agent.master_id = registration.master_id;

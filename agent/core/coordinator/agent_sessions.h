@@ -17,6 +17,7 @@
 #include "agent/core/coordinator/command_batch.h"
 #include "agent/core/coordinator/coordinator_options.h"
 #include "agent/core/coordinator/input_delay.h"
+#include "agent/core/coordinator/registration_rate.h"
 #include "agent/core/coordinator/sighting.h"
 #include "agent/core/electorate.h"
 #include "base/model/rpc.h"
@@ -111,6 +112,8 @@ class AgentSessions {
 
   [[nodiscard]] InputDelay& input_delay() { return input_delay_; }
   [[nodiscard]] const InputDelay& input_delay() const { return input_delay_; }
+  // Until then an agent that has not registered may only be waiting for its turn.
+  [[nodiscard]] Instant crowd_until() const { return registration_rate_.crowd_until(); }
   // The last heartbeat of an agent that is no master.
   [[nodiscard]] Instant workers_heard() const { return workers_heard_; }
   [[nodiscard]] const Agents& all() const { return agents_; }
@@ -174,6 +177,7 @@ class AgentSessions {
   std::uint64_t term_ = 0;
   bool active_ = false;
   InputDelay input_delay_;
+  RegistrationRate registration_rate_;
   Instant silence_check_ = kNever;
   Instant workers_heard_ = Instant::min();
   rpc::Facts facts_;

@@ -406,7 +406,7 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
     not_before_ = std::max(not_before_, now + options_.pause);
   }
   // A batch looks at every node, so while thousands register each batch shall take many of them.
-  if (now < sessions_.input_delay().crowd_until() && !admitted.empty() &&
+  if (now < sessions_.crowd_until() && !admitted.empty() &&
       admitted.size() < AgentSessions::kAdmittedPerBatch)
     rest_until(now + std::min(reconnect_wait(sightings_.size()) / 4, kCrowdPauseMax));
   sessions_.add_partings(batch);

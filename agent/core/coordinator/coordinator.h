@@ -55,6 +55,7 @@ class Coordinator {
   void on_progress(StreamId stream, bool sending, Instant now);
   void on_input_delay(Duration delay, Instant now) { sessions_.input_delay().set(delay, now); }
 
+  [[nodiscard]] std::size_t members() const { return sightings_.size(); }
   void on_witness_report(StreamId stream, const rpc::WitnessReport& report, Instant now);
   void on_config(StreamId stream, const AgentsReport& report);
   void on_readings(StreamId stream, const Readings& readings, Instant now);

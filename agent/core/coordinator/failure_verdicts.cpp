@@ -54,7 +54,6 @@ void FailureVerdicts::follow(const ClusterState& state) {
   std::erase_if(watched_, [&](const NodeName& node) {
     if (!is_settled(state, node)) return false;
     unheard_.erase(node);
-    lapsed_.erase(node);
     expected_.erase(node);
     return true;
   });
@@ -183,14 +182,14 @@ std::vector<CommandBody> FailureVerdicts::take_cut_offs(const ClusterState& stat
     const bool alive = record != state.nodes.end() && record->second.state == NodeState::Alive;
     if (!alive || has_stream(node) || node == self_) {
       unheard_.erase(node);
-      lapsed_.erase(node);
       // It may have been under another coordinator.
       if (alive && record->second.cut_off) changes.emplace_back(NodeCutOff{node, false});
       continue;
     }
     const Instant first_due = std::max(now, all_registered_by) + options_.unheard_max;
-    Instant due = unheard_.try_emplace(node, first_due).first->second;
-    if (!lapsed_.contains(node)) due = std::max(due, sessions_.input_delay().crowd_until());
+    const Unheard& missing = unheard_.try_emplace(node, Unheard{first_due}).first->second;
+    const Instant due =
+        missing.lease_lapsed ? missing.due : std::max(missing.due, sessions_.crowd_until());
     if (record->second.cut_off) continue;
     if (now >= due) {
       changes.emplace_back(NodeCutOff{node, true});
@@ -215,8 +214,7 @@ std::vector<NodeName> FailureVerdicts::forgettable(const ClusterState& state, Wa
 }
 
 void FailureVerdicts::on_lease_lapsed(const NodeName& node, Instant now) {
-  unheard_[node] = now;
-  lapsed_.insert(node);
+  unheard_[node] = {now, true};
   watched_.insert(node);
 }
 
@@ -228,7 +226,6 @@ void FailureVerdicts::begin(Instant now) {
   failures_since_ = kNever;
   suspected_.clear();
   unheard_.clear();
-  lapsed_.clear();
   expected_.clear();
   contradicted_.clear();
 }
@@ -276,7 +273,7 @@ bool FailureVerdicts::is_cut_from_workers(const ClusterState& state, Duration si
 
 std::set<NodeName> FailureVerdicts::unheard() const {
   std::set<NodeName> nodes;
-  for (const auto& [node, due] : unheard_) nodes.insert(nodes.end(), node);
+  for (const auto& [node, missing] : unheard_) nodes.insert(nodes.end(), node);
   return nodes;
 }
 

@@ -59,6 +59,10 @@ class FailureVerdicts {
   [[nodiscard]] std::size_t watched() const { return watched_.size(); }  // each batch reads them
 
  private:
+  struct Unheard {
+    Instant due{};              // it is cut off then
+    bool lease_lapsed = false;  // even if it may be waiting for its turn to register
+  };
   [[nodiscard]] bool is_settled(const ClusterState& state, const NodeName& node) const;
   // Why it has failed; nothing: it has not, or that does not count yet.
   [[nodiscard]] std::optional<std::string> why_failed(const NodeRecord& record,
@@ -81,18 +85,16 @@ class FailureVerdicts {
   const AgentSessions& sessions_;
   Instant began_{};
   CowMap<NodeName, NodeRecord> nodes_;  // as follow() has last seen them
-  std::set<NodeName> lapsed_;        // of the unheard: they renew no lease, and are cut off at once
-  std::set<NodeName> watched_;       // those of them that may need a verdict
-  std::set<NodeName> suspects_;      // of membership
-  Instant failures_since_ = kNever;  // some have been due without a break
-  std::set<NodeName> doubted_;       // not seen alive since quorum_back_
+  std::set<NodeName> watched_;          // those of them that may need a verdict
+  std::set<NodeName> suspects_;         // of membership
+  Instant failures_since_ = kNever;     // some have been due without a break
+  std::set<NodeName> doubted_;          // not seen alive since quorum_back_
   Instant quorum_back_{};
   Instant patient_until_{};
   std::map<NodeName, Instant> contradicted_;   // failed to membership and registered, since when
   std::map<NodeName, std::string> suspected_;  // suspicions not proposed yet, with evidence
-  std::map<NodeName, Instant>
-      unheard_;  // nodes without a registered agent, and when they are cut off
-  std::map<NodeName, Instant> expected_;  // nodes that restart and are not seen, until when
+  std::map<NodeName, Unheard> unheard_;        // nodes without a registered agent
+  std::map<NodeName, Instant> expected_;       // nodes that restart and are not seen, until when
   Instant unseen_check_ = kNever;
   Instant forget_check_ = kNever;
   Instant cut_off_check_ = kNever;

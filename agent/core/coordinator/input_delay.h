@@ -23,22 +23,9 @@ class InputDelay {
   [[nodiscard]] Duration slack(std::size_t nodes, Instant now) const {
     return std::min(relief(now), kReliefPerDelay * heartbeat_slack(nodes) + reconnect_wait(nodes));
   }
-
-  void on_registration(Instant now) {
-    if (now - counted_from_ > std::chrono::seconds(1)) {
-      counted_from_ = now;
-      registrations_ = 0;
-    }
-    if (++registrations_ < kCrowdPerSecond) return;
-    crowd_until_ = now + kCrowdLasts;
-    relieve(kReliefForCrowd, now);
-  }
-  // Until then an agent that has not registered may only be waiting for its turn.
-  [[nodiscard]] Instant crowd_until() const { return crowd_until_; }
+  void on_crowd(Instant now) { relieve(kReliefForCrowd, now); }  // of registrations
 
  private:
-  static constexpr std::size_t kCrowdPerSecond = 20;
-  static constexpr Duration kCrowdLasts = std::chrono::seconds(10);
   static constexpr Duration kReliefForCrowd = std::chrono::seconds(2);
   static constexpr int kReliefPerDelay = 4;
   static constexpr Duration kReliefMax = std::chrono::seconds(4);
@@ -55,9 +42,6 @@ class InputDelay {
   Duration delay_{0};
   Duration relief_{0};
   Instant set_at_{};
-  Instant counted_from_{};
-  std::size_t registrations_ = 0;
-  Instant crowd_until_ = Instant::min();
 };
 
 }  // namespace muster::agent

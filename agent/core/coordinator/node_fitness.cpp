@@ -85,7 +85,7 @@ UnreachableNodes NodeFitness::find_blocked(const ClusterState& state, Instant no
   UnreachableNodes found;
   for (const auto& [name, seen] : sightings_) {
     if (seen.state != gossip::MemberState::Alive || sessions_.stream_of(name) != 0) continue;
-    if (now < sessions_.input_delay().crowd_until() && !told_.contains(name)) continue;
+    if (now < sessions_.crowd_until() && !told_.contains(name)) continue;
     const auto node = state.nodes.find(name);
     if (node != state.nodes.end() && node->second.parting) continue;
     const auto own = state.masters.find(state.coordinator);

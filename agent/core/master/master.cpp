@@ -85,6 +85,8 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     believed.info.master = believed.info.master && vouched;
     coordinator_.on_register(stream, believed, now);
     if (believed.info.master) voters_.look_again();
+    const NodeName node = coordinator_.sessions().registered_on(stream);
+    for (Effect& again : reads_.relays().on_registered(node, stream)) emit(std::move(again));
   } else if (const auto* beat = get_if<rpc::Heartbeat>(&frame)) {
     coordinator_.on_heartbeat(stream, *beat, now, wall_.wall_at(now));
   } else if (const auto* report = get_if<rpc::StatusReport>(&frame)) {
@@ -212,6 +214,7 @@ void Master::on_own_rules_evaluated(Instant now) {
 
 void Master::on_sighting(const NodeName& node, const Sighting& sighting) {
   coordinator_.on_sighting(node, sighting);
+  engine_->tolerate_slowness(is_large_cluster(state(), coordinator_.members()));
 }
 
 void Master::tick(Instant now) {
@@ -237,7 +240,8 @@ void Master::watch_disk(Instant now) {
   // Renewals need no disk, but votes do: without a majority of working disks nobody would lead.
   if (disk_.hangs() ? !engine_->is_behind() : disks_.is_lost()) return;
   // Its writer may only lack CPU time. The other disks are a quorum meanwhile.
-  if (disk_.hangs() && rests_.is_slow(now) && is_large_cluster(state())) return;
+  if (disk_.hangs() && rests_.is_slow(now) && is_large_cluster(state(), coordinator_.members()))
+    return;
   if (engine_->transfer(0, now)) {
     emit(Notice{Level::Warning, "handing leadership over: this disk fails"});
   }

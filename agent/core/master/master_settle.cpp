@@ -45,7 +45,7 @@ void Master::settle(Instant now) {
     publish_facts();
     follow_alerting();
     if (replica_.take_changed()) {
-      engine_->tolerate_slowness(is_large_cluster(state()));
+      engine_->tolerate_slowness(is_large_cluster(state(), coordinator_.members()));
       coordinator_.on_state(state());
       if (coordinating_ && alerts_.on_state_changed(now)) evaluate_alerts(now);
     }

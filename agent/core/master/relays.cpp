@@ -5,6 +5,8 @@
 
 #include "agent/api/logs.h"
 #include "agent/api/response.h"
+#include "agent/api/transfer_time.h"
+#include "agent/core/repeatable_read.h"
 #include "base/problem.h"
 
 namespace muster::agent {
@@ -13,6 +15,10 @@ namespace {
 Effect refusal_to(const AnswerRead& asked, const Error& why, std::string_view next) {
   const ApiResponse answer = problem(why, next);
   return reply_to(asked, answer.status, packed(answer));
+}
+
+Effect read_for(StreamId to, std::uint64_t id, const AnswerRead& asked) {
+  return SendFrame{to, rpc::Read{id, asked.read.path, asked.read.query}};
 }
 
 }  // namespace
@@ -38,8 +44,9 @@ Effect Relays::pass_on(const AnswerRead& asked, const NodeName& node, StreamId t
     return refusal_to(asked, {Code::Unavailable, "too many reads wait for other nodes"},
                       "try again in a second");
   }
-  open_.emplace(++last_, Open{asked, node, to, now + kPatience});
-  return SendFrame{to, rpc::Read{last_, asked.read.path, asked.read.query}};
+  open_.emplace(++last_, Open{asked, node, to, now, now + kPatience});
+  deadline_ = std::min(deadline_, now + kPatience);
+  return read_for(to, last_, asked);
 }
 
 std::optional<Effect> Relays::on_reply(StreamId from, const rpc::ReadReply& reply) {
@@ -57,14 +64,18 @@ std::optional<Effect> Relays::on_reply(StreamId from, const rpc::ReadReply& repl
 
 void Relays::on_progress(StreamId stream, Instant now) {
   for (auto& [id, open] : open_) {
-    if (open.to == stream) open.until = now + kPatience;
+    if (open.to == stream) open.until = std::min(now + kPatience, open.since + kSlowAnswerMax);
   }
 }
 
-Instant Relays::deadline() const {
-  Instant first = kNever;
-  for (const auto& [id, open] : open_) first = std::min(first, open.until);
-  return first;
+std::vector<Effect> Relays::on_registered(const NodeName& node, StreamId stream) {
+  std::vector<Effect> out;
+  for (auto& [id, open] : open_) {
+    if (open.node == node && is_repeatable(open.asked.read) &&
+        std::exchange(open.to, stream) != stream)
+      out.push_back(read_for(stream, id, open.asked));
+  }
+  return out;
 }
 
 std::vector<Effect> Relays::tick(Instant now) {
@@ -79,6 +90,8 @@ std::vector<Effect> Relays::tick(Instant now) {
                    "try again, or ask that agent itself"));
     return true;
   });
+  deadline_ = kNever;
+  for (const auto& [id, open] : open_) deadline_ = std::min(deadline_, open.until);
   return out;
 }
 

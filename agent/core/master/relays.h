@@ -28,18 +28,22 @@ class Relays {
   // Nothing: that stream was not asked this, or is too late.
   [[nodiscard]] std::optional<Effect> on_reply(StreamId from, const rpc::ReadReply& reply);
   void on_progress(StreamId stream, Instant now);  // its answers may only be slow
+  // Asks again for what the node's last stream had not delivered, so that the answer continues.
+  [[nodiscard]] std::vector<Effect> on_registered(const NodeName& node, StreamId stream);
   [[nodiscard]] std::vector<Effect> tick(Instant now);
-  [[nodiscard]] Instant deadline() const;
+  [[nodiscard]] Instant deadline() const { return open_.empty() ? kNever : deadline_; }
 
  private:
   struct Open {
     AnswerRead asked;
     NodeName node;
     StreamId to = 0;
+    Instant since{};
     Instant until{};
   };
   std::map<std::uint64_t, Open> open_;  // by id
   std::uint64_t last_ = 0;
+  Instant deadline_ = kNever;  // no `until` is earlier
 };
 
 // For whoever has asked that. `body`: as packed() makes it; empty: no coordinator answers.

@@ -1,11 +1,16 @@
 #include "agent/core/node/questions.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "agent/api/transfer_time.h"
+#include "agent/core/repeatable_read.h"
 
 namespace muster::agent {
 namespace {
 
 bool may_be_repeated(const rpc::Frame& frame) {
+  if (const auto* read = get_if<rpc::Read>(&frame)) return is_repeatable(*read);
   if (const auto* write = get_if<rpc::Write>(&frame)) return !write->command.request.empty();
   const auto* change = get_if<rpc::ChangeMasters>(&frame);
   // The leadership that was handed over must not be handed over once more.
@@ -62,10 +67,10 @@ void Questions::sent(std::uint64_t id, std::uint64_t request, const rpc::Frame& 
 }
 
 void Questions::taken(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame,
-                      Duration patience) {
+                      Duration timeout) {
   if (!may_be_repeated(frame)) return;
   Question question{};
-  question.patience = patience;
+  question.timeout = timeout;
   question.request = request;
   question.write = true;
   question.again = frame;
@@ -74,10 +79,11 @@ void Questions::taken(std::uint64_t id, std::uint64_t request, const rpc::Frame&
 }
 
 void Questions::on_progress(Instant now) {
-  const Instant until = now + kPatience;
-  while (!due_.empty() && due_.begin()->first < until) {
-    const std::uint64_t id = due_.extract(due_.begin()).value().second;
-    asked_.at(id).give_up_at = until;
+  for (auto& [id, question] : asked_) {
+    question.slow_since = std::min(question.slow_since, now);
+    const Instant until = std::min(now + kPatience, question.slow_since + kSlowAnswerMax);
+    if (until <= question.give_up_at) continue;
+    due_.erase({std::exchange(question.give_up_at, until), id});
     due_.emplace(until, id);
   }
 }
@@ -132,7 +138,7 @@ bool Questions::answered_here(const WriteDone& done, Instant now) {
   Question question = std::move(found->second);
   forget(found);
   question.open = true;
-  question.give_up_at = now + question.patience;
+  question.give_up_at = now + question.timeout;
   keep(id, std::move(question));
   return false;
 }
@@ -143,7 +149,7 @@ std::vector<Effect> Questions::coordinator_lost(const std::string& why) {
     const auto found = next++;
     Question& question = found->second;
     if (taken_.contains(question.request)) continue;  // it did not go to that one
-    if (question.again) {
+    if (question.again && (question.write || question.slow_since != kNever)) {
       question.open = true;
       continue;
     }
@@ -179,7 +185,7 @@ std::vector<Effect> Questions::tick(Instant now) {
                                                   ? "the coordinator was lost before it answered"
                                                   : "the coordinator did not answer in time"));
     } else {
-      out.push_back(ReadDone{question.request, 504, ""});
+      out.push_back(ReadDone{question.request, question.open ? 503 : 504, ""});
     }
     forget(found);
   }

@@ -4,7 +4,8 @@
 // A core; owned by Node. A change that carries a request id is done once however often it is asked
 // for, and a master that is added or removed twice is added or removed: such questions are kept and
 // asked of the next coordinator, so that clients do not notice a failover. Of every other one the
-// client hears that nobody knows. A read is cheap to ask again: that is left to the client.
+// client hears that nobody knows. A read is left to the client to ask again, unless its answer may
+// have been arriving: the same answer to the same frame continues where it broke off.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +33,7 @@ class Questions {
   void sent(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame, Instant give_up_at);
   // Likewise, but this node coordinates and answers `request` itself; see answered_here().
   void taken(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame,
-             Duration patience = kPatience);
+             Duration timeout = kPatience);
   // Bytes are moving on the coordinator's stream, so an answer may only be slow.
   void on_progress(Instant now);
 
@@ -54,7 +55,8 @@ class Questions {
     std::uint64_t request = 0;
     bool write = false;
     Instant give_up_at = kNever;
-    Duration patience{};              // of one that is taken here, should it have to be asked again
+    Instant slow_since = kNever;      // bytes were first seen to move while it waited
+    Duration timeout{};               // of one that is taken here, should it have to be asked again
     std::optional<rpc::Frame> again;  // none: it is not asked twice
     bool open = false;                // nobody is asked just now
     bool repeated = false;

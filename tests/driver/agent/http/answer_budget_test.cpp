@@ -25,6 +25,7 @@ TEST(AnswerBudget, StalledClientsGiveWayAndReadingOnesDoNot) {
   const auto shares_its_answer = claim(1, began);
   ASSERT_TRUE(reading && stalled && shares_its_answer);
   EXPECT_FALSE(claim(2, began + 500ms));
+  EXPECT_TRUE(budget.claim({&answers[3], AnswerBudget::kSmallAnswerMax, [] {}}, began + 500ms));
   reading->on_read(began + 900ms);
   const auto next = claim(2, began + 1s);
   EXPECT_TRUE(next);

@@ -22,7 +22,8 @@ TEST(AuditLimits, AFloodOfRefusalsIsCountedAndLeavesOthersAlone) {
     counted += record.skipped;
   }
   EXPECT_LT(lines, 500U);
-  for (AuditRecord record : {record_of("noisy", 200), record_of("noisy", 504), record_of("b", 403)})
+  for (AuditRecord record : {record_of("noisy", 200), record_of("noisy", 500),
+                             record_of("noisy", 504), record_of("b", 403)})
     EXPECT_TRUE(limits.admit(record, now));
   AuditRecord later = record_of("noisy", 403);
   ASSERT_TRUE(limits.admit(later, now + 1h));

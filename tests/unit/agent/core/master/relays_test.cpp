@@ -46,6 +46,15 @@ TEST_F(RelaysTest, ANodeCannotHaveItsWordsTakenForAPage) {
   EXPECT_EQ(passed.headers, (decltype(passed.headers){{std::string(kLogPositionHeader), "1-2"}}));
 }
 
+TEST_F(RelaysTest, ANodeThatReconnectsIsAskedAgainWithTheSameId) {
+  const std::uint64_t id = ask(4);
+  EXPECT_TRUE(relays.on_registered("n4", 6).empty());
+  const std::vector<Effect> again = relays.on_registered("n5", 8);
+  ASSERT_EQ(again.size(), 1U);
+  EXPECT_EQ(get<rpc::Read>(get<SendFrame>(again[0]).frame).id, id);
+  EXPECT_EQ(told(relays.on_reply(8, {id, 200, "{}"}).value()).body, "{}");
+}
+
 TEST_F(RelaysTest, SilenceEndsInAnAnswerAndMakesRoom) {
   for (std::size_t i = 0; i < Relays::kOpenMax; ++i) ASSERT_NE(ask(4), 0U);
   EXPECT_EQ(ask(4), 0U);

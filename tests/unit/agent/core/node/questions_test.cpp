@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "agent/api/transfer_time.h"
+
 namespace muster::agent {
 namespace {
 
@@ -145,6 +147,35 @@ TEST(Questions, NobodyElseAnswersWhatThisNodeTook) {
   questions.taken(1, 11, write_of(1, "a"));
   EXPECT_FALSE(questions.answer(done(1)));
   EXPECT_TRUE(questions.answered_here({11, Outcome{}}, kStart));
+}
+
+TEST(Questions, AReadWhoseAnswerWasArrivingIsAskedAgainWithTheSameId) {
+  Questions questions;
+  questions.sent(1, 11, rpc::Read{1, "/v1/nodes", ""}, kLater);
+  questions.on_progress(kStart + seconds(1));
+  EXPECT_TRUE(questions.coordinator_lost("reset").empty());
+  const auto again = questions.coordinator_found();
+  ASSERT_EQ(again.size(), 1U);
+  EXPECT_EQ(get<rpc::Read>(again[0]).id, 1U);
+  EXPECT_TRUE(questions.coordinator_lost("gone").empty());
+  EXPECT_EQ(get<ReadDone>(questions.tick(questions.deadline()).at(0)).status, 503);
+}
+
+TEST(Questions, AReadThatHasAnEffectIsNotAskedAgain) {
+  Questions questions;
+  questions.sent(1, 11, rpc::Read{1, "/v1/receivers", ""}, kLater);
+  questions.on_progress(kStart + seconds(1));
+  EXPECT_EQ(questions.coordinator_lost("reset").size(), 1U);
+}
+
+TEST(Questions, TransfersWithoutEndDoNotKeepAReadWaitingForEver) {
+  Questions questions;
+  questions.sent(1, 11, rpc::Read{1, "/v1/nodes", ""}, kLater);
+  for (Instant now = kStart; now < kStart + kSlowAnswerMax; now += seconds(1)) {
+    questions.on_progress(now);
+    ASSERT_TRUE(questions.tick(now).empty());
+  }
+  EXPECT_EQ(questions.tick(kStart + kSlowAnswerMax).size(), 1U);
 }
 
 TEST(Questions, NobodyWaitsForEver) {

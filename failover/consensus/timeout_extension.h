@@ -9,7 +9,7 @@
 
 namespace muster::failover {
 
-class LeaderPatience {
+class TimeoutExtension {
  public:
   using Millis = std::uint64_t;
   static constexpr Millis kMax = 1000;

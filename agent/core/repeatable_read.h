@@ -1,0 +1,17 @@
+// May a forwarded read be sent a second time?
+//
+// A pure function.
+#pragma once
+
+#include "agent/api/alerts.h"
+#include "agent/api/routes.h"
+#include "base/model/rpc.h"
+
+namespace muster::agent {
+
+// `muster exec` and test notifications travel as reads too, but they have an effect.
+[[nodiscard]] inline bool is_repeatable(const rpc::Read& read) {
+  return !is_exec(read.path) && read.path != kTestPath;
+}
+
+}  // namespace muster::agent

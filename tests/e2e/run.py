@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs the end-to-end tests. The last line is `N passed, N failed`; any failure is exit status 1.
 
-run.py [--binaries DIRECTORY] [--counts FILE] [--failures FILE] [--list] [WORD ...]
+run.py [--binaries DIRECTORY] [--counts FILE] [--failures FILE] [--list] [--heavy] [WORD ...]
 
 Only tests whose name (file.Class.test) contains one of the WORDs run. A sanitizer's report in an
 agent's log, or an agent that does not end, counts as a failure too.
@@ -44,6 +44,7 @@ FILES = ("run_script_test", "build_test",
          "test_page_incidents", "test_page_details", "test_page_actions", "test_witnesses", "test_holders",
          "test_consul_kv", "test_consul_reference", "test_patroni", "test_slow_links", "test_budgets",
          "test_used")  # last: it looks back on all others
+HEAVY = ("test_slow_links_large",)
 
 
 class Result(unittest.TextTestResult):
@@ -110,13 +111,14 @@ def main():
     parser.add_argument("--counts", help="file for the numbers of passed, failed and skipped tests")
     parser.add_argument("--failures", help="file for what failed, in short")
     parser.add_argument("--list", action="store_true", help="print the tests' names only")
+    parser.add_argument("--heavy", action="store_true", help="add the tests that take minutes each")
     parser.add_argument("words", nargs="*")
     options = parser.parse_args()
     if options.binaries:
         harness.use_binaries(options.binaries)
     used.watch()
     used.whole = not options.words
-    loaded = tests_of(unittest.defaultTestLoader.loadTestsFromNames(FILES))
+    loaded = tests_of(unittest.defaultTestLoader.loadTestsFromNames((HEAVY if options.heavy else ()) + FILES))
     chosen = [test for test in loaded
               if not options.words or any(word in test.id() for word in options.words)]
     if options.list:

@@ -200,11 +200,13 @@ void Listing::follow_node(const NodeRecord* was, const NodeRecord* is) {
 }
 
 void Listing::follow_workload(const WorkloadSpec* was, const WorkloadSpec* is) {
-  if (const std::string service = was != nullptr ? listed_as(*was) : ""; !service.empty()) {
-    workloads_[service].erase(was->name);
-    for (const Address& address : was->external) erase(service, id_of(was->name, address));
+  const std::string before = was != nullptr ? listed_as(*was) : "";
+  if (was != nullptr && !before.empty()) {
+    workloads_[before].erase(was->name);
+    for (const Address& address : was->external) erase(before, id_of(was->name, address));
   }
-  if (const std::string service = is != nullptr ? listed_as(*is) : ""; !service.empty())
+  if (is == nullptr) return;
+  if (const std::string service = listed_as(*is); !service.empty())
     workloads_[service].insert(is->name);
 }
 

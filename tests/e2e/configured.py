@@ -68,7 +68,7 @@ class Configuring:
         workload = json.loads(spec)
         self.wait(lambda: self.cluster.settled(workload["name"]), "its copies to be ready")
         # Without a probe, a reader is ready before its first line has run.
-        if READER in workload.get("command", ()) and workload["env"].get("NOTES") == str(self.notes):
+        if READER in workload.get("command", ()) and str(self.notes) in spec:
             self.wait(lambda: self.have_read(workload["name"]), "its instances to read their file")
 
     def have_read(self, name):

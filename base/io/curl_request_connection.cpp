@@ -1,8 +1,6 @@
 // The part of CurlRequest that sets up the connection: the proxy, TLS and the window.
 #include <chrono>
 
-#include <unistd.h>
-
 #include "base/io/curl_request.h"
 #include "base/io/posix_file.h"
 #include "base/io/posix_socket.h"
@@ -27,7 +25,8 @@ int CurlRequest::close_socket(void* self, curl_socket_t socket) {
   auto& request = *static_cast<CurlRequest*>(self);
   std::erase(request.sockets_, socket);
   request.window_.reset();  // a redirect leads over another path
-  return ::close(socket);
+  const Descriptor closes(socket);
+  return 0;
 }
 
 void CurlRequest::limit_window(std::size_t received) {

@@ -12,7 +12,7 @@ namespace muster::agent {
 // At 1 Mbit/s, which allows for two hops on a link of a few, and behind another large change.
 [[nodiscard]] constexpr Duration transfer_time(std::size_t request_bytes) {
   if (request_bytes <= std::size_t{48} << 10) return Duration{0};
-  return std::chrono::seconds(20) +
+  return std::chrono::seconds(45) +
          std::chrono::microseconds(8) * static_cast<Duration::rep>(request_bytes);
 }
 

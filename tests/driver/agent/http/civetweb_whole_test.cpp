@@ -149,7 +149,8 @@ TEST_F(CivetwebWholeTest, AnAnswerThatCannotBeWrittenWholeIsVisiblyCut) {
   connection.send(many);
   std::this_thread::sleep_for(seconds(7));  // longer than the server waits for a reader
   const std::string got = connection.read_past("\x01 never");
-  EXPECT_GT(got.size(), 1'000'000U);
+  EXPECT_GT(got.size(), 32'000U);
+  EXPECT_LT(got.size(), 1'000'000U) << "the kernel has held much for a client that does not read";
   for (std::size_t at = 0; at < got.size();) {
     ASSERT_EQ(got.substr(at, 13), "HTTP/1.1 200 ") << "what was cut is followed by something else";
     const std::size_t length = std::stoul(got.substr(got.find("Content-Length: ", at) + 16, 12));

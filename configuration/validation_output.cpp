@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "base/problem.h"
+#include "base/secret_filter.h"
 
 namespace muster::configuration {
 namespace {
 
 constexpr std::size_t kLinesShown = 3;
 constexpr std::size_t kShownLineBytesMax = 240;
-constexpr std::size_t kSecretWordBytesMin = 4;  // shorter words occur by chance
 
 std::vector<std::string> pieces_of(const std::string& text, std::string_view separators) {
   std::vector<std::string> pieces;
@@ -21,30 +21,6 @@ std::vector<std::string> pieces_of(const std::string& text, std::string_view sep
   return pieces;
 }
 
-// Marks first, so that hiding one secret cannot keep another from being found.
-std::string hidden(const std::string& output, const std::vector<std::string>& secrets) {
-  std::vector<bool> is_secret(output.size());
-  const auto mark = [&](const std::string& piece) {
-    for (auto at = output.find(piece); at != output.npos; at = output.find(piece, at + 1))
-      std::fill_n(is_secret.begin() + static_cast<std::ptrdiff_t>(at), piece.size(), true);
-  };
-  for (const std::string& secret : secrets) {
-    const std::vector<std::string> lines = pieces_of(secret, "\r\n");
-    for (const std::string& line : lines) {
-      if (lines.size() == 1 || line.size() >= kSecretWordBytesMin) mark(line);
-    }
-    for (const std::string& word : pieces_of(secret, " \t\r\n;\"'\\{}")) {
-      if (word.size() >= kSecretWordBytesMin) mark(word);
-    }
-  }
-  std::string out;
-  for (std::size_t i = 0; i < output.size(); ++i) {
-    if (!is_secret[i]) out += output[i];
-    if (is_secret[i] && (i == 0 || !is_secret[i - 1])) out += "<secret>";
-  }
-  return out;
-}
-
 }  // namespace
 
 void replace_all(std::string& text, std::string_view from, std::string_view to) {
@@ -54,7 +30,7 @@ void replace_all(std::string& text, std::string_view from, std::string_view to) 
 
 std::string summary_of_output(std::string output, const std::string& directory,
                               const std::vector<std::string>& secrets) {
-  output = hidden(output, secrets);
+  output = hide_secrets(output, std::vector<std::string_view>(secrets.begin(), secrets.end()));
   replace_all(output, directory, "$(MUSTER_FILES)");
   const std::vector<std::string> lines = pieces_of(output, "\r\n");
   std::string summary;

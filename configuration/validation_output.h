@@ -9,7 +9,7 @@
 
 namespace muster::configuration {
 
-// The last lines of `output`, with each line of `secrets` hidden and $(MUSTER_FILES) in place of
+// The last lines of `output`, with `secrets` hidden and $(MUSTER_FILES) in place of
 // `directory`. Programs like to quote what they cannot parse.
 [[nodiscard]] std::string summary_of_output(std::string output, const std::string& directory,
                                             const std::vector<std::string>& secrets);

@@ -60,6 +60,10 @@ class Instance {
   void on_stock(WallTime at, Instant now);
   void heed_files(Instant now);  // does what they ask for now; after everything that it is told
   void on(const FilesWritten& event, Instant now);
+  // Hides its secrets in a text that may quote one of its programs.
+  void filter(std::string& text) {
+    if (files_) text = files_->filter(text);
+  }
 
   void on(const InstanceSaved& event, Instant now);
   void on(const ProcessStarted& event, Instant now);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/problem.h"
+#include "base/secret_filter.h"
 #include "failover/state/pins.h"
 
 namespace muster::agent {
@@ -52,6 +53,7 @@ void InstanceFiles::begin(Instant now) {
 }
 
 void InstanceFiles::adopt(Instant started_at) {
+  remember_secrets();
   complete_ = true;
   touched_ = true;
   digest_ = assignment_.files_seen;
@@ -90,7 +92,31 @@ void InstanceFiles::add_variables(std::map<std::string, std::string>& env) const
   env.emplace(configuration::kCredentialsVariable, directory());
 }
 
+void InstanceFiles::remember_secrets() {
+  constexpr std::size_t kValuesMax = 3;
+  for (const Pin& pin : pins()) {
+    if (pin.source != FileSource::Secret) continue;
+    const Supply* supply = configuration::supply_of(context_.stock, pins(), pin.source, pin.name);
+    if (supply == nullptr) continue;
+    std::vector<Blob>& values = secrets_[pin.name];
+    if (values.empty() || (values.back() != supply->bytes && *values.back() != *supply->bytes))
+      values.push_back(supply->bytes);
+    if (values.size() > kValuesMax) values.erase(values.begin() + 1);
+  }
+}
+
+std::string InstanceFiles::filter(const std::string& output) {
+  if (output.empty()) return output;
+  remember_secrets();
+  std::vector<std::string_view> all;
+  for (const auto& [name, values] : secrets_) {
+    for (const Blob& value : values) all.emplace_back(*value);
+  }
+  return hide_secrets(output, all);
+}
+
 void InstanceFiles::on_stock(WallTime at, Instant now) {
+  remember_secrets();
   const std::uint64_t stamp = configuration::stamp_of(context_.stock, pins());
   // What an agent has found at its start may be older than the files.
   if (std::exchange(stamp_, stamp).value_or(stamp) != stamp) {
@@ -143,6 +169,8 @@ bool InstanceFiles::has_come(Instant moment, Instant now) {
 // Else an agent that dies as it starts the process would have the next one restart it again.
 bool InstanceFiles::on_start(Instant now) {
   const bool other = std::exchange(assignment_.files_seen, digest_) != digest_;
+  secrets_.clear();
+  remember_secrets();
   storing_ = storing_ || other;
   taken_at_ = now;
   renewed_ = false;

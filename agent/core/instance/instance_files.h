@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "agent/api/view.h"
 #include "agent/core/instance_effects.h"
@@ -50,6 +51,8 @@ class InstanceFiles {
 
   [[nodiscard]] std::string why_not_ready() const;  // for a start; empty: they are
   void add_variables(std::map<std::string, std::string>& env) const;
+  // What its programs have printed, without the secrets that they were given.
+  [[nodiscard]] std::string filter(const std::string& output);
   // validateFiles has refused the newest files, and there are no earlier ones to start with.
   [[nodiscard]] bool is_rejected() const { return status_.files.rejected != 0 && !complete_; }
   // The process is about to start with these files. True: the instance is to be stored first.
@@ -69,6 +72,7 @@ class InstanceFiles {
   [[nodiscard]] const WorkloadSpec& spec() const { return assignment_.spec; }
   [[nodiscard]] const Pins& pins() const { return assignment_.pins; }
   [[nodiscard]] std::string directory() const;
+  void remember_secrets();
   void write(Instant now);
   [[nodiscard]] Action react(const Process& process, Instant now);
   [[nodiscard]] bool has_come(Instant moment, Instant now);  // else it looks again then
@@ -94,6 +98,8 @@ class InstanceFiles {
   Instant taken_at_{};        // by its process: at its start, or later
   WallTime caused_at_{};
   FilesStatus told_{};
+  // By secret: its value when the process started, and the last two that the process got since.
+  std::map<std::string, std::vector<Blob>> secrets_;
   std::shared_ptr<const ShownFiles> shown_;
 };
 

@@ -211,14 +211,26 @@ void Supervisor::tell(const Event& event, Instant now, More... more) {
   if (found->second.over()) sweep(now);
 }
 
+template <class Event>
+Event Supervisor::filtered(Event event) {
+  const auto found = instances_.find(event.instance);
+  if (found == instances_.end()) return event;
+  if constexpr (requires { event.error; }) {
+    found->second.filter(event.error.text);
+  } else {
+    found->second.filter(event.text);
+  }
+  return event;
+}
+
 void Supervisor::on(const InstanceSaved& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessStarted& event, Instant now) { tell(event, now); }
-void Supervisor::on(const ProcessNotStarted& event, Instant now) { tell(event, now); }
+void Supervisor::on(const ProcessNotStarted& event, Instant now) { tell(filtered(event), now); }
 void Supervisor::on(const ProcessChanged& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessKilled& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
-void Supervisor::on(const CheckEnded& event, Instant now) { tell(event, now, late(now)); }
-void Supervisor::on(const HookEnded& event, Instant now) { tell(event, now); }
+void Supervisor::on(const CheckEnded& event, Instant now) { tell(filtered(event), now, late(now)); }
+void Supervisor::on(const HookEnded& event, Instant now) { tell(filtered(event), now); }
 void Supervisor::on(const FilesWritten& event, Instant now) { tell(event, now); }
 void Supervisor::on(const AddressChanged& event, Instant now) { tell(event, now); }
 

@@ -87,6 +87,9 @@ class Supervisor {
   // Of instance event.instance, if it is there.
   template <class Event, class... More>
   void tell(const Event& event, Instant now, More... more);
+  // Every event that can quote a program passes here before an instance sees it.
+  template <class Event>
+  [[nodiscard]] Event filtered(Event event);
   void tell_stock(WallTime at, Instant now);
   void start_alone(Instant now);
   void sweep(Instant now);  // drops what is over and no longer asked for, or starts it again

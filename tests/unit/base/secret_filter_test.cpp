@@ -1,0 +1,31 @@
+#include "base/secret_filter.h"
+
+#include <vector>
+
+#include <gtest/gtest.h>
+
+namespace muster {
+namespace {
+
+std::string without(std::string_view secret, const std::string& text) {
+  return hide_secrets(text, std::vector{secret});
+}
+
+TEST(SecretFilter, HidesASecretAndThePasswordInIt) {
+  constexpr std::string_view kUrl = "postgres://app:tulip@db/app\n";
+  EXPECT_EQ(without(kUrl, "cannot use postgres://app:tulip@db/app!"), "cannot use <secret>!");
+  EXPECT_EQ(without(kUrl, "wrong password tulip for app"), "wrong password <secret> for app");
+  EXPECT_EQ(without(kUrl, "connection refused"), "connection refused");
+}
+
+TEST(SecretFilter, HidesWhatIsLeftOfASecretThatWasCut) {
+  EXPECT_EQ(without("0123456789abcdef", "key 01234"), "key <secret>");
+  EXPECT_EQ(without("0123456789abcdef", "6789abcdef is wrong"), "<secret> is wrong");
+}
+
+TEST(SecretFilter, HidesASecretWhoseSpecialCharactersWereReplaced) {
+  EXPECT_EQ(without("long-start\xff long-finish", "long-start? long-finish"), "<secret>?<secret>");
+}
+
+}  // namespace
+}  // namespace muster

@@ -49,6 +49,7 @@ install(DIRECTORY dashboards/prometheus dashboards/grafana DESTINATION ${CMAKE_I
 install(FILES systemd/muster.sysusers DESTINATION lib/sysusers.d RENAME muster.conf)
 install(FILES systemd/muster.tmpfiles DESTINATION lib/tmpfiles.d RENAME muster.conf)
 install(FILES systemd/muster.service systemd/muster-launcher.socket systemd/muster-launcher@.service
+        systemd/muster-launcher-root.socket systemd/muster-launcher-root@.service
         systemd/muster-lease.socket systemd/muster-lease.service systemd/system-muster.slice
         DESTINATION lib/systemd/system)
 install(CODE "set(data \"${CMAKE_INSTALL_DATADIR}\")")
@@ -57,6 +58,7 @@ install(CODE [[  # the prefix is known only now
   get_filename_component(data "${data}" ABSOLUTE BASE_DIR "${prefix}")
   set(units "${prefix}/lib/systemd/system")
   foreach(unit "${units}/muster.service" "${units}/muster-launcher.socket" "${units}/muster-launcher@.service"
+          "${units}/muster-launcher-root.socket" "${units}/muster-launcher-root@.service"
           "${units}/muster-lease.socket" "${units}/muster-lease.service"
           "${units}/system-muster.slice" "${data}/muster/monitoring-only.conf")
     set(unit "$ENV{DESTDIR}${unit}")

@@ -26,7 +26,7 @@ uninstall() {
   [ -f "$list" ] || die "muster is not installed in $prefix"
   if has_systemd; then
     systemctl disable --now muster.service
-    systemctl stop system-muster.slice muster-lease.socket muster-launcher.socket
+    systemctl stop system-muster.slice muster-lease.socket muster-launcher.socket muster-launcher-root.socket
   fi
   files=$(cat "$list")
   rm "$list"

@@ -36,7 +36,7 @@ fi
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
   systemctl disable --now muster.service || :
-  systemctl stop system-muster.slice muster-lease.socket muster-launcher.socket || :
+  systemctl stop system-muster.slice muster-lease.socket muster-launcher.socket muster-launcher-root.socket || :
 fi
 
 %postun

@@ -9,9 +9,11 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_checks.h"
 #include "agent/cli/cli_output.h"
+#include "agent/config/yaml_config.h"
 #include "agent/runtime/workloads/asio_checks.h"
 #include "base/json_text.h"
 #include "base/value_text.h"
+#include "workloads/process/posix_user.h"
 #include "workloads/spec/yaml_workload.h"
 
 namespace muster::agent {
@@ -56,10 +58,33 @@ void print_tried(const CheckSpec& spec, const health::ProbeResult& result) {
                 one.unit.c_str());
 }
 
+void warn_of_difference(const std::string& why) {
+  complain({Code::PermissionDenied, "warning: the agent may get other results: " + why},
+           Exit::Done);
+}
+
+// Those of this machine's agent. Without one, the default settings apply.
+Result<Surroundings> like_the_agent(const Target& target, const std::string& config_file) {
+  ConfigContext context;
+  context.offline = true;
+  const Result<Config> config =
+      load_config(config_file.empty() ? target.config : config_file, context);
+  if (config) {  // an agent that is not root owns its data directory
+    if (const Status same = workloads::become_owner_of(config->data_dir); !same)
+      warn_of_difference(same.error().text + "; use sudo");
+    return trial_surroundings(*config);
+  }
+  if (!config_file.empty()) return tl::unexpected(config.error());
+  if (!target.unread.empty()) warn_of_difference(target.unread);
+  Surroundings defaults;
+  defaults.agent_id = "try";
+  return defaults;
+}
+
 }  // namespace
 
 Exit try_checks(const Target& target, const std::string& file,
-                const std::vector<std::string>& secrets) {
+                const std::vector<std::string>& secrets, const std::string& config) {
   const auto values = read_secret_files(secrets);
   if (!values) return complain(values.error(), Exit::Usage);
   auto manifest = read_input(file).and_then(
@@ -82,8 +107,10 @@ Exit try_checks(const Target& target, const std::string& file,
                       Exit::Usage);
     }
   }
+  const Result<Surroundings> around = like_the_agent(target, config);
+  if (!around) return complain(around.error(), Exit::BadConfiguration);
   const auto on_broken_pipe = std::signal(SIGPIPE, SIG_IGN);  // of a target's connection
-  const std::vector<health::ProbeResult> results = run_checks_once(checks, *values);
+  const std::vector<health::ProbeResult> results = run_checks_once(*around, checks, *values);
   std::signal(SIGPIPE, on_broken_pipe);
   json all = json::array();
   bool good = true;

@@ -28,6 +28,7 @@ struct CheckArguments {
   std::string name;
   std::string file;
   std::vector<std::string> secrets;
+  std::string config;
   [[nodiscard]] std::string path() const { return "/v1/checks/" + percent_encoded(name); }
 };
 
@@ -161,13 +162,19 @@ void add_checks(CLI::App& app, Chosen& chosen) {
   CLI::App* group = add_group(app, "check", "Try, ping and delete health checks");
   CLI::App* attempt = add_word_alone(
       *group, chosen, "try", "Run the checks of a file once on this machine, without a cluster",
-      [typed](const Target& target) { return try_checks(target, typed->file, typed->secrets); });
+      [typed](const Target& target) {
+        return try_checks(target, typed->file, typed->secrets, typed->config);
+      });
   attempt->add_option("-f,--file", typed->file, "YAML or JSON; - is standard input")
       ->type_name("FILE")
       ->required();
   attempt
       ->add_option("--secret", typed->secrets, "file with the value of a secret; can be repeated")
       ->type_name("NAME=FILE");
+  attempt
+      ->add_option("-c,--config", typed->config,
+                   "configuration of the agent whose settings apply; default: this machine's")
+      ->type_name("FILE");
   named(add_word(*group, chosen, "ping", "Report that the job of a heartbeat check has run",
                  [typed](const Target& target) {
                    return say_field(target, AgentClient(target).post(typed->path() + "/ping", ""),

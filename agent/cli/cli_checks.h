@@ -17,6 +17,6 @@ Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks,
 
 // `muster check try`. `secrets`: NAME=FILE each.
 Exit try_checks(const Target& target, const std::string& file,
-                const std::vector<std::string>& secrets);
+                const std::vector<std::string>& secrets, const std::string& config);
 
 }  // namespace muster::agent

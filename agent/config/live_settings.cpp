@@ -46,7 +46,7 @@ class Renewal {
     section(page, read.page);
     live("leave_on_terminate", leave_on_terminate, read.leave_on_terminate);
     live("allow_workloads", allow_workloads, read.allow_workloads);
-    fixed("allow_root_workloads", allow_root_workloads, read.allow_root_workloads);
+    live("allow_root_workloads", allow_root_workloads, read.allow_root_workloads);
     written = read.written;
     return std::move(out_);
   }

@@ -247,6 +247,7 @@ struct SettingsChanged {                                      // what may change
   Brakes brakes{};                                            // CoordinatorOptions
   std::optional<Duration> history_keep{};                     // NodeInfo; nothing: as it is
   std::uint32_t decision_log_size = kDefaultDecisionLogSize;  // CoordinatorOptions
+  bool takes_root_workloads = true;                           // NodeInfo
 };
 struct DriverChanged {  // NodeInfo::drivers
   std::string driver;

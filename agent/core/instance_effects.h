@@ -69,11 +69,12 @@ struct RunCheck {  // answered by CheckEnded; an answer after give_up_at does no
   std::uint64_t id = 0;
   Duration timeout{};
   ProbeSpec probe;  // host and port filled in
-  // Only for exec, and with secrets: user and working directory of the workload, and its variables.
+  // Only for exec, and with secrets or a path: the workload for its user, and its variables.
   WorkloadSpec spec;
   std::map<std::string, std::string> env;
-  bool on_node = false;  // what the program mounts is mounted on the node
-  bool offline = false;  // it cannot open IP sockets
+  bool on_node = false;     // what the program mounts is mounted on the node
+  bool offline = false;     // it cannot open IP sockets
+  bool unconfined = false;  // a check or a hook: as root it has all the rights of root
 };
 // LateRelease: onRelease after the lease was lost. It cannot open IP sockets.
 enum class Hook { PostStart, PreStop, Promote, Demote, Acquire, Release, LateRelease };

@@ -94,6 +94,7 @@ Result<Renewed> Runtime::apply(const Config& own, const AgentsConfig& agents) {
   auto collectors = collector_options(config.metrics);
   if (!collectors) return tl::unexpected<Error>(collectors.error());
   in_force_ = config;
+  gate_->set_rights(rights_of(config));
   own_ = own;
   agents_ = agents;
   settings_.publish(std::make_shared<const std::vector<Setting>>(std::move(all->settings)));

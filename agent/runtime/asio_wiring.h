@@ -120,6 +120,7 @@ class Runtime {
   AgentsConfig agents_;  // in use
   Config in_force_;      // config_ with what these two have changed since
   Published<std::vector<Setting>> settings_;
+  const std::shared_ptr<Gate> gate_;
   std::optional<Reload> reload_;
   ReloadWords words_;  // of the last reloads
   asio::io_context io_{1};

@@ -122,9 +122,9 @@ discovery::Naming naming_of(const Config& config) {
 }
 
 SettingsChanged settings_of(const Config& config) {
-  return {config.node.return_within,      config.node.busy_percent, config.allow_workloads,
-          config.membership.forget_after, pipeline(config),         config.failover.brakes,
-          history_keep(config),           decision_log_size(config)};
+  return {config.node.return_within,      config.node.busy_percent,  config.allow_workloads,
+          config.membership.forget_after, pipeline(config),          config.failover.brakes,
+          history_keep(config),           decision_log_size(config), config.allow_root_workloads};
 }
 
 std::string membership_text(const MembershipConfig& membership) {

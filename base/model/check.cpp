@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/model/node_action.h"
+
 namespace muster {
 namespace {
 
@@ -48,14 +50,10 @@ std::optional<double> share_up(const CheckRecord& record, const std::vector<Down
   return std::max(0.0, 1 - failing / known);
 }
 
-std::string_view why_forbidden(bool as_root, ProgramRights rights) {
-  if (!rights.programs) return "the node runs no programs (node.allow_workloads)";
-  if (as_root && !rights.as_root)
-    return "the node runs nothing as root (node.allow_root_workloads)";
-  return {};
+std::string why_forbidden(const NodeAction& action, ProgramRights rights) {
+  const Result<Permit> permit = permit_for(action, rights);
+  return permit ? "" : permit.error().text;
 }
-
-bool is_root(const std::string& user) { return user.empty() || user == "root" || user == "0"; }
 
 }  // namespace
 
@@ -102,17 +100,12 @@ std::size_t quorum_of(const CheckSpec& spec, std::size_t checkers) {
   return std::min<std::size_t>(spec.quorum != 0 ? spec.quorum : checkers / 2 + 1, checkers);
 }
 
-std::string_view why_check_forbidden(const CheckSpec& spec, ProgramRights rights) {
-  if (spec.probe.kind == ProbeKind::Exec) return why_forbidden(is_root(spec.user), rights);
-  // A socket such as podman's does for root whatever it is sent.
-  const ProbeOptions& options = options_of(spec.probe);
-  const bool writes_to_socket = spec.probe.kind == ProbeKind::Tcp && !options.file.empty() &&
-                                !(options.payload.empty() && options.payload_secret.empty());
-  return writes_to_socket ? why_forbidden(true, rights) : std::string_view();
+std::string why_check_forbidden(const CheckSpec& spec, ProgramRights rights) {
+  return why_forbidden(action_of(spec.probe, spec.user), rights);
 }
 
-std::string_view why_action_forbidden(const CheckSpec& spec, ProgramRights rights) {
-  return why_forbidden(spec.on_failure->run.empty() || is_root(spec.user), rights);
+std::string why_action_forbidden(const CheckSpec& spec, ProgramRights rights) {
+  return why_forbidden(repair_action_of(spec), rights);
 }
 
 std::string why_checker_absent(const CheckSpec& spec) {

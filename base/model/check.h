@@ -49,7 +49,7 @@ struct CheckSpec {
   std::vector<Constraint> constraints{};
   std::string severity = "critical";
   std::map<std::string, std::string> labels{};
-  std::string user{};  // of its programs; empty: the agent's own
+  std::string user{};  // of its programs, files and sockets; empty: the agent's own
   SharedOptional<CheckAction> on_failure{};
   // It probes an external endpoint of this workload, and the coordinator maintains it.
   std::string workload{};
@@ -70,11 +70,11 @@ struct CheckSpec {
 [[nodiscard]] std::size_t quorum_of(const CheckSpec& spec, std::size_t checkers);
 // Why a node with these settings does not run the check, or its action; empty: it does.
 struct ProgramRights {
-  bool programs = true;  // node.allow_workloads
-  bool as_root = true;   // node.allow_root_workloads
+  bool programs = true;  // allow_workloads
+  bool as_root = true;   // allow_root_workloads
 };
-[[nodiscard]] std::string_view why_check_forbidden(const CheckSpec& spec, ProgramRights rights);
-[[nodiscard]] std::string_view why_action_forbidden(const CheckSpec& spec, ProgramRights rights);
+[[nodiscard]] std::string why_check_forbidden(const CheckSpec& spec, ProgramRights rights);
+[[nodiscard]] std::string why_action_forbidden(const CheckSpec& spec, ProgramRights rights);
 [[nodiscard]] std::string why_checker_absent(const CheckSpec& spec);
 
 [[nodiscard]] std::string endpoint_check_name(const std::string& workload, const Address& endpoint);

@@ -4,6 +4,7 @@
 
 #include "base/problem.h"
 #include "base/quantity.h"
+#include "base/secret_filter.h"
 
 namespace muster::health {
 namespace {
@@ -60,6 +61,14 @@ std::string check_message(std::string_view text) {
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = c == '\t' ? ' ' : '?';
   }
   return line;
+}
+
+std::string shown_message(const std::string& text,
+                          const std::map<std::string, std::string>& secrets) {
+  std::vector<std::string_view> values;
+  values.reserve(secrets.size());
+  for (const auto& [name, value] : secrets) values.emplace_back(value);
+  return check_message(hide_secrets(text, values));
 }
 
 void CheckRunner::restore(std::vector<StoredCheck> stored, Instant now) {
@@ -173,9 +182,9 @@ void CheckRunner::tick(Instant now) {
     if (is_ttl(check.order->spec)) {
       ++changes_;
       count(check, failed("TTL expired"), now);
-    } else if (const std::string_view why = why_check_forbidden(check.order->spec, rights_);
+    } else if (const std::string why = why_check_forbidden(check.order->spec, rights_);
                !why.empty()) {
-      count(check, not_made(std::string(why)), now);
+      count(check, not_made(why), now);
     } else if (check.running < runs_at_once(probe)) {
       start(check, now);
     } else {
@@ -248,7 +257,7 @@ void CheckRunner::on(const TtlUpdated& event, Instant now) {
 void CheckRunner::count(Check& check, ProbeResult result, Instant now) {
   CheckReport& told = check.report;
   const bool is_first = told.ran_at == WallTime{};
-  result.message = check_message(result.message);
+  result.message = shown_message(result.message, check.order->secrets);
   const bool changed = advance_state(check, result.state);
   // A single run that differs from the state is no explanation of it.
   if (changed || !told.decided || result.state == told.state) told.message = result.message;
@@ -303,8 +312,8 @@ void CheckRunner::act(Check& check, Instant now) {
   for (ActionAttempt& one : attempts) one.at = std::min(one.at, wall);  // the clock was set back
   std::erase_if(attempts, [&](ActionAttempt one) { return wall - one.at >= action.interval; });
   std::string text = action_name(action);
-  if (const std::string_view why = why_action_forbidden(spec, rights_); !why.empty()) {
-    text += " is refused: " + std::string(why);
+  if (const std::string why = why_action_forbidden(spec, rights_); !why.empty()) {
+    text += " is refused: " + why;
   } else if (attempts.size() >= action.attempts) {
     text += " is given up after " + std::to_string(action.attempts) +
             (action.attempts == 1 ? " attempt" : " attempts") + " within " +

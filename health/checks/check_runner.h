@@ -69,6 +69,9 @@ using LastRuns = CowMap<std::string, LastRun>;  // by check
 
 // Outside text as one line of at most kCheckMessageBytesMax bytes of UTF-8.
 [[nodiscard]] std::string check_message(std::string_view text);
+// The same for the result of a check that was given these secrets, which are hidden.
+[[nodiscard]] std::string shown_message(const std::string& text,
+                                        const std::map<std::string, std::string>& secrets);
 
 class CheckRunner {
  public:

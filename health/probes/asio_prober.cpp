@@ -19,15 +19,16 @@ namespace {
 constexpr Duration kOverdueAfter = std::chrono::milliseconds(250);  // the timeout
 constexpr Duration kThreadsEndWithin = std::chrono::milliseconds(500);
 
-ProbeResult probe_blocking(const ProbeOrder& order, const ProbeDeadline& deadline) {
+ProbeResult probe_blocking(const ProbeOrder& order, const Opener& open,
+                           const ProbeDeadline& deadline) {
   switch (order.probe.kind) {
     case ProbeKind::Tcp:
-    case ProbeKind::Tls: return probe_tcp(order, deadline);
+    case ProbeKind::Tls: return probe_tcp(order, open, deadline);
     case ProbeKind::Icmp: return probe_icmp(order, deadline);
     case ProbeKind::Dns: return probe_dns(order, deadline);
     case ProbeKind::Unit: return probe_unit(order, deadline);
-    case ProbeKind::Process: return probe_process(order, deadline);
-    case ProbeKind::File: return probe_file(order);
+    case ProbeKind::Process: return probe_process(order, open, deadline);
+    case ProbeKind::File: return probe_file(order, open);
     default: return not_made("this kind of probe is not run by a node");
   }
 }
@@ -69,9 +70,10 @@ struct AsioProber::Threads {
   }
 };
 
-AsioProber::AsioProber(asio::io_context& io, std::size_t at_once)
+AsioProber::AsioProber(asio::io_context& io, std::size_t at_once, OpenAs open_as)
     : io_(io),
       at_once_(at_once),
+      open_as_(std::move(open_as)),
       threads_(std::make_shared<Threads>()),
       transfers_(at_once),
       transfers_with_ca_file_(at_once) {}
@@ -87,7 +89,8 @@ AsioProber::~AsioProber() {
   if (idle) delete threads_->workers;
 }
 
-void AsioProber::run(ProbeOrder order, Done done) {
+void AsioProber::run(const Permitted<ProbeOrder>& permitted, Done done) {
+  ProbeOrder order = permitted.order();
   const auto post = [this](Done to, ProbeResult result) {
     asio::post(io_, [alive = std::weak_ptr(threads_), to = std::move(to),
                      result = std::move(result)]() mutable {
@@ -109,10 +112,24 @@ void AsioProber::run(ProbeOrder order, Done done) {
   ProbeResult overdue = overdue_result(order);
   run_blocking(
       key, timeout,
-      [order = std::move(order)](const ProbeDeadline& deadline) {
-        return probe_blocking(order, deadline);
+      [order = std::move(order), permit = permitted.permit(),
+       open_as = open_as_](const ProbeDeadline& deadline) {
+        const auto open = [&](OpenFor purpose, const std::string& path) {
+          return open_as(permit, purpose, path, deadline.stop());
+        };
+        return probe_blocking(order, open, deadline);
       },
       std::move(overdue), std::move(done));
+}
+
+void AsioProber::restart(const Permitted<UnitRestart>& permitted, Duration timeout, Done done) {
+  const std::string& unit = permitted.order().unit;
+  const auto work = [unit](const ProbeDeadline& deadline) {
+    const Status asked = restart_unit(unit, deadline);
+    return asked ? ProbeResult{CheckState::Passing} : failed(asked.error().text);
+  };
+  run_blocking("restart " + unit, timeout, work, failed("systemd does not answer"),
+               std::move(done));
 }
 
 void AsioProber::run_blocking(const std::string& key, Duration timeout, Work work,

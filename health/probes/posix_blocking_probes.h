@@ -10,13 +10,14 @@
 
 namespace muster::health {
 
-[[nodiscard]] ProbeResult probe_tcp(const ProbeOrder& order,
+[[nodiscard]] ProbeResult probe_tcp(const ProbeOrder& order, const Opener& open,
                                     const ProbeDeadline& deadline);  // and Tls
 [[nodiscard]] ProbeResult probe_icmp(const ProbeOrder& order, const ProbeDeadline& deadline);
 [[nodiscard]] ProbeResult probe_dns(const ProbeOrder& order, const ProbeDeadline& deadline);
 [[nodiscard]] ProbeResult probe_unit(const ProbeOrder& order, const ProbeDeadline& deadline);
-[[nodiscard]] ProbeResult probe_process(const ProbeOrder& order, const ProbeDeadline& deadline);
-[[nodiscard]] ProbeResult probe_file(const ProbeOrder& order);
+[[nodiscard]] ProbeResult probe_process(const ProbeOrder& order, const Opener& open,
+                                        const ProbeDeadline& deadline);
+[[nodiscard]] ProbeResult probe_file(const ProbeOrder& order, const Opener& open);
 
 // The verdict on a DNS server's reply. Any bytes are taken.
 [[nodiscard]] ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply);

@@ -12,7 +12,6 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include "base/hosts.h"
 
@@ -128,19 +127,19 @@ Result<Descriptor> connect_to(const std::vector<IpAddress>& addresses, std::uint
   }
 }
 
-Result<Descriptor> connect_to_unix(const std::string& path, const ProbeDeadline& deadline) {
-  sockaddr_un to{};
-  to.sun_family = AF_UNIX;
-  path.copy(to.sun_path, sizeof to.sun_path - 1);
-  Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!socket.good()) return cannot_connect(errno);
-  while (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0) {
-    if (errno != EAGAIN) return cannot_connect(errno);
+Result<Descriptor> connect_to_unix(const std::string& path, const Opener& open,
+                                   const ProbeDeadline& deadline) {
+  for (;;) {
+    Result<Opened> socket = open(OpenFor::Connect, path);
+    if (!socket) return tl::unexpected(socket.error());
+    if (socket->error == 0) return std::move(socket->descriptor);
+    if (socket->error == EACCES)  // which says nothing about the server
+      return fail(Code::PermissionDenied, "cannot connect: " + errno_text(EACCES));
+    if (socket->error != EAGAIN) return cannot_connect(socket->error);
     // Its backlog is full, and poll(2) does not tell when that ends.
-    deadline.pause(std::chrono::milliseconds(20));
+    deadline.pause(std::chrono::milliseconds(50));
     if (deadline.is_over()) return deadline.timed_out("connecting");
   }
-  return socket;
 }
 
 Status PlainStream::write(std::string_view bytes) {

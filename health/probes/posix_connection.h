@@ -6,12 +6,14 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/error.h"
 #include "base/io/posix_file.h"
+#include "base/io/posix_open.h"
 #include "base/ip_address.h"
 #include "health/probes/probe_result.h"
 
@@ -44,6 +46,7 @@ class ProbeDeadline {
   [[nodiscard]] bool wait(int socket, Ready ready, Duration most = Duration::max()) const;
   void pause(Duration time) const { static_cast<void>(wait(-1, Ready::ToRead, time)); }
   [[nodiscard]] bool is_over() const;
+  [[nodiscard]] int stop() const { return stop_; }
   // "timed out after 500 ms, while " and `doing`.
   [[nodiscard]] tl::unexpected<Error> timed_out(std::string_view doing) const;
 
@@ -52,6 +55,9 @@ class ProbeDeadline {
   Duration timeout_;
   int stop_;
 };
+
+// Opens a file or a Unix socket of the node with the rights of the probe. An error: it cannot try.
+using Opener = std::function<Result<Opened>(OpenFor, const std::string& path)>;
 
 // Not empty. It may take longer than any deadline.
 [[nodiscard]] Result<std::vector<IpAddress>> resolve_host(const std::string& host);
@@ -62,7 +68,7 @@ enum class Transport { Tcp, Udp };
 [[nodiscard]] Result<Descriptor> connect_to(const std::vector<IpAddress>& addresses,
                                             std::uint16_t port, Transport transport,
                                             const ProbeDeadline& deadline);
-[[nodiscard]] Result<Descriptor> connect_to_unix(const std::string& path,
+[[nodiscard]] Result<Descriptor> connect_to_unix(const std::string& path, const Opener& open,
                                                  const ProbeDeadline& deadline);
 // Gives a socket without a connection its peer. False: errno says why not.
 [[nodiscard]] bool begin_connect(int socket, const IpAddress& address, std::uint16_t port);

@@ -57,14 +57,15 @@ std::optional<Usage> usage_of(int pid) {
 }
 
 // Unavailable: the process is at fault.
-Result<Processes> by_pidfile(const std::string& path) {
+Result<Processes> by_pidfile(const std::string& path, const Opener& open) {
+  const Result<Opened> file = open(OpenFor::Read, path);
+  if (!file) return tl::unexpected(file.error());
+  if (file->error == ENOENT || file->error == ENOTDIR)
+    return fail(Code::Unavailable, "the pidfile does not exist");
   std::string text;
-  errno = 0;
-  if (!read_file(path, 4096, text)) {
-    if (errno == ENOENT || errno == ENOTDIR)
-      return fail(Code::Unavailable, "the pidfile does not exist");
-    return fail(Code::Internal, "cannot read the pidfile: " +
-                                    (errno != 0 ? errno_text(errno) : "it is not a regular file"));
+  if (file->error != 0 || !read_up_to(file->descriptor.get(), 4096, text)) {
+    return fail(Code::Internal,
+                "cannot read the pidfile: " + errno_text(file->error != 0 ? file->error : errno));
   }
   const int pid = pid_in(text);
   if (pid == 0) return fail(Code::Unavailable, "the pidfile holds no process id");
@@ -105,10 +106,11 @@ double cpu_share(const Processes& processes, const ProbeDeadline& deadline) {
 
 }  // namespace
 
-ProbeResult probe_process(const ProbeOrder& order, const ProbeDeadline& deadline) {
+ProbeResult probe_process(const ProbeOrder& order, const Opener& open,
+                          const ProbeDeadline& deadline) {
   const ProbeOptions& options = options_of(order.probe);
   const Result<Processes> found =
-      options.file.empty() ? by_pattern(options.pattern) : by_pidfile(options.file);
+      options.file.empty() ? by_pattern(options.pattern) : by_pidfile(options.file, open);
   if (!found) return result_of(order, found.error());
   Usage all;
   for (const auto& [pid, usage] : *found) {
@@ -131,14 +133,18 @@ ProbeResult probe_process(const ProbeOrder& order, const ProbeDeadline& deadline
   return result;
 }
 
-ProbeResult probe_file(const ProbeOrder& order) {
+ProbeResult probe_file(const ProbeOrder& order, const Opener& open) {
   const ProbeOptions& options = options_of(order.probe);
+  const Result<Opened> opened = open(OpenFor::Stat, options.file);
+  if (!opened) return not_made(opened.error().text);
   struct stat file {};
-  if (::stat(options.file.c_str(), &file) != 0) {
-    if (errno == ENOENT || errno == ENOTDIR) return failed("it does not exist");
-    const bool is_own_fault = errno == EACCES || errno == ENOMEM;
+  if (opened->error != 0 || ::fstat(opened->descriptor.get(), &file) != 0) {
+    const int error = opened->error != 0 ? opened->error : errno;
+    if (error == ENOENT || error == ENOTDIR) return failed("it does not exist");
+    const bool is_own_fault =
+        error == EACCES || error == ENOMEM || error == EMFILE || error == ENFILE;
     return {is_own_fault ? CheckState::Unknown : CheckState::Failing,
-            "cannot examine it: " + errno_text(errno)};
+            "cannot examine it: " + errno_text(error)};
   }
   const auto bytes = static_cast<std::uint64_t>(file.st_size);
   const double age = seconds(std::chrono::system_clock::now().time_since_epoch()) -

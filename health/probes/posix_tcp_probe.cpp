@@ -120,12 +120,12 @@ ProbeResult probe_socket(int socket, const ProbeOrder& order, const ProbeDeadlin
 
 }  // namespace
 
-ProbeResult probe_tcp(const ProbeOrder& order, const ProbeDeadline& deadline) {
+ProbeResult probe_tcp(const ProbeOrder& order, const Opener& open, const ProbeDeadline& deadline) {
   const ProbeSpec& probe = order.probe;
   Duration lookup{};
   const Result<Descriptor> socket =
       !needs_port(probe)
-          ? connect_to_unix(options_of(probe).file, deadline)
+          ? connect_to_unix(options_of(probe).file, open, deadline)
           : resolve_host(probe.host).and_then([&](const std::vector<IpAddress>& addresses) {
               lookup = deadline.elapsed();
               return connect_to(addresses, probe.port, Transport::Tcp, deadline);

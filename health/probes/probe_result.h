@@ -22,6 +22,10 @@ struct ProbeOrder {
   std::map<std::string, std::string> secrets{};  // all of secrets_of(probe)
 };
 
+struct UnitRestart {
+  std::string unit;
+};
+
 // A measurement beside the duration. agent/api/check_metrics.cpp names each.
 enum class Figure {
   HttpStatus,

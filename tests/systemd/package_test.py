@@ -255,6 +255,10 @@ class Package(Supplied):
                                      'filesystem_size_bytes{.*"/home".* 524288$', 'filesystem_readonly{.*"/home".* 0$')
                    if not re.search(f"^node_{name}", metrics, re.M)]
         self.assertEqual(missing, [])
+        self.shell("n2", "touch /tmp/flag /dev/plugged")
+        for path in ("/tmp/flag", "/dev/plugged"):  # which its sandbox hides
+            check = {"kind": "Check", "name": "seen", "file": {"path": path}, "constraints": ["node == n2"]}
+            self.shell("n1", f"echo '{json.dumps(check)}' | muster apply --wait -f -; muster check delete seen")
         exposure = re.search(r"exposure level .*: ([\d.]+)", self.shell("n2", "systemd-analyze security muster"))[1]
         print(f"systemd-analyze security of a node that only monitors: {exposure}")
         self.assertLessEqual(float(exposure), 2.0)

@@ -45,6 +45,25 @@ class Processes(bed.Bed):
         self.muster("stop", "free")
         self.wait_for("its scope to go", lambda: not self.scopes("free"))
 
+    def test_checks_see_the_node_as_it_is_and_have_the_rights_of_root(self):
+        self.shell("mkdir -p /dev/disk/by-label; ln -sf /dev/null /dev/disk/by-label/backup")
+        as_pid_1 = "test \"$(grep -E '^(CapBnd|Seccomp)' /proc/1/status)\" = " \
+                   "\"$(grep -E '^(CapBnd|Seccomp)' /proc/self/status)\""
+        checks = {"device": {"file": {"path": "/dev/disk/by-label/backup"}},
+                  "socket": {"tcpSocket": {"socket": "/run/dbus/system_bus_socket"}, "user": "nobody"},
+                  "rights": {"exec": {"command": ["/bin/sh", "-ec", f"{as_pid_1}; test -e /var/lib/muster/lock"]}}}
+        for name, keys in checks.items():
+            check = json.dumps({"kind": "Check", "name": name, "constraints": ["node == n2"], "timeoutSeconds": 10,
+                                "failureThreshold": 1, **keys})
+            self.addCleanup(self.muster, "check", "delete", name)
+            self.muster("apply", "--wait", "-f", "-", input=check)
+            state = json.loads(self.muster("checks", name, "-o", "json"))
+            self.assertEqual(state["state"], "passing", state)
+        self.place("confined", f"{as_pid_1} || echo confined; exec sleep 1d", postStart=["sh", "-ec", as_pid_1])
+        self.copy("confined")
+        self.said("confined", "confined")
+        self.muster("stop", "confined")
+
     def test_a_workload_sees_that_its_node_was_renamed(self):
         self.place("renamed", "until [ $(uname -n) = other ]; do sleep 0.1; done; echo seen; exec sleep 1d")
         self.copy("renamed")
@@ -54,7 +73,7 @@ class Processes(bed.Bed):
         self.muster("stop", "renamed")
 
     def test_only_root_reaches_the_launcher(self):
-        self.assertEqual(self.shell("stat -c '%a %U' /run/muster-launcher.socket"), "600 root\n")
+        self.assertEqual(self.shell("stat -c '%a %U' /run/muster-launcher*.socket"), 2 * "600 root\n")
 
     def test_limits_hold_through_a_restart(self):
         nodes = json.loads(self.muster("nodes", "-o", "json"))["nodes"]

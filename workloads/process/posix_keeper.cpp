@@ -15,6 +15,7 @@
 #include "base/io/posix_passing.h"
 #include "workloads/process/posix_launch.h"
 #include "workloads/process/posix_lineage.h"
+#include "workloads/process/posix_open_as.h"
 #include "workloads/process/posix_proc.h"
 #include "workloads/process/protobuf_launch.h"
 #include "workloads/systemd/sdbus_scope.h"
@@ -59,10 +60,22 @@ bool await_dismissal(const Process& copy) {
   return true;
 }
 
+void open_for_agent(const Descriptor& agent, const Launch& order) {
+  const ProcessStart& start = order.start;
+  const Result<Opened> opened = open_as({start.user, start.as_root}, order.opens, start.command[0]);
+  const Result<Launched> answer = opened.map([](const Opened& one) {
+    return Launched{{}, {}, {true, {one.error, 0}, ""}};
+  });
+  if (!send_parcel(agent.get(), encode_launched(answer), opened ? opened->descriptor.get() : -1))
+    std::perror("cannot answer the agent");
+}
+
 void run_keeper(Descriptor agent, const ControlGroups& launchers) {
   std::optional<Parcel> order = receive_parcel(agent.get());
   if (!order) return;  // the agent has died
   Result<Launch> launch = decode_launch(order->bytes);
+  if (launch && launch->opens != OpenFor::Nothing && !launch->start.command.empty())
+    return open_for_agent(agent, *launch);
   const bool copy = launch && !launch->workload.empty();
   const ControlGroups here = copy ? groups_for_copy(*launch, launchers) : launchers;
   if (copy && launch->start.command.empty()) {  // Launcher::prepare()

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/io/posix_open.h"
 #include "base/model/workload.h"
 #include "base/time.h"
 #include "workloads/process/posix_command.h"
@@ -27,6 +28,9 @@ struct Launch {
   Duration timeout{};  // a command: for its run; an instance: for its end, when systemd stops it
   std::map<std::string, std::string> marks;  // of a command, as run_command() takes them
   CommandKind kind = CommandKind::Probe;     // likewise
+  // Instead of starting it, a keeper opens the path in start.command as start.user. It answers with
+  // the descriptor, and with the errno as the exit code.
+  OpenFor opens = OpenFor::Nothing;
 };
 
 struct Launched {

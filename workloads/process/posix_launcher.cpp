@@ -9,6 +9,7 @@
 #include <sys/un.h>
 
 #include "base/io/posix_passing.h"
+#include "workloads/process/posix_open_as.h"
 #include "workloads/process/protobuf_launch.h"
 
 namespace muster::workloads {
@@ -103,6 +104,26 @@ Result<Launched> Launcher::launch(Launch launch, int stop) {
   const std::optional<Parcel> answer = asked ? await_answer(*keeper, stop) : std::nullopt;
   if (!answer) return launcher_error("the launcher of workloads does not answer");
   return decode_launched(answer->bytes);
+}
+
+Result<Opened> Launcher::open(const Permit& permit, OpenFor purpose, const std::string& path,
+                              int stop) {
+  if (socket_.empty()) return open_as(permit, purpose, path);
+  Launch order;
+  order.start.command = {path};
+  order.start.user = permit.user;
+  order.start.as_root = permit.may_be_root;
+  order.opens = purpose;
+  const Result<Descriptor> keeper = call_keeper();
+  if (!keeper) return tl::unexpected(keeper.error());
+  std::optional<Parcel> answer =
+      send_parcel(keeper->get(), encode_launch(order)) ? await_answer(*keeper, stop) : std::nullopt;
+  if (!answer) return launcher_error("the launcher of workloads does not answer");
+  return decode_launched(answer->bytes).map([&](const Launched& launched) {
+    const int error = launched.end.exit.code;
+    const bool was_dropped = error == 0 && !answer->descriptor.good();
+    return Opened{std::move(answer->descriptor), was_dropped ? EMFILE : error};
+  });
 }
 
 Result<Shortcomings> Launcher::shortcomings() {

@@ -14,6 +14,7 @@
 
 #include "base/error.h"
 #include "base/io/posix_file.h"
+#include "base/permitted.h"
 #include "workloads/process/posix_launch.h"
 
 namespace muster::workloads {
@@ -28,6 +29,9 @@ class Launcher {
   // As launch_child(). Internal also: no launcher answers.
   [[nodiscard]] Result<Launched> launch(Launch launch, int stop = -1);
   [[nodiscard]] Result<Shortcomings> shortcomings();
+  // As open_as(), and outside the agent's sandbox, which hides some files of the node.
+  [[nodiscard]] Result<Opened> open(const Permit& permit, OpenFor purpose, const std::string& path,
+                                    int stop);
 
   // Has a keeper wait in a scope for the next launch of this instance: systemd takes tens of
   // milliseconds to make one. `copy` has no command. Where it is gone by then, another serves.

@@ -7,6 +7,7 @@
 
 #include <grp.h>
 #include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "workloads/spec/workload_check.h"
@@ -102,6 +103,17 @@ Result<User> find_user(const std::string& user) {
     return tl::unexpected(added.error());
   }
   return found;
+}
+
+Status become_owner_of(const std::string& path) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0 || status.st_uid == ::geteuid()) return {};
+  return find_user(std::to_string(status.st_uid)).and_then([](const User& user) -> Status {
+    if (::setgroups(user.groups.size(), user.groups.data()) == 0 && ::setgid(user.gid) == 0 &&
+        ::setuid(user.uid) == 0)
+      return {};
+    return fail(Code::PermissionDenied, "cannot become the user " + user.name);
+  });
 }
 
 }  // namespace muster::workloads

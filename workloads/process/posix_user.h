@@ -26,4 +26,8 @@ struct User {
 // Exhausted or Internal: the list cannot be read.
 [[nodiscard]] Result<User> find_user(const std::string& user);
 
+// This whole process becomes, for good, the user who owns `path`. Nothing changes if the path does
+// not exist. PermissionDenied: it is another user, and not root.
+[[nodiscard]] Status become_owner_of(const std::string& path);
+
 }  // namespace muster::workloads

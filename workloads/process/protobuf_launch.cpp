@@ -16,6 +16,7 @@ constexpr Range kAnyInt{0, std::numeric_limits<int>::max()};
 
 // clang-format off
 ENUMERATORS(workloads::CommandKind, Probe, Plugin, Action, Interactive);
+ENUMERATORS(OpenFor, Nothing, Stat, Read, Connect);
 ENUMERATORS(workloads::MountSharing, AsNodeHas, Inward, Both);
 
 MESSAGE(workloads::Shortcomings, "shortcomings",
@@ -50,7 +51,8 @@ MESSAGE(workloads::Launch, "launch",
         field(4, "workload", &T::workload, NameOrNone{}),
         field(5, "timeout_ns", &T::timeout),
         pairs(6, "marks", &T::marks),
-        field(7, "kind", &T::kind));
+        field(7, "kind", &T::kind),
+        field(8, "opens", &T::opens));
 
 MESSAGE(workloads::Process, "process",
         field(1, "pid", &T::pid, kAnyInt),

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/model/alert_record.h"
+#include "base/model/node_action.h"
 #include "base/quantity.h"
 #include "workloads/spec/probe_check.h"
 #include "workloads/spec/registration_rules.h"
@@ -90,6 +91,8 @@ void check_action(const CheckSpec& spec, const CheckAction& action, std::vector<
         {"onFailure.restartUnit", in_quotes(unit) + " is not a service, such as nginx.service"});
   } else if (unit == "muster.service") {
     out.push_back({"onFailure.restartUnit", "is the agent, which would forget its attempts"});
+  } else if (const std::string why = why_not_restartable(unit); !why.empty()) {
+    out.push_back({"onFailure.restartUnit", unit + " " + why + ": no check may restart it"});
   }
   if (action.attempts < 1 || action.attempts > kActionAttemptsMax)
     out.push_back(
@@ -111,12 +114,12 @@ std::vector<Problem> problems(const CheckSpec& spec) {
   check_nodes(spec, out);
   check_labels(spec, out);
   if (spec.on_failure) check_action(spec, *spec.on_failure, out);
-  const bool runs_program =
-      spec.probe.kind == ProbeKind::Exec || (spec.on_failure && !spec.on_failure->run.empty());
+  const bool has_user = action_of(spec.probe, "").kind != NodeAction::Kind::Observe ||
+                        (spec.on_failure && !spec.on_failure->run.empty());
   if (!valid_user(spec.user)) {
     out.push_back({"user", in_quotes(spec.user) + " is not a user's name or number"});
-  } else if (!spec.user.empty() && !runs_program) {
-    out.push_back({"user", "has no effect without exec or onFailure.run"});
+  } else if (!spec.user.empty() && !has_user) {
+    out.push_back({"user", "has no effect without exec, onFailure.run, a file or a Unix socket"});
   }
   return out;
 }

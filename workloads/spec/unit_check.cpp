@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/model/node_action.h"
 #include "workloads/spec/unit_name.h"
 
 namespace muster::workloads {

@@ -40,19 +40,6 @@ bool is_template(std::string_view unit) {
   return unit.ends_with("@.service") && unit.find('@') == unit.size() - kSuffix.size() - 1;
 }
 
-std::string why_reserved(std::string_view unit) {
-  const std::string_view stem = stem_of(unit);
-  if (stem == "muster" || stem == "muster-launcher" || stem == "muster-lease")
-    return "is muster itself";
-  constexpr std::array kNeeded{std::string_view("dbus"),  std::string_view("dbus-broker"),
-                               std::string_view("getty"), std::string_view("networking"),
-                               std::string_view("ssh"),   std::string_view("sshd"),
-                               std::string_view("user"),  std::string_view("NetworkManager")};
-  const bool needed = std::find(kNeeded.begin(), kNeeded.end(), stem) != kNeeded.end() ||
-                      stem.starts_with("systemd-");
-  return needed ? "is one that every node needs for itself" : "";
-}
-
 std::string unit_of(const WorkloadSpec& spec, std::string_view cluster, InstanceId instance) {
   const std::string number = std::to_string(instance);
   if (spec.unit.empty()) {

@@ -20,10 +20,6 @@ namespace muster::workloads {
 // "web@.service": every instance is an instance of its own, so a node may run several.
 [[nodiscard]] bool is_template(std::string_view unit);
 
-// Why no workload may be this unit; empty: one may. A node must keep those whatever the masters
-// want, and the agent with them: stopped, moved or restarted, they would take it along.
-[[nodiscard]] std::string why_reserved(std::string_view unit);
-
 // Of the instance `instance`: the unit itself, the template's instance of that number, or for a
 // command "muster-CLUSTER-WORKLOAD-INSTANCE.service".
 [[nodiscard]] std::string unit_of(const WorkloadSpec& spec, std::string_view cluster,

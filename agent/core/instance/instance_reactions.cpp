@@ -38,7 +38,8 @@ void Instance::carry_out(std::vector<InstanceProbes::Action> actions, Instant no
       on_verdict(std::get<InstanceProbes::Verdict>(action), now);
       continue;
     }
-    if (order->probe.kind == ProbeKind::Exec || !secrets_of(order->probe).empty()) {
+    if (order->probe.kind == ProbeKind::Exec || !secrets_of(order->probe).empty() ||
+        !options_of(order->probe).file.empty()) {
       order->spec = spec();
       order->env = environment();
     }

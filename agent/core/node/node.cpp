@@ -183,6 +183,7 @@ void Node::on(const SettingsChanged& event, Instant now) {
   if (master_) master_->on(event, now);
   const NodeInfo before = options_.info;
   options_.info.takes_workloads = event.takes_workloads;
+  options_.info.takes_root_workloads = event.takes_root_workloads;
   checks_.set_rights({options_.info.takes_workloads, options_.info.takes_root_workloads});
   options_.info.history_keep = event.history_keep.value_or(before.history_keep);
   if (options_.info == before) return;

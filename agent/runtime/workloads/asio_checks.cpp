@@ -9,7 +9,6 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "health/probes/nagios.h"
-#include "health/probes/posix_blocking_probes.h"
 
 namespace muster::agent {
 namespace {
@@ -52,7 +51,8 @@ AsioChecks::AsioChecks(asio::io_context& io, const Surroundings& around, Happene
       happened_(std::move(happened)),
       cluster_(around.cluster),
       node_(around.node),
-      prober_(io, probes_at_once()),
+      gate_(around.gate),
+      prober_(io, probes_at_once(), opener_for(around)),
       plugins_(around, kPluginsMax),
       actions_(around),
       files_(check_files(around)),
@@ -68,6 +68,7 @@ RunCheck AsioChecks::program_of(const CheckSpec& spec, const std::vector<std::st
   order.timeout = order.probe.timeout = timeout;
   order.probe.command = command;
   order.spec.user = spec.user;
+  order.on_node = order.unconfined = true;
   order.env = {{"MUSTER_CLUSTER", cluster_}, {"MUSTER_NODE", node_}, {"MUSTER_CHECK", spec.name}};
   if (spec.workload.empty()) return order;
   order.env["MUSTER_ADDRESS"] = spec.probe.host;
@@ -77,13 +78,15 @@ RunCheck AsioChecks::program_of(const CheckSpec& spec, const std::vector<std::st
 
 void AsioChecks::run_plugin(const health::RunProbe& effect) {
   const CheckSpec& spec = effect.order->spec;
-  plugins_.run(program_of(spec, spec.probe.command, spec.probe.timeout),
-               workloads::CommandKind::Plugin,
-               [this, effect, began = control_now()](const Result<workloads::CommandEnd>& end) {
-                 ProbeResult result = plugin_result(end, effect.order->spec.probe);
-                 result.took = control_now() - began;
-                 post(health::ProbeEnded{effect.order->spec.name, effect.run, std::move(result)});
-               });
+  const auto ended = [this, effect,
+                      began = control_now()](const Result<workloads::CommandEnd>& end) {
+    ProbeResult result = plugin_result(end, effect.order->spec.probe);
+    result.took = control_now() - began;
+    post(health::ProbeEnded{effect.order->spec.name, effect.run, std::move(result)});
+  };
+  const auto permitted = gate_->program(program_of(spec, spec.probe.command, spec.probe.timeout));
+  if (!permitted) return ended(tl::unexpected(permitted.error()));
+  plugins_.run(*permitted, workloads::CommandKind::Plugin, ended);
 }
 
 void AsioChecks::act(health::RunProbe& effect) {
@@ -91,13 +94,17 @@ void AsioChecks::act(health::RunProbe& effect) {
   if (order.spec.probe.kind == ProbeKind::Exec) return run_plugin(effect);
   // The probe of an external endpoint is a workload's, with its defaults.
   const bool is_own = order.spec.workload.empty();
-  prober_.run(
-      {order.spec.probe, is_own, order.secrets}, [this, effect, is_own](ProbeResult result) {
-        if (!is_own && result.state == CheckState::Warning && !effect.order->spec.probe.options)
-          result.state = CheckState::Passing;
-        if (effect.order->spec.registered) judge_as_consul(result);
-        happened_(health::ProbeEnded{effect.order->spec.name, effect.run, std::move(result)});
-      });
+  const auto permitted = gate_->probe({order.spec.probe, is_own, order.secrets}, order.spec.user);
+  if (!permitted) {
+    return post(
+        health::ProbeEnded{order.spec.name, effect.run, health::not_made(permitted.error().text)});
+  }
+  prober_.run(*permitted, [this, effect, is_own](ProbeResult result) {
+    if (!is_own && result.state == CheckState::Warning && !effect.order->spec.probe.options)
+      result.state = CheckState::Passing;
+    if (effect.order->spec.registered) judge_as_consul(result);
+    happened_(health::ProbeEnded{effect.order->spec.name, effect.run, std::move(result)});
+  });
 }
 
 void AsioChecks::act(health::KeepChecks& effect) {
@@ -138,18 +145,16 @@ void AsioChecks::run_action(const health::RunAction& effect) {
     post(health::ActionEnded{name, run, std::move(failure)});
   };
   if (const std::string& unit = spec.on_failure->restart_unit; !unit.empty()) {
-    const auto restart = [unit](const health::ProbeDeadline& deadline) {
-      const Status done = health::restart_unit(unit, deadline);
-      return done ? ProbeResult{CheckState::Passing} : health::failed(done.error().text);
-    };
-    return prober_.run_blocking("restart " + unit, kActionTimeout, restart,
-                                health::failed("systemd does not answer"),
-                                [ended](const ProbeResult& result) { ended(result.message); });
+    const auto permitted = gate_->restart({unit});
+    if (!permitted) return ended(permitted.error().text);
+    return prober_.restart(*permitted, kActionTimeout,
+                           [ended](const ProbeResult& result) { ended(result.message); });
   }
   RunCheck order = program_of(spec, spec.on_failure->run, kActionTimeout);
-  order.on_node = true;
   order.env["MUSTER_CHECK_MESSAGE"] = effect.message;
-  actions_.run(order, workloads::CommandKind::Action,
+  const auto permitted = gate_->program(order);
+  if (!permitted) return ended(permitted.error().text);
+  actions_.run(*permitted, workloads::CommandKind::Action,
                [ended, probe = order.probe](const Result<workloads::CommandEnd>& end) {
                  ended(!end                                             ? end.error().text
                        : end->in_time && end->exit == workloads::Exit{} ? ""
@@ -158,17 +163,17 @@ void AsioChecks::run_action(const health::RunAction& effect) {
 }
 
 std::vector<health::ProbeResult> run_checks_once(
-    const std::vector<CheckSpec>& checks, const std::map<std::string, std::string>& secrets) {
+    const Surroundings& around, const std::vector<CheckSpec>& checks,
+    const std::map<std::string, std::string>& secrets) {
   constexpr std::size_t kTriedAtOnce = 16;
   std::vector<health::ProbeResult> results(checks.size());
   asio::io_context io;
   const auto work = asio::make_work_guard(io);
   std::size_t ended = 0;
-  Surroundings around;
-  around.agent_id = "try";
   AsioChecks runner(io, around, [&](const Event& event) {
     const auto& probe = get<health::ProbeEnded>(event);
     results[probe.run] = probe.result;
+    results[probe.run].message = health::shown_message(probe.result.message, secrets);
     ++ended;
   });
   for (std::size_t begun = 0; ended < checks.size();) {

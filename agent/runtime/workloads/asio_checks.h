@@ -43,6 +43,7 @@ class AsioChecks {
   const Happened happened_;
   const std::string cluster_;
   const NodeName node_;
+  const std::shared_ptr<const Gate> gate_;
   health::AsioProber prober_;
   PosixExecProber plugins_;
   PosixExecProber actions_;
@@ -58,6 +59,7 @@ class AsioChecks {
 
 // Runs each probe once on this machine, without an agent, and waits for all. No action is run.
 [[nodiscard]] std::vector<health::ProbeResult> run_checks_once(
-    const std::vector<CheckSpec>& checks, const std::map<std::string, std::string>& secrets);
+    const Surroundings& around, const std::vector<CheckSpec>& checks,
+    const std::map<std::string, std::string>& secrets);
 
 }  // namespace muster::agent

@@ -14,6 +14,7 @@
 
 #include "agent/core/instance/instance.h"
 #include "agent/runtime/workloads/asio_podman.h"
+#include "base/permitted.h"
 #include "health/probes/probe.h"
 #include "workloads/podman/podman_api.h"
 
@@ -34,8 +35,8 @@ class AsioContainerCommands {
   // with its process group. NotMade: it could not be run. What it started ends with it:
   // that is looked for in the control group `group`, or everywhere if this is empty.
   // Returns what cancel() takes.
-  std::uint64_t run(const std::string& container, std::string group, const RunCheck& order,
-                    Done done);
+  std::uint64_t run(const std::string& container, std::string group,
+                    const Permitted<RunCheck>& permitted, Done done);
   // Kills it. Nobody hears of its end.
   void cancel(std::uint64_t id);
   // A value of kExecMarkVariable that nothing has had.

@@ -103,7 +103,8 @@ std::string AsioContainers::group_of(InstanceId instance) const {
   return found == copies_.end() ? "" : found->second.memory_group;
 }
 
-void AsioContainers::start(const StartProcess& order) {
+void AsioContainers::start(const Permitted<StartProcess>& permitted) {
+  const StartProcess& order = permitted.order();
   Copy& copy = add(order.instance, order.spec);
   copy.attempt = order.attempt;
   copy.not_after = order.not_after;

@@ -37,7 +37,7 @@ class AsioContainers : public InstanceDriver {
   AsioContainers(asio::io_context& io, const Surroundings& around, AsioProcesses& outputs,
                  Happened happened, ServeNames serve_names);
 
-  void start(const StartProcess& order) override;
+  void start(const Permitted<StartProcess>& permitted) override;
   void watch(const WatchProcess& order) override;
   // Terminate: the signal that the image names, else SIGTERM. Kill: SIGKILL. To the first process,
   // whose end is the end of all others.

@@ -144,16 +144,16 @@ Result<std::string> AsioExec::start(const ExecStart& asked) {
 
   std::map<std::string, std::string> env = instance->environment();
   if (session->has_terminal) env["TERM"] = asked.term;
-  AsioWorkloads::Beside beside =
-      workloads_.beside(asked.instance, spec, std::move(env), asked.command, session->has_terminal);
-  beside.order.timeout = kSessionMax;
-  session->clean_up = std::move(beside.clean_up);
+  Result<AsioWorkloads::Beside> beside = workloads_.beside(
+      asked.instance, spec, std::move(env), asked.command, session->has_terminal, kSessionMax);
+  if (!beside) return tl::unexpected(beside.error());
+  session->clean_up = std::move(beside->clean_up);
   const Subject about{spec.name, asked.instance};
   say(Level::Info, copy_text(about) + ": muster exec runs " + in_quotes(asked.command.front()),
       about);
   const std::string id = new_session_id();
   session->program = programs_.run_interactive(
-      beside.order, streams->get(), spec.driver == "systemd" ? pid : 0,
+      beside->order, streams->get(), spec.driver == "systemd" ? pid : 0,
       [this, id, streams](const Result<workloads::CommandEnd>& end) {
         asio::post(io_, [this, id, end] {
           if (const auto found = sessions_.find(id); found != sessions_.end())

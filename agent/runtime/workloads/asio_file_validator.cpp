@@ -12,10 +12,8 @@ namespace muster::agent {
 namespace {
 
 constexpr std::chrono::seconds kValidationTimeout{30};
-constexpr int kPodmanFailed = 125;  // the exit status of podman's own errors
-// From these sizes on, CommandEnd::head and CommandEnd::last_line may have been cut.
-constexpr std::size_t kWholeOutputBytes = 8192;
-constexpr std::size_t kWholeLineBytes = 196;
+constexpr int kPodmanFailed = 125;               // the exit status of podman's own errors
+constexpr std::size_t kWholeOutputBytes = 8192;  // from this size on, CommandEnd::head was cut
 
 void redirect(WriteFiles& order, const std::string& directory) {
   const std::string own =
@@ -43,7 +41,7 @@ void wrap_in_podman(RunCheck& check, const std::string& socket) {
     words.push_back("--env=" + name + (is_secret ? "" : "=" + value));
     if (name == configuration::kFilesVariable || name == kArtifactsVariable)
       words.push_back(
-          std::string("--volume=").append(value).append(":").append(value).append(":ro,exec"));
+          std::string("--volume=").append(value).append(":").append(value).append(":ro,exec,z"));
     if (is_secret) check.env[name] = std::move(value);
   }
   for (const std::string& volume : spec.volumes) words.push_back("--volume=" + volume);
@@ -69,11 +67,9 @@ std::vector<std::string> secrets_of(const WriteFiles& order) {
   return secrets;
 }
 
-// Of a long output only the last line is known. A word that was cut could be a part of a secret.
+// Of a long output only the last line is known.
 std::string output_of(const workloads::CommandEnd& end) {
-  if (end.head.size() < kWholeOutputBytes) return end.head;
-  if (end.last_line.size() < kWholeLineBytes) return end.last_line;
-  return end.last_line.substr(0, end.last_line.rfind(' ') + 1) + "...";
+  return end.head.size() < kWholeOutputBytes ? end.head : end.last_line;
 }
 
 Status verdict_of(const Result<workloads::CommandEnd>& end, const WriteFiles& order) {
@@ -100,6 +96,7 @@ AsioFileValidator::AsioFileValidator(asio::io_context& io, const Surroundings& a
     : io_(io),
       directory_(around.files_dir + "/staged"),
       podman_(around.podman),
+      gate_(around.gate),
       files_(around, directory_),
       commands_(around) {
   std::error_code error;
@@ -127,7 +124,10 @@ void AsioFileValidator::run(InstanceId number, const WriteFiles& order, const Do
   check.spec = order.spec;
   check.env = order.env;
   if (order.spec.driver == "podman") wrap_in_podman(check, podman_);
-  commands_.run(check, workloads::CommandKind::Probe,
+  const auto permitted = gate_->program(std::move(check));
+  if (!permitted)
+    return finish(number, fail(Code::Internal, "validateFiles: " + permitted.error().text), done);
+  commands_.run(*permitted, workloads::CommandKind::Probe,
                 [this, number, order, done](const Result<workloads::CommandEnd>& end) {
                   finish(number, verdict_of(end, order), done);
                 });

@@ -37,6 +37,7 @@ class AsioFileValidator {
   asio::io_context& io_;
   const std::string directory_;
   const std::string podman_;
+  const std::shared_ptr<const Gate> gate_;
   InstanceId last_ = 0;
   PosixInstanceFiles files_;     // of thread_
   asio::thread_pool thread_{1};  // ends before what it uses

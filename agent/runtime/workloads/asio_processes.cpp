@@ -89,7 +89,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
 
   void set_cluster_id(const std::string& id) { around_.cluster_id = id; }
 
-  void start(const StartProcess& order) {
+  void start(const StartProcess& order, const Permit& permit) {
     ProcessStart what;
     what.instance = order.instance;
     what.command = order.spec.command;
@@ -98,12 +98,12 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     for (const auto& [name, value] : lineage_of(around_, order.instance, {}).owner) {
       what.env[name] = value;
     }
-    what.user = order.spec.user;
+    what.user = permit.user;
     what.working_dir = order.spec.working_dir;
     what.output_path = log_of(order.instance);
     what.seclusion = seclusion_for(around_, order.env);
     what.seclusion.sharing = workloads::MountSharing::Inward;
-    what.as_root = around_.as_root;
+    what.as_root = permit.may_be_root;
     if (order.not_after != kNever) {
       what.not_after = std::max(order.not_after.time_since_epoch(), Duration{1});
     }
@@ -423,7 +423,9 @@ AsioProcesses::AsioProcesses(asio::io_context& io, Surroundings around,
     : impl_(std::make_shared<Impl>(io, std::move(around), std::move(post))) {}
 AsioProcesses::~AsioProcesses() { impl_->stop(); }
 
-void AsioProcesses::start(const StartProcess& order) { impl_->start(order); }
+void AsioProcesses::start(const Permitted<StartProcess>& permitted) {
+  impl_->start(permitted.order(), permitted.permit());
+}
 void AsioProcesses::refer_output(const StartProcess& order, const std::string& unit) {
   impl_->refer_output(order, unit);
 }

@@ -28,7 +28,7 @@ class AsioProcesses : public InstanceDriver {
   AsioProcesses(asio::io_context& io, Surroundings around, std::function<void(Event)> post);
   ~AsioProcesses() override;  // processes live on
 
-  void start(const StartProcess& order) override;
+  void start(const Permitted<StartProcess>& permitted) override;
   void watch(const WatchProcess& order) override;
   // Terminate: SIGTERM for the process group. When its leader has ended, what is left gets SIGTERM
   // too, and ProcessExited follows when nothing is left. Kill: SIGKILL for all that it started.

@@ -16,8 +16,8 @@ class AsioStandIns : public InstanceDriver {
  public:
   AsioStandIns(asio::io_context& io, Happened happened) : io_(io), happened_(std::move(happened)) {}
 
-  void start(const StartProcess& order) override {
-    post(ProcessStarted{order.instance, order.attempt, 0, 1});
+  void start(const Permitted<StartProcess>& permitted) override {
+    post(ProcessStarted{permitted.order().instance, permitted.order().attempt, 0, 1});
   }
   void watch(const WatchProcess& /*order*/) override {}
   void signal(const SignalProcess& order) override {

@@ -47,7 +47,7 @@ Event complete(Event event) {
 }
 
 UnitRules rules_of(const Surroundings& around) {
-  return {around.cluster, static_cast<std::uint64_t>(::getpid()), around.as_root,
+  return {around.cluster, static_cast<std::uint64_t>(::getpid()),
           [](std::int64_t pid) { return ::getpgid(static_cast<pid_t>(pid)) >= 0; }};
 }
 
@@ -228,7 +228,8 @@ AsioUnits::AsioUnits(asio::io_context& io, Surroundings around, AsioProcesses& o
       impl_(std::make_unique<Impl>(io, std::move(around), std::move(happened))) {}
 AsioUnits::~AsioUnits() = default;
 
-void AsioUnits::start(const StartProcess& order) {
+void AsioUnits::start(const Permitted<StartProcess>& permitted) {
+  const StartProcess& order = permitted.order();
   outputs_.refer_output(order, workloads::unit_of(order.spec, cluster_, order.instance));
   impl_->take(&UnitInstances::start, order);
 }

@@ -27,7 +27,7 @@ class AsioUnits : public InstanceDriver {
   AsioUnits(asio::io_context& io, Surroundings around, AsioProcesses& outputs, Happened happened);
   ~AsioUnits() override;
 
-  void start(const StartProcess& order) override;
+  void start(const Permitted<StartProcess>& permitted) override;
   void watch(const WatchProcess& order) override;
   void signal(const SignalProcess& order) override;
   void kill(const SignalProcess& order);  // as UnitInstances::kill()

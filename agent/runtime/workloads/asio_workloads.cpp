@@ -31,6 +31,8 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, H
                              ServeNames serve_names)
     : io_(io),
       happened_(std::move(happened)),
+      gate_(around.gate),
+      prober_(io, CurlTransfers::kTransfersMax, opener_for(around)),
       exec_prober_(around),
       hooks_(around, kHooksMax),
       artifacts_(io, around, happened_),
@@ -79,14 +81,23 @@ void AsioWorkloads::add_artifacts(WorkloadSpec& spec,
     configuration::set_artifacts_directory(artifacts_.directory_of(spec.artifacts), spec, env);
 }
 
+void AsioWorkloads::prefetch_artifacts() {
+  if (gate_->allows({NodeAction::Kind::Run, "nobody"}))
+    artifacts_.prefetch(downloads_.prefetches, downloads_.secrets, control_now());
+}
+
 void AsioWorkloads::act(SetDownloads& effect) {
   downloads_ = std::move(effect);
   containers_.images().set_secrets(downloads_.secrets);
-  artifacts_.prefetch(downloads_.prefetches, downloads_.secrets, control_now());
+  prefetch_artifacts();
 }
 
 void AsioWorkloads::act(CheckStart& effect) {
   const WorkloadSpec& spec = effect.check.spec;
+  if (const Status allowed = gate_->allows(start_action_of(spec)); !allowed) {
+    const StartCheckEnded refused{{spec.name, effect.check.revision, allowed.error().text}};
+    return asio::post(io_, [this, refused] { happened_(refused); });
+  }
   if (spec.artifacts.empty()) return check_start(effect);
   artifacts_.need(
       spec.artifacts, configuration::secrets_in(effect.stock, effect.check.pins),
@@ -131,6 +142,10 @@ void AsioWorkloads::validate_files(WriteFiles order, const std::map<std::string,
 
 void AsioWorkloads::validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
                                    const DownloadSecrets& secrets, AsioFileValidator::Done done) {
+  if (const Status allowed = gate_->allows(start_action_of(order.spec)); !allowed) {
+    const Status refused = fail(Code::Internal, "validateFiles: " + allowed.error().text);
+    return asio::post(io_, [refused, done = std::move(done)] { done(refused); });
+  }
   add_volumes(order.spec, order.env);
   add_artifacts(order.spec, order.env);
   const WorkloadSpec spec = order.spec;
@@ -153,6 +168,8 @@ void AsioWorkloads::refuse(InstanceId instance, std::uint64_t attempt, Error why
 }
 
 void AsioWorkloads::act(StartProcess& effect) {
+  if (const Status allowed = gate_->allows(start_action_of(effect.spec)); !allowed)
+    return refuse(effect.instance, effect.attempt, allowed.error());
   if (effect.spec.artifacts.empty()) return start_when_kept(std::move(effect));
   fetch_and_start(std::move(effect));
 }
@@ -190,11 +207,16 @@ void AsioWorkloads::start(StartProcess& effect) {
     effect.spec.env.emplace(variable, "");
   for (const char* variable : {configuration::kFilesVariable, kArtifactsVariable}) {
     const auto path = effect.env.find(variable);
+    // With z, podman labels it for containers where SELinux is enforced.
     if (path != effect.env.end() && effect.spec.driver == "podman")
-      effect.spec.volumes.push_back(path->second + ":" + path->second + ":ro");
+      effect.spec.volumes.push_back(path->second + ":" + path->second + ":ro,z");
   }
   InstanceDriver* driver = driver_of(effect.spec);
-  if (driver != nullptr && missing == nullptr) return driver->start(effect);
+  if (driver != nullptr && missing == nullptr) {
+    const auto permitted = gate_->instance(effect);
+    return permitted ? driver->start(*permitted)
+                     : refuse(effect.instance, effect.attempt, permitted.error());
+  }
   Error error{Code::InvalidArgument,
               missing != nullptr ? "this node does not have the volume " + *missing + " any more"
                                  : "this agent has no driver " + in_quotes(effect.spec.driver)};
@@ -222,16 +244,22 @@ void AsioWorkloads::act(WatchProcess& effect) {
   if (InstanceDriver* driver = driver_of(effect.spec)) driver->watch(effect);
 }
 
-AsioWorkloads::EndProgram AsioWorkloads::run_beside(const RunCheck& order, PosixExecProber& host,
+AsioWorkloads::EndProgram AsioWorkloads::run_beside(const Result<Permitted<RunCheck>>& permitted,
+                                                    PosixExecProber& host,
                                                     AsioContainerCommands& inside,
                                                     const PosixExecProber::Done& done,
                                                     const PosixExecProber::BeforeStart& before) {
+  if (!permitted) {
+    done(health::CheckResult::NotMade, permitted.error().text);
+    return [] {};
+  }
+  const RunCheck& order = permitted->order();
   if (order.spec.driver != "podman") {
-    return [&host, id = host.check(order, done, before)] { host.cancel(id); };
+    return [&host, id = host.check(*permitted, done, before)] { host.cancel(id); };
   }
   const std::string container = containers_.name_of(order.instance, order.spec.name);
   const std::string group = containers_.group_of(order.instance);
-  return [&inside, id = inside.run(container, group, order, done)] { inside.cancel(id); };
+  return [&inside, id = inside.run(container, group, *permitted, done)] { inside.cancel(id); };
 }
 
 // Further runs would only pile up behind it. One a minute is made, in case that they would pass.
@@ -259,7 +287,7 @@ void AsioWorkloads::act(RunCheck& effect) {
     if (!effect.spec.artifacts.empty())
       configuration::set_artifacts_directory(effect.env.at(kArtifactsVariable),
                                              effect.probe.command);
-    run_beside(effect, exec_prober_, container_probes_,
+    run_beside(gate_->program(std::move(effect)), exec_prober_, container_probes_,
                [this, asked](health::CheckResult result, const std::string& text) {
                  CheckEnded event = asked;
                  event.result = result;
@@ -277,13 +305,16 @@ void AsioWorkloads::act(RunCheck& effect) {
     if (const auto value = effect.env.find(variable); value != effect.env.end())
       order.secrets[secret] = value->second;
   }
-  prober_.run(std::move(order),
-              [this, asked, probe = std::move(effect.probe)](const health::ProbeResult& result) {
-                CheckEnded event = asked;
-                std::tie(event.result, event.text) = health::for_workload(probe, result);
-                event.certificate_ends = result.certificate_ends();
-                happened_(event);
-              });
+  const auto answer = [this, asked,
+                       probe = std::move(effect.probe)](const health::ProbeResult& result) {
+    CheckEnded event = asked;
+    std::tie(event.result, event.text) = health::for_workload(probe, result);
+    event.certificate_ends = result.certificate_ends();
+    happened_(event);
+  };
+  const auto permitted = gate_->probe(std::move(order), effect.spec);
+  if (permitted) return prober_.run(*permitted, answer);
+  asio::post(io_, [answer, why = permitted.error().text] { answer(health::not_made(why)); });
 }
 
 void AsioWorkloads::act(RunHook& effect) {
@@ -303,6 +334,7 @@ void AsioWorkloads::run_hook(RunHook effect) {
   order.spec = std::move(effect.spec);
   order.env = std::move(effect.env);
   add_volumes(order.spec, order.env);
+  order.unconfined = true;
   // These are about the node's network, and may run while there is no container.
   order.offline = effect.hook == Hook::LateRelease;
   const bool for_address =
@@ -334,7 +366,8 @@ void AsioWorkloads::run_hook(RunHook effect) {
           happened_(event);
         });
   };
-  running_hooks_[key] = run_beside(order, hooks_, container_hooks_, tell, guard);
+  running_hooks_[key] =
+      run_beside(gate_->hook(order, effect.hook), hooks_, container_hooks_, tell, guard);
 }
 
 void AsioWorkloads::act(EndHook& effect) {
@@ -346,19 +379,25 @@ void AsioWorkloads::act(EndHook& effect) {
   });
 }
 
-AsioWorkloads::Beside AsioWorkloads::beside(InstanceId instance, WorkloadSpec spec,
-                                            std::map<std::string, std::string> env,
-                                            std::vector<std::string> command, bool terminal) {
-  Beside made;
-  RunCheck& order = made.order;
+Result<AsioWorkloads::Beside> AsioWorkloads::beside(InstanceId instance, WorkloadSpec spec,
+                                                    std::map<std::string, std::string> env,
+                                                    std::vector<std::string> command, bool terminal,
+                                                    Duration timeout) {
+  RunCheck order;
   order.instance = instance;
+  order.timeout = timeout;
+  const auto permitted = [&](std::function<void()> clean_up) {
+    return gate_->program(std::move(order)).map([&](Permitted<RunCheck> program) {
+      return Beside{std::move(program), std::move(clean_up)};
+    });
+  };
   if (spec.driver != "podman") {
     add_volumes(spec, env);
     add_artifacts(spec, env);
     order.probe.command = std::move(command);
     order.spec = std::move(spec);
     order.env = std::move(env);
-    return made;
+    return permitted({});
   }
   // podman's own client knows how to pass a terminal through its service.
   const std::string container = containers_.name_of(instance, spec.name);
@@ -370,10 +409,9 @@ AsioWorkloads::Beside AsioWorkloads::beside(InstanceId instance, WorkloadSpec sp
   if (terminal) words.insert(words.end(), {"--tty", "--env=TERM=" + env["TERM"]});
   words.push_back(container);
   words.insert(words.end(), command.begin(), command.end());
-  made.clean_up = [this, group = containers_.group_of(instance), mark] {
+  return permitted([this, group = containers_.group_of(instance), mark] {
     container_hooks_.sweep(group, mark);
-  };
-  return made;
+  });
 }
 
 void AsioWorkloads::look_after(const View& view) {
@@ -383,12 +421,13 @@ void AsioWorkloads::look_after(const View& view) {
     if (phase != Phase::Done && phase != Phase::Stopped) running.push_back(id);
   }
   processes_.look_after(running);
-  artifacts_.prefetch(downloads_.prefetches, downloads_.secrets, control_now());
+  prefetch_artifacts();
   if (view.settled) artifacts_.trim(control_now());
   if (podman_.empty()) return;
   look_for_podman(view.self);
   if (without_podman_ == 0) containers_.look_after({running.begin(), running.end()}, view.settled);
-  containers_.images().prefetch(view.images, downloads_.prefetches, control_now());
+  if (gate_->allows({NodeAction::Kind::Run}))
+    containers_.images().prefetch(view.images, downloads_.prefetches, control_now());
 }
 
 // Its socket is there when it is installed. A service that only restarts is not gone.
@@ -397,7 +436,9 @@ void AsioWorkloads::look_for_podman(const NodeInfo& self) {
   const bool known =
       std::find(self.drivers.begin(), self.drivers.end(), "podman") != self.drivers.end();
   std::error_code error;
-  const bool there = std::filesystem::exists(podman_, error) && (known || podman_listens(podman_));
+  // Root in a container of root's podman is the node's.
+  const bool there = self.takes_root_workloads && std::filesystem::exists(podman_, error) &&
+                     (known || podman_listens(podman_));
   without_podman_ = there ? 0 : without_podman_ + 1;
   const bool changed = known ? without_podman_ >= kGoneAfter : there;
   if (changed) happened_(DriverChanged{"podman", there});

@@ -64,12 +64,13 @@ class AsioWorkloads {
 
   // How a program of the operator runs beside an instance, with its variables `env`.
   struct Beside {
-    RunCheck order;
+    Permitted<RunCheck> order;
     std::function<void()> clean_up{};  // to be called when it is over; may be empty
   };
-  [[nodiscard]] Beside beside(InstanceId instance, WorkloadSpec spec,
-                              std::map<std::string, std::string> env,
-                              std::vector<std::string> command, bool terminal);
+  [[nodiscard]] Result<Beside> beside(InstanceId instance, WorkloadSpec spec,
+                                      std::map<std::string, std::string> env,
+                                      std::vector<std::string> command, bool terminal,
+                                      Duration timeout);
 
  private:
   void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
@@ -84,9 +85,11 @@ class AsioWorkloads {
   void run_hook(RunHook effect);
   using EndProgram = std::function<void()>;
   // Runs a program beside its instance: in its container, where it is one. Returns what ends it.
-  EndProgram run_beside(const RunCheck& order, PosixExecProber& host, AsioContainerCommands& inside,
-                        const PosixExecProber::Done& done,
+  // If the gate has refused it, `done` is called at once.
+  EndProgram run_beside(const Result<Permitted<RunCheck>>& permitted, PosixExecProber& host,
+                        AsioContainerCommands& inside, const PosixExecProber::Done& done,
                         const PosixExecProber::BeforeStart& before = {});
+  void prefetch_artifacts();
   void look_for_podman(const NodeInfo& self);
   // Adds MUSTER_VOLUME_*. Returns a volume that this node does not have; null: none.
   const std::string* add_volumes(const WorkloadSpec& spec,
@@ -96,8 +99,9 @@ class AsioWorkloads {
 
   asio::io_context& io_;
   Happened happened_;
+  const std::shared_ptr<const Gate> gate_;
   // Its own, so that no check and no receiver of alerts delays these probes.
-  health::AsioProber prober_{io_, CurlTransfers::kTransfersMax};
+  health::AsioProber prober_;
   PosixExecProber exec_prober_;
   std::map<std::pair<InstanceId, health::ProbeRole>, Instant> probes_due_;  // unanswered ones
   PosixExecProber hooks_;  // apart: one may take minutes, and many instances may end at once

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "agent/core/instance/instance.h"
+#include "base/permitted.h"
 
 namespace muster::agent {
 
@@ -17,7 +18,7 @@ class InstanceDriver {
 
   // Answered by ProcessStarted or ProcessNotStarted. An instance that runs already, because an
   // agent died before it could save what it had started, is taken over.
-  virtual void start(const StartProcess& order) = 0;
+  virtual void start(const Permitted<StartProcess>& permitted) = 0;
   virtual void watch(const WatchProcess& order) = 0;
   virtual void signal(const SignalProcess& order) = 0;
 };

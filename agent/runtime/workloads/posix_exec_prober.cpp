@@ -38,21 +38,21 @@ std::atomic<std::uint64_t> last_id = 0;  // of all probers: control groups are n
 
 // A probe gets what an instance gets, beside it: one that is out of memory does not end the
 // instance.
-workloads::Launch launch_of(std::uint64_t id, const RunCheck& order, const Surroundings& around,
-                            workloads::CommandKind kind) {
+workloads::Launch launch_of(std::uint64_t id, const Permitted<RunCheck>& permitted,
+                            const Surroundings& around, workloads::CommandKind kind) {
+  const RunCheck& order = permitted.order();
   ProcessStart start;
   start.command = order.probe.command;
   start.env = order.env;
   start.env.erase("MUSTER_INSTANCE_ID");
   for (const auto& [name, value] : marks_of(around)) start.env[name] = value;
-  // A dynamic user is known to its unit alone; who asked for one wants nothing to run as root.
-  start.user = order.spec.dynamic_user ? "nobody" : order.spec.user;
+  start.user = permitted.permit().user;
   start.working_dir = order.spec.working_dir;
   start.env.insert(around.env.begin(), around.env.end());
   start.seclusion = seclusion_for(around, order.env);
-  start.as_root = around.as_root;
+  start.as_root = permitted.permit().may_be_root;
   start.offline = order.offline;
-  if (order.on_node && around.as_root) {  // any other cannot mount, and must be isolated
+  if (order.on_node && start.as_root) {  // any other cannot mount, and must be isolated
     start.seclusion.sharing = workloads::MountSharing::Both;
     // Under systemd, the launcher's own mount namespace is not the node's.
     if (around.launcher && around.launcher->is_service()) start.mounts_of = 1;
@@ -115,9 +115,9 @@ PosixExecProber::~PosixExecProber() {
   for (auto& [id, wanted] : wanted_) wanted.reset();
 }
 
-std::uint64_t PosixExecProber::check(const RunCheck& order, const Done& done,
+std::uint64_t PosixExecProber::check(const Permitted<RunCheck>& order, const Done& done,
                                      const BeforeStart& before) {
-  const auto judge = [done, probe = order.probe](const Result<CommandEnd>& end) {
+  const auto judge = [done, probe = order.order().probe](const Result<CommandEnd>& end) {
     if (!end) return done(CheckResult::NotMade, end.error().text);
     const bool passed = end->in_time && end->exit == workloads::Exit{};
     done(passed ? CheckResult::Passed : CheckResult::Failed, text_of(*end, probe));
@@ -125,27 +125,30 @@ std::uint64_t PosixExecProber::check(const RunCheck& order, const Done& done,
   return run(order, workloads::CommandKind::Probe, judge, before);
 }
 
-std::uint64_t PosixExecProber::run(const RunCheck& order, workloads::CommandKind kind,
+std::uint64_t PosixExecProber::run(const Permitted<RunCheck>& order, workloads::CommandKind kind,
                                    const Ended& ended, const BeforeStart& before) {
   const std::uint64_t id = ++last_id;
   if (before) before(group_of(id, around_));
-  const Status begun = begin(id, launch_of(id, order, around_, kind), ended);
+  const bool unconfined = order.order().unconfined && order.permit().may_be_root;
+  const Status begun = begin(id, launch_of(id, order, around_, kind),
+                             *(unconfined ? around_.root_launcher : around_.launcher), ended);
   if (!begun) ended(tl::unexpected(begun.error()));
   return id;
 }
 
-std::uint64_t PosixExecProber::run_interactive(const RunCheck& order, int streams,
+std::uint64_t PosixExecProber::run_interactive(const Permitted<RunCheck>& order, int streams,
                                                std::int64_t unit_pid, const Ended& ended) {
   const std::uint64_t id = ++last_id;
   workloads::Launch launch = launch_of(id, order, around_, workloads::CommandKind::Interactive);
   launch.start.output = streams;
   launch.start.mounts_of = unit_pid;
-  if (const Status begun = begin(id, std::move(launch), ended); !begun)
+  if (const Status begun = begin(id, std::move(launch), *around_.launcher, ended); !begun)
     ended(tl::unexpected(begun.error()));
   return id;
 }
 
-Status PosixExecProber::begin(std::uint64_t id, workloads::Launch launch, const Ended& ended) {
+Status PosixExecProber::begin(std::uint64_t id, workloads::Launch launch,
+                              workloads::Launcher& launcher, const Ended& ended) {
   const std::lock_guard lock(mutex_);
   if (wanted_.size() >= at_once_) {
     return fail(Code::Exhausted,
@@ -155,11 +158,10 @@ Status PosixExecProber::begin(std::uint64_t id, workloads::Launch launch, const 
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Code::Exhausted, "no descriptor is free");
   auto stop = std::make_shared<Descriptor>(ends[0]);
   Descriptor wanted(ends[1]);
-  Status begun =
-      workers_.run([this, id, launch = std::move(launch), ended, stop = std::move(stop)] {
-        auto ran = like_its_unit(launch).and_then([&](workloads::Launch what) {
-          return around_.launcher->launch(std::move(what), stop->get());
-        });
+  Status begun = workers_.run(
+      [this, id, launch = std::move(launch), &launcher, ended, stop = std::move(stop)] {
+        auto ran = like_its_unit(launch).and_then(
+            [&](workloads::Launch what) { return launcher.launch(std::move(what), stop->get()); });
         std::unique_lock ending(mutex_);
         if (wanted_.at(id).good()) {
           ending.unlock();

@@ -80,14 +80,30 @@ std::string http_address(const Config& config, const std::string& host) {
   return (config.secured() ? "https://" : "") + here.text();
 }
 
-// muster.service names the socket, which is root's alone.
-std::shared_ptr<workloads::Launcher> launcher_for(const std::string& agent_id) {
-  const char* const socket = ::secure_getenv("MUSTER_LAUNCHER");
-  if (socket != nullptr && *socket != '\0' && ::geteuid() == 0) {
-    return std::make_shared<workloads::Launcher>(std::string(socket));
+// muster.service names the socket, which is root's alone. Null: there is none.
+std::shared_ptr<workloads::Launcher> launcher_named_by(const char* variable) {
+  const char* const socket = ::secure_getenv(variable);
+  if (socket == nullptr || *socket == '\0' || ::geteuid() != 0) return nullptr;
+  return std::make_shared<workloads::Launcher>(std::string(socket));
+}
+
+// An agent that is not root has no launcher. Its unit mounts there what its sandbox replaces.
+std::string outside_sandbox(const std::string& path) {
+  const char* const copies = ::secure_getenv("MUSTER_NODE_FILES");
+  for (const char* replaced : {"/dev/", "/tmp/", "/var/tmp/"}) {
+    if (copies != nullptr && path.starts_with(replaced)) return copies + path;
   }
-  return std::make_shared<workloads::Launcher>(
-      workloads::find_control_groups("muster-" + agent_id));
+  return path;
+}
+
+void add_launchers(Surroundings& around) {
+  around.launcher = launcher_named_by("MUSTER_LAUNCHER");
+  around.root_launcher = around.launcher ? launcher_named_by("MUSTER_ROOT_LAUNCHER") : nullptr;
+  if (!around.launcher) {
+    around.launcher = std::make_shared<workloads::Launcher>(
+        workloads::find_control_groups("muster-" + around.agent_id));
+  }
+  if (!around.root_launcher) around.root_launcher = around.launcher;
 }
 
 }  // namespace
@@ -128,6 +144,27 @@ workloads::MountIsolation seclusion_for(const Surroundings& around,
   return made;
 }
 
+health::AsioProber::OpenAs opener_for(const Surroundings& around) {
+  return [launcher = around.root_launcher](const Permit& permit, OpenFor purpose,
+                                           const std::string& path, int stop) {
+    return launcher->open(permit, purpose, outside_sandbox(path), stop);
+  };
+}
+
+ProgramRights rights_of(const Config& config) {
+  return {config.allow_workloads, config.allow_root_workloads};
+}
+
+Surroundings trial_surroundings(const Config& config) {
+  Surroundings made;
+  made.cluster = config.cluster;
+  made.node = config.node.name;
+  made.agent_id = "try";
+  made.seclusion = seclusion(config);
+  made.gate->set_rights(rights_of(config));
+  return made;
+}
+
 Surroundings surroundings(const Config& config) {
   Surroundings made;
   made.cluster = config.cluster;
@@ -142,17 +179,16 @@ Surroundings surroundings(const Config& config) {
   made.env["MUSTER_HTTP_ADDRESS"] = http_address(config, reached_here(config.listen.address));
   made.container_http_address = http_address(config, config.advertised_host());
   if (config.secured()) made.env["MUSTER_CA"] = public_authorities(config);
-  made.launcher = launcher_for(made.agent_id);
+  add_launchers(made);
   made.seclusion = seclusion(config);
   made.files_dir = real(config.run_dir) + "/" + made.agent_id;
   made.seclusion.hidden.push_back(made.files_dir);
   made.seclusion.kept.push_back(made.files_dir + "/");
-  made.as_root = config.allow_root_workloads;
+  made.gate->set_rights(rights_of(config));
   made.volumes = present_volumes(config);
   made.outputs = {config.data_dir + "/logs", config.logs.max_bytes,
                   static_cast<int>(config.logs.keep)};
-  // Root in a container of root's podman is the node's.
-  if (config.allow_root_workloads) made.podman = config.podman.socket;
+  made.podman = config.podman.socket;
   made.ended_outputs = {config.logs.keep_ended, config.logs.max_ended_bytes};
   return made;
 }

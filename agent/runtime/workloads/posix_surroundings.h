@@ -9,7 +9,9 @@
 #include <string>
 
 #include "agent/config/config.h"
+#include "agent/runtime/workloads/gate.h"
 #include "base/error.h"
+#include "health/probes/asio_prober.h"
 #include "workloads/logs/posix_kept_outputs.h"
 #include "workloads/logs/posix_output_relay.h"
 #include "workloads/process/posix_launcher.h"
@@ -32,8 +34,10 @@ struct Surroundings {
   std::string cluster_id;                  // empty: not known yet
   std::map<std::string, std::string> env;  // how workloads reach this agent
   std::shared_ptr<workloads::Launcher> launcher = std::make_shared<workloads::Launcher>();
+  // For checks and hooks. Under systemd, only its programs have all the rights of root.
+  std::shared_ptr<workloads::Launcher> root_launcher = launcher;
+  std::shared_ptr<Gate> gate = std::make_shared<Gate>();  // belongs to the control thread
   workloads::MountIsolation seclusion;
-  bool as_root = true;  // workloads may be root
   workloads::RelayOptions outputs;
   workloads::OutputLimits ended_outputs;
   std::string podman;                          // its socket; empty: no container runs here
@@ -54,11 +58,20 @@ struct Surroundings {
 [[nodiscard]] workloads::MountIsolation seclusion_for(
     const Surroundings& around, const std::map<std::string, std::string>& env);
 
+// How probes open the files and sockets of the node.
+[[nodiscard]] health::AsioProber::OpenAs opener_for(const Surroundings& around);
+
+[[nodiscard]] ProgramRights rights_of(const Config& config);
+
 // Those of node.volumes whose directory is there, or hangs. It warns of the others.
 [[nodiscard]] std::map<std::string, std::string> present_volumes(const Config& config);
 
 // Of the agent with this configuration. Pre: data_dir exists.
 [[nodiscard]] Surroundings surroundings(const Config& config);
+
+// For `muster check try`: the names, rights and hidden directories of that agent, without its
+// launchers and control groups.
+[[nodiscard]] Surroundings trial_surroundings(const Config& config);
 
 // Puts the authorities' certificates, which are public, where workloads see them (MUSTER_CA), if
 // they have changed. Nothing to do in a plain cluster.

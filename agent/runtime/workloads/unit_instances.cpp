@@ -76,22 +76,8 @@ void UnitInstances::review() {
 
 // --- what the agent orders ---
 
-std::string UnitInstances::why_never(const std::string& unit, const WorkloadSpec& spec) const {
-  if (!rules_.as_root && !spec.dynamic_user) {
-    return "allow_root_workloads is false on this node, and a unit may run as root: only commands "
-           "with dynamicUser run there";
-  }
-  const std::string reserved = spec.unit.empty() ? "" : workloads::why_reserved(spec.unit);
-  return reserved.empty() ? "" : unit + " " + reserved;
-}
-
 void UnitInstances::start(const StartProcess& order) {
   const std::string unit = unit_of(order.spec, order.instance);
-  if (const std::string never = why_never(unit, order.spec); !never.empty()) {
-    events_.emplace_back(
-        ProcessNotStarted{order.instance, order.attempt, {Code::PermissionDenied, never}});
-    return;
-  }
   const auto [at, fresh] = copies_.try_emplace(unit);
   if (!fresh) {
     waiting_.push_back(order);

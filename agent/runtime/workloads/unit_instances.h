@@ -48,7 +48,6 @@ using UnitOrder =
 struct UnitRules {
   std::string cluster;
   std::uint64_t own_pid = 0;  // the agent's
-  bool as_root = true;        // workloads may be root
   // Whether a process is there. It only decides which unit is read first.
   std::function<bool(std::int64_t pid)> exists = [](std::int64_t) { return true; };
 };
@@ -117,7 +116,6 @@ class UnitInstances {
   void end(Copies::iterator at, const UnitAccount& account);
   void forget(Copies::iterator at);
   [[nodiscard]] std::string unit_of(const WorkloadSpec& spec, InstanceId instance) const;
-  [[nodiscard]] std::string why_never(const std::string& unit, const WorkloadSpec& spec) const;
 
   const UnitRules rules_;
   bool connected_ = false;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/model/node_action.h"
+
 namespace muster::workloads {
 namespace {
 

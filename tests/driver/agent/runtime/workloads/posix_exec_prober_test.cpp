@@ -34,9 +34,11 @@ RunCheck order(const std::string& script, Duration timeout = seconds(20)) {
   return order;
 }
 
+Permitted<RunCheck> permitted(const RunCheck& order) { return Gate().program(order).value(); }
+
 std::future<Answer> ask(PosixExecProber& prober, const RunCheck& order) {
   auto promise = std::make_shared<std::promise<Answer>>();
-  prober.check(order, [promise](CheckResult result, std::string text) {
+  prober.check(permitted(order), [promise](CheckResult result, std::string text) {
     promise->set_value({result, std::move(text)});
   });
   return promise->get_future();
@@ -69,7 +71,7 @@ TEST(PosixExecProberTest, ChecksInTurnNeedNoNewThreads) {
   for (int i = 0; i < 40; ++i) {
     const auto on = std::make_shared<std::promise<pid_t>>();
     std::future<pid_t> thread = on->get_future();
-    prober.check(order("true"),
+    prober.check(permitted(order("true")),
                  [on](CheckResult, const std::string&) { on->set_value(::gettid()); });
     threads.insert(thread.get());
   }
@@ -97,8 +99,8 @@ TEST(PosixExecProberTest, OneThatIsNotWantedAnyMoreIsKilledAndTheOthersGoOn) {
   PosixExecProber prober;
   std::atomic<int> told{0};
   const std::string script = "echo $$ >" + dir.file("runs") + "; sleep 100";
-  const std::uint64_t first =
-      prober.check(order(script, seconds(100)), [&](CheckResult, const std::string&) { ++told; });
+  const std::uint64_t first = prober.check(permitted(order(script, seconds(100))),
+                                           [&](CheckResult, const std::string&) { ++told; });
   auto other = ask(prober, order("until [ -e " + dir.file("go") + " ]; do sleep 0.05; done"));
   ASSERT_TRUE(eventually([&] { return read_file(dir.file("runs")).ends_with('\n'); }));
   const std::int64_t pid = std::stoll(read_file(dir.file("runs")));
@@ -116,7 +118,7 @@ TEST(PosixExecProberTest, ItsEndWaitsForNoProgramAndTellsNobody) {
   const auto begin = std::chrono::steady_clock::now();
   {
     PosixExecProber prober;
-    prober.check(order("echo 1 >" + dir.file("runs") + "; sleep 100", seconds(100)),
+    prober.check(permitted(order("echo 1 >" + dir.file("runs") + "; sleep 100", seconds(100))),
                  [&](CheckResult, const std::string&) { ++told; });
     EXPECT_TRUE(eventually([&] { return !read_file(dir.file("runs")).empty(); }));
   }

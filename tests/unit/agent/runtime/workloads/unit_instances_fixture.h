@@ -98,7 +98,7 @@ struct UnitCopiesTest : testing::Test {
 
   static constexpr const char* kCommand = "muster-lab-web-7.service";
   static constexpr const char* kUnit = "db.service";
-  UnitInstances copies{{"lab", 4711, true}};
+  UnitInstances copies{{"lab", 4711}};
   std::vector<UnitOrder> orders;
   std::vector<Event> events;
 };

@@ -64,23 +64,7 @@ TEST_F(UnitCopiesTest, AnotherNameOfAUnitAndTheAgentItselfAreRefused) {
   read(kUnit, state_of(kUnit, "active", "running", 4711));
   ASSERT_EQ(told<ProcessNotStarted>().size(), 1U);
   EXPECT_EQ(told<ProcessNotStarted>()[0].error.text, "db.service is this agent itself");
-  start("dbus.service");
-  ASSERT_EQ(told<ProcessNotStarted>().size(), 1U);
   EXPECT_TRUE(orders.empty());
-}
-
-TEST_F(UnitCopiesTest, WhereWorkloadsMayNotBeRootOnlyCommandsOfMadeUpUsersRun) {
-  UnitInstances strict({"lab", 4711, false});
-  strict.on_connected();
-  WorkloadSpec command = spec_of("");
-  command.user = "web";
-  strict.start(StartProcess{7, 1, command, {}});
-  EXPECT_EQ(strict.take_events().size(), 1U);
-  EXPECT_TRUE(strict.take_orders().empty());
-  command.user.clear();
-  command.dynamic_user = true;
-  strict.start(StartProcess{7, 1, command, {}});
-  EXPECT_EQ(strict.take_orders().size(), 1U);
 }
 
 TEST_F(UnitCopiesTest, ACommandHasStartedWhenItIsExecuted) {

@@ -295,7 +295,7 @@ TEST_F(UnitCopiesTest, AJobWhoseEndIsNotSignalledHoldsNothingUp) {
 }
 
 TEST_F(UnitCopiesTest, ManyUnitsAreReadFewAtATimeAndFirstThoseWhoseProcessIsGone) {
-  UnitInstances many({"lab", 4711, true, [](std::int64_t pid) { return pid != 99; }});
+  UnitInstances many({"lab", 4711, [](std::int64_t pid) { return pid != 99; }});
   for (InstanceId id = 1; id <= 100; ++id) {
     many.watch(WatchProcess{id, static_cast<std::int64_t>(id), 5, spec_of("web@.service")});
   }

@@ -1,0 +1,51 @@
+// The gate of a node: everything that its agent does on an operator's behalf passes here.
+//
+// Pure; used on the control thread. Each function describes its order as a NodeAction and applies
+// permit_for() with the settings of this moment. Drivers take only the Permitted that it returns.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "agent/core/instance_effects.h"
+#include "base/model/node_action.h"
+#include "base/permitted.h"
+#include "health/probes/probe_result.h"
+
+namespace muster::agent {
+
+// What starting an instance of this workload amounts to.
+[[nodiscard]] NodeAction start_action_of(const WorkloadSpec& spec);
+
+class Gate {
+ public:
+  explicit Gate(ProgramRights rights = {}) : rights_(rights) {}
+  void set_rights(ProgramRights rights) { rights_ = rights; }
+
+  // For work that only prepares a start, such as a download.
+  [[nodiscard]] Status allows(const NodeAction& action) const;
+
+  // All fail with PermissionDenied.
+  [[nodiscard]] Result<Permitted<StartProcess>> instance(StartProcess order) const;
+  // An exec probe, a plugin, a repair action, validateFiles or `muster exec`.
+  [[nodiscard]] Result<Permitted<RunCheck>> program(RunCheck order) const;
+  [[nodiscard]] Result<Permitted<RunCheck>> hook(RunCheck order, Hook hook) const;
+  // Any other probe, of a workload or of a check with this user.
+  [[nodiscard]] Result<Permitted<health::ProbeOrder>> probe(health::ProbeOrder order,
+                                                            const WorkloadSpec& workload) const;
+  [[nodiscard]] Result<Permitted<health::ProbeOrder>> probe(health::ProbeOrder order,
+                                                            const std::string& user) const;
+  [[nodiscard]] Result<Permitted<health::UnitRestart>> restart(health::UnitRestart order) const;
+
+ private:
+  template <class Order>
+  [[nodiscard]] Result<Permitted<Order>> pass(const NodeAction& action, Order order) const {
+    return permit_for(action, rights_).map([&](Permit permit) {
+      return Permitted<Order>(std::move(order), std::move(permit));
+    });
+  }
+
+  ProgramRights rights_;
+};
+
+}  // namespace muster::agent

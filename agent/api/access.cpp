@@ -38,7 +38,7 @@ json lease_json(const std::string& name, const LeaseRecord& lease) {
 }
 
 json changed_json(const Outcome& outcome) {
-  return {{"index", outcome.index}, {"result", outcome.text}};
+  return {{"index", outcome.index}, {"result", outcome.text}, {"changed", outcome.changed}};
 }
 
 }  // namespace
@@ -178,6 +178,7 @@ ApiResponse token_made_response(const TokenRecord& token, const std::string& sec
   for (const char* later : {"created", "created_by"}) body.erase(later);
   body["index"] = outcome.index;
   body["token"] = secret;
+  body["changed"] = true;
   return ok_json(body);
 }
 

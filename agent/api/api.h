@@ -41,7 +41,7 @@ namespace muster::agent {
 // The answer of an agent that could not ask the coordinator.
 [[nodiscard]] ApiResponse no_coordinator(const View& view);
 // {"results": [...]}, what a change of workloads answers.
-[[nodiscard]] std::string results_json(const std::vector<std::string>& results);
+[[nodiscard]] std::string results_json(const std::vector<std::string>& results, bool changed);
 // One of the cluster's events as JSON, on one line.
 [[nodiscard]] std::string event_text(const EventRecord& event);
 

@@ -31,6 +31,7 @@ std::string workloads_of(const std::vector<CommandBody>& writes) {
 // {"results": [...]}
 ApiResponse propose_each(Request& request, std::vector<CommandBody> writes) {
   std::vector<std::string> results;
+  bool changed = false;
   for (CommandBody& command : writes) {
     // Each write of a request has an id of its own: a repeated request does what is missing.
     const std::size_t done = results.size();
@@ -45,9 +46,10 @@ ApiResponse propose_each(Request& request, std::vector<CommandBody> writes) {
       }
       return problem(error);
     }
+    changed = changed || outcome->changed;
     results.push_back(std::move(outcome->text));
   }
-  return {200, std::string(kJsonType), results_json(results)};
+  return {200, std::string(kJsonType), results_json(results, changed)};
 }
 
 // Consul's definitions are registered at the agent that was asked.
@@ -163,7 +165,7 @@ ApiResponse deregister_service(Request& request) {
     if (!outcome && outcome.error().code != Code::NotFound) return problem(outcome.error());
     if (outcome) results.push_back(std::move(outcome->text));
   }
-  if (!results.empty()) return {200, std::string(kJsonType), results_json(results)};
+  if (!results.empty()) return {200, std::string(kJsonType), results_json(results, true)};
   return problem(Error{Code::NotFound, "service " + in_quotes(request.name) +
                                            " has no such registered instance: `muster stop` "
                                            "removes the instances of a workload"});

@@ -145,7 +145,8 @@ ApiResponse key_list(const ViewRead& read) {
 
 ApiResponse key_changed_response(const Outcome& outcome, bool there) {
   ApiResponse response;
-  response.body = "{\"index\":" + std::to_string(outcome.index) + "}\n";
+  response.body = "{\"index\":" + std::to_string(outcome.index) +
+                  ",\"changed\":" + (outcome.changed ? "true" : "false") + "}\n";
   response.with(kIndexHeader, std::to_string(outcome.index));
   if (there) response.with("ETag", etag(outcome.index));
   return response;

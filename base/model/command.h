@@ -480,6 +480,7 @@ struct Outcome {
   std::uint64_t index = 0;  // of the command that did it; 0: not remembered
   std::uint64_t token = 0;  // fencing token of a granted lease
   bool repeated = false;    // it was done before: this is the answer of then
+  bool changed = true;      // false: the state was already as the command asks
   bool operator==(const Outcome&) const = default;
   friend bool operator==(const Outcome& outcome, std::string_view words) {
     return outcome.text == words;

@@ -207,7 +207,8 @@ MESSAGE(rpc::WriteReply,
               field(4, "text", &Outcome::text, Text{kTextBytesMax}),
               field(5, "index", &Outcome::index),
               field(6, "token", &Outcome::token),
-              field(7, "repeated", &Outcome::repeated)));
+              field(7, "repeated", &Outcome::repeated),
+              field(8, "unchanged", &Outcome::changed, Inverted{})));
 
 MESSAGE(rpc::Read,
         "read",

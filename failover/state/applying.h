@@ -160,9 +160,16 @@ class Applying {
   }
   // The fencing token of the lease that was granted; 0: none was.
   [[nodiscard]] std::uint64_t token() const { return token_; }
+  // False: the state was already as the command asks.
+  [[nodiscard]] bool changed() const { return !found_done_ || events_.has_written(); }
   void finish() { events_.finish(); }  // after the command
 
  private:
+  // For the answer of a command that finds nothing to do.
+  std::string unchanged(std::string answer) {
+    found_done_ = true;
+    return answer;
+  }
   Said down(const NodeName& name, NodeState to, const char* kind, const std::string& reason);
   // Not by the command's version: a master that is new to the record lowers that for a moment.
   [[nodiscard]] bool keeps_revisions() const { return state_.version >= kRolloutsSince; }
@@ -279,6 +286,7 @@ class Applying {
   std::uint32_t version_;
   EventWriter events_;
   std::uint64_t token_ = 0;
+  bool found_done_ = false;
 };
 
 inline constexpr std::uint32_t kFormerSince = 4;  // version that knows what earlier revisions run

@@ -117,10 +117,11 @@ Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& c
   Result<std::string> said = visit(applying, command.body);
   applying.finish();
   index_placements(state);
-  Result<Outcome> result =
-      said ? Result<Outcome>(
-                 Outcome{.text = std::move(*said), .index = state.index, .token = applying.token()})
-           : Result<Outcome>(tl::unexpected(std::move(said.error())));
+  Result<Outcome> result = said ? Result<Outcome>(Outcome{.text = std::move(*said),
+                                                          .index = state.index,
+                                                          .token = applying.token(),
+                                                          .changed = applying.changed()})
+                                : Result<Outcome>(tl::unexpected(std::move(said.error())));
   if (!command.request.empty()) remember(state, command, result);
   return result;
 }

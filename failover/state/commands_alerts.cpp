@@ -75,7 +75,7 @@ Applying::Said Applying::operator()(const AlertResolved& c) {
 
 Applying::Said Applying::operator()(const PutAlertDocument& c) {
   AlertDocument& document = state_.alerting;
-  if (c.text == document.text) return "the document for alerts is unchanged";
+  if (c.text == document.text) return unchanged("the document for alerts is unchanged");
   document = {c.text, document.revision + 1, at_, by_.name};
   if (const auto set = state_.sets.find(kAlertsSet); c.text.empty() && set != state_.sets.end()) {
     for (const SetVersion& version : set->second.versions) release(version);

@@ -28,7 +28,8 @@ Applying::Said Applying::operator()(const PutCheck& c) {
   const CheckSpec& spec = c.spec;
   const auto known = state_.checks.find(spec.name);
   const bool is_new = known == state_.checks.end();
-  if (!is_new && known->second.spec == spec) return "check " + spec.name + " is unchanged";
+  if (!is_new && known->second.spec == spec)
+    return unchanged("check " + spec.name + " is unchanged");
   if (spec.registered) return register_check(spec);
   if (is_new && state_.checks.size() >= kClusterChecksMax) {
     return fail(Code::Exhausted, "there are " + std::to_string(kClusterChecksMax) +

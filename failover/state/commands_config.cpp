@@ -259,10 +259,11 @@ Applying::Said Applying::operator()(const PutConfig& c) {
   if (Status ok = check_users(c, *next); !ok) return tl::unexpected(ok.error());
   const SetVersion* newest = newest_version(state_, c.name);
   if (newest != nullptr && newest->files == next->files && newest->modes == next->modes) {
-    if (c.name == kAlertsSet) return "the document for alerts is unchanged";
+    if (c.name == kAlertsSet) return unchanged("the document for alerts is unchanged");
     const bool again = c.name == kAgentsSet && state_.rollout.stage == Stage::Reverted;
-    return "set " + c.name + " is unchanged, at version " + std::to_string(newest->version) +
-           (again ? roll_out(newest->version, c.canary) : "");
+    const std::string text =
+        "set " + c.name + " is unchanged, at version " + std::to_string(newest->version);
+    return again ? text + roll_out(newest->version, c.canary) : unchanged(text);
   }
   std::uint64_t bytes = 0;
   for (const PutFile& file : c.files)

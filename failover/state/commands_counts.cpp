@@ -35,7 +35,7 @@ std::string Applying::set_count(WorkloadRecord& record, Count count, const std::
   const EventWriter::Fields fields{{"count", copies}, {"previous", previous}, {"reason", why}};
   const EventSubject subject{"workload", record.spec.name};
   if (std::exchange(record.count, count) != count) events_.add("scaled", subject, fields);
-  return EventWriter::answer("scaled", subject, fields);
+  return unchanged(EventWriter::answer("scaled", subject, fields));
 }
 
 Applying::Said Applying::operator()(const ScaleWorkload& c) {

@@ -127,7 +127,7 @@ Applying::Said Applying::operator()(const Activate& c) {
   if (found == state.placements.end()) return gone(c.instance);
   const Placement copy = found->second;
   if (!state.workloads.contains(copy.workload)) return no_workload(copy.workload);
-  if (copy.active) return about(copy) + " is the active one already";
+  if (copy.active) return unchanged(about(copy) + " is the active one already");
   if (copy.lease == Duration{0} || copy.exclusive || copy.lost || copy.wanted == Wanted::Stop) {
     return fail(Code::Conflict, about(copy) + " cannot be made active");
   }
@@ -164,10 +164,10 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
     if (copy.lost || copy.wanted == Wanted::Stop) continue;
     if (copy.lease == Duration{0} || copy.exclusive) continue;  // of a revision without standbys
     if (copy.active && copy.status.standing != Standing::Active) {
-      return about(copy) + " is chosen, but not active yet: `muster workloads " + c.workload +
-             "` says why";
+      return unchanged(about(copy) + " is chosen, but not active yet: `muster workloads " +
+                       c.workload + "` says why");
     }
-    if (copy.active) return about(copy) + " is the active one already";
+    if (copy.active) return unchanged(about(copy) + " is the active one already");
     if (copy.status.phase != Phase::Ready || copy.status.standing != Standing::Standby) {
       return refuse(about(copy) + " is no ready standby");
     }
@@ -221,7 +221,8 @@ Applying::Said Applying::operator()(const MaintainNode& c) {
   const char* kind = drains                            ? "node-draining"
                      : c.mode == Maintenance::Cordoned ? "node-cordoned"
                                                        : "node-uncordoned";
-  if (record.maintenance == c.mode && !drains) return EventWriter::answer(kind, {"node", c.node});
+  if (record.maintenance == c.mode && !drains)
+    return unchanged(EventWriter::answer(kind, {"node", c.node}));
   if (drains && keeps_conditions()) {  // the operator asks anew: every standby gets another try
     for (const Placement* copy : placements_on(state_, c.node)) {
       if (!copy->active) continue;
@@ -247,7 +248,7 @@ Applying::Said Applying::operator()(const ManageWorkload& c) {
   if (record == nullptr) return no_workload(c.name);
   const char* kind = c.managed ? "workload-managed" : "workload-unmanaged";
   if (std::exchange(record->unmanaged, !c.managed) == !c.managed)
-    return EventWriter::answer(kind, {"workload", c.name});
+    return unchanged(EventWriter::answer(kind, {"workload", c.name}));
   if (record->roll.open()) record->roll.progress_at = at_;
   return events_.announce(kind, {"workload", c.name});
 }
@@ -281,7 +282,7 @@ Applying::Said Applying::operator()(const Acknowledge& c) {
           .size() +
       (node ? std::exchange(state_.nodes[c.node].lost_work, {}).size() : 0);
   const std::string& name = node ? c.node : c.workload;
-  if (count == 0) return name + " has nothing to acknowledge";
+  if (count == 0) return unchanged(name + " has nothing to acknowledge");
   return events_.announce(node ? "acknowledged.node" : "acknowledged.workload",
                           {node ? "node" : "workload", name}, {{"count", std::to_string(count)}});
 }

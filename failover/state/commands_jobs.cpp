@@ -214,7 +214,7 @@ Applying::Said Applying::operator()(const SteerJob& c) {
   const char* kind = suspends ? "job-suspended" : "job-resumed";
   if (std::exchange(job->suspended, suspends) != suspends)
     events_.add(kind, {"workload", c.workload});
-  return EventWriter::answer(kind, {"workload", c.workload});
+  return unchanged(EventWriter::answer(kind, {"workload", c.workload}));
 }
 
 }  // namespace muster::failover

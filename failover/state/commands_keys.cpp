@@ -89,6 +89,8 @@ Applying::Said Applying::operator()(const PutKey& c) {
   if (Status ok = check_expected(*this, c.key, record.modified, c.expected); !ok) {
     return tl::unexpected(ok.error());
   }
+  // The key gets a new index in any case, so that a compare-and-set has one winner.
+  found_done_ = record.value != nullptr && *record.value == *c.value && found != state_.kv.end();
   record.value = c.value;
   return write_key(c.key, std::move(record));
 }

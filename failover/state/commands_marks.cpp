@@ -75,7 +75,7 @@ Applying::Said Applying::operator()(const MarkNode& c) {
   if (known == state_.nodes.end()) return no_node(c.node);
   Result<NodeRecord> next = marked(known->second, c);
   if (!next) return tl::unexpected(next.error());
-  if (*next == known->second) return "node " + c.node + " is unchanged";
+  if (*next == known->second) return unchanged("node " + c.node + " is unchanged");
   state_.nodes[c.node] = std::move(*next);
   return events_.announce("node-changed", {"node", c.node}, {{"changes", changes_text(c)}});
 }
@@ -125,7 +125,7 @@ std::string Applying::end_rebalance(std::string_view key, const std::string& why
 
 Applying::Said Applying::operator()(const Rebalance& c) {
   if (c.stop != state_.rebalancing.has_value())
-    return c.stop ? "no rebalance is under way" : "a rebalance is under way";
+    return unchanged(c.stop ? "no rebalance is under way" : "a rebalance is under way");
   if (c.stop) {
     const auto moving = std::as_const(state_).placements.find(state_.rebalancing->moving);
     if (moving != state_.placements.end() && moving->second.wanted == Wanted::Run &&
@@ -162,7 +162,7 @@ Applying::Said Applying::operator()(const KeepMasters& c) {
   const std::string timeout = count == 0 ? "" : duration_text(after);
   const EventWriter::Fields fields{{"count", masters}, {"timeout", timeout}};
   if (std::exchange(state_.masters_kept, kept) != kept) events_.add(key, {}, fields);
-  return EventWriter::answer(key, {}, fields);
+  return unchanged(EventWriter::answer(key, {}, fields));
 }
 
 }  // namespace muster::failover

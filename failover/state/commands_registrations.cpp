@@ -115,7 +115,7 @@ Applying::Said Applying::operator()(const RegisterService& c) {
     }
   }
   const std::string about = "service " + in_quotes(service.id) + " at " + service.node;
-  if (!changed) return about + " is unchanged";
+  if (!changed) return unchanged(about + " is unchanged");
   state_.registered_bytes += more_bytes;
   state_.registrations.put(key, service);
   if (is_new) {

@@ -174,8 +174,9 @@ Applying::Said Applying::operator()(const SteerRollout& c) {
   const bool paused = record.roll.pause != Pause::No;
   const std::string it = "the roll-out of " + revision_text(record);
   if (c.order == RollOrder::Pause)
-    return paused ? it + " is paused already" : pause(record, Pause::Asked, c.comment);
-  if (c.order == RollOrder::Resume) return paused ? resume(record) : it + " is not paused";
+    return paused ? unchanged(it + " is paused already") : pause(record, Pause::Asked, c.comment);
+  if (c.order == RollOrder::Resume)
+    return paused ? resume(record) : unchanged(it + " is not paused");
   if (record.roll.stage != Stage::Canary) return fail(Code::Conflict, it + " is past its canaries");
   if (!record.roll.awaits && !paused) {
     return fail(Code::Conflict,

@@ -62,7 +62,7 @@ Applying::Said Applying::operator()(const PutSecret& c) {
     prune(state_.secrets[name].versions, in_use(name, true),
           [&](const SecretVersion& old) { state_.config_bytes -= size_of(old.value); });
   }
-  return text;
+  return changed.empty() ? unchanged(text) : text;
 }
 
 Applying::Said Applying::operator()(const DeleteSecret& c) {

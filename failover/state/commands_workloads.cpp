@@ -107,7 +107,8 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
   if (!failure.empty()) change.cause = Cause::Retried;
   if (!fresh && record.spec == c.spec && record.pins == change.pins && failure.empty() &&
       given_up_everywhere(record).empty()) {
-    if (c.spec.scale || !record.count) return "workload " + c.spec.name + " is unchanged";
+    if (c.spec.scale || !record.count)
+      return unchanged("workload " + c.spec.name + " is unchanged");
     const std::string text = set_count(record, {c.spec.replicas}, "as its file says");
     record.count.reset();
     return text;

@@ -57,6 +57,7 @@ void EventWriter::append(EventRecord event, std::vector<std::string> grounds) {
   if (!valid_name(workload)) workload.clear();
   record({event, std::move(workload), std::move(grounds)});
   state_.events.push_back(std::move(event));
+  has_written_ = true;
 }
 
 void EventWriter::add(std::string_view key, const EventSubject& subject, Fields fields,

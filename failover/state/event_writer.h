@@ -45,6 +45,8 @@ class EventWriter {
 
   [[nodiscard]] bool is_typed() const { return state_.version >= kTypedEventsSince; }
 
+  [[nodiscard]] bool has_written() const { return has_written_; }
+
   // `key`: "KIND" or "KIND.VARIANT" of base/model/event_messages.cpp. `grounds`: Decision::grounds.
   void add(std::string_view key, const EventSubject& subject, Fields fields = {},
            std::vector<std::string> grounds = {});
@@ -77,6 +79,7 @@ class EventWriter {
                                  WallTime at);
   void append(EventRecord event, std::vector<std::string> grounds);
 
+  bool has_written_ = false;
   ClusterState& state_;
   const Command& command_;
   std::map<Repeated, std::vector<std::pair<std::uint64_t, std::uint64_t>>>

@@ -6,6 +6,7 @@
 #include "alerting/rules.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/quantity.h"
 
 namespace muster::alerting {
 namespace {
@@ -119,6 +120,7 @@ class AvailabilityRules::Evaluation {
       : state_(state), now_(now), cluster_(cluster), around_(around), alerts_(alerts) {}
 
   void nodes();
+  void renewals();
   void masters();
   void unreachable();
   void down(std::map<std::string, Outage>& outages);
@@ -177,6 +179,24 @@ void AvailabilityRules::Evaluation::nodes() {
   }
 }
 
+// A node renews when a third of the certificate's life is left.
+void AvailabilityRules::Evaluation::renewals() {
+  std::size_t count = 0;
+  for (const auto& [name, certificate] : state_.certificates) {
+    const WallTime overdue = certificate.expires - (certificate.expires - certificate.issued) / 4;
+    if (now_ < overdue) continue;
+    const auto node = state_.nodes.find(name);
+    if (node == state_.nodes.end() || node->second.state != NodeState::Alive ||
+        node->second.cut_off)
+      continue;
+    if (count++ == kAlertsOfRuleMax) return;
+    add(labels_of("NodeRenewalOverdue", "warning", "node", name), overdue,
+        "the certificate of node " + name + " was not renewed",
+        "the node drops out of the cluster at " + utc_text(certificate.expires) +
+            "; `journalctl -u muster` on " + name + " says why the renewal fails");
+  }
+}
+
 void AvailabilityRules::Evaluation::masters() {
   const std::size_t voters = around_.voters.size();
   std::vector<const NodeRecord*> missing;
@@ -209,8 +229,9 @@ void AvailabilityRules::Evaluation::unreachable() {
   for (const auto& [name, one] : *around_.unreachable) {
     if (now_ < one.since + kUnreachableFor && !firing.contains(name)) continue;
     add(labels_of("NodeUnreachable", "critical", "node", name), one.since + kUnreachableFor,
-        "a port or protocol of node " + name + " is blocked",
-        one.why + "; check the firewall, and its journal");
+        one.has_expired ? "the certificate of node " + name + " has expired"
+                        : "a port or protocol of node " + name + " is blocked",
+        one.why + (one.has_expired ? "" : "; check the firewall, and its journal"));
   }
 }
 
@@ -342,6 +363,7 @@ void AvailabilityRules::evaluate(const ClusterState& state, WallTime now,
                                  std::vector<Alert>& alerts) {
   follow(state, now);
   Evaluation evaluation(state, now, cluster, around, alerts);
+  evaluation.renewals();
   evaluation.masters();
   evaluation.nodes();
   evaluation.unreachable();

@@ -19,9 +19,10 @@
 namespace muster::alerting {
 
 // Rules of users may have these names too: they were free in earlier releases.
-inline constexpr std::array<std::string_view, 10> kAvailabilityAlertNames{
-    "CheckFailed",   "CheckUnknown",    "CheckWarning", "MasterRedundancyLost", "NodeLeft",
-    "NodeUnhealthy", "NodeUnreachable", "ProbeBlind",   "RolloutReverted",      "WorkloadDown"};
+inline constexpr std::array<std::string_view, 11> kAvailabilityAlertNames{
+    "CheckFailed", "CheckUnknown",       "CheckWarning",  "MasterRedundancyLost",
+    "NodeLeft",    "NodeRenewalOverdue", "NodeUnhealthy", "NodeUnreachable",
+    "ProbeBlind",  "RolloutReverted",    "WorkloadDown"};
 
 inline constexpr std::chrono::seconds kDownFor{30};
 inline constexpr std::chrono::minutes kLeftFor{10};

@@ -22,6 +22,10 @@ inline constexpr Duration kAuthorityLife = std::chrono::hours(24 * 3650);
 // Certificates begin so long before they are made, so that clocks that differ a little agree.
 inline constexpr Duration kBackdated = std::chrono::hours(1);
 
+[[nodiscard]] inline WallTime issue_time(WallTime begins) {
+  return begins + std::chrono::duration_cast<std::chrono::milliseconds>(kBackdated);
+}
+
 // Who signs. The key is a secret of the masters.
 struct SigningAuthority {
   std::string certificate;  // PEM

@@ -8,6 +8,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "identity/clock.h"
+#include "identity/shown_certificate.h"
 #include "identity/token.h"
 
 namespace muster::identity {
@@ -193,13 +194,8 @@ Result<Issue> admit(const ClusterState& state, const JoinRequest& request, const
 Result<Issue> admit_renewal(const ClusterState& state, const PeerIdentity& peer,
                             const Renewal& asked, const Issuer& issuer, WallTime now) {
   const auto known = state.certificates.find(peer.name);
-  const bool on_record =
-      known != state.certificates.end() && peer.cluster == issuer.cluster &&
-      !state.revoked.contains(peer.serial) &&
-      (known->second.serial == peer.serial ||
-       std::any_of(known->second.former.begin(), known->second.former.end(),
-                   [&](const FormerCertificate& one) { return one.serial == peer.serial; }));
-  if (!on_record) {
+  if (peer.cluster != issuer.cluster || state.revoked.contains(peer.serial) ||
+      !is_on_record(state, peer.name, peer.serial)) {
     return fail(Code::PermissionDenied, "the certificate of node " + peer.name +
                                             " is not on record, or was revoked: join it again");
   }

@@ -31,20 +31,21 @@ std::string common_name(const X509_NAME* name) {
   return size > 0 ? std::string(text.data(), static_cast<std::size_t>(size)) : std::string();
 }
 
-std::vector<std::string> uris_in(X509* certificate) {
-  std::vector<std::string> uris;
+// `type`: GEN_URI or GEN_DNS.
+std::vector<std::string> names_in(X509* certificate, int type) {
+  std::vector<std::string> found;
   const Names names(static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
   const int count = names ? sk_GENERAL_NAME_num(names.get()) : 0;
-  if (count > kNamesMax) return uris;
+  if (count > kNamesMax) return found;
   for (int i = 0; i < count; ++i) {
     const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type != GEN_URI) continue;
-    const ASN1_IA5STRING* const uri = name->d.uniformResourceIdentifier;
-    uris.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(uri)),
-                      static_cast<std::size_t>(ASN1_STRING_length(uri)));
+    if (name->type != type) continue;
+    const ASN1_IA5STRING* const text = name->d.ia5;
+    found.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+                       static_cast<std::size_t>(ASN1_STRING_length(text)));
   }
-  return uris;
+  return found;
 }
 
 std::string pin_of(X509* certificate) {
@@ -67,7 +68,8 @@ CertificateFacts facts_of(x509_st* certificate) {
   facts.ends = wall_time(X509_get0_notAfter(certificate));
   facts.authority = X509_check_ca(certificate) == 1;
   facts.pin = pin_of(certificate);
-  if (auto name = name_of(uris_in(certificate))) {
+  facts.dns_names = names_in(certificate, GEN_DNS);
+  if (auto name = name_of(names_in(certificate, GEN_URI))) {
     facts.name = std::move(*name);
   } else {
     facts.nameless = name.error().text;

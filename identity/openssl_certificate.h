@@ -29,6 +29,7 @@ struct CertificateFacts {
   std::string pin;                      // SHA-256 of its public key's SubjectPublicKeyInfo, in hex
   std::optional<CertificateName> name;  // of a node or a person; none: it says no single one
   std::string nameless;                 // why there is none
+  std::vector<std::string> dns_names{};
 };
 
 // Of the first certificate in the text. Fails with InvalidArgument.

@@ -5,6 +5,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "identity/clock.h"
+#include "identity/joining.h"
 #include "identity/openssl_certificate.h"
 #include "identity/openssl_handles.h"
 #include "identity/openssl_tls.h"
@@ -143,6 +144,12 @@ std::optional<CertificateFacts> shown(const ssl_st* ssl) {
   return facts_of(certificate);
 }
 
+std::string signer_id(const ssl_st* ssl) {
+  STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl);
+  if (chain == nullptr || sk_X509_num(chain) < 2) return "";
+  return authority_id(facts_of(sk_X509_value(chain, 1)).pin);
+}
+
 HandshakeFailure told_by_peer(int alert) {
   const auto refused = [](const std::string& why) {
     return HandshakeFailure{TlsRefusal::RefusedByPeer, "the peer refuses our certificate: " + why};
@@ -192,15 +199,25 @@ Result<PeerIdentity> peer_of(const ssl_st* ssl) {
   if (!facts->name) return fail(Code::PermissionDenied, facts->nameless);
   const auto* const role = std::get_if<NodeRole>(&facts->name->role);
   if (role == nullptr) return fail(Code::PermissionDenied, holder_text(*facts) + " is no node's");
-  return PeerIdentity{facts->name->name, *role == NodeRole::Master, facts->serial,
-                      facts->name->cluster, facts->ends};
+  PeerIdentity peer{
+      facts->name->name, *role == NodeRole::Master, facts->serial, facts->name->cluster,
+      facts->ends,       issue_time(facts->begins), facts->pin,    signer_id(ssl)};
+  for (const std::string& name : facts->dns_names) {  // without those that every node gets
+    if (check_dns_names({name})) peer.dns_names.push_back(name);
+  }
+  return peer;
 }
 
 std::optional<UserIdentity> user_of(const ssl_st* ssl) {
   const auto facts = shown(ssl);
   if (!facts || !facts->name) return std::nullopt;
+  // Whoever can read a master's key can read the CA's too, and so controls the cluster.
+  if (const auto* const node = std::get_if<NodeRole>(&facts->name->role)) {
+    if (*node != NodeRole::Master) return std::nullopt;
+    return UserIdentity{"root@" + facts->name->name, Role::Admin, facts->serial,
+                        facts->name->cluster, facts->ends};
+  }
   const auto* const role = std::get_if<Role>(&facts->name->role);
-  if (role == nullptr) return std::nullopt;
   return UserIdentity{facts->name->name, *role, facts->serial, facts->name->cluster, facts->ends};
 }
 

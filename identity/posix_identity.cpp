@@ -258,6 +258,10 @@ Status replace_bundle(const std::string& directory, const std::string& bundle) {
   return replace_file(directory, "ca.pem", bundle);
 }
 
+Status replace_keyring(const std::string& directory, const std::string& keyring) {
+  return replace_file(directory, "keyring", keyring);
+}
+
 Status replace_revoked(const std::string& directory, const std::set<std::string>& serials) {
   std::string text = kRevokedTitle;
   for (const std::string& serial : serials) text += serial + "\n";

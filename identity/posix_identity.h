@@ -54,6 +54,8 @@ struct JoinDraft {
 
 [[nodiscard]] Status replace_bundle(const std::string& directory, const std::string& bundle);
 
+[[nodiscard]] Status replace_keyring(const std::string& directory, const std::string& keyring);
+
 [[nodiscard]] Status replace_revoked(const std::string& directory,
                                      const std::set<std::string>& serials);
 [[nodiscard]] Result<std::set<std::string>> load_revoked(const std::string& directory);

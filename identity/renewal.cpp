@@ -15,8 +15,7 @@ constexpr int kTriesLeft = 20;  // that fit at least into what is left of the li
 }  // namespace
 
 WallTime renewal_due(const NodeName& node, WallTime begins, WallTime ends) {
-  const WallTime issued =
-      begins + std::chrono::duration_cast<std::chrono::milliseconds>(kBackdated);
+  const WallTime issued = issue_time(begins);
   const auto life = std::max(ends - issued, WallTime::duration{0});
   const auto part = static_cast<std::int64_t>(fnv1a64(node) % kParts);
   return issued + life * 2 / 3 - life / 20 * part / static_cast<std::int64_t>(kParts);

@@ -15,6 +15,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "configuration/vault.h"
+#include "identity/shown_certificate.h"
 #include "workloads/spec/node_limits.h"
 
 namespace muster::agent {
@@ -270,7 +271,13 @@ ApiResponse node_list(const ViewRead& read) {
     list.push_back(node_json(record, placements_on(*master.state, name)));
     list.back()["avoided"] = why_avoided(record, master.brakes, read.view.now);
   }
-  return listing("nodes", std::move(list), master);
+  json expired = json::object();  // also of nodes that are forgotten
+  for (const auto& [name, certificate] : master.state->certificates) {
+    if (certificate.expires > read.view.now) continue;
+    expired[name] = {{"expired", rfc3339(certificate.expires)},
+                     {"remedy", identity::readmission_text(name, certificate.role)}};
+  }
+  return listing("nodes", std::move(list), master, {{"expired_certificates", std::move(expired)}});
 }
 
 ApiResponse brake_status(const ViewRead& read) {
@@ -382,8 +389,8 @@ ApiResponse no_coordinator(const View& view) {
                                               "; a majority of the masters must be up"});
 }
 
-std::string results_json(const std::vector<std::string>& results) {
-  return json_text({{"results", results}});
+std::string results_json(const std::vector<std::string>& results, bool changed) {
+  return json_text({{"results", results}, {"changed", changed}});
 }
 
 }  // namespace muster::agent

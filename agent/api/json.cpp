@@ -63,8 +63,13 @@ ApiResponse indexed(ApiResponse response, const ClusterState& state) {
 }
 
 ApiResponse listing(const char* name, json list, const MasterView& master) {
-  const json body{
-      {name, std::move(list)}, {"stale", !master.has_leader}, {"index", master.state->index}};
+  return listing(name, std::move(list), master, json::object());
+}
+
+ApiResponse listing(const char* name, json list, const MasterView& master, json body) {
+  body[name] = std::move(list);
+  body["stale"] = !master.has_leader;
+  body["index"] = master.state->index;
   return indexed(ok_json(body), *master.state);
 }
 

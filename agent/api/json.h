@@ -28,5 +28,8 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse indexed(ApiResponse response, const ClusterState& state);
 // {NAME: [...], "stale", "index"}.
 [[nodiscard]] ApiResponse listing(const char* name, nlohmann::json list, const MasterView& master);
+// The same with the fields of `body` beside it.
+[[nodiscard]] ApiResponse listing(const char* name, nlohmann::json list, const MasterView& master,
+                                  nlohmann::json body);
 
 }  // namespace muster::agent

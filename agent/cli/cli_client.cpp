@@ -108,6 +108,17 @@ HttpOutcome run_when_ready(const HttpRequest& request, Duration patience) {
 Result<std::string> answer_to(const Target& target, const HttpRequest& request, Duration patience) {
   const Asked asked(request);
   HttpOutcome outcome = run_when_ready(request, patience);
+  // The admin.token in the node's identity directory may have been revoked.
+  const bool was_refused = outcome.status == 401 || outcome.status == 429;
+  if (const auto master = was_refused && asked.tls && request.certificate_file.empty()
+                              ? as_this_master(target)
+                              : std::nullopt) {
+    HttpRequest again = request;
+    std::erase_if(again.headers, [](const auto& one) { return one.first == "Authorization"; });
+    again.certificate_file = master->certificate;
+    again.key_file = master->key;
+    return answer_to(*master, again, patience);
+  }
   if (!outcome.reached) {
     // TLS says so of the certificate that was shown: an "alert certificate revoked", or "expired".
     if (!target.certificate.empty() && outcome.error.find("alert") != std::string::npos) {

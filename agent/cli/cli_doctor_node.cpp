@@ -13,6 +13,7 @@
 #include "base/io/posix_file.h"
 #include "base/value_text.h"
 #include "identity/openssl_certificate.h"
+#include "identity/shown_certificate.h"
 #include "workloads/process/posix_start_check.h"
 
 namespace muster::agent {
@@ -78,8 +79,10 @@ void examine_files(const Config& config, std::vector<Finding>& found) {
     return found.push_back({"certificate", path + ": " + facts.error().text,
                             "run `muster doctor` as root, or " + join});
   if (facts->ends < wall_now())
-    found.push_back(
-        {"certificate", "this node's certificate expired at " + rfc3339(facts->ends), join});
+    found.push_back({"certificate", "this node's certificate expired at " + rfc3339(facts->ends),
+                     config.is_master()
+                         ? "start its agent: a master renews its own certificate"
+                         : identity::readmission_text(config.node.name, NodeRole::Agent)});
   if (facts->begins > wall_now())
     found.push_back({"clock",
                      "this node's certificate is valid from " + rfc3339(facts->begins) + " only",

@@ -87,16 +87,10 @@ Result<FoundIdentity> make(const Config& config, ClusterState& state) {
                                     now,
                                     config.identity.certificate_life});
   if (!made) return tl::unexpected(made.error());
-  record(state, self,
-         {made->serial,
-          made->key,
-          NodeRole::Master,
-          made->begins,
-          made->ends,
-          {},
-          authority->first,
-          dns_names},
-         now);
+  record(
+      state, self,
+      {made->serial, made->key, NodeRole::Master, now, made->ends, {}, authority->first, dns_names},
+      now);
   FoundIdentity found;
   found.files = {{"ca.pem", identity::bundle_of(state)},
                  {"node.pem", made->certificate},
@@ -115,7 +109,6 @@ std::string objection(const Config& config, const ClusterState& state,
   }
   const auto* role = std::get_if<NodeRole>(&own.name->role);
   if (role == nullptr || *role != NodeRole::Master) return "is not a master's";
-  if (own.ends <= wall_now()) return "expired at " + utc_text(own.ends);
   if (state.revoked.contains(own.serial)) return "was revoked";
   return {};
 }
@@ -138,10 +131,18 @@ Status check_present(const Config& config, ClusterState& state) {
                                     " away, and the same command makes a new identity");
   }
   const auto known = before.certificates.find(config.node.name);
-  if (known != before.certificates.end() && known->second.serial == own->serial) return {};
+  const bool is_known = known != before.certificates.end();
+  if (is_known && known->second.serial == own->serial) return {};
   // It was renewed after this state was kept.
   record(state, config.node.name,
-         {own->serial, own->pin, NodeRole::Master, own->begins, own->ends, {}, authority},
+         {own->serial,
+          own->pin,
+          NodeRole::Master,
+          identity::issue_time(own->begins),
+          own->ends,
+          {},
+          authority,
+          is_known ? known->second.dns_names : std::vector<std::string>()},
          wall_now());
   return {};
 }

@@ -14,6 +14,7 @@
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_init.h"
 #include "agent/cli/cli_output.h"
+#include "agent/cli/cli_present_node.h"
 #include "agent/cli/text_table.h"
 #include "base/hosts.h"
 #include "base/ip_address.h"
@@ -82,6 +83,7 @@ struct TokenArguments {
   unsigned uses = 0;
   std::string description;
   std::string id;
+  std::string config;
 };
 
 std::string token_body(const TokenArguments& from) {
@@ -94,14 +96,30 @@ std::string token_body(const TokenArguments& from) {
   return write_ascii_json(body);
 }
 
+Exit create_token(const Target& given, const TokenArguments& from) {
+  Target target = given;
+  if (!from.config.empty()) {
+    if (const auto present = load_present_node(from.config); !present)
+      return complain(
+          {Code::InvalidArgument,
+           "--config: " + from.config +
+               " is not the configuration of a node with an identity that you can read"},
+          Exit::BadConfiguration);
+    target.config = from.config;
+    look_into_config(target);
+  }
+  return say_field(target, AgentClient(target).post("/v1/tokens", token_body(from)), "token");
+}
+
 void add_tokens(CLI::App& app, Chosen& chosen) {
   CLI::App* token = add_group(app, "token", "Manage join tokens and API tokens");
   const auto from = std::make_shared<TokenArguments>();
-  CLI::App* create = add_word(
-      *token, chosen, "create", "Create a token; it is shown once", [from](const Target& target) {
-        return say_field(target, AgentClient(target).post("/v1/tokens", token_body(*from)),
-                         "token");
-      });
+  CLI::App* create =
+      add_word(*token, chosen, "create", "Create a token; it is shown once", from, create_token);
+  create
+      ->add_option("-c,--config", from->config,
+                   "as root on a master: its configuration file, if that is not the default")
+      ->type_name("FILE");
   create
       ->add_option("--role", from->role,
                    "master or agent for a join token; the others for an API token")
@@ -160,7 +178,7 @@ void add_init(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<InitArguments>();
   CLI::App* init =
       add_word(app, chosen, "init", "Create a secured cluster with this node as its first master",
-               [from](const Target&) { return run_init(*from); });
+               [from](const Target& target) { return run_init(target, *from); });
   init->add_option("--name", from->name, "name of this node")->required();
   init->add_option("--cluster", from->cluster, "name of the cluster")->capture_default_str();
   add_advertise(*init, from->advertise)->required();
@@ -173,8 +191,9 @@ void add_init(CLI::App& app, Chosen& chosen) {
 
 void add_join(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<JoinArguments>();
-  CLI::App* join = add_word(app, chosen, "join", "Add this machine to a secured cluster",
-                            [from](const Target&) { return run_join(*from); });
+  CLI::App* join =
+      add_word(app, chosen, "join", "Add this machine to a secured cluster, or readmit it",
+               [from](const Target& target) { return run_join(target, *from); });
   CLI::Option* token = join->add_option(
       "--token", from->token, "join token from `muster token create`; - is standard input");
   join->add_option("--join-token-file", from->token_file, "file with the join token, mode 600")

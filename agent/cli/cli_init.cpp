@@ -1,10 +1,10 @@
 #include "agent/cli/cli_init.h"
 
-#include <cstdio>
 #include <filesystem>
 #include <map>
 
 #include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_present_node.h"
 #include "agent/config/identity_config.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
@@ -72,9 +72,22 @@ Result<std::map<std::string, std::string>> first_identity(const InitArguments& f
   };
 }
 
+Exit init_again(const Target& target, const InitArguments& from) {
+  const auto present = load_present_node(from.config);
+  const Status same = present.and_then([&](const PresentNode& node) {
+    return check_same_node(
+        node,
+        {from.cluster, from.name, from.advertise, from.data_dir, NodeRole::Master, from.dns_names},
+        from.config);
+  });
+  if (!same) return complain(same.error(), Exit::Failed);
+  print_unchanged(target, report_of(*present, from.config));
+  return Exit::Done;
+}
+
 }  // namespace
 
-Exit run_init(const InitArguments& from) {
+Exit run_init(const Target& target, const InitArguments& from) {
   const NewNode node{from.cluster,
                      from.name,
                      NodeRole::Master,
@@ -94,12 +107,7 @@ Exit run_init(const InitArguments& from) {
     return complain(good.error(), Exit::Usage);
   }
   std::error_code ignored;
-  if (std::filesystem::exists(from.config, ignored)) {
-    return complain(
-        {Code::Conflict, from.config + " is there already: it is not overwritten; move it away, "
-                                       "or write another with --config"},
-        Exit::Failed);
-  }
+  if (std::filesystem::exists(from.config, ignored)) return init_again(target, from);
   if (std::filesystem::exists(from.data_dir + "/consensus.db", ignored)) {
     return complain(
         {Code::Conflict, from.data_dir + " is the data directory of a master already: begin a "
@@ -115,17 +123,16 @@ Exit run_init(const InitArguments& from) {
   if (const Status wrote = identity::create_file(from.config, config_text(node)); !wrote) {
     return complain(wrote.error(), exit_of_init(wrote.error()));
   }
-  std::printf(
-      "cluster %s is made, with %s as its first master\n"
-      "  identity       %s (keep it secret)\n"
-      "  admin's token  %s/admin.token\n"
-      "  configuration  %s\n"
-      "Next: %s\n"
-      "then: muster token create --role master (--role agent from the fourth node on), and on the\n"
-      "other node muster join\n%s",
-      from.cluster.c_str(), from.name.c_str(), directory.c_str(), directory.c_str(),
-      from.config.c_str(), start_command(from.config).c_str(),
-      missing_address(from.advertise).c_str());
+  print_node(
+      target,
+      {true, from.cluster, from.name, NodeRole::Master, from.advertise, directory, from.config},
+      "cluster " + from.cluster + " is made, with " + from.name + " as its first master\n" +
+          "  identity       " + directory + " (keep it secret)\n" + "  admin's token  " +
+          directory + "/admin.token\n" + "  configuration  " + from.config +
+          "\nNext: " + start_command(from.config) +
+          "\nthen: muster token create --role master (--role agent from the fourth node on), "
+          "and on the\nother node muster join\n" +
+          missing_address(from.advertise));
   return Exit::Done;
 }
 

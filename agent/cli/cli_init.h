@@ -1,6 +1,7 @@
 // How is the first master of a secured cluster made, and how does another node join it?
 //
-// Drivers (files, stdin, stdout; HTTPS to a master). Neither overwrites anything.
+// Drivers (files, stdin, stdout; HTTPS to a master). Both succeed without a change on a machine
+// that is already the node that they ask for, and neither overwrites a configuration.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "agent/cli/cli_commands.h"
+#include "agent/cli/cli_target.h"
 #include "base/time.h"
 
 namespace muster::agent {
@@ -20,7 +22,7 @@ struct InitArguments {
   std::string config = "/etc/muster/muster.yaml";
   std::vector<std::string> dns_names{};  // further ones for its certificate
 };
-Exit run_init(const InitArguments& arguments);
+Exit run_init(const Target& target, const InitArguments& arguments);
 
 inline constexpr Duration kDiscoverFor = std::chrono::seconds(2);  // mDNS asks again after one
 
@@ -34,7 +36,7 @@ struct JoinArguments {
   std::string config = "/etc/muster/muster.yaml";
   std::vector<std::string> dns_names{};  // further ones for its certificate
 };
-Exit run_join(const JoinArguments& arguments);
+Exit run_join(const Target& target, const JoinArguments& arguments);
 
 // A line for whoever wrote an address that this machine does not have (yet); empty: it has it.
 [[nodiscard]] std::string missing_address(const std::string& advertise);

@@ -1,12 +1,12 @@
 #include <algorithm>
 #include <csignal>
-#include <cstdio>
 #include <filesystem>
 #include <map>
 
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_client.h"
 #include "agent/cli/cli_init.h"
+#include "agent/cli/cli_present_node.h"
 #include "agent/config/identity_config.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
@@ -141,30 +141,124 @@ Result<std::string> ask_in_turn(const std::vector<Address>& masters, JoinArgumen
   return last;
 }
 
-Status join(JoinArguments from) {
-  if (from.name.empty()) from.name = lower_case(own_hostname());
+struct Admission {
+  identity::JoinAnswer answer;
+  std::string key;
+};
+
+Result<Admission> ask_for_admission(const std::vector<Address>& masters, JoinArguments& from,
+                                    const identity::JoinToken& token,
+                                    const std::string& directory) {
+  auto made = request_of(directory, from.name, token);
+  if (!made) return tl::unexpected<Error>(made.error());
+  const auto body = ask_in_turn(masters, from, token, made->request);
+  if (!body) return unheard(body.error());
+  auto answer = identity::parse_join_answer(*body);
+  if (!answer) return tl::unexpected<Error>(answer.error());
+  if (Status good = check_answer(*answer, token, made->key); !good)
+    return tl::unexpected(good.error());
+  return Admission{std::move(*answer), std::move(made->key)};
+}
+
+// Masters that do not answer have revoked nothing, so a repeated join also succeeds without them.
+bool is_revoked_by(const std::vector<Address>& masters, const std::string& directory) {
+  for (const Address& master : masters) {
+    HttpRequest request;
+    request.url = "https://" + master.text() + "/healthz";
+    request.timeout = std::chrono::seconds(2);
+    request.ca_file = directory + "/ca.pem";
+    request.certificate_file = directory + "/node.pem";
+    request.key_file = directory + "/node.key";
+    const HttpOutcome outcome = run(std::move(request));
+    if (outcome.reached) return false;
+    if (outcome.error.find("certificate revoked") != std::string::npos) return true;
+  }
+  return false;
+}
+
+// The certificate comes last: until it is there, the same command tries again.
+Status replace_identity(const Config& config, const Admission& admission) {
+  const identity::JoinAnswer& answer = admission.answer;
+  const std::string& directory = config.identity.dir;
+  if (answer.cluster != config.cluster) {
+    return fail(Code::Conflict, "the token is for cluster " + answer.cluster +
+                                    ", and this node belongs to cluster " + config.cluster);
+  }
+  return identity::replace_bundle(directory, answer.bundle)
+      .and_then(
+          [&] { return identity::replace_keyring(directory, keyring_text(answer.gossip_keys)); })
+      .and_then([&] {
+        return identity::replace_certificate(directory, answer.certificate, admission.key);
+      })
+      .and_then([&] { return identity::remove_draft(directory); });
+}
+
+// The machine is a node already. Only if its certificate has expired or was revoked is the token
+// used.
+Status join_again(const Target& target, JoinArguments from, const identity::JoinToken& token) {
+  const auto present = load_present_node(from.config);
+  if (!present) return tl::unexpected(present.error());
+  const Config& config = present->config;
+  const std::string data_dir = from.data_dir == JoinArguments().data_dir ? "" : from.data_dir;
+  const WantedNode wanted{"", from.name, from.advertise, data_dir, token.role, from.dns_names};
+  if (Status same = check_same_node(*present, wanted, from.config); !same) return same;
+  Result<std::vector<Address>> masters =
+      from.address.empty() ? std::vector<Address>() : masters_to_try(from);
+  if (!masters) return tl::unexpected(masters.error());
+  for (const auto& master : config.masters) {
+    if (from.address.empty()) masters->push_back({master.rpc.host, config.listen.http_port});
+  }
+  NodeReport report = report_of(*present, from.config);
+  if (present->certificate.ends > wall_now() && !is_revoked_by(*masters, config.identity.dir)) {
+    const auto trusted = identity::read_bundle(present->credentials.bundle);
+    if (!trusted) return tl::unexpected(trusted.error());
+    if (std::ranges::count(*trusted, token.pin, &identity::CertificateFacts::pin) == 0) {
+      return fail(Code::Conflict, "this machine is node " + config.node.name + " of cluster " +
+                                      config.cluster +
+                                      ", and the token is for another CA: nothing is overwritten; "
+                                      "to make it a new node, move " +
+                                      from.config + " and its data directory away");
+    }
+    print_unchanged(target, report);
+    return {};
+  }
+  from.name = config.node.name;
+  from.advertise = config.advertised_host();
+  from.dns_names = present->certificate.dns_names;
+  std::erase_if(from.dns_names,
+                [](const std::string& name) { return !identity::check_dns_names({name}); });
+  const Status done = ask_for_admission(*masters, from, token, config.identity.dir)
+                          .and_then([&](const Admission& admission) {
+                            return replace_identity(config, admission);
+                          });
+  if (!done) return done;
+  report.changed = true;
+  print_node(target, report,
+             from.name + " has a new certificate of cluster " + config.cluster +
+                 "\nNext: restart its agent, for example with `systemctl restart muster`\n");
+  return {};
+}
+
+Status join(const Target& target, JoinArguments from) {
   if (Status names = identity::check_dns_names(from.dns_names); !names) return names;
   const auto text = token_text(from);
   if (!text) return tl::unexpected<Error>(text.error());
   const auto token = identity::parse_join_token(*text);
   if (!token) return tl::unexpected<Error>(token.error());
+  std::error_code ignored;
+  if (std::filesystem::exists(from.config, ignored)) return join_again(target, from, *token);
+  if (from.name.empty()) from.name = lower_case(own_hostname());
   const auto masters = masters_to_try(from);
   if (!masters) return tl::unexpected<Error>(masters.error());
   const std::string directory = identity_dir(from.data_dir);
-  std::error_code ignored;
-  for (const std::string& path : {from.config, directory}) {
-    if (!std::filesystem::exists(path, ignored)) continue;
-    return fail(Code::Conflict, path +
+  if (std::filesystem::exists(directory, ignored)) {
+    return fail(Code::Conflict, directory +
                                     " is there already: nothing is overwritten; move it away "
                                     "if this machine shall join as a new node");
   }
-  const auto made = request_of(directory, from.name, *token);
-  if (!made) return tl::unexpected<Error>(made.error());
-  const auto body = ask_in_turn(*masters, from, *token, made->request);
-  if (!body) return unheard(body.error());
-  const auto answer = identity::parse_join_answer(*body);
-  if (!answer) return tl::unexpected<Error>(answer.error());
-  if (Status good = check_answer(*answer, *token, made->key); !good) return good;
+  const auto made = ask_for_admission(*masters, from, *token, directory);
+  if (!made) return tl::unexpected(made.error());
+  const identity::JoinAnswer* const answer = &made->answer;
   const NewNode node{answer->cluster, from.name,       answer->role,  from.data_dir,
                      from.advertise,  answer->masters, answer->gossip};
   if (const auto good = parse_config(config_text(node), "muster join"); !good) {
@@ -183,22 +277,20 @@ Status join(JoinArguments from) {
               "warning: the certificate lacks --dns-name, because the coordinator is too old"},
              Exit::Done);
   }
-  std::printf(
-      "%s is %s of cluster %s\n"
-      "  address        %s\n"
-      "  identity       %s (keep it secret)\n"
-      "  configuration  %s\n"
-      "Next: %s\n%s",
-      from.name.c_str(), answer->role == NodeRole::Master ? "a master" : "an agent",
-      answer->cluster.c_str(), from.advertise.c_str(), directory.c_str(), from.config.c_str(),
-      start_command(from.config).c_str(), missing_address(from.advertise).c_str());
+  print_node(
+      target,
+      {true, answer->cluster, from.name, answer->role, from.advertise, directory, from.config},
+      from.name + " is " + (answer->role == NodeRole::Master ? "a master" : "an agent") +
+          " of cluster " + answer->cluster + "\n  address        " + from.advertise +
+          "\n  identity       " + directory + " (keep it secret)\n  configuration  " + from.config +
+          "\nNext: " + start_command(from.config) + "\n" + missing_address(from.advertise));
   return {};
 }
 
 }  // namespace
 
-Exit run_join(const JoinArguments& arguments) {
-  const Status done = join(arguments);
+Exit run_join(const Target& target, const JoinArguments& arguments) {
+  const Status done = join(target, arguments);
   return done ? Exit::Done : complain(done.error(), exit_of(done.error().code));
 }
 

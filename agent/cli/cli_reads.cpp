@@ -193,6 +193,11 @@ std::string nodes_text(const json& body) {
       if (!kinds.ends_with(kind)) kinds += (kinds.empty() ? "" : ",") + kind;
       unhealthy += text(one, "name") + " is unhealthy: " + text(condition, "text") + "\n";
     }
+    const json& certificate = field(field(body, "expired_certificates"), text(one, "name").c_str());
+    if (certificate.is_object()) {
+      unhealthy += "the certificate of " + text(one, "name") + " expired at " +
+                   moment(certificate, "expired") + ": " + text(certificate, "remedy") + "\n";
+    }
     if (const std::string why = text(one, "avoided"); !why.empty())
       unhealthy += text(one, "name") + " is chosen last: " + why + "\n";
     const std::size_t failures = objects(one, "setbacks").size();

@@ -9,6 +9,8 @@
 #include "agent/config/yaml_config.h"
 #include "base/hosts.h"
 #include "base/ids.h"
+#include "base/io/posix_file.h"
+#include "identity/openssl_certificate.h"
 
 namespace muster::agent {
 namespace {
@@ -89,6 +91,8 @@ std::string address_here(const Config& config) {
   return Address{reached_here(config.listen.address), config.listen.http_port}.text();
 }
 
+}  // namespace
+
 void look_into_config(Target& target) {
   std::error_code error;
   if (!std::filesystem::exists(target.config, error)) {
@@ -113,8 +117,6 @@ void look_into_config(Target& target) {
   if (secured || listens(here) || !listens(target.address)) target.address = here;
 }
 
-}  // namespace
-
 Status resolve(Target& target) {
   std::string& address = target.address;
   target.plain = address.starts_with("http://");
@@ -127,6 +129,23 @@ Status resolve(Target& target) {
   address = parsed->text();
   look_into_config(target);
   return {};
+}
+
+std::optional<Target> as_this_master(const Target& target) {
+  const bool has_credential = !target.token_file.empty() || !target.certificate.empty() ||
+                              !variable("MUSTER_TOKEN_FILE").empty() ||
+                              variable("MUSTER_TOKEN").starts_with(kTokenBegin);
+  if (has_credential || target.plain) return std::nullopt;
+  Target master = target;
+  master.certificate = target.identity_dir + "/node.pem";
+  master.key = target.identity_dir + "/node.key";
+  std::string pem;
+  if (!std::ifstream(master.key).good() ||
+      !read_file(master.certificate, identity::kPemBytesMax, pem))
+    return std::nullopt;
+  const auto own = identity::read_certificate(pem);
+  const auto* role = own && own->name ? std::get_if<NodeRole>(&own->name->role) : nullptr;
+  return role != nullptr && *role == NodeRole::Master ? std::optional(master) : std::nullopt;
 }
 
 Result<HttpRequest> request_to(const Target& target, const char* method, const std::string& path) {
@@ -157,6 +176,8 @@ Result<HttpRequest> request_to(const Target& target, const char* method, const s
   }
   auto token = token_of(target);
   if (!token) return tl::unexpected<Error>(token.error());
+  if (const auto master = token->empty() && tls ? as_this_master(target) : std::nullopt)
+    return request_to(*master, method, path);
   if (!token->empty() && !tls && !stays_here(target.address)) {
     return fail(Code::PermissionDenied,
                 "a token is not sent to " + target.address +

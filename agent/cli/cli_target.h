@@ -3,6 +3,7 @@
 // A driver (files, environment).
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/error.h"
@@ -38,6 +39,13 @@ struct Target {
 // is that of the agent which `config` starts here, if one listens there; its identity is used
 // either way. InvalidArgument: the address is none.
 [[nodiscard]] Status resolve(Target& target);
+
+// The part of resolve() that reads `config`.
+void look_into_config(Target& target);
+
+// The same target with this node's own certificate in place of a token; on a master that is an
+// admin's. Nothing: the user has named a credential, or cannot read the node's key.
+[[nodiscard]] std::optional<Target> as_this_master(const Target& target);
 
 // A request with everything that proves who asks. PermissionDenied: that cannot be read, or must
 // not be sent there.

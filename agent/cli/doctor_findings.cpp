@@ -107,12 +107,22 @@ class Examination {
           "see `muster brake`, then `muster brake release`");
   }
 
+  // True: it has.
+  bool certificate_expired(const std::string& node) {
+    const json& one = part(part(part(report_, "nodes"), "expired_certificates"), node.c_str());
+    if (!one.is_object()) return false;
+    add("certificate", "the certificate of " + node + " expired at " + string_at(one, "expired"),
+        string_at(one, "remedy"));
+    return true;
+  }
+
   void nodes() {
     std::set<std::string> known;
     for (const json& node : list("nodes")) {
       const std::string name = string_at(node, "name");
       const std::string state = string_at(node, "state");
       if (state == "alive" && part(node, "registered") == true) known.insert(name);
+      if (!known.contains(name)) certificate_expired(name);
       if (state != "alive" && string_at(node, "maintenance") == "none") {
         add("node", "node " + name + " has the state " + state,
             "start it; if it is gone for good, `muster node forget " + name + "`");
@@ -123,7 +133,8 @@ class Examination {
     }
     for (const json& member : list("members")) {
       const std::string name = string_at(member, "name");
-      if (string_at(member, "state") != "alive" || known.contains(name) || list("nodes").is_null())
+      if (string_at(member, "state") != "alive" || known.contains(name) ||
+          list("nodes").is_null() || certificate_expired(name))
         continue;
       add("node", name + " answers gossip, but is not registered with the coordinator",
           "let it reach the RPC port of the masters (7947 TCP); `muster doctor` on " + name +

@@ -44,6 +44,8 @@ std::shared_ptr<const ClusterState> known_state(const rpc::Facts& facts) {
   };
   for (const rpc::ApiToken& token : facts.tokens) add(token, TokenKind::Api);
   for (const rpc::ApiToken& token : facts.ping_tokens) add(token, TokenKind::Ping);
+  if (!facts.authorities.empty())  // all in one record, the one that signs first
+    state->authorities[""].certificate = facts.authorities;
   for (const std::string& serial : facts.revoked) state->revoked[serial] = {};
   return state;
 }

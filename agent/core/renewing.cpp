@@ -86,7 +86,8 @@ void Renewing::on_answer(const Result<std::string>& certificate, Instant now) {
 }
 
 void Renewing::on_stored(const Result<OwnCertificate>& stored, Instant now) {
-  if (state_ != State::Storing) return;
+  // A master also stores a certificate that it has signed for itself, in any state.
+  if (!stored && state_ != State::Storing) return;
   if (!stored) return failed(stored.error().text, now);
   own_ = *stored;
   serial_ = stored->serial;

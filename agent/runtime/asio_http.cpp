@@ -19,6 +19,7 @@
 #include "agent/runtime/posix_diagnosis.h"
 #include "base/hosts.h"
 #include "identity/join_json.h"
+#include "identity/joining.h"
 #include "identity/openssl_authority.h"
 #include "identity/openssl_certificate.h"
 #include "identity/token.h"
@@ -31,23 +32,19 @@ constexpr std::size_t kRelayedBytesMax = rpc::kFrameBytesMax - 1024;
 constexpr int kReadsForOthersMax = 16;
 constexpr Duration kTransferPauseMax = std::chrono::seconds(6);  // more than Questions::kPatience
 
-// Of a cluster with this state. A join token names the authority that its node will meet.
-Result<NewSecret> new_secret(const ClusterState& state, const TokenRecord& token) {
+// A join token names the CA that its node will meet: the first of `authorities`, which signs.
+Result<NewSecret> new_secret(const std::string& authorities, const TokenRecord& token) {
   const std::string random =
       identity::random_bytes(identity::kTokenIdBytes + identity::kSecretBytes);
   if (token.kind != TokenKind::Join) {
     const identity::ApiToken made = identity::api_token(random);
     return NewSecret{made.id, identity::text_of(made), identity::sha256(made.secret)};
   }
-  for (const auto& [id, authority] : state.authorities) {
-    if (!authority.active) continue;
-    const auto certificate = identity::read_certificate(authority.certificate);
-    if (!certificate) return tl::unexpected<Error>(certificate.error());
-    const identity::JoinToken made =
-        identity::join_token(token.node_role, certificate->pin, random);
+  if (authorities.empty()) return fail(Code::Unavailable, "no CA is known here yet: try again");
+  return identity::read_certificate(authorities).map([&](const identity::CertificateFacts& ca) {
+    const identity::JoinToken made = identity::join_token(token.node_role, ca.pin, random);
     return NewSecret{made.id, identity::text_of(made), identity::sha256(made.secret)};
-  }
-  return fail(Code::Unavailable, "no CA is known here yet: ask a master");
+  });
 }
 
 // It goes through a week of decisions, and waits for nothing.
@@ -394,8 +391,7 @@ HttpPorts AsioHttp::http_ports() {
     return join && joins(*view->master->state, identity::sha256, join->token, wall_now());
   };
   ports.new_secret = [this](const TokenRecord& token) -> Result<NewSecret> {
-    const auto view = behind_.views.read();
-    return new_secret(view->master ? *view->master->state : *behind_.identity.known(), token);
+    return new_secret(identity::bundle_of(*who_may_ask()), token);
   };
   return ports;
 }

@@ -8,6 +8,9 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "agent/runtime/posix_master_certificate.h"
+#include "base/quantity.h"
+#include "identity/shown_certificate.h"
 
 namespace muster::agent {
 
@@ -31,6 +34,24 @@ Result<std::string> AsioIdentity::reload() {
   std::string text = "reloaded: " + sealer_text(config_, *sealer_);
   say(Level::Info, text);
   return text;
+}
+
+void AsioIdentity::look_after(std::shared_ptr<const ClusterState> state) {
+  if (own_ == nullptr || !is_out_of_date(own_->certificate(), wall_now())) return;
+  asio::post(disk_, [this, state = std::move(state)] {
+    const WallTime now = wall_now();
+    const auto renewed = state ? renew_as_master(config_, *state, *own_, now) : std::nullopt;
+    if (renewed && *renewed)
+      return asio::post(io_, [this, event = CertificateStored{**renewed}] { happened_(event); });
+    const WallTime ends = own_->certificate().ends;
+    if (ends > now) return;
+    const NodeRole role = config_.is_master() ? NodeRole::Master : NodeRole::Agent;
+    const std::string text =
+        "this node's certificate expired at " + utc_text(ends) +
+        (renewed ? "" : ", and it cannot sign a new one: " + renewed.error().text) +
+        "; if this node's clock is right, " + identity::readmission_text(config_.node.name, role);
+    if (std::exchange(said_, text) != text) say(Level::Error, text);
+  });
 }
 
 void AsioIdentity::act(InstallFacts& effect) {

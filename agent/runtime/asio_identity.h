@@ -31,6 +31,9 @@ class AsioIdentity {
   void act(InstallFacts& effect);
   void act(MakeCertificateRequest& effect);
   void act(StoreCertificate& effect);
+  // To be called every few seconds. If this node's certificate is out of date, a master signs
+  // itself a new one from `state`, and any other node says how it is readmitted. Null: no master.
+  void look_after(std::shared_ptr<const ClusterState> state);
   // Reads the keyring anew and says what came of it: which keys it has, or why they stay as they
   // were. Pre: there is one.
   Result<std::string> reload();
@@ -49,6 +52,7 @@ class AsioIdentity {
   std::unique_ptr<OwnIdentity> own_;  // on the disk thread
   std::shared_ptr<health::OpensslSealer> sealer_;
   std::shared_ptr<identity::OpensslTls> tls_;
+  std::string said_;  // about an expired certificate; on the disk thread
   Published<ClusterState> known_{std::make_shared<const ClusterState>()};
 };
 

@@ -61,6 +61,7 @@ Runtime::Runtime(Config own, const Layered& first, Prepared prepared,
       agents_(prepared.recovered.trial.good),
       in_force_(config_),
       settings_(std::make_shared<const std::vector<Setting>>(first.settings)),
+      gate_(prepared.around.gate),
       signals_(io_, SIGTERM, SIGINT, SIGHUP),
       deadline_(
           io_, [this] { return node_.deadline(); }, [this](Duration late) { tick(late); }),
@@ -247,6 +248,7 @@ void Runtime::chores() {
   network_.say_due();
   const auto view = views_.read();
   storage_.look_after(view);
+  identity_.look_after(view->master ? view->master->state : nullptr);
   workloads_.look_after(*view);
   chores_.expires_after(kChores);
   chores_.async_wait([this](const asio::error_code& error) {

@@ -15,6 +15,7 @@
 #include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
+#include "agent/runtime/posix_master_certificate.h"
 #include "agent/runtime/workloads/asio_checks.h"
 #include "agent/runtime/workloads/asio_podman.h"
 #include "agent/runtime/workloads/asio_processes.h"
@@ -23,10 +24,12 @@
 #include "agent/runtime/workloads/posix_recovery.h"
 #include "base/hosts.h"
 #include "base/io/sdbus_systemd.h"
+#include "base/wire/protobuf_codec.h"
 #include "collector/node/host.h"
 #include "configuration/openssl_vault.h"
 #include "configuration/posix_files.h"
 #include "discovery/posix_stored_services.h"
+#include "failover/consensus/found_anew.h"
 #include "failover/consensus/sqlite_log_store.h"
 #include "health/membership/posix_keyring.h"
 #include "identity/openssl_authority.h"
@@ -213,6 +216,17 @@ Status load_vault(const Config& config, Prepared& prepared) {
   return {};
 }
 
+// A master applies its log only after an election, for which it needs a valid certificate.
+void renew_from_log(const Config& config, const raft::Stored& log, Prepared& prepared) {
+  if (!prepared.own || !is_out_of_date(prepared.own->certificate(), wall_now())) return;
+  const auto renewed = failover::replay(log, protobuf_codec()).and_then([&](const auto& state) {
+    return renew_as_master(config, state, *prepared.own, wall_now());
+  });
+  if (!renewed)
+    say(Level::Error, "this master cannot renew its own certificate: " + renewed.error().text);
+  prepared.options.certificate = prepared.own->certificate();
+}
+
 // Those that still run. Pre: lock_data().
 Status find_workloads(const Config& config, Prepared& prepared) {
   auto instances = workloads::SqliteInstances::open(config.data_dir + "/instances.db",
@@ -309,6 +323,7 @@ Result<Prepared> prepare(const Config& config) {
   prepared.log = std::move(*log);
   auto consensus = prepared.log->load();
   if (!consensus) return tl::unexpected(consensus.error());
+  renew_from_log(config, *consensus, prepared);
   prepared.recovered.consensus = std::move(*consensus);
   if (prepared.history) prepared.recovered.leaderless = leaderless_of(*prepared.history);
   return made;

@@ -191,7 +191,12 @@ Result<std::string> OwnIdentity::make_request() {
 }
 
 Result<OwnCertificate> OwnIdentity::store(const std::string& certificate, WallTime now) {
-  identity::Credentials next{certificate, std::exchange(new_key_, {}), credentials_.bundle};
+  return store(certificate, std::exchange(new_key_, {}), now);
+}
+
+Result<OwnCertificate> OwnIdentity::store(const std::string& certificate, std::string key,
+                                          WallTime now) {
+  identity::Credentials next{certificate, std::move(key), credentials_.bundle};
   const auto facts = identity::read_certificate(certificate);
   if (!facts || !facts->name || facts->name->name != node_) {
     return fail(Code::InvalidArgument, "the coordinator's answer is no certificate of this node");

@@ -44,6 +44,9 @@ class OwnIdentity {
   [[nodiscard]] Result<std::string> make_request();
   // Refuses one that is not valid by this node's clock, `now`.
   [[nodiscard]] Result<OwnCertificate> store(const std::string& certificate, WallTime now);
+  // The same for one with another key.
+  [[nodiscard]] Result<OwnCertificate> store(const std::string& certificate, std::string key,
+                                             WallTime now);
 
  private:
   OwnIdentity(const Config& config, identity::Credentials credentials,

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
@@ -30,6 +31,11 @@ struct PeerIdentity {
   std::string serial;  // of its certificate: lower-case hexadecimal, no leading zeros
   std::string cluster;
   WallTime expires{};  // of its certificate
+  // These four are as in CertificateRecord.
+  WallTime issued{};
+  std::string key{};
+  std::string authority{};
+  std::vector<std::string> dns_names{};
   auto operator<=>(const PeerIdentity&) const = default;
 };
 

@@ -17,6 +17,8 @@ inline constexpr std::chrono::seconds kUnreachableFor{15};  // before anybody is
 struct UnreachableNode {
   std::string why;
   WallTime since{};
+  bool has_expired =
+      false;  // its certificate has, and `why` has the remedy; else a port is blocked
 };
 using UnreachableNodes = std::map<NodeName, UnreachableNode>;
 

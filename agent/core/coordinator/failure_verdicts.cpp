@@ -202,13 +202,27 @@ std::vector<CommandBody> FailureVerdicts::take_cut_offs(const ClusterState& stat
   return changes;
 }
 
+// Only the masters have these, so a node that was forgotten would return without them.
+static bool has_operator_settings(const ClusterState& state, const NodeRecord& node) {
+  if (node.marks.removed) return false;
+  const std::string prefix = registration_key(node.info.name, "");
+  const auto service = state.registrations.lower_bound(prefix);
+  bool has_registration =
+      service != state.registrations.end() && service->first.starts_with(prefix);
+  each_registered_check(state.checks, node.info.name,
+                        [&](const CheckRecord& /*check*/) { has_registration = true; });
+  return !node.marks.labels.empty() || !node.marks.taints.empty() ||
+         node.maintenance != Maintenance::None || has_registration;
+}
+
 std::vector<NodeName> FailureVerdicts::forgettable(const ClusterState& state, WallTime wall) const {
   std::vector<NodeName> names;
   if (options_.forget_after == Duration::zero()) return names;
   for (const auto& [name, record] : state.nodes) {
     const bool dead = record.state != NodeState::Alive && !state.masters.contains(name);
     if (!dead || wall - record.since < options_.forget_after) continue;
-    if (!failover::has_possible_holder(state, name)) names.push_back(name);
+    if (!has_operator_settings(state, record) && !failover::has_possible_holder(state, name))
+      names.push_back(name);
   }
   return names;
 }

@@ -5,6 +5,7 @@
 
 #include "base/model/fitness.h"
 #include "base/quantity.h"
+#include "identity/shown_certificate.h"
 
 namespace muster::agent {
 namespace {
@@ -81,13 +82,22 @@ std::optional<rpc::StartChecked> NodeFitness::start_check(const NodeName& node,
   return std::nullopt;
 }
 
-UnreachableNodes NodeFitness::find_blocked(const ClusterState& state, Instant now) const {
+UnreachableNodes NodeFitness::find_blocked(const ClusterState& state, WallTime time,
+                                           Instant now) const {
   UnreachableNodes found;
   for (const auto& [name, seen] : sightings_) {
     if (seen.state != gossip::MemberState::Alive || sessions_.stream_of(name) != 0) continue;
     if (now < sessions_.crowd_until() && !told_.contains(name)) continue;
     const auto node = state.nodes.find(name);
     if (node != state.nodes.end() && node->second.parting) continue;
+    const auto certificate = state.certificates.find(name);
+    if (certificate != state.certificates.end() && certificate->second.expires <= time) {
+      found[name] = {"its certificate expired at " + utc_text(certificate->second.expires) + ": " +
+                         identity::readmission_text(name, certificate->second.role),
+                     {},
+                     true};
+      continue;
+    }
     const auto own = state.masters.find(state.coordinator);
     found[name].why = "it answers gossip, but its agent has not registered at " +
                       (own == state.masters.end() ? "the coordinator" : own->second.rpc.text()) +
@@ -115,7 +125,7 @@ std::vector<Notice> NodeFitness::look_for_blocked(const ClusterState& state, Wal
                                                   Instant now) {
   if (now < next_look_) return {};
   next_look_ = now + kLookEvery;
-  const UnreachableNodes before = std::exchange(unreachable_, find_blocked(state, now));
+  const UnreachableNodes before = std::exchange(unreachable_, find_blocked(state, time, now));
   std::erase_if(told_, [&](const NodeName& name) { return !unreachable_.contains(name); });
   std::vector<Notice> notices;
   for (auto& [name, one] : unreachable_) {
@@ -123,7 +133,8 @@ std::vector<Notice> NodeFitness::look_for_blocked(const ClusterState& state, Wal
     one.since = known == before.end() ? time : std::min(time, known->second.since);
     if (time - one.since >= kUnreachableFor && told_.insert(name).second) {
       notices.push_back({Level::Warning,
-                         "node " + name + " is unreachable: " + one.why + "; check the firewall",
+                         "node " + name + " is unreachable: " + one.why +
+                             (one.has_expired ? "" : "; check the firewall"),
                          {.node = name}});
     }
   }

@@ -40,7 +40,8 @@ class NodeFitness {
   [[nodiscard]] std::map<NodeName, std::string> lasting() const;  // of those, with the reason
 
  private:
-  [[nodiscard]] UnreachableNodes find_blocked(const ClusterState& state, Instant now) const;
+  [[nodiscard]] UnreachableNodes find_blocked(const ClusterState& state, WallTime time,
+                                              Instant now) const;
 
   const AgentSessions& sessions_;
   const Sightings& sightings_;

@@ -2,28 +2,28 @@
 
 #include <algorithm>
 
+#include "agent/core/master/alerting_secrets.h"
 #include "failover/state/commands.h"
 #include "failover/state/limits.h"
 
 namespace muster::agent {
 namespace {
 
-// The secret may be a receiver's URL, to which the masters send other credentials.
-Status check_secret_change(const ClusterState& state, const Command& command) {
-  const auto* put = get_if<PutSecret>(&command.body);
-  if (put == nullptr || command.by.role == to_text(Role::Admin)) return {};
-  const auto alerts = state.sets.find(kAlertsSet);
-  if (alerts == state.sets.end()) return {};
-  for (const SecretValue& secret : put->all()) {
-    const auto uses_it = [&](const SetVersion& version) {  // any kept version can be reverted to
-      return std::ranges::count(version.secrets, secret.name) != 0;
-    };
-    if (std::ranges::none_of(alerts->second.versions, uses_it)) continue;
-    return fail(
-        Code::PermissionDenied,
-        "secret " + secret.name + " is used by the alerting configuration: only admins change it");
-  }
-  return {};
+Status check_token_deletion(const ClusterState& state, const Command& command) {
+  const auto* deletion = get_if<DeleteToken>(&command.body);
+  const auto is_admins = [&](const auto& entry) {
+    const TokenRecord& token = entry.second;
+    return token.kind == TokenKind::Api && token.role == Role::Admin && !expired(token, command.at);
+  };
+  if (deletion == nullptr) return {};
+  const auto token = state.tokens.find(deletion->id);
+  if (token == state.tokens.end() || !is_admins(*token) ||
+      std::count_if(state.tokens.begin(), state.tokens.end(), is_admins) > 1)
+    return {};
+  return fail(Code::Conflict,
+              "token " + deletion->id +
+                  " is the last admin token: first make another with `muster token create --role "
+                  "admin`; nothing was changed");
 }
 
 bool has_older_node(const ClusterState& state) {
@@ -36,12 +36,13 @@ bool has_older_node(const ClusterState& state) {
 
 Status admit_command(const ClusterState& state, const Command& command, std::uint32_t version,
                      std::size_t pending) {
+  if (Status ok = check_token_deletion(state, command); !ok) return ok;
   if (kind_of(command.body).leaves_plan) return {};
-  if (Status ok = check_secret_change(state, command); !ok) return ok;
   // A bug in apply() then aborts this master once, and not every master at each replay of its log.
   // A refusal means nothing here: the pending commands come first.
   ClusterState scratch = state;
   static_cast<void>(failover::apply(scratch, scratch.index + 1, command));
+  if (Status ok = check_alerting_secrets(state, scratch, command); !ok) return ok;
   // An older agent cannot read a service list that is much longer than that, either.
   Status fits = failover::check_limits_of_older_masters(state, command.body, pending);
   if (fits || std::max(version, state.version) < kLimitsSince || has_older_node(state)) return fits;

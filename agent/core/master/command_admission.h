@@ -14,8 +14,8 @@
 namespace muster::agent {
 
 // `version`: of the commands that all masters read. `pending`: proposed, and not applied yet.
-// PermissionDenied: somebody who is not an admin changes a secret that the alerting configuration
-// uses. Exhausted: an older master could not load the resulting state.
+// Fails as check_alerting_secrets() does. Conflict: it would delete the last admin token.
+// Exhausted: an older master could not load the resulting state.
 [[nodiscard]] Status admit_command(const ClusterState& state, const Command& command,
                                    std::uint32_t version, std::size_t pending);
 

@@ -98,6 +98,8 @@ class Master {
   void join(std::uint64_t request, const rpc::Join& join, Instant now);
   void rotate(std::uint64_t request, rpc::Rotation rotation, Instant now);
   void certify(std::uint64_t request, const rpc::CertifyUser& ask, Instant now);
+  // Of a node that registers or renews. A certificate that is not on record is recorded.
+  void on_certificate_shown(const PeerIdentity& peer, Instant now);
   // `peer`: who is at the other end of the stream, proven; none: a plain cluster.
   void on_renew(StreamId stream, const std::optional<PeerIdentity>& peer, const rpc::Renew& renew,
                 Instant now);

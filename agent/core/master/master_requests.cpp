@@ -9,6 +9,7 @@
 #include "agent/core/master/command_preparation.h"
 #include "agent/core/master/master.h"
 #include "base/overloaded.h"
+#include "identity/shown_certificate.h"
 
 namespace muster::agent {
 
@@ -115,6 +116,7 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                  [&](const OwnRotation&) { rotation_.on_done(result.has_value()); },
                  // One that was lost is due again after a while; one that was renewed lives on.
                  [](const OwnExpiry&) {},
+                 [](const OwnRecord&) {},  // it is tried again when the node asks for a renewal
                  [&](const OwnUpkeep&) { upkeep_.on_done(result.has_value()); },
                  [&](const OwnAlerting& own) { alerts_.on_written(own.term, result.has_value()); },
                  [&](const Issued& issued) {
@@ -209,6 +211,13 @@ void Master::join_from(StreamId stream, const rpc::Join& join, bool vouched, Ins
     return tell(asker, fail(Code::PermissionDenied, "only masters pass on who wants to join"));
   }
   this->join(asker, join, now);
+}
+
+void Master::on_certificate_shown(const PeerIdentity& peer, Instant now) {
+  auto record = active() ? identity::record_shown(state(), peer) : std::nullopt;
+  if (!record) return;
+  submit(OwnRecord{}, Command{std::move(*record), wall_.wall_at(now)}, now);
+  settle(now);
 }
 
 void Master::on_renew(StreamId stream, const std::optional<PeerIdentity>& peer,

@@ -33,6 +33,7 @@ struct InBatch {  // of the coordinator
 struct OwnStep {};      // towards the masters that there should be
 struct OwnRotation {};  // the next step of one
 struct OwnExpiry {};    // of a named lease
+struct OwnRecord {};    // of a certificate that a node has shown
 struct OwnUpkeep {};    // of secrets and sets
 struct OwnAlerting {    // one of the commands of the dispatcher of this term
   raft::Term term;
@@ -42,7 +43,7 @@ struct Issued {  // records a certificate that was signed
   Asker to;
 };
 using Origin = std::variant<LocalWrite, RemoteWrite, InBatch, OwnStep, OwnRotation, OwnExpiry,
-                            OwnUpkeep, OwnAlerting, Issued>;
+                            OwnRecord, OwnUpkeep, OwnAlerting, Issued>;
 
 struct Proposal {
   Origin origin;

@@ -85,8 +85,8 @@ std::vector<Effect> Relays::tick(Instant now) {
     if (now < late.until) return false;
     out.push_back(
         refusal_to(late.asked,
-                   {Code::Timeout, late.node + " did not answer the coordinator: it is busy, cut "
-                                               "off, or its agent is older than 0.9.0"},
+                   {Code::Timeout, late.node + " did not answer the coordinator: it is busy or cut "
+                                               "off, or its agent is too old for this request"},
                    "try again, or ask that agent itself"));
     return true;
   });

@@ -316,7 +316,12 @@ bool Node::drain_master(Instant now) {
   std::vector<MasterEffect> effects = master_->take_effects();
   for (MasterEffect& effect : effects) {
     visit(Overloaded{
-              [&](LeaderKnown& known) { session_.on_coordinator(known.leader, now); },
+              [&](LeaderKnown& known) {
+                // After a restore, the configuration may name only masters that are gone.
+                if (known.leader == options_.info.name && !session_.knows(known.leader))
+                  session_.on_masters({{known.leader, options_.info.rpc}});
+                session_.on_coordinator(known.leader, now);
+              },
               [&](Leading& leading) { swim_.announce_leading(leading.term, now); },
               [&](MasterHint& hint) { swim_.hint_unreachable(hint.node, now); },
               [&](Effect& other) {

@@ -7,6 +7,7 @@
 #include "agent/core/common_version.h"
 #include "agent/core/node/node.h"
 #include "failover/placement/assignment_list.h"
+#include "identity/shown_certificate.h"
 
 namespace muster::agent {
 namespace {
@@ -127,6 +128,9 @@ void Node::on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, I
     return;
   }
   if (!master_) return;
+  if (holds_alternative<rpc::Register>(frame) || holds_alternative<rpc::Renew>(frame)) {
+    if (const auto shown = trust_.peer_of(stream)) master_->on_certificate_shown(*shown, now);
+  }
   if (const auto* renew = get_if<rpc::Renew>(&frame)) {
     return master_->on_renew(stream, trust_.peer_of(stream), *renew, now);
   }
@@ -164,6 +168,10 @@ std::string Node::objection(StreamId stream, const rpc::Hello& hello) const {
            "): give it an empty data_dir, or the right masters";
   }
   if (!master_) return options_.info.name + " is not a master: check `masters`";
+  // Only the coordinator is sure to know of a node that has just joined again.
+  const auto peer = master_->active() ? trust_.peer_of(stream) : std::nullopt;
+  if (peer && identity::was_revoked_unseen(master_->state(), *peer))
+    return "node " + peer->name + " was revoked: join it again with a new token";
   // Two lists could make two clusters. Once the masters were changed the lists mean nothing more.
   const bool listed_once = hello.masters != 0 && options_.masters_digest != 0;
   if (listed_once && hello.masters != options_.masters_digest && !master_->electorate().changed()) {

@@ -91,6 +91,7 @@ class Session {
   void on_masters(const std::vector<rpc::MasterAddress>& masters);
   // These call themselves masters where agents gossip: asked beside the others, and believed only
   // as far as they prove who they are.
+  [[nodiscard]] bool knows(const NodeName& master) const { return address_of(master).has_value(); }
   void on_masters_heard(const std::vector<rpc::MasterAddress>& masters);
   // It may be a master: asked once, in turn with the others, unless a coordinator is found first.
   // Its refusal counts for nothing.

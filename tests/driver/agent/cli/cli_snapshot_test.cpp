@@ -216,7 +216,7 @@ class SecuredCliSnapshotTest : public CliSnapshotTest {
     arguments.advertise = "10.0.0.1";  // not loopback
     arguments.data_dir = fs::path(identity).parent_path().string();
     arguments.config = fs::path(identity).parent_path().string() + ".yaml";
-    ASSERT_EQ(run_init(arguments), Exit::Done);
+    ASSERT_EQ(run_init({}, arguments), Exit::Done);
     config_ = arguments.config;
   }
   // As the first coordinator makes it, which then removes `founding`.

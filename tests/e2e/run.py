@@ -7,8 +7,12 @@ Only tests whose name (file.Class.test) contains one of the WORDs run. A sanitiz
 agent's log, or an agent that does not end, counts as a failure too.
 """
 import argparse
+import atexit
 import pathlib
+import re
+import subprocess
 import sys
+import tempfile
 import time
 import unittest
 
@@ -43,8 +47,12 @@ FILES = ("run_script_test", "build_test",
          "test_named_ports", "test_file_trees", "test_validate_files", "test_etcd",
          "test_page_incidents", "test_page_details", "test_page_actions", "test_witnesses", "test_holders",
          "test_consul_kv", "test_consul_reference", "test_patroni", "test_slow_links", "test_budgets",
+         "test_gate", "test_secret_output", "test_lock_out", "test_long_life",
          "test_used")  # last: it looks back on all others
 HEAVY = ("test_slow_links_large",)
+# These wait for timers of a minute or so. In a whole run they have a second process, beside the others.
+WAITING = ("test_long_life.", "test_consul_catalog.Reaping.", "test_steps_outlive_their_coordinator_and_files",
+           "test_a_session_outlasts_a_reader_that_pauses", "test_a_planted_secret_is_hidden", "test_torture.")
 
 
 class Result(unittest.TextTestResult):
@@ -105,6 +113,28 @@ def last_lines(text):
     return "\n".join(f"    {line[:400]}" for line in text.strip().splitlines()[-12:])
 
 
+class SecondProcess:
+    """Runs the tests of WAITING."""
+
+    def __init__(self, binaries):
+        self.directory = tempfile.TemporaryDirectory(prefix="muster-waiting-")
+        self.counts, self.failures, self.log = (pathlib.Path(self.directory.name, name)
+                                                for name in ("counts", "failures", "log"))
+        with open(self.log, "w", encoding="utf-8") as log:
+            self.process = subprocess.Popen(
+                [sys.executable, __file__, *(["--binaries", binaries] if binaries else []), "--counts", self.counts,
+                 "--failures", self.failures, *WAITING], stdout=log, stderr=log)
+        atexit.register(self.process.terminate)
+
+    def finish(self):
+        """Prints its output. Returns [passed, failed, skipped], and what failed in short."""
+        self.process.wait()
+        print(re.sub(r"(?m)^\[\d+/\d+\] |^\d+ passed, .*\n", "", self.log.read_text()), end="")
+        if not self.counts.exists():
+            return [0, 1, 0], f"the second process did not finish\n{last_lines(self.log.read_text())}\n"
+        return [int(word) for word in self.counts.read_text().split()], self.failures.read_text()
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--binaries", help="where muster and muster-hello lie")
@@ -124,6 +154,8 @@ def main():
     if options.list:
         print("\n".join(test.id() for test in chosen))
         return 0
+    second = SecondProcess(options.binaries) if used.whole else None
+    chosen = [test for test in chosen if not second or not any(word in test.id() for word in WAITING)]
     Result.total = len(chosen)
     try:
         runner = unittest.TextTestRunner(stream=sys.stdout, resultclass=Result, verbosity=0)
@@ -134,15 +166,16 @@ def main():
     broken = {getattr(test, "test_case", test).id()
               for test, _ in result.errors + result.failures}
     broken |= {test.id() for test in result.unexpectedSuccesses}
+    (passed, failed, skipped), failures = second.finish() if second else ([0, 0, 0], "")
     findings = harness.Cluster.all_findings
     for finding in findings:
         print(f"FAIL  {finding}")
     if options.failures:
         told = [f"{test.id()}\n{last_lines(text)}" for test, text in result.errors + result.failures]
-        pathlib.Path(options.failures).write_text("\n".join([*told, *map(str, findings), ""]))
-    skipped = len(result.skipped)
-    failed = len(broken) + len(findings)
-    passed = result.passes
+        pathlib.Path(options.failures).write_text("\n".join([*told, *map(str, findings), failures]))
+    skipped += len(result.skipped)
+    failed += len(broken) + len(findings)
+    passed += result.passes
     if options.counts:
         pathlib.Path(options.counts).write_text(f"{passed} {failed} {skipped}\n")
     left_out = f", {skipped} skipped" if skipped else ""

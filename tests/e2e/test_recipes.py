@@ -58,7 +58,7 @@ match " ".join(sys.argv[1:]):
             subprocess.run(["nginx"], check=True)
     case "stop nginx":
         stop("/run/nginx.pid", signal.SIGTERM)
-    case "disable --now haproxy":
+    case "mask --now haproxy":
         pass
     case other:
         sys.exit(f"no stand-in for systemctl {other}")

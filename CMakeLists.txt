@@ -39,7 +39,6 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 pkg_check_modules(LDNS REQUIRED IMPORTED_TARGET ldns)
-pkg_check_modules(CONNTRACK REQUIRED IMPORTED_TARGET libnetfilter_conntrack)
 find_library(CIVETWEB_LIBRARY civetweb REQUIRED)
 # The archive: the shared library loads libxml2 and ICU for formats that muster does not read.
 find_library(ARCHIVE_ARCHIVE libarchive.a REQUIRED)
@@ -208,8 +207,7 @@ muster_folder(health PURE_LINK base_core DRIVER_LINK base PkgConfig::LDNS OpenSS
 muster_folder(identity PURE_LINK base_core DRIVER_LINK base OpenSSL::SSL OpenSSL::Crypto)
 muster_folder(workloads PURE_LINK base_core DRIVER_LINK base ${ARCHIVE_ARCHIVE} PkgConfig::COMPRESSION ${BZ2_LIBRARY})
 muster_folder(failover PURE_LINK workloads_core ${MUSTER_RAFT} DRIVER_LINK base OpenSSL::Crypto)
-muster_folder(discovery PURE_LINK failover_core DRIVER_LINK base workloads PkgConfig::LDNS PkgConfig::CONNTRACK
-              OpenSSL::SSL Threads::Threads)
+muster_folder(discovery PURE_LINK failover_core DRIVER_LINK base workloads PkgConfig::LDNS OpenSSL::SSL Threads::Threads)
 muster_folder(configuration PURE_LINK discovery_core DRIVER_LINK base workloads)
 muster_folder(alerting PURE_LINK base_core DRIVER_LINK base OpenSSL::Crypto)
 muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core

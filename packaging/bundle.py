@@ -17,9 +17,8 @@ import subprocess
 import sys
 
 # Debian 13 has these under the same name, or provides that name. The .deb gets their security fixes from Debian.
-STABLE = {"libbz2-1.0", "libc6", "libcrypt1", "libcurl4", "libgcc-s1", "libldns3", "liblzma5", "libmnl0",
-          "libnetfilter-conntrack3", "libnettle8", "libnfnetlink0", "libsqlite3-0", "libssl3", "libstdc++6",
-          "libsystemd0", "libzstd1", "zlib1g"}
+STABLE = {"libbz2-1.0", "libc6", "libcrypt1", "libcurl4", "libgcc-s1", "libldns3", "liblzma5", "libnettle8",
+          "libsqlite3-0", "libssl3", "libstdc++6", "libsystemd0", "libzstd1", "zlib1g"}
 # Their code is in the binary itself.
 LINKED_IN = ["libabsl-dev", "libarchive-dev", "libasio-dev", "libcli11-dev", "libdtl-dev", "libexpected-dev",
              "libkainjow-mustache-dev", "libraft-dev", "nlohmann-json3-dev"]

@@ -11,7 +11,7 @@
 #include "agent/runtime/node_options.h"
 #include "base/hosts.h"
 #include "base/io/posix_file.h"
-#include "discovery/traffic/nfct_flows.h"
+#include "discovery/traffic/posix_flows.h"
 #include "discovery/traffic/posix_link.h"
 #include "discovery/traffic/posix_sockets.h"
 

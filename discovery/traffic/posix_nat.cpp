@@ -16,15 +16,13 @@ namespace muster::discovery {
 namespace {
 
 constexpr Duration kNftPatience = std::chrono::seconds(60);
-// NFNL_SUBSYS_NFTABLES: libnfnetlink has an older copy of the kernel's header, under the same
-// guard.
-constexpr int kNftables = 10;
 
 int ask_nftables(std::uint16_t what, int flags, bool six, const std::string& attributes,
                  const EachMessage& each) {
   const nfgenmsg head{static_cast<std::uint8_t>(six ? NFPROTO_IPV6 : NFPROTO_IPV4), NFNETLINK_V0,
                       0};
-  return ask_netlink(NETLINK_NETFILTER, static_cast<std::uint16_t>(kNftables << 8 | what), flags,
+  return ask_netlink(NETLINK_NETFILTER,
+                     static_cast<std::uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | what), flags,
                      std::string(netlink_bytes(head)) + attributes, each);
 }
 

@@ -1,4 +1,4 @@
-#include "discovery/traffic/nfct_flows.h"
+#include "discovery/traffic/posix_flows.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 #include <linux/if_tun.h>
 #include <net/if.h>
+#include <netdb.h>
 #include <poll.h>
 #include <sched.h>
 #include <sys/ioctl.h>
@@ -93,6 +94,65 @@ TEST(Flows, AConnectionWhoseAnswerIsUnderWayStaysWhereItIs) {
       connected = std::async(std::launch::async, connects_during, meddle).get();
     if (!connected) GTEST_SKIP() << "needs a network namespace, TUN and nft";
     EXPECT_TRUE(*connected);
+  }
+}
+
+struct Family {
+  const char* range;
+  const char* service;  // a service IP, whose port 80 leads to port 81 of `silent`
+  const char* silent;
+  const char* local;
+  const char* set_up;
+};
+
+template <class Call>
+Descriptor socket_at(const Call& call, const char* ip, const char* port) {
+  addrinfo* at = nullptr;
+  EXPECT_EQ(::getaddrinfo(ip, port, nullptr, &at), 0);
+  Descriptor made(::socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK, 0));
+  EXPECT_TRUE(call(made.get(), at->ai_addr, at->ai_addrlen) == 0 || errno == EINPROGRESS);
+  ::freeaddrinfo(at);
+  return made;
+}
+
+// False: there is no network namespace or nft.
+bool divert_and_forget(const Family& family) {
+  if (::unshare(CLONE_NEWNET) != 0 || !run("ip link set lo up") || !run(family.set_up) ||
+      !run("nft 'table inet f { chain c { type filter hook input priority 0; "
+           "tcp dport 81 drop; }; }'")) {
+    return false;
+  }
+  const IpPrefix range = parse_prefix(family.range).value();
+  const Peer service = peer(family.service, 80);
+  const Peer silent = peer(family.silent, 81);
+  const Peer other = peer(family.local, 8080);
+  const Descriptor server = socket_at(::bind, family.local, "8080");
+  EXPECT_EQ(::listen(server.get(), 1), 0);
+  const Descriptor client = socket_at(::connect, family.service, "80");
+  EXPECT_TRUE(divert_flows(range, {{service, {{silent}, {other}}}}).has_value());
+  EXPECT_TRUE(is_ready(server, POLLIN, 5000));  // with the second SYN
+
+  const auto forgotten = [&](const Ending& ending) { return forget_flows(range, ending).value(); };
+  EXPECT_TRUE(forgotten({.dead = {silent}, .unlisted = {other}}).empty());
+  const std::set<Flow> flows = forgotten({.dead = {other}, .unlisted = {}});
+  EXPECT_TRUE(flows.size() == 1 && flows.begin()->to == service);
+  EXPECT_TRUE(forgotten({.dead = {other}, .unlisted = {}}).empty());
+  return true;
+}
+
+TEST(Flows, AnUnansweredConnectionIsDivertedAndThenForgottenWithItsEndpoint) {
+  const Family families[]{
+      {"10.96.0.0/16", "10.96.0.1", "10.9.0.2", "10.9.0.3",
+       "for ip in 10.96.0.1 10.9.0.2 10.9.0.3; do ip address add $ip dev lo; done && "
+       "nft 'table ip t { chain c { type nat hook output priority -100; "
+       "tcp dport 80 dnat to 10.9.0.2:81; }; }'"},
+      {"fd96::/112", "fd96::1", "fd09::2", "fd09::3",
+       "for ip in fd96::1 fd09::2 fd09::3; do ip address add $ip dev lo nodad; done && "
+       "nft 'table ip6 t { chain c { type nat hook output priority -100; "
+       "tcp dport 80 dnat to [fd09::2]:81; }; }'"}};
+  for (const Family& family : families) {
+    if (!std::async(std::launch::async, divert_and_forget, family).get())
+      GTEST_SKIP() << "needs a network namespace with nft for " << family.range;
   }
 }
 

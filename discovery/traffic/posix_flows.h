@@ -1,7 +1,7 @@
 // How does the kernel forget where it has sent the connections of a virtual address?
 //
-// A driver (libnetfilter_conntrack), without state; any thread, which it blocks while it reads all
-// that the kernel tracks, and for 50 ms more where a SYN awaits its answer.
+// A driver (netlink), without state; any thread, which it blocks while it reads all that the
+// kernel tracks, and for 50 ms more where a SYN awaits its answer.
 // PermissionDenied: CAP_NET_ADMIN is missing.
 #pragma once
 

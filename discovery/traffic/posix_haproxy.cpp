@@ -53,10 +53,11 @@ std::vector<std::string> lines_of(const std::vector<std::string>& commands, std:
 }  // namespace
 
 PosixHaproxy::PosixHaproxy(std::string directory, std::string agent_id,
-                           std::shared_ptr<workloads::Launcher> launcher)
+                           std::shared_ptr<workloads::Launcher> launcher, std::string program)
     : directory_(std::move(directory)),
       agent_id_(std::move(agent_id)),
-      launcher_(std::move(launcher)) {
+      launcher_(std::move(launcher)),
+      program_(std::move(program)) {
   const auto found = workloads::find_by_environment({{kRouterVariable, agent_id_}});
   if (!found.empty() && workloads::leads_session(found.front().pid)) master_ = found.front();
 }
@@ -73,7 +74,7 @@ bool PosixHaproxy::runs() {
 
 Status PosixHaproxy::start() {
   workloads::Launch launch;
-  launch.start.command = {"haproxy",        "-W", "-S", "unix@master.sock,mode,600", "-f",
+  launch.start.command = {program_,         "-W", "-S", "unix@master.sock,mode,600", "-f",
                           kRouterConfigFile};
   launch.start.env = {{kRouterVariable, agent_id_}};
   launch.start.working_dir = directory_;
@@ -138,15 +139,25 @@ Status PosixHaproxy::await_worker(const Workers& before) {
   const auto until = std::chrono::steady_clock::now() + kLoadPatience;
   for (; runs(); std::this_thread::sleep_for(kLookEvery)) {
     const auto now = workers();
-    if (now && now->present != 0 && now->present != before.present) {
+    const bool has_new_worker = now && now->present != 0 && now->present != before.present;
+    if (has_new_worker && worker_answers(now->present)) {
       worker_ = now->present;
       return {};
     }
-    if (now && now->failed && now->reloads != before.reloads) break;
+    if (now && !has_new_worker && now->failed && now->reloads != before.reloads) break;
     if (std::chrono::steady_clock::now() > until)
       return fail(Code::Timeout, "haproxy does not answer");
   }
   return fail(Code::Internal, "haproxy: " + first_alert());
+}
+
+// HAProxy 3.2 lists a worker before that has read the configuration, but its master passes no
+// command on until the worker is ready. The master's `reload` has no answer in 2.6, and would not
+// cover the first start.
+bool PosixHaproxy::worker_answers(std::int64_t worker) const {
+  const std::string pid = std::to_string(worker);
+  const auto info = ask("@!" + pid + " show info");
+  return info && info->find("\nPid: " + pid + "\n") != std::string::npos;
 }
 
 // The first one says why; its pid would make another text of every try.

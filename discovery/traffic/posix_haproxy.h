@@ -22,7 +22,7 @@ class PosixHaproxy {
  public:
   // Adopts the one that runs for the agent of this id. It works in `directory`.
   PosixHaproxy(std::string directory, std::string agent_id,
-               std::shared_ptr<workloads::Launcher> launcher);
+               std::shared_ptr<workloads::Launcher> launcher, std::string program = "haproxy");
 
   [[nodiscard]] bool runs();
   // Both return when a worker serves what the files say. NotFound: HAProxy is not installed. Else
@@ -43,12 +43,14 @@ class PosixHaproxy {
   };
   [[nodiscard]] Result<std::string> ask(const std::string& line) const;
   [[nodiscard]] Result<Workers> workers() const;
+  [[nodiscard]] bool worker_answers(std::int64_t worker) const;
   [[nodiscard]] Status await_worker(const Workers& before);
   [[nodiscard]] std::string first_alert() const;
 
   std::string directory_;
   std::string agent_id_;
   std::shared_ptr<workloads::Launcher> launcher_;
+  std::string program_;
   std::optional<workloads::Process> master_;
   std::int64_t worker_ = 0;
   std::uint64_t access_log_bytes_ = 0;  // after the last rotate_access_log()

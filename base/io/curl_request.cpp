@@ -82,8 +82,12 @@ void initialise_curl() {
   std::call_once(once, [] { CHECK(curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK); });
 }
 
-CurlRequest::CurlRequest(std::uint64_t id, HttpRequest request)
-    : id_(id), request_(std::move(request)), given_(request_.timeout), easy_(curl_easy_init()) {}
+CurlRequest::CurlRequest(std::uint64_t id, HttpRequest request, ChooseProxy choose_proxy)
+    : id_(id),
+      request_(std::move(request)),
+      choose_proxy_(std::move(choose_proxy)),
+      given_(request_.timeout),
+      easy_(curl_easy_init()) {}
 
 void CurlRequest::refuse(std::string why) {
   outcome_.unasked = true;
@@ -361,6 +365,8 @@ void CurlRequest::fail_with(CURLcode code) {
   // libcurl goes on to quote the URL, with its password.
   if (std::string_view(error_.data()).starts_with("Unsupported proxy"))
     return refuse("the URL of the proxy is not valid");
+  // In a URL whose password has a slash, libcurl takes the user for the host, and would name it.
+  if (code == CURLE_COULDNT_RESOLVE_PROXY) return fail("the name of the proxy does not resolve");
   if (code == CURLE_COULDNT_CONNECT && !had_socket_) return refuse("no socket can be opened here");
   const bool late = code == CURLE_OPERATION_TIMEDOUT;
   const bool unresolved = resolved_us == 0 && request_.unix_socket.empty();
@@ -456,19 +462,23 @@ bool CurlRequest::follow() {
   had_socket_ = headers_ended_ = false;
   error_[0] = '\0';
   set(CURLOPT_URL, request_.url.c_str());
+  if (choose_proxy_) set_proxy();
   set(CURLOPT_TIMEOUT_MS, to_ms(request_.timeout));
   set(CURLOPT_CONNECTTIMEOUT_MS, to_ms(request_.timeout));
   return true;
 }
 
-HttpOutcome run(HttpRequest request) {
-  initialise_curl();
-  CurlRequest curl(0, std::move(request));
-  if (curl.prepare()) {
-    while (curl.finish(curl_easy_perform(curl.easy()))) {
+HttpOutcome CurlRequest::perform() {
+  if (prepare()) {
+    while (finish(curl_easy_perform(easy()))) {
     }
   }
-  return curl.take_outcome();
+  return take_outcome();
+}
+
+HttpOutcome run(HttpRequest request) {
+  initialise_curl();
+  return CurlRequest(0, std::move(request)).perform();
 }
 
 }  // namespace muster

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,9 +29,15 @@ void initialise_curl();
 // Not thread-safe; one thread at a time.
 class CurlRequest {
  public:
-  CurlRequest(std::uint64_t id, HttpRequest request);
+  // Sets `proxy` and `no_proxy` for the request's URL: at first, and after each redirect.
+  using ChooseProxy = std::function<void(HttpRequest&)>;
+
+  CurlRequest(std::uint64_t id, HttpRequest request, ChooseProxy choose_proxy = {});
   CurlRequest(const CurlRequest&) = delete;  // libcurl keeps pointers into it
   CurlRequest& operator=(const CurlRequest&) = delete;
+
+  // The whole request with its redirects, on the calling thread.
+  [[nodiscard]] HttpOutcome perform();
 
   // False when the request cannot be made; the outcome then says why.
   bool prepare();
@@ -84,6 +91,7 @@ class CurlRequest {
 
   std::uint64_t id_;
   HttpRequest request_;
+  ChooseProxy choose_proxy_;
   HttpOutcome outcome_;
   std::array<char, CURL_ERROR_SIZE> error_{};
   std::unique_ptr<curl_slist, ListDeleter> headers_;

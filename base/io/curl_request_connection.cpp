@@ -37,6 +37,7 @@ void CurlRequest::limit_window(std::size_t received) {
 }
 
 void CurlRequest::set_proxy() {
+  if (choose_proxy_) choose_proxy_(request_);
   set(CURLOPT_PROXY, request_.proxy.c_str());
   if (request_.proxy.empty()) return;
   set(CURLOPT_NOPROXY, request_.no_proxy.c_str());
@@ -45,6 +46,7 @@ void CurlRequest::set_proxy() {
       !file.empty() && request_.proxy.starts_with("https:")) {
     set(CURLOPT_PROXY_CAINFO, file.c_str());
   }
+  proxy_headers_.reset();
   for (const auto& [name, value] : request_.proxy_headers) {
     const std::string line = std::string(name).append(": ").append(value);
     curl_slist* longer =

@@ -135,7 +135,8 @@ class Cluster:
 
     # --- processes ---------------------------------------------------------------------------
     def environment(self):
-        return {key: value for key, value in os.environ.items() if not key.startswith("MUSTER_")}
+        return {key: value for key, value in os.environ.items()
+                if not key.startswith("MUSTER_") and not key.lower().endswith("_proxy")}
 
     def command(self, node):
         return [self.binary, "agent", "-c", node.config]

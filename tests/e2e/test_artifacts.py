@@ -7,6 +7,7 @@ import subprocess
 import tarfile
 import threading
 import zipfile
+from unittest import mock
 
 import cluster as harness
 from configured import OwnCase
@@ -88,6 +89,54 @@ class Artifacts(OwnCase):
         self.server.answers["/app.tgz"] = lambda handler: handler.answer(302, Location=f"{other.root}/app.tgz")
         self.start(self.spec(artifact))
         self.assertEqual([server.requests[0].headers.get("X-Key") for server in (self.server, other)], ["k", None])
+
+    def begin_with(self, **variables):
+        usual = harness.Cluster.environment
+        self.enterContext(mock.patch.object(harness.Cluster, "environment", lambda one: {**usual(one), **variables}))
+        self.begin(1, 0)
+
+    def test_each_redirect_takes_the_proxy_of_its_scheme_and_host(self):
+        plain, secure, near = (self.enterContext(Receiver(address)) for address in ("127.0.0.1",) * 2 + ("127.0.0.2",))
+        self.begin_with(http_proxy=plain.root.replace("//", "//u:s3cret@"), ALL_PROXY=secure.root,
+                        no_proxy="a.test, 127.0.0.2")
+        artifact = self.publish("app.tgz", release("1"))
+        first, tls = f"{self.server.root}/first.tgz", self.server.root.replace("http:", "https:")
+        plain.answers[first] = lambda handler: handler.answer(302, Location=f"{near.root}/second")
+        near.answers["/second"] = lambda handler: handler.answer(302, Location=f"{tls}/third")
+        secure.answers[tls.removeprefix("https://")] = lambda handler: handler.answer(403)
+        self.cluster.apply(self.spec({**artifact, "url": first}, port=8080, command=[str(self.cluster.hello)],
+                                     readiness={"httpGet": {"path": "/readyz"}, "periodSeconds": 0.1},
+                                     restart={"initialDelay": "200ms", "maxDelay": "1s"}))
+        self.wait(lambda: "403" in self.muster("workloads", "app"), "the refused tunnel")
+        self.assertEqual(secure.requests[0].method, "CONNECT")
+        self.assertEqual([one.requests[0].headers.get("Proxy-Authorization") for one in (plain, near, secure)],
+                         ["Basic dTpzM2NyZXQ=", None, None])
+
+        plain.answers[artifact["url"]] = self.server.answers["/app.tgz"]
+        near.answers["/second"] = lambda handler: handler.answer(302, Location=artifact["url"])
+        self.wait(lambda: self.cluster.settled("app"), "the instance to be ready")
+        self.assertEqual(self.server.requests, [])
+        self.assertEqual({one.path for one in plain.requests}, {first, artifact["url"]})  # and no probe
+
+    def test_a_download_waits_for_a_proxy_that_refuses_the_password(self):
+        proxy = self.enterContext(Receiver())
+        self.begin_with(HTTP_PROXY=proxy.root.replace("//", "//u:s3cret@"))
+        artifact = self.publish("app.tgz", release("1"))
+        proxy.answers[artifact["url"]] = lambda handler: handler.answer(407)
+        self.cluster.apply(self.spec(artifact, restart={"initialDelay": "200ms", "maxDelay": "1s"}))
+        self.assert_reported_without_password("the proxy requires a valid user and password")
+        proxy.answers[artifact["url"]] = self.server.answers["/app.tgz"]
+        self.printed("version 1")
+
+    def test_a_malformed_proxy_is_not_quoted(self):
+        self.begin_with(http_proxy="http://u:s3cret@127.0.0.1:port")
+        self.cluster.apply(self.spec(self.publish("app.tgz", release("1"))))
+        self.assert_reported_without_password("the URL of the proxy is not valid")
+        self.assertEqual(self.server.requests, [])
+
+    def assert_reported_without_password(self, text):
+        shown = self.wait(lambda: text in (said := self.muster("workloads", "app")) and said, text)
+        self.assertNotIn("s3cret", shown + self.muster("events") + self.cluster.nodes["n1"].log.read_text())
 
     def test_a_corrected_url_does_not_wait_for_a_download_that_hangs(self):
         self.begin(1, 0)

@@ -8,7 +8,7 @@
 
 #include <openssl/evp.h>
 
-#include "base/io/curl_transfers.h"
+#include "base/io/curl_proxy.h"
 #include "base/io/posix_file.h"
 #include "workloads/spec/artifact_check.h"
 
@@ -90,9 +90,11 @@ Status download(const Artifact& artifact, const DownloadSecrets& secrets, int fi
       status = fail(Code::Exhausted, "the server has sent nothing for 30 s");
     return status && !cancelled;
   };
-  const HttpOutcome outcome = run(std::move(*request));
+  const HttpOutcome outcome = run_with_environment_proxy(std::move(*request));
   if (!status) return status;
   if (!outcome.reached) return fail(Code::Exhausted, outcome.error);
+  if (outcome.status == 407)  // a fault of this node, and not of the artifact
+    return fail(Code::Exhausted, "the proxy requires a valid user and password (status 407)");
   if (outcome.status >= 300) {
     const bool passes = outcome.status >= 500 || outcome.status == 429 || outcome.status == 408;
     return fail(passes ? Code::Exhausted : Code::NotFound,

@@ -1,6 +1,7 @@
 // Downloads an artifact, and verifies its checksum.
 //
-// A driver (OpenSSL; libcurl through base/io/curl_transfers.h). Blocks; any thread.
+// A driver (OpenSSL; libcurl through base/io/curl_proxy.h). Blocks; any thread. Uses the proxy that
+// the environment names.
 #pragma once
 
 #include <atomic>

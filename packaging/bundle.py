@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Copies the shared libraries that muster needs into an installed tree, with their licences.
 
-bundle.py PREFIX SYSROOT all    every library but glibc, for the tarball and the .rpm
-bundle.py PREFIX SYSROOT deb    those that the next Debian release lacks; prints the others as Depends
+bundle.py PREFIX SYSROOT all CC    every library but glibc, for the tarball and the .rpm; CC is the target's C compiler
+bundle.py PREFIX SYSROOT deb       those that the next Debian release lacks; prints the others as Depends
 
 PREFIX has bin/muster, whose RPATH names lib/muster. SYSROOT is /, or what sysroot.sh has made.
 """
@@ -15,6 +15,9 @@ import re
 import shutil
 import subprocess
 import sys
+
+sys.dont_write_bytecode = True
+import glibc_versions  # noqa: E402
 
 # Debian 13 has these under the same name, or provides that name. The .deb gets their security fixes from Debian.
 STABLE = {"libbz2-1.0", "libc6", "libcrypt1", "libcurl4", "libgcc-s1", "libldns3", "liblzma5", "libnettle8",
@@ -51,12 +54,12 @@ class Sysroot:
         sys.exit(f"bundle.py: no package in {self.root} has {name}")
 
 
-@functools.cache
 def headers_of(file: pathlib.Path) -> str:
     command = ["env", "LC_ALL=C", "readelf", "--file-header", "--dynamic", "--version-info", str(file)]
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
+@functools.cache
 def machine_of(file: pathlib.Path) -> str:
     return str(re.findall(r"Machine: +(.*)", headers_of(file))[0])
 
@@ -83,11 +86,10 @@ def bundle(prefix: pathlib.Path, sysroot: Sysroot, left_out: set[str]) -> tuple[
                 continue
             copied.add(package)
             files.append(pathlib.Path(shutil.copyfile(source, directory / name)))
-    (directory / "glibc-version").write_text(glibc_needed_by(files) + "\n")
     return copied, needed
 
 
-def write_licences(prefix: pathlib.Path, sysroot: Sysroot, packages: list[str]) -> None:
+def write_licences(prefix: pathlib.Path, sysroot: Sysroot, packages: list[str], changed: list[str]) -> None:
     directory = prefix / "share/doc/muster/bundled"
     (directory / "common").mkdir(parents=True)
     lines = []
@@ -99,13 +101,21 @@ def write_licences(prefix: pathlib.Path, sysroot: Sysroot, packages: list[str]) 
                 shutil.copyfile(common, directory / "common" / cited)
         licences = ", ".join(dict.fromkeys(re.findall(r"(?m)^License: *(\S.*)", text))) or "see its file"
         lines.append(f"{package}: {sysroot.field(package, '${source:Package} ${source:Version}')}: {licences}\n")
+    if changed:
+        lines.append(f"\nTo run on an older glibc, these files load {glibc_versions.COMPAT}, which is part of muster.\n"
+                     f"Only their dynamic linking tables were changed: {', '.join(changed)}\n")
     (directory / "README").write_text(HEAD + "".join(lines))
 
 
 def main() -> None:
     prefix, sysroot, kind = pathlib.Path(sys.argv[1]), Sysroot(pathlib.Path(sys.argv[2])), sys.argv[3]
     copied, needed = bundle(prefix, sysroot, STABLE if kind == "deb" else {"libc6"})
-    write_licences(prefix, sysroot, sorted(copied | set(LINKED_IN)))
+    directory, changed = prefix / "lib/muster", []
+    if kind == "all":
+        changed = glibc_versions.adapt(directory, [sys.argv[4], f"--sysroot={sysroot.root}"])
+        glibc_versions.check(prefix)
+    (directory / "glibc-version").write_text(glibc_needed_by([prefix / "bin/muster", *directory.iterdir()]) + "\n")
+    write_licences(prefix, sysroot, sorted(copied | set(LINKED_IN)), changed)
     if kind == "deb":
         def least(package: str) -> str:
             """Its version without bug fixes: 3.0 of 3.0.17, and 252 of systemd's 252.39."""

@@ -104,7 +104,7 @@ class Distributions(package_test.Supplied):
 
     def test_the_rpm_installs_and_runs(self):
         package, disk = built("muster-*.{rpm}.rpm"), self.directory / "n4"
-        self.assertRegex(run("rpm", "--query", "--requires", "--package", package), r"glibc >= 2\.3\d")
+        self.assertRegex(run("rpm", "--query", "--requires", "--package", package), r"glibc >= 2\.34")
         self.bed("stop", "n4")
         # --nodeps: rpm's database does not know the glibc of a Debian.
         run("unshare", "--mount", "sh", "-ec", """cd "$1"

@@ -58,10 +58,10 @@ Exit show_difference(const Target& target, const json& there, const alerting::Do
                      : all.empty()
                          ? "would stay as it is, but for its secrets, which are not compared"
                          : "would change";
-  if (target.json())
-    return say_json(write_json({{"result", what}, {"differences", differences_json(all)}}) + "\n");
-  std::printf("the alerting configuration %s\n", what);
-  print_differences(all);
+  say_change(target, there.is_null() || !all.empty(),
+             {{"result", what}, {"differences", differences_json(all)}},
+             std::string("the alerting configuration ") + what + "\n");
+  if (!target.json()) print_differences(all);
   return Exit::Done;
 }
 
@@ -122,18 +122,26 @@ Exit apply(const Target& target, const DocumentArguments& from) {
   return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
 }
 
-Exit check(const DocumentArguments& from) {
+Exit check(const Target& target, const DocumentArguments& from) {
   const auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
   const std::size_t receivers = file->document->receivers.size();
   const std::size_t rules = file->document->nodes.rules.size();
-  const std::set<std::string> warnings = impossible_rules(*file->document);
-  print_warnings(file->advice);
+  std::vector<std::string> warnings = file->advice;
+  for (const std::string& one : impossible_rules(*file->document)) warnings.push_back(one);
   print_warnings(warnings);
-  std::printf("%s is %s: %zu receiver%s, %zu rule%s\n", shown(input_name(from.file)).c_str(),
-              warnings.empty() && file->advice.empty() ? "good" : "valid, with warnings", receivers,
-              receivers == 1 ? "" : "s", rules, rules == 1 ? "" : "s");
-  return Exit::Done;
+  const auto count = [](std::size_t n, const std::string& what) {
+    return std::to_string(n) + " " + what + (n == 1 ? "" : "s");
+  };
+  return say_outcome(target,
+                     {{"file", input_name(from.file)},
+                      {"kind", "alerting"},
+                      {"receivers", receivers},
+                      {"rules", rules},
+                      {"warnings", warnings}},
+                     shown(input_name(from.file)) +
+                         (warnings.empty() ? " is good: " : " is valid, with warnings: ") +
+                         count(receivers, "receiver") + ", " + count(rules, "rule") + "\n");
 }
 
 Exit document(const Target& target, const DocumentArguments& /*from*/) {
@@ -203,7 +211,7 @@ void add_alert_document(CLI::App& alerts, Chosen& chosen) {
       ->required();
   made->add_flag("--dry-run", from->dry, "only show what would change");
   add_word_alone(alerts, chosen, "check", "Check an alerting configuration file, without an agent",
-                 [from](const Target& /*target*/) { return check(*from); })
+                 [from](const Target& target) { return check(target, *from); })
       ->add_option("file,-f", from->file, "- is standard input")
       ->type_name("FILE")
       ->required();

@@ -1,12 +1,13 @@
 // muster alerts render: tries a Go template, without an agent.
-#include <cstdio>
 #include <memory>
 #include <vector>
 
 #include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
 
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_alerts.h"
+#include "agent/cli/cli_answers.h"
 #include "agent/config/posix_alert_attachment.h"
 #include "agent/net/posix_clock.h"
 #include "alerting/gotemplate/re2_environment.h"
@@ -63,7 +64,7 @@ Result<go::Templates> read_template_files(const std::vector<std::string>& patter
   return templates;
 }
 
-Exit render_template(const RenderArguments& from) {
+Exit render_template(const Target& target, const RenderArguments& from) {
   const WallTime now = wall_now();
   const Result<go::Templates> templates = read_template_files(from.patterns);
   if (!templates) return complain(templates.error(), Exit::BadConfiguration);
@@ -77,8 +78,7 @@ Exit render_template(const RenderArguments& from) {
       templates->render("text", from.text, *data, go::environment_at(now),
                         from.html ? go::Format::Html : go::Format::Text);
   if (!text) return complain(text.error(), Exit::BadConfiguration);
-  std::fwrite(text->data(), 1, text->size(), stdout);
-  return Exit::Done;
+  return say_outcome(target, {{"text", *text}}, *text);
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ void add_alert_render(CLI::App& alerts, Chosen& chosen) {
   const auto from = std::make_shared<RenderArguments>();
   CLI::App* made = add_word_alone(
       alerts, chosen, "render", "Render a Go template for notifications, without an agent",
-      [from](const Target& /*target*/) { return render_template(*from); });
+      [from](const Target& target) { return render_template(target, *from); });
   made->add_option("--template-text", from->text, "the template, as in a receiver")->required();
   made->add_option("--template", from->patterns,
                    "a file with definitions, or a glob; may be repeated")

@@ -173,17 +173,39 @@ Exit say_json(const std::string& answer) {
   return Exit::Done;
 }
 
+Exit say_outcome(const Target& target, const json& document, const std::string& text) {
+  if (target.json()) return say_json(write_json(document) + "\n");
+  std::fwrite(text.data(), 1, text.size(), stdout);
+  return Exit::Done;
+}
+
+Exit say_change(const Target& target, bool changed, json document, const std::string& text) {
+  document["changed"] = changed;
+  return say_outcome(target, document, text);
+}
+
+Exit say_change_json(const std::string& answer) {
+  json body = read_json(answer);
+  if (!body.is_object() || body.contains("changed")) return say_json(answer);
+  body["changed"] = true;
+  return say_json(write_json(body) + "\n");
+}
+
+void say_advice(const Target& target, const std::string& text) {
+  std::fputs(text.c_str(), target.json() ? stderr : stdout);
+}
+
 Exit say_field(const Target& target, const Result<std::string>& answer, const char* key) {
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
   const json body = read_json(*answer);
-  if (target.json() || !body.is_object() || !body.contains(key)) return say_json(*answer);
+  if (target.json() || !body.is_object() || !body.contains(key)) return say_change_json(*answer);
   std::puts(word(body, key).c_str());
   return Exit::Done;
 }
 
 Exit say_results(const Target& target, const Result<std::string>& answer) {
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
-  if (target.json()) return say_json(*answer);
+  if (target.json()) return say_change_json(*answer);
   const json body = read_json(*answer);
   if (field(body, "result").is_string()) return say_field(target, answer, "result");
   if (!body.is_object() || !body.contains("results")) {

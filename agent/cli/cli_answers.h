@@ -37,7 +37,18 @@ namespace muster::agent {
 // How long ago a moment in milliseconds was: "3s".
 [[nodiscard]] std::string age(const nlohmann::json& object, const char* key);
 
-// Prints the answer's field of this name; the answer as it came where JSON is wanted or there is no
+// Prints `document` on one line if JSON is wanted, and otherwise `text`.
+Exit say_outcome(const Target& target, const nlohmann::json& document, const std::string& text);
+// The same for a command that changes something, or for its dry run. Adds the field `changed`.
+Exit say_change(const Target& target, bool changed, nlohmann::json document,
+                const std::string& text);
+// Prints an agent's answer to a change as JSON. An older agent does not send `changed`, which then
+// counts as true.
+Exit say_change_json(const std::string& answer);
+// Prints explanations and next steps: on stdout, or on stderr if stdout is for JSON.
+void say_advice(const Target& target, const std::string& text);
+
+// Prints this field of the answer to a change; the whole answer if JSON is wanted or there is no
 // such field.
 Exit say_field(const Target& target, const Result<std::string>& answer, const char* key);
 // The same for the lines of a change of workloads.

@@ -48,6 +48,7 @@ struct Plan {
   bool restarts = false;
   std::string effect{};  // on what runs, for people
   const char* kind = "workload";
+  bool changes = false;
 };
 
 void find_effect(Plan& plan, const json& there, const WorkloadSpec& spec) {
@@ -76,6 +77,7 @@ Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
               : !plan.differences.empty() ? "would change"
               : again                     ? "would be tried again"
                                           : "would stay as it is";
+  plan.changes = !there.is_object() || !plan.differences.empty() || again;
   if (there.is_object() && !plan.differences.empty()) find_effect(plan, there, spec);
   return plan;
 }
@@ -91,6 +93,7 @@ Result<Plan> plan_for(const AgentClient& client, const CheckSpec& spec) {
   Plan plan{spec.name, "",
             differences(write_json(field(body, "spec")), write_json(workloads::to_json(spec)))};
   plan.kind = "check";
+  plan.changes = !answer || !plan.differences.empty();
   plan.what = !answer                     ? "would be created"
               : !plan.differences.empty() ? "would change"
                                           : "would stay as it is";
@@ -106,6 +109,7 @@ void print_plan(const Plan& plan) {
 json plan_json(const Plan& plan) {
   return {{"name", plan.name},
           {"result", plan.what},
+          {"changed", plan.changes},
           {"restarts", plan.restarts},
           {"differences", differences_json(plan.differences)}};
 }
@@ -113,10 +117,12 @@ json plan_json(const Plan& plan) {
 Exit show_plans(const Target& target, const workloads::Manifest& manifest) {
   const AgentClient client(target);
   json all{{"workloads", json::array()}};
+  bool changes = false;
   const auto show_each = [&](const auto& specs, const char* list) -> Status {
     for (const auto& spec : specs) {
       const auto plan = plan_for(client, spec);
       if (!plan) return tl::unexpected(plan.error());
+      changes = changes || plan->changes;
       target.json() ? all[list].push_back(plan_json(*plan)) : print_plan(*plan);
     }
     return {};
@@ -125,7 +131,7 @@ Exit show_plans(const Target& target, const workloads::Manifest& manifest) {
     return show_each(manifest.checks, "checks");
   });
   if (!shown_all) return complain(shown_all.error(), exit_of(shown_all.error().code));
-  return target.json() ? say_json(write_json(all) + "\n") : Exit::Done;
+  return say_change(target, changes, std::move(all), "");
 }
 
 // What was applied before and failed then stays as it is when the same is applied again.

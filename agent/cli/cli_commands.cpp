@@ -79,8 +79,13 @@ void add_commands(CLI::App& app, Chosen& chosen) {
   add_snapshot(app, chosen);
   add_recover(app, chosen);
   add_completion(app, chosen);
-  // Done before the line is parsed: it is about words, and does not follow them.
-  app.add_subcommand("help", "Show the help of a command, such as `muster help kv put`");
+  // Usually done before the line is parsed: it is about words, and does not follow them.
+  CLI::App* explain =
+      app.add_subcommand("help", "Show the help of a command, such as `muster help kv put`");
+  explain->prefix_command()->callback([&app, &chosen, explain] {  // after a global option
+    chosen.run = [&app, explain](const Target&) { return help(app, explain->remaining()); };
+    chosen.alone = true;
+  });
 }
 
 int refuse(const std::string& why) {
@@ -115,6 +120,12 @@ CLI::App* add_word_alone(CLI::App& to, Chosen& chosen, const char* name, const c
 void add_for_and_why(CLI::App& word, std::string& duration, std::string& comment) {
   word.add_option("--for", duration, "duration")->type_name("DURATION")->capture_default_str();
   word.add_option("--comment", comment, "reason, shown to other users")->type_name("TEXT");
+}
+
+CLI::Option* refuse_dash(CLI::Option* path) {
+  return path->check([](const std::string& given) {
+    return given == "-" ? "expected a path: a standard stream (-) cannot be used here" : "";
+  });
 }
 
 void add_watch(CLI::App& listing, Chosen& chosen) {

@@ -97,13 +97,18 @@ Result<json> fetch_version(const Target& target, const SetArguments& from,
 }
 
 Exit get_files(const Target& target, const SetArguments& from) {
-  const Result<json> set = fetch_version(target, from, from.version);
+  Result<json> set = fetch_version(target, from, from.version);
   if (!set) return complain(set.error(), exit_of(set.error().code));
-  if (target.json()) return say_json(write_json(*set) + "\n");
   const auto files = contents_in(*set);
   if (!from.file.empty() && !files.contains(from.file)) {
     return complain({Code::NotFound, "set " + from.name + " has no file " + in_quotes(from.file)},
                     exit_of(Code::NotFound));
+  }
+  if (target.json()) {
+    for (json& file : objects(*set, "files")) {
+      if (text(file, "name") == from.file) (*set)["file"] = std::move(file);
+    }
+    return say_json(write_json(*set) + "\n");
   }
   for (const auto& [name, bytes] : files) {
     const bool several = from.file.empty() && files.size() > 1;

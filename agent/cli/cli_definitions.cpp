@@ -1,6 +1,5 @@
 #include "agent/cli/cli_definitions.h"
 
-#include <cstdio>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -31,17 +30,26 @@ Exit show_definitions(const Target& target, const workloads::ConsulFile& file,
     results.push_back("service " + in_quotes(one.service.id) + " would be registered at " + node);
   for (const CheckSpec& check : all_checks(file))
     results.push_back("check " + check.name + " would be registered");
-  return say_results(target, write_json({{"results", results}}) + "\n");
+  // The definitions are not compared with what is registered.
+  return say_results(target,
+                     write_json({{"results", results}, {"changed", !results.empty()}}) + "\n");
 }
 
 }  // namespace
 
-Exit validate_definitions(const std::string& text, const std::string& file) {
+Exit validate_definitions(const Target& target, const std::string& text, const std::string& file) {
   const auto read = workloads::read_consul_file(text, file, "node");
   if (!read) return complain(read.error(), Exit::BadConfiguration);
-  std::printf("%s: Consul definitions (services: %zu, checks: %zu), nothing wrong\n", file.c_str(),
-              read->services.size(), all_checks(*read).size());
-  return Exit::Done;
+  const std::size_t checks = all_checks(*read).size();
+  return say_outcome(
+      target,
+      {{"file", file},
+       {"kind", "consul"},
+       {"services", read->services.size()},
+       {"checks", checks},
+       {"warnings", nlohmann::json::array()}},
+      file + ": Consul definitions (services: " + std::to_string(read->services.size()) +
+          ", checks: " + std::to_string(checks) + "), nothing wrong\n");
 }
 
 Exit apply_definitions(const Target& target, const std::string& text, const std::string& file,

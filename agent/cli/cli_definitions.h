@@ -11,7 +11,8 @@
 namespace muster::agent {
 
 // `file`: its name in messages.
-[[nodiscard]] Exit validate_definitions(const std::string& text, const std::string& file);
+[[nodiscard]] Exit validate_definitions(const Target& target, const std::string& text,
+                                        const std::string& file);
 // Registers them at the agent that is asked. `wait`: for the first results of their checks.
 [[nodiscard]] Exit apply_definitions(const Target& target, const std::string& text,
                                      const std::string& file, bool dry_run,

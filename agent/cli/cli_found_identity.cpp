@@ -179,10 +179,6 @@ Status keep(const Config& config, const FoundIdentity& made) {
     return fail(done.error().code, done.error().text + "; fix that, move " + config.data_dir +
                                        "/consensus.db* away, and run this again");
   }
-  std::printf(
-      "%s: a new identity of %s, signed by the CA in the state (keep it secret)\n"
-      "%s/admin.token: a new admin's token, in mode 600; API tokens of before are good too\n",
-      directory.c_str(), config.node.name.c_str(), directory.c_str());
   return {};
 }
 

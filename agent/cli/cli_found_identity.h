@@ -22,7 +22,7 @@ struct FoundIdentity {
 // then has both on record. Fails when the configuration or the identity does not fit the state.
 [[nodiscard]] Result<FoundIdentity> prove(const Config& config, ClusterState& state);
 
-// Writes what prove() made, and says so on stdout.
+// Writes what prove() made.
 [[nodiscard]] Status keep(const Config& config, const FoundIdentity& made);
 
 }  // namespace muster::agent

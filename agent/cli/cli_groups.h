@@ -14,7 +14,8 @@
 
 namespace CLI {
 class App;
-}
+class Option;
+}  // namespace CLI
 
 namespace muster::agent {
 
@@ -46,6 +47,9 @@ CLI::App* add_group(CLI::App& to, const char* name, const char* what);
 void add_watch(CLI::App& listing, Chosen& chosen);
 // --for and --comment, of what keeps alerts quiet for a while.
 void add_for_and_why(CLI::App& word, std::string& duration, std::string& comment);
+// For an option that names a file or a directory to create. Refuses `-`, which elsewhere means a
+// standard stream.
+CLI::Option* refuse_dash(CLI::Option* path);
 // What stands there says what the shell completes: names of workloads, nodes or keys.
 inline constexpr const char* kWorkloadName = "WORKLOAD";
 inline constexpr const char* kNodeName = "NODE";

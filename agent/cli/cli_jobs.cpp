@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
-#include <cstdio>
 #include <memory>
 #include <random>
 #include <string>
@@ -102,11 +101,15 @@ Exit wait_for_run(const Target& target, const JobArguments& typed, bool& ended) 
       return std::nullopt;
     }
     ended = true;
-    if (target.json()) say_json(write_json(run) + "\n");
     const auto nodes = static_cast<std::size_t>(
         std::max<std::int64_t>(number(run, "succeeded") + number(run, "failed"), 1));
-    const bool prints = !target.json() && number(run, "attempts") != 0;
-    const Exit printed = prints ? print_output_of(target, typed.name, nodes) : Exit::Done;
+    json logs = json::array();
+    const Exit printed = number(run, "attempts") == 0
+                             ? Exit::Done
+                             : print_output_of(target, typed.name, nodes, logs);
+    json document = run.is_object() ? run : json::object();
+    document.update({{"name", typed.name}, {"logs", std::move(logs)}});
+    say_change(target, true, std::move(document), "");
     if (text(run, "state") == "succeeded")
       return text(run, "why").empty() ? printed
                                       : complain({Code::Conflict, text(run, "why")}, printed);
@@ -146,11 +149,9 @@ Exit run_once(const Target& target, const JobArguments& from) {
   if (const auto made = client.post("/v1/workloads", file); !made)
     return complain(made.error(), exit_of(made.error().code));
   if (!typed.wait) {
-    if (target.json()) return say_json(write_json(json{{"name", typed.name}}) + "\n");
-    std::puts((typed.name + " has begun: see `muster job runs " + typed.name +
-               "` and `muster logs`; `muster stop` forgets it")
-                  .c_str());
-    return Exit::Done;
+    return say_change(target, true, {{"name", typed.name}},
+                      typed.name + " has begun: see `muster job runs " + typed.name +
+                          "` and `muster logs`; `muster stop` forgets it\n");
   }
   bool ended = false;
   const Exit exit = wait_for_run(target, typed, ended);

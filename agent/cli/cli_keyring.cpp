@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/text_table.h"
 #include "agent/config/yaml_config.h"
@@ -66,21 +67,12 @@ Result<RingKey> read_key() {
   return ring->keys().front();
 }
 
-void say(const std::string& what) {
-  std::printf(
-      "%s; running agents take it on `systemctl reload muster`, as secrets.keyring when they "
-      "restart\n",
-      what.c_str());
-}
-
-Status generate(const std::string& path) {
-  const RingKey key = health::random_ring_key();
-  if (Status made = health::create_keyring(path, KeyringFile::with_key(key)); !made) return made;
-  std::printf(
-      "keyring %s made, its key %s: copy it to every node, as secrets.keyring to masters alone; "
-      "mode 600\n",
-      path.c_str(), key_id_text(key_id(key)).c_str());
-  return {};
+void say_key_change(const Target& target, bool changed, const std::string& path,
+                    const std::string& id, const std::string& what) {
+  say_change(target, changed, {{"keyring", path}, {"id", id}},
+             what +
+                 "; running agents take it on `systemctl reload muster`, as secrets.keyring "
+                 "when they restart\n");
 }
 
 Status list(const std::string& path, bool as_json) {
@@ -98,12 +90,14 @@ Status list(const std::string& path, bool as_json) {
   return {};
 }
 
-Status add(const std::string& path, bool from_stdin) {
+Status add(const Target& target, const std::string& path, bool from_stdin) {
   const Result<RingKey> key = from_stdin ? read_key() : health::random_ring_key();
   if (!key) return tl::unexpected<Error>(key.error());
   const std::string id = key_id_text(key_id(*key));
   Status done = health::change_keyring(path, [&](KeyringFile& ring) { return ring.add(*key); });
-  if (done) say("key " + id + " added to " + path + ", it decrypts but does not encrypt yet");
+  if (done)
+    say_key_change(target, true, path, id,
+                   "key " + id + " added to " + path + ", it decrypts but does not encrypt yet");
   return done;
 }
 
@@ -120,18 +114,20 @@ Result<std::size_t> find(const KeyringFile& ring, const std::string& path, const
   return static_cast<std::size_t>(found - ring.keys().begin());
 }
 
-Status use(const std::string& path, const std::string& id) {
+Status use(const Target& target, const std::string& path, const std::string& id) {
+  bool changed = false;
   Status done = health::change_keyring(path, [&](KeyringFile& ring) -> Status {
     const auto at = find(ring, path, id);
     if (!at) return tl::unexpected<Error>(at.error());
+    changed = *at != 0;
     ring.use(*at);
     return {};
   });
-  if (done) say("key " + id + " of " + path + " encrypts");
+  if (done) say_key_change(target, changed, path, id, "key " + id + " of " + path + " encrypts");
   return done;
 }
 
-Status remove(const std::string& path, const std::string& id) {
+Status remove(const Target& target, const std::string& path, const std::string& id) {
   Status done = health::change_keyring(path, [&](KeyringFile& ring) -> Status {
     const auto at = find(ring, path, id);
     if (!at) return tl::unexpected<Error>(at.error());
@@ -140,16 +136,20 @@ Status remove(const std::string& path, const std::string& id) {
     return fail(removed.error().code,
                 "key " + id + " stays in " + path + ": " + removed.error().text);
   });
-  if (done) say("key " + id + " removed from " + path);
+  if (done) say_key_change(target, true, path, id, "key " + id + " removed from " + path);
   return done;
 }
 
-// Of generate, which has no keyring yet.
-Exit make(const std::string& path) {
-  const Status made = generate(path);
-  if (made) return Exit::Done;
-  return complain(made.error(),
-                  made.error().code == Code::Conflict ? Exit::Failed : Exit::BadConfiguration);
+Exit generate(const Target& target, const std::string& path) {
+  const RingKey key = health::random_ring_key();
+  if (const Status made = health::create_keyring(path, KeyringFile::with_key(key)); !made) {
+    return complain(made.error(),
+                    made.error().code == Code::Conflict ? Exit::Failed : Exit::BadConfiguration);
+  }
+  const std::string id = key_id_text(key_id(key));
+  return say_change(target, true, {{"keyring", path}, {"id", id}},
+                    "keyring " + path + " made, its key " + id +
+                        ": copy it to every node, as secrets.keyring to masters alone; mode 600\n");
 }
 
 Exit change(const std::string& path, const std::function<Status(const std::string&)>& verb) {
@@ -173,32 +173,34 @@ void add_keyring(CLI::App& app, Chosen& chosen) {
           const auto path = keyring_path(*from);
           return path ? run(target, *path) : complain(path.error(), Exit::BadConfiguration);
         });
-    CLI::Option* file =
-        made->add_option("-f,--file", from->file, "the keyring file")->type_name("FILE");
+    CLI::Option* file = refuse_dash(made->add_option("-f,--file", from->file, "the keyring file"))
+                            ->type_name("FILE");
     made->add_option("-c,--config", from->config,
                      "use gossip.keyring of this configuration; default: /etc/muster/muster.yaml")
         ->type_name("FILE")
         ->excludes(file);
     return made;
   };
-  const auto verb_on_key = [&](const char* name, const char* what,
-                               Status (*run)(const std::string&, const std::string&)) {
-    verb(name, what,
-         [from, run](const Target&, const std::string& path) {
-           return change(path, [&](const std::string& ring) { return run(ring, from->id); });
-         })
-        ->add_option("key", from->id, "as `muster keyring list` shows it")
-        ->required();
-  };
-  verb("generate", "Create a keyring with one new key",
-       [](const Target&, const std::string& path) { return make(path); });
+  const auto verb_on_key =
+      [&](const char* name, const char* what,
+          Status (*run)(const Target&, const std::string&, const std::string&)) {
+        verb(name, what,
+             [from, run](const Target& target, const std::string& path) {
+               return change(path,
+                             [&](const std::string& ring) { return run(target, ring, from->id); });
+             })
+            ->add_option("key", from->id, "as `muster keyring list` shows it")
+            ->required();
+      };
+  verb("generate", "Create a keyring with one new key", generate);
   verb("list", "List the key IDs; never prints a key",
        [](const Target& target, const std::string& path) {
          return change(path, [&](const std::string& ring) { return list(ring, target.json()); });
        });
   verb("add", "Add a key that decrypts but does not encrypt yet",
-       [from](const Target&, const std::string& path) {
-         return change(path, [&](const std::string& ring) { return add(ring, from->from_stdin); });
+       [from](const Target& target, const std::string& path) {
+         return change(
+             path, [&](const std::string& ring) { return add(target, ring, from->from_stdin); });
        })
       ->add_flag("--stdin", from->from_stdin, "read the key, in base64, from standard input");
   verb_on_key("use", "Encrypt with this key from now on", use);

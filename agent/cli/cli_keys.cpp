@@ -48,7 +48,8 @@ AgentClient::Headers condition(const KeyArguments& from) {
 Exit say_index(const Target& target, const Result<std::string>& answer) {
   if (!answer) return ended(answer.error());
   const json body = read_json(*answer);
-  if (target.json() || !body.is_object() || !body.contains("index")) return say_json(*answer);
+  if (target.json() || !body.is_object() || !body.contains("index"))
+    return say_change_json(*answer);
   std::printf("done at index %s\n", write_json(body["index"]).c_str());
   return Exit::Done;
 }

@@ -256,9 +256,9 @@ void print_title(const Copy& copy) {
               static_cast<unsigned long long>(copy.instance), shown(copy.node).c_str());
 }
 
+// If JSON is wanted, it appends to `logs` and prints nothing.
 Exit print_once(const Target& target, const LogArguments& from, const std::vector<Copy>& copies,
-                const Nodes& nodes) {
-  json shown_logs = json::array();
+                const Nodes& nodes, json& logs) {
   Exit exit = Exit::Done;
   for (const Copy& copy : copies) {
     const auto agent = agent_of(target, copy, nodes);
@@ -272,13 +272,12 @@ Exit print_once(const Target& target, const LogArguments& from, const std::vecto
       continue;
     }
     if (target.json()) {
-      shown_logs.push_back(log_json(copy, *log));
+      logs.push_back(log_json(copy, *log));
       continue;
     }
     if (copies.size() > 1) print_title(copy);
     print_lines(*log);
   }
-  if (target.json()) say_json(dumped({{"logs", std::move(shown_logs)}}));
   return exit;
 }
 
@@ -430,12 +429,16 @@ Exit show_logs(const Target& target, const LogArguments& from) {
         Exit::NotFound);
   }
   if (from.follow) return Follower(target, from).run(std::move(copies), *nodes, over);
-  return std::max(print_once(target, from, copies, *nodes), missing);
+  json logs = json::array();
+  const Exit printed = print_once(target, from, copies, *nodes, logs);
+  say_outcome(target, {{"logs", std::move(logs)}}, "");
+  return std::max(printed, missing);
 }
 
 }  // namespace
 
-Exit print_output_of(const Target& target, const std::string& workload, std::size_t runs_on) {
+Exit print_output_of(const Target& target, const std::string& workload, std::size_t runs_on,
+                     json& logs) {
   LogArguments all;
   all.what = workload;
   all.lines = kAllLines;
@@ -443,7 +446,7 @@ Exit print_output_of(const Target& target, const std::string& workload, std::siz
   if (!nodes) return complain(nodes.error(), exit_of(nodes.error().code));
   std::map<std::string, Error> unread;
   const std::vector<Copy> copies = ended_copies(target, *nodes, workload, unread);
-  const Exit printed = copies.empty() ? Exit::Done : print_once(target, all, copies, *nodes);
+  const Exit printed = print_once(target, all, copies, *nodes, logs);
   if (copies.size() >= runs_on) return printed;
   for (const auto& [name, node] : *nodes) {
     if (node.state != "alive")

@@ -1,4 +1,5 @@
 // muster node: what is done with one node that the masters know.
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <string>
@@ -7,6 +8,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "agent/api/marks.h"
 #include "agent/api/query.h"
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
@@ -69,6 +71,24 @@ Exit vacate(const Target& target, const NodeArguments& typed, const std::string&
   });
 }
 
+// Whether the labels or taints of `node`, as the API lists it, would be different afterwards.
+Result<bool> would_mark(const nlohmann::json& node, const MarkNode& order) {
+  for (const auto& [key, value] : order.labels) {
+    if (text(field(node, "labels"), key.c_str()) != value) return true;
+  }
+  std::vector<Taint> present;
+  for (const nlohmann::json& one : field(node, "taints")) {
+    const auto read = marks_of(order.node, {}, {one.is_string() ? one.get<std::string>() : ""});
+    if (!read) return tl::unexpected(read.error());
+    present.insert(present.end(), read->taints.begin(), read->taints.end());
+  }
+  const auto is_new = [&](const Taint& taint) { return std::ranges::count(present, taint) == 0; };
+  const auto removes = [&](const Toleration& gone) {
+    return std::ranges::any_of(present, [&](const Taint& taint) { return gone.covers(taint); });
+  };
+  return std::ranges::any_of(order.taints, is_new) || std::ranges::any_of(order.untaints, removes);
+}
+
 // `what`: label or taint.
 Exit mark_node(const Target& target, const NodeArguments& typed, const std::string& what) {
   if (!typed.dry)
@@ -77,11 +97,25 @@ Exit mark_node(const Target& target, const NodeArguments& typed, const std::stri
   std::string query = "node=" + percent_encoded(typed.name);
   for (const std::string& change : typed.changes)
     query += "&" + what + "%5B%5D=" + percent_encoded(change);
-  return show_forecast(target, query);
+  return show_dry_run(target, query, [&](const nlohmann::json& /*forecast*/) -> Result<bool> {
+    const auto order = what == "label" ? marks_of(typed.name, typed.changes, {})
+                                       : marks_of(typed.name, {}, typed.changes);
+    if (!order) return tl::unexpected(order.error());
+    const auto nodes = AgentClient(target).get("/v1/nodes");
+    if (!nodes) return tl::unexpected(nodes.error());
+    for (const nlohmann::json& node : objects(read_json(*nodes), "nodes")) {
+      if (text(node, "name") == typed.name) return would_mark(node, *order);
+    }
+    return fail(Code::NotFound, "no node is called " + in_quotes(typed.name));
+  });
 }
 
 Exit rebalance_nodes(const Target& target, const NodeArguments& typed) {
-  if (typed.dry) return show_forecast(target, "rebalance");
+  if (typed.dry) {
+    return show_dry_run(target, "rebalance", [](const nlohmann::json& forecast) {
+      return !field(forecast, "steps").empty();
+    });
+  }
   const AgentClient client(target);
   const Exit done = say_results(
       target, typed.stop ? client.remove("/v1/rebalance") : client.post("/v1/rebalance", ""));

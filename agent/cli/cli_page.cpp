@@ -7,9 +7,11 @@
 #include <utility>
 
 #include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
 
 #include "agent/api/page.h"
 #include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/http/civetweb_page_door.h"
 
@@ -33,12 +35,12 @@ Exit serve_page(const Target& target, std::uint16_t port) {
   ports.request = [target](const char* method, const std::string& path) {
     return request_to(target, method, path);
   };
-  ports.invite = [first = true](const std::string& address) mutable {
+  ports.invite = [target, first = true](const std::string& address) mutable {
     std::fputs(std::exchange(first, false)
                    ? "Open this address; it works once. Ctrl-C closes the web UI.\n"
                    : "That one has been used. For another tab:\n",
                stderr);
-    std::puts(address.c_str());
+    say_outcome(target, {{"url", address}}, address + "\n");
     std::fflush(stdout);
   };
   const auto door = CivetwebPageDoor::open(port, std::move(ports));

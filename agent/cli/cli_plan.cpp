@@ -118,13 +118,21 @@ Exit ask_what_if(const Target& target, const WhatIfArguments& typed) {
     }
     query += "&deadline=" + percent_encoded(typed.deadline);
   }
-  return show_forecast(target, query);
+  return show(target, "/v1/plan?" + query, forecast_text);
 }
 
 }  // namespace
 
-Exit show_forecast(const Target& target, const std::string& query) {
-  return show(target, "/v1/plan?" + query, forecast_text);
+Exit show_dry_run(const Target& target, const std::string& query, const WouldChange& would_change) {
+  const std::string path = "/v1/plan?" + query;
+  if (!target.json()) return show(target, path, forecast_text);
+  const auto answer = AgentClient(target).get(path);
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
+  const json forecast = read_json(*answer);
+  if (!forecast.is_object()) return say_json(*answer);
+  const Result<bool> changes = would_change(forecast);
+  if (!changes) return complain(changes.error(), exit_of(changes.error().code));
+  return say_change(target, *changes, forecast, "");
 }
 
 void add_plan(CLI::App& app, Chosen& chosen) {

@@ -3,12 +3,17 @@
 // A driver (stdout, an agent's API).
 #pragma once
 
+#include <functional>
 #include <string>
+
+#include <nlohmann/json_fwd.hpp>
 
 #include "agent/cli/cli_client.h"
 
 namespace muster::agent {
 
-Exit show_forecast(const Target& target, const std::string& query);  // of GET /v1/plan
+using WouldChange = std::function<Result<bool>(const nlohmann::json& forecast)>;
+// Prints the forecast of GET /v1/plan for a command's --dry-run. JSON also gets `changed`.
+Exit show_dry_run(const Target& target, const std::string& query, const WouldChange& would_change);
 
 }  // namespace muster::agent

@@ -1,7 +1,6 @@
 #include "agent/cli/cli_recover.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -9,9 +8,11 @@
 #include <vector>
 
 #include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
 
 #include "agent/cli/asio_master_probe.h"
 #include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_client.h"
 #include "agent/cli/cli_found_identity.h"
 #include "agent/cli/cli_groups.h"
@@ -105,24 +106,42 @@ Result<Survivor> read_survivor(const Config& config) {
   return survivor;
 }
 
-void explain(const Config& config, const Survivor& survivor) {
-  std::printf("%s holds the state of cluster %s up to entry %llu, of term %llu.\n",
-              config.node.name.c_str(), config.cluster.c_str(),
-              static_cast<unsigned long long>(survivor.last()),
-              static_cast<unsigned long long>(survivor.stored.term));
-  std::printf("The other masters, by the last list that it knows:\n");
+const char* presence_name(MasterPresence presence) {
+  if (presence == MasterPresence::Emptied) return "emptied";
+  if (presence == MasterPresence::Foreign) return "foreign";
+  return presence == MasterPresence::Present ? "present" : "absent";
+}
+
+std::string explanation_of(const Config& config, const Survivor& survivor) {
+  std::string out = config.node.name + " holds the state of cluster " + config.cluster +
+                    " up to entry " + std::to_string(survivor.last()) + ", of term " +
+                    std::to_string(survivor.stored.term) +
+                    ".\nThe other masters, by the last list that it knows:\n";
+  for (const Other& other : survivor.others)
+    out += "  " + other.name + " at " + other.address + ": " + presence_text(other.presence) + "\n";
+  if (survivor.others.empty()) out += "  none\n";
+  return out + "What this does: " + config.node.name +
+         " becomes the only master and goes on from there.\n"
+         "What may be lost: what the others acknowledged and this one had not heard of yet.\n"
+         "What may come true: what this one had stored and no majority had agreed on yet.\n"
+         "What must be certain: the others never run again with what they have now. Each of them, "
+         "or\n"
+         "two of them together, would lead a second cluster beside this one.\n";
+}
+
+nlohmann::json survivor_json(const Config& config, const Survivor& survivor) {
+  auto others = nlohmann::json::array();
   for (const Other& other : survivor.others) {
-    std::printf("  %s at %s: %s\n", other.name.c_str(), other.address.c_str(),
-                presence_text(other.presence));
+    others.push_back({{"name", other.name},
+                      {"rpc", other.address},
+                      {"voter", other.voter},
+                      {"state", presence_name(other.presence)}});
   }
-  if (survivor.others.empty()) std::printf("  none\n");
-  std::printf(
-      "What this does: %s becomes the only master and goes on from there.\n"
-      "What may be lost: what the others acknowledged and this one had not heard of yet.\n"
-      "What may come true: what this one had stored and no majority had agreed on yet.\n"
-      "What must be certain: the others never run again with what they have now. Each of them, or\n"
-      "two of them together, would lead a second cluster beside this one.\n",
-      config.node.name.c_str());
+  return {{"cluster", config.cluster},
+          {"node", config.node.name},
+          {"last_index", survivor.last()},
+          {"term", survivor.stored.term},
+          {"other_masters", others}};
 }
 
 Status check_survivor(const Config& config, const Survivor& survivor) {
@@ -169,7 +188,7 @@ Exit exit_of_recovery(Code code) {
   }
 }
 
-Status recover(const Config& config, bool yes) {
+Status recover(const Target& target, const Config& config, const RecoverArguments& arguments) {
   const auto lock = lock_file(config.data_dir + "/lock");
   if (!lock) {
     if (lock.error().code != Code::Unavailable) return tl::unexpected(lock.error());
@@ -177,12 +196,15 @@ Status recover(const Config& config, bool yes) {
   }
   auto survivor = read_survivor(config);
   if (!survivor) return tl::unexpected(survivor.error());
-  explain(config, *survivor);
-  if (Status possible = check_survivor(config, *survivor); !possible) return possible;
+  say_advice(target, explanation_of(config, *survivor));
+  nlohmann::json document = survivor_json(config, *survivor);
   ClusterState next = survivor->state;
-  const auto identity = prove(config, next);
-  if (!identity) return tl::unexpected(identity.error());
-  if (!yes) {
+  const auto identity =
+      check_survivor(config, *survivor).and_then([&] { return prove(config, next); });
+  if (!identity || !arguments.yes) {
+    document["recoverable"] = identity.has_value();
+    say_change(target, false, std::move(document), "");
+    if (!identity) return tl::unexpected(identity.error());
     return fail(Code::Conflict,
                 "nothing was changed: if the other masters are gone for good, run this again with "
                 "--yes");
@@ -195,16 +217,18 @@ Status recover(const Config& config, bool yes) {
                                                             "lost"});
   if (!begun) return tl::unexpected(begun.error());
   if (Status kept = keep(config, *identity); !kept) return kept;
-  std::printf("Done: %s is the only master, at index %llu. What it held before is in %s.\n",
-              config.node.name.c_str(), static_cast<unsigned long long>(begun->index),
-              copy->c_str());
-  say_what_next(config);
+  document["previous_state_file"] = *copy;
+  say_new_start(target, config,
+                {arguments.config, begun->index, !identity->files.empty(),
+                 "Done: " + config.node.name + " is the only master, at index " +
+                     std::to_string(begun->index) + ". What it held before is in " + *copy + "."},
+                std::move(document));
   return {};
 }
 
 }  // namespace
 
-Exit run_recover(const RecoverArguments& arguments) {
+Exit run_recover(const Target& target, const RecoverArguments& arguments) {
   if (!arguments.from_surviving_master) {
     return complain({Code::InvalidArgument,
                      "recover needs --from-surviving-master: there is no other way than from the "
@@ -213,7 +237,7 @@ Exit run_recover(const RecoverArguments& arguments) {
   }
   const auto config = config_of(arguments.config, arguments.data_dir);
   if (!config) return complain(config.error(), Exit::BadConfiguration);
-  const Status done = recover(*config, arguments.yes);
+  const Status done = recover(target, *config, arguments);
   return done ? Exit::Done : complain(done.error(), exit_of_recovery(done.error().code));
 }
 
@@ -222,7 +246,7 @@ void add_recover(CLI::App& app, Chosen& chosen) {
   CLI::App* recover =
       add_word(app, chosen, "recover",
                "Recover from this master alone after losing the majority; stop its agent first",
-               [given](const Target&) { return run_recover(*given); });
+               given, run_recover);
   recover->add_flag("--from-surviving-master", given->from_surviving_master,
                     "use the state on this master's disk");
   recover->add_flag("--yes", given->yes, "recover; without this, only show what would be done");

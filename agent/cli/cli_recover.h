@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agent/cli/cli_commands.h"
+#include "agent/cli/cli_target.h"
 
 namespace muster::agent {
 
@@ -19,6 +20,6 @@ struct RecoverArguments {
 
 // Makes this master the only one, after it has said what that means. Refuses while this one and
 // those of the others that answer are a majority, and without `yes` after the explanation.
-Exit run_recover(const RecoverArguments& arguments);
+Exit run_recover(const Target& target, const RecoverArguments& arguments);
 
 }  // namespace muster::agent

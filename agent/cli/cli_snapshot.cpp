@@ -11,8 +11,11 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_found_identity.h"
 #include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_init.h"
+#include "agent/cli/posix_binary_streams.h"
 #include "agent/cli/text_table.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
@@ -41,6 +44,12 @@ constexpr const char* kOfSecured =
     "of gossip and an admin's token (identity.dir/admin.token, mode 600) are made from the "
     "snapshot.\n"
     "An identity that is there stays; one that the other nodes would not believe is refused.";
+constexpr const char* kAfterNewStart =
+    "The agent finds by itself which workloads still run.\n"
+    "Jobs do not run for scheduled times up to now: `muster job runs` shows those as missed.\n"
+    "Never start another former master with what it still has: it would lead a second cluster.\n"
+    "On each of them stop the agent, delete DATA_DIR/consensus.db*, and add it again: it gets "
+    "everything from ";
 constexpr Duration kSavePatience = std::chrono::minutes(5);
 
 std::string consensus_path(const Config& config) { return config.data_dir + "/consensus.db"; }
@@ -67,17 +76,19 @@ Result<std::string> with_passphrase(const std::string& path, const Work& work) {
 }
 
 Result<std::pair<SnapshotFile, bool>> load(const SnapshotArguments& arguments) {
-  auto bytes = failover::read_file_up_to(arguments.file, failover::kSnapshotFileBytesMax);
+  auto bytes = arguments.file == "-"
+                   ? read_binary_input(failover::kSnapshotFileBytesMax)
+                   : failover::read_file_up_to(arguments.file, failover::kSnapshotFileBytesMax);
   if (!bytes) return tl::unexpected(bytes.error());
   const bool sealed = failover::kind_of(*bytes) == failover::SnapshotKind::Sealed;
   if (sealed && !arguments.passphrase_file.empty()) {
     bytes = with_passphrase(arguments.passphrase_file, [&](const std::string& passphrase) {
       return failover::unseal(*bytes, passphrase);
     });
-    if (!bytes) return about(arguments.file, bytes.error());
+    if (!bytes) return about(input_name(arguments.file), bytes.error());
   }
   auto snapshot = failover::decode_snapshot(*bytes);
-  if (!snapshot) return about(arguments.file, snapshot.error());
+  if (!snapshot) return about(input_name(arguments.file), snapshot.error());
   return std::pair(std::move(*snapshot), sealed);
 }
 
@@ -87,9 +98,28 @@ Result<ClusterState> state_of(const SnapshotFile& snapshot, const std::string& f
   return state;
 }
 
+void say_saved(const Target& target, const SnapshotArguments& arguments, const SnapshotInfo& info,
+               std::size_t bytes) {
+  const bool piped = arguments.file == "-";
+  const bool sealed = !arguments.passphrase_file.empty();
+  const nlohmann::json document{{"changed", true},         {"file", arguments.file},
+                                {"cluster", info.cluster}, {"cluster_id", info.cluster_id},
+                                {"index", info.index},     {"bytes", bytes},
+                                {"encrypted", sealed}};
+  const std::string summary =
+      (piped ? "stdout" : arguments.file) + ": cluster " + info.cluster + " at index " +
+      std::to_string(info.index) + ", " + std::to_string(bytes) + " bytes" +
+      (sealed ? ", encrypted" : "; it holds the cluster's keys: keep it private");
+  std::fprintf(piped ? stderr : stdout, "%s\n",
+               (target.json() ? write_json(document) : summary).c_str());
+}
+
 Status save(const Target& target, const SnapshotArguments& arguments) {
+  const bool piped = arguments.file == "-";
   std::error_code error;
-  if (fs::exists(arguments.file, error)) {
+  if (piped) {
+    if (Status usable = check_binary_output(); !usable) return usable;
+  } else if (fs::exists(arguments.file, error)) {
     return fail(Code::Conflict, arguments.file + " is there already: it is not replaced");
   }
   auto bytes =
@@ -102,21 +132,16 @@ Status save(const Target& target, const SnapshotArguments& arguments) {
     const auto state = state_of(*snapshot, "what " + target.address + " answered");
     if (!state) return tl::unexpected(state.error());
   }
-  const bool sealed = !arguments.passphrase_file.empty();
-  if (sealed) {
+  if (!arguments.passphrase_file.empty()) {
     bytes = with_passphrase(arguments.passphrase_file, [&](const std::string& passphrase) {
       return failover::seal(*bytes, passphrase);
     });
     if (!bytes) return tl::unexpected(bytes.error());
   }
-  if (Status written = failover::write_private_file(arguments.file, *bytes); !written) {
-    return written;
-  }
-  std::printf("%s: cluster %s at index %llu, %zu bytes%s\n", arguments.file.c_str(),
-              snapshot->info.cluster.c_str(), static_cast<unsigned long long>(snapshot->info.index),
-              bytes->size(),
-              sealed ? ", encrypted" : "; it holds the cluster's keys: keep it private");
-  return {};
+  Status written =
+      piped ? write_binary_output(*bytes) : failover::write_private_file(arguments.file, *bytes);
+  if (written) say_saved(target, arguments, snapshot->info, bytes->size());
+  return written;
 }
 
 std::set<std::string> sealing_keys(const ClusterState& state) {
@@ -152,7 +177,7 @@ Status inspect(const Target& target, const SnapshotArguments& arguments) {
   const auto loaded = load(arguments);
   if (!loaded) return tl::unexpected(loaded.error());
   const auto& [snapshot, sealed] = *loaded;
-  const auto state = state_of(snapshot, arguments.file);
+  const auto state = state_of(snapshot, input_name(arguments.file));
   if (!state) return tl::unexpected(state.error());
   const SnapshotInfo& info = snapshot.info;
   if (target.json()) {
@@ -183,18 +208,19 @@ Status inspect(const Target& target, const SnapshotArguments& arguments) {
   return {};
 }
 
-Status restore(const SnapshotArguments& arguments) {
+Status restore(const Target& target, const SnapshotArguments& arguments) {
+  const std::string name = input_name(arguments.file);
   const auto config = config_of(arguments.config, arguments.data_dir);
   if (!config) return tl::unexpected(config.error());
   auto loaded = load(arguments);
   if (!loaded) return tl::unexpected(loaded.error());
   const SnapshotInfo& info = loaded->first.info;
   if (info.cluster != config->cluster) {
-    return fail(Code::Conflict, arguments.file + " is of cluster " + info.cluster + ", but " +
+    return fail(Code::Conflict, name + " is of cluster " + info.cluster + ", but " +
                                     arguments.config + " names cluster " + config->cluster +
                                     ": nothing was changed");
   }
-  auto state = state_of(loaded->first, arguments.file);
+  auto state = state_of(loaded->first, name);
   if (!state) return tl::unexpected(state.error());
   std::error_code error;
   if (!fs::is_directory(config->data_dir, error)) {
@@ -222,12 +248,12 @@ Status restore(const SnapshotArguments& arguments) {
                  {info.term, "a snapshot of " + time_text(info.taken_at) + " by " + info.taken_by});
   if (!begun) return tl::unexpected(begun.error());
   if (Status kept = keep(*config, *identity); !kept) return kept;
-  std::printf(
-      "%s restored in %s: cluster %s begins again at index %llu with %s as its only "
-      "master\n",
-      arguments.file.c_str(), config->data_dir.c_str(), info.cluster.c_str(),
-      static_cast<unsigned long long>(begun->index), config->node.name.c_str());
-  say_what_next(*config);
+  say_new_start(target, *config,
+                {arguments.config, begun->index, !identity->files.empty(),
+                 name + " restored in " + config->data_dir + ": cluster " + info.cluster +
+                     " begins again at index " + std::to_string(begun->index) + " with " +
+                     config->node.name + " as its only master"},
+                {{"file", arguments.file}});
   return {};
 }
 
@@ -248,7 +274,8 @@ void add_configuration(CLI::App& to, std::string& config, std::string& data_dir)
   to.add_option("-c,--config", config, "the agent's configuration file")
       ->type_name("FILE")
       ->capture_default_str();
-  to.add_option("--data-dir", data_dir, "data directory; default: from the configuration")
+  refuse_dash(
+      to.add_option("--data-dir", data_dir, "data directory; default: from the configuration"))
       ->type_name("DIR");
 }
 
@@ -288,52 +315,62 @@ Result<failover::SnapshotInfo> begin_anew(const Config& config, ClusterState sta
   return failover::info_of(begun, config.cluster, term, self, wall_now());
 }
 
-void say_what_next(const Config& config) {
-  std::printf(
-      "next: start the agent here; it finds by itself which workloads still run.\n"
-      "Jobs do not run for scheduled times up to now: `muster job runs` shows those as missed.\n"
-      "Never start another former master with what it still has: it would lead a second cluster.\n"
-      "On each of them stop the agent, delete DATA_DIR/consensus.db*, and add it again: it gets "
-      "everything from %s.\n",
-      config.node.name.c_str());
+void say_new_start(const Target& target, const Config& config, const NewStart& start,
+                   nlohmann::json document) {
+  const std::string& directory = config.identity.dir;
+  const std::string command = start_command(start.config_file);
+  if (start.has_new_identity) {
+    say_advice(target, directory + ": a new identity of " + config.node.name +
+                           ", signed by the CA in the state (keep it secret)\n" + directory +
+                           "/admin.token: a new admin's token, in mode 600; API tokens of before "
+                           "are good too\n");
+    document["admin_token_file"] = directory + "/admin.token";
+  }
+  document.update({{"cluster", config.cluster},
+                   {"node", config.node.name},
+                   {"index", start.index},
+                   {"data_dir", config.data_dir},
+                   {"start_command", command}});
+  say_change(target, true, std::move(document), start.summary + "\n");
+  say_advice(target, "Next: " + command + "\n" + kAfterNewStart + config.node.name + ".\n");
   if (!config.secured()) return;
-  std::printf(
-      "One whose identity.dir is lost too, or whose machine is: `muster revoke NAME` and\n"
-      "`muster token create --role master` here, then `muster join` there. Ask this master at "
-      "https://%s.\n",
-      config.advertised_http().text().c_str());
+  say_advice(target,
+             "One whose identity.dir is lost too, or whose machine is: `muster revoke NAME` and\n"
+             "`muster token create --role master` here, then `muster join` there. Ask this master "
+             "at https://" +
+                 config.advertised_http().text() + ".\n");
 }
 
-Exit restore_snapshot(const SnapshotArguments& given) {
-  const Status done = restore(given);
+Exit restore_snapshot(const Target& target, const SnapshotArguments& given) {
+  const Status done = restore(target, given);
   return done ? Exit::Done : complain(done.error(), exit_of_file(done.error().code));
 }
 
 void add_snapshot(CLI::App& app, Chosen& chosen) {
   CLI::App* snapshot = add_group(app, "snapshot", "Back up and restore the cluster state");
   const auto given = std::make_shared<SnapshotArguments>();
-  const auto verb = [&](const char* name, const char* what,
+  const auto verb = [&](const char* name, const char* what, const std::string& stream,
                         Exit (*run)(const Target&, const SnapshotArguments&)) {
     CLI::App* made = add_word(*snapshot, chosen, name, what, given, run);
-    made->add_option("file", given->file, "the snapshot")->required();
+    made->add_option("file", given->file, "the snapshot; - is standard " + stream)->required();
     made->add_option("--passphrase-file", given->passphrase_file,
                      "file whose first line is the passphrase")
         ->type_name("FILE");
     return made;
   };
-  verb("save", "Save a snapshot of the running cluster",
+  verb("save", "Save a snapshot of the running cluster", "output",
        [](const Target& target, const SnapshotArguments& from) {
          const Status done = save(target, from);
          return done ? Exit::Done : complain(done.error(), exit_of(done.error().code));
        });
-  verb("inspect", "Verify a snapshot and summarize its content",
+  verb("inspect", "Verify a snapshot and summarize its content", "input",
        [](const Target& target, const SnapshotArguments& from) {
          const Status done = inspect(target, from);
          return done ? Exit::Done : complain(done.error(), exit_of_file(done.error().code));
        });
   CLI::App* restoring =
       verb("restore", "Restore a snapshot with this node as the only master; stop its agent first",
-           [](const Target&, const SnapshotArguments& from) { return restore_snapshot(from); });
+           "input", restore_snapshot);
   add_configuration(*restoring, given->config, given->data_dir);
   restoring->footer(kOfSecured);
 }

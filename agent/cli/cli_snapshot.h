@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include <nlohmann/json_fwd.hpp>
+
 #include "agent/cli/cli_client.h"
 #include "agent/cli/cli_commands.h"
 #include "agent/config/config.h"
@@ -18,14 +20,14 @@ class App;
 namespace muster::agent {
 
 struct SnapshotArguments {
-  std::string file;
+  std::string file;             // `-`: standard input or output
   std::string passphrase_file;  // empty: not encrypted
   std::string config = "/etc/muster/muster.yaml";
   std::string data_dir;  // empty: the configuration's
 };
 
 // `muster snapshot restore`.
-Exit restore_snapshot(const SnapshotArguments& given);
+Exit restore_snapshot(const Target& target, const SnapshotArguments& given);
 
 // Of an offline command: its words, and the configuration, with another data directory if that is
 // not empty.
@@ -41,7 +43,15 @@ struct Beginning {
 [[nodiscard]] Result<failover::SnapshotInfo> begin_anew(const Config& config, ClusterState state,
                                                         const Beginning& beginning);
 
-// Where an operator should look next, in both cases.
-void say_what_next(const Config& config);
+// The outcome of a restore or a recovery.
+struct NewStart {
+  std::string config_file;
+  raft::Index index = 0;
+  bool has_new_identity = false;
+  std::string summary;  // a line for people
+};
+// Prints it, and what to do next. `document`: the command's own fields for JSON.
+void say_new_start(const Target& target, const Config& config, const NewStart& start,
+                   nlohmann::json document);
 
 }  // namespace muster::agent

@@ -9,9 +9,11 @@
 
 #include <CLI/CLI.hpp>
 #include <malloc.h>
+#include <nlohmann/json.hpp>
 #include <stdlib.h>
 
 #include "agent/cli/cli_agent.h"
+#include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_definitions.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_workloads.h"
@@ -195,9 +197,27 @@ bool is_for_alerts(const std::string& text, const std::string& name) {
       [&](const char* key) { return documents[0].has(key); });
 }
 
+Exit validate_manifest(const Target& target, const std::string& text, const std::string& name) {
+  const auto manifest = workloads::parse_manifest(text, name);
+  if (!manifest) return complain(manifest.error(), Exit::BadConfiguration);
+  const std::vector<std::string> warnings = warn_of_shell_syntax(manifest->workloads);
+  const auto count = [](std::size_t n, const std::string& what) {
+    return n == 0 ? "" : std::to_string(n) + " " + what + (n == 1 ? ", " : "s, ");
+  };
+  return say_outcome(target,
+                     {{"file", name},
+                      {"kind", "workloads"},
+                      {"workloads", manifest->workloads.size()},
+                      {"checks", manifest->checks.size()},
+                      {"warnings", warnings}},
+                     name + ": " + count(manifest->workloads.size(), "workload") +
+                         count(manifest->checks.size(), "check") +
+                         (warnings.empty() ? "nothing wrong\n" : "valid, with warnings\n"));
+}
+
 // Says every problem of a configuration or of a file of workloads, a line each, on stderr; nothing
 // but one line on stdout when there is none. `-` is standard input.
-Exit validate_file(const std::string& path) {
+Exit validate_file(const Target& target, const std::string& path) {
   const auto text = read_input(path);
   if (!text) return complain(text.error(), Exit::BadConfiguration);
   const std::string name = input_name(path);
@@ -206,37 +226,33 @@ Exit validate_file(const std::string& path) {
                      name + " is an alerting configuration: check it with `muster alerts check`"},
                     Exit::BadConfiguration);
   }
-  if (workloads::is_consul_file(*text)) return validate_definitions(*text, name);
+  if (workloads::is_consul_file(*text)) return validate_definitions(target, *text, name);
   const auto kind = kind_of_file(*text, name);
   if (!kind) return complain(kind.error(), Exit::BadConfiguration);
-  if (*kind == FileKind::Workloads) {
-    const auto manifest = workloads::parse_manifest(*text, name);
-    if (!manifest) return complain(manifest.error(), Exit::BadConfiguration);
-    const bool warned = warn_of_shell_syntax(manifest->workloads);
-    const auto count = [](std::size_t n, const std::string& what) {
-      return n == 0 ? "" : std::to_string(n) + " " + what + (n == 1 ? ", " : "s, ");
-    };
-    std::printf("%s: %s%s%s\n", name.c_str(), count(manifest->workloads.size(), "workload").c_str(),
-                count(manifest->checks.size(), "check").c_str(),
-                warned ? "valid, with warnings" : "nothing wrong");
-    return Exit::Done;
-  }
+  if (*kind == FileKind::Workloads) return validate_manifest(target, *text, name);
   const auto config = parse_config(*text, name);
   if (!config) return complain(config.error(), Exit::BadConfiguration);
   if (const Status web = check_web_config(*config); !web) {
     return complain(web.error(), Exit::BadConfiguration);
   }
+  std::vector<std::string> warnings;
   if (const auto sealer = open_sealer(*config); !sealer) {
     // The file may be for another machine, which has its keys.
     if (sealer.error().code != Code::NotFound) {
       return complain(sealer.error(), Exit::BadConfiguration);
     }
-    std::fprintf(stderr, "muster: no agent starts here with it: %s\n", sealer.error().text.c_str());
+    warnings.push_back("no agent starts here with it: " + sealer.error().text);
+    std::fprintf(stderr, "muster: %s\n", warnings.back().c_str());
   }
-  std::printf("%s: configuration of node %s of cluster %s, membership %s, nothing wrong\n",
-              name.c_str(), config->node.name.c_str(), config->cluster.c_str(),
-              membership_text(config->membership).c_str());
-  return Exit::Done;
+  return say_outcome(target,
+                     {{"file", name},
+                      {"kind", "agent"},
+                      {"node", config->node.name},
+                      {"cluster", config->cluster},
+                      {"warnings", warnings}},
+                     name + ": configuration of node " + config->node.name + " of cluster " +
+                         config->cluster + ", membership " + membership_text(config->membership) +
+                         ", nothing wrong\n");
 }
 
 void add_agent_options(CLI::App& agent, AgentArguments& to) {
@@ -251,7 +267,9 @@ void add_agent_options(CLI::App& agent, AgentArguments& to) {
   root("--path.sysfs", to.sysfs, "read this instead of /sys");
   root("--path.rootfs", to.rootfs, "directory under which the host's file systems are mounted");
   const char* group = "With --dev";
-  agent.add_option("--data-dir", to.data_dir, "keep the data here")->type_name("DIR")->group(group);
+  refuse_dash(agent.add_option("--data-dir", to.data_dir, "keep the data here"))
+      ->type_name("DIR")
+      ->group(group);
   agent.add_option("--address", to.address, "listen here instead of 127.0.0.1")
       ->type_name("ADDRESS")
       ->group(group);
@@ -279,13 +297,12 @@ void add_agent(CLI::App& app, Chosen& chosen) {
 void add_validate(CLI::App& app, Chosen& chosen) {
   const auto file = std::make_shared<std::string>();
   add_word_alone(app, chosen, "validate", "Check a workload file or an agent configuration file",
-                 [file](const Target&) { return validate_file(*file); })
+                 [file](const Target& target) { return validate_file(target, *file); })
       ->add_option("-f,--file", *file, "YAML or JSON; - is standard input")
       ->type_name("FILE")
       ->required();
-  add_word_alone(app, chosen, "version", "Print the version", [](const Target&) {
-    std::puts("muster " MUSTER_VERSION);
-    return Exit::Done;
+  add_word_alone(app, chosen, "version", "Print the version", [](const Target& target) {
+    return say_outcome(target, {{"version", MUSTER_VERSION}}, "muster " MUSTER_VERSION "\n");
   });
 }
 

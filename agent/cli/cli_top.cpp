@@ -55,7 +55,8 @@ std::vector<TopInstance> instances_on(const Target& target, const std::set<NodeN
         return field(one, key).is_number() ? field(one, key).get<double>() : std::nan("");
       };
       all.push_back({text(one, "workload") + " " + digits(one, "instance"), node, value("cpu"),
-                     value("memory_bytes"), number(one, "restarts")});
+                     value("memory_bytes"), number(one, "restarts"), text(one, "workload"),
+                     number(one, "instance")});
     }
   }
   std::ranges::stable_sort(all, std::greater(), [](const TopInstance& one) {
@@ -176,10 +177,46 @@ class Watch {
   std::thread thread_;  // last: it uses all of the above
 };
 
+// The newest value of each series that has one.
+json newest_values(const SeriesValues& series) {
+  json values = json::object();
+  for (const auto& [name, points] : series) {
+    const auto newest = std::find_if(points.rbegin(), points.rend(),
+                                     [](float value) { return std::isfinite(value); });
+    if (newest != points.rend()) values[name] = *newest;
+  }
+  return values;
+}
+
+json top_json(const TopState& state) {
+  json nodes = json::array();
+  for (const TopNode& node : state.nodes) {
+    nodes.push_back(
+        {{"name", node.name}, {"state", node.state}, {"values", newest_values(node.series)}});
+  }
+  json instances = json::array();
+  for (const TopInstance& one : state.instances) {
+    instances.push_back({{"workload", one.workload},
+                         {"instance", one.instance},
+                         {"node", one.node},
+                         {"cpu", one.cpu},
+                         {"memory_bytes", one.memory_bytes},
+                         {"restarts", one.restarts}});
+  }
+  return {{"cluster", state.cluster},
+          {"node", state.node},
+          {"coordinator", state.coordinator},
+          {"values", newest_values(state.own)},
+          {"problem", state.trouble},
+          {"nodes", nodes},
+          {"instances", instances}};
+}
+
 Exit once(const Target& target) {
   const TerminalSize size;
   const auto state = look(target, 0, kNodesMax);
   if (!state) return complain(state.error(), exit_of(state.error().code));
+  if (target.json()) return say_outcome(target, top_json(*state), "");
   const std::size_t rows =
       std::max(size.rows, state->nodes.size() + size.rows - top_rows(size.rows)) +
       (state->instances.empty() ? 0 : state->instances.size() + 2);
@@ -207,12 +244,7 @@ Exit show(PosixTerminal& terminal, Watch& watch) {
 }
 
 Exit top(const Target& target, bool one_frame) {
-  if (target.json()) {
-    return complain({Code::InvalidArgument,
-                     "top draws; values are in \"muster history NODE METRIC --output json\""},
-                    Exit::Usage);
-  }
-  if (one_frame || !PosixTerminal::there()) return once(target);
+  if (one_frame || target.json() || !PosixTerminal::there()) return once(target);
   // Whoever cannot be asked at all is told so in a line, and not on a screen that goes away.
   auto first = look(target, 0, 0);
   if (!first) return complain(first.error(), exit_of(first.error().code));

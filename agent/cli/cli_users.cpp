@@ -1,5 +1,4 @@
 // muster user: certificates with which people and programs use the API.
-#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -68,18 +67,11 @@ Status certify(const Target& target, const UserArguments& from) {
                   answer->serial + "` unmakes it";
     return tl::unexpected(std::move(error));
   }
-  if (target.json()) {
-    const json said{{"serial", answer->serial}, {"certificate", certificate}, {"key", key}};
-    std::printf("%s\n", write_ascii_json(said).c_str());
-    return {};
-  }
-  std::printf(
-      "user %s is %s, by certificate %s\n"
-      "  certificate  %s\n"
-      "  key          %s (keep it secret)\n"
-      "Next: muster --certificate %s --key %s status\n",
-      from.name.c_str(), from.role.c_str(), answer->serial.c_str(), certificate.c_str(),
-      key.c_str(), certificate.c_str(), key.c_str());
+  say_change(target, true, {{"serial", answer->serial}, {"certificate", certificate}, {"key", key}},
+             "user " + from.name + " is " + from.role + ", by certificate " + answer->serial +
+                 "\n  certificate  " + certificate + "\n  key          " + key +
+                 " (keep it secret)\nNext: muster --certificate " + certificate + " --key " + key +
+                 " status\n");
   return {};
 }
 
@@ -98,8 +90,8 @@ void add_users(CLI::App& app, Chosen& chosen) {
   made->add_option("--role", from->role, "the role of the certificate")
       ->required()
       ->check(CLI::IsMember({"admin", "operator", "viewer"}));
-  made->add_option("--out", from->out,
-                   "write FILE.pem and FILE.key; existing files are not overwritten")
+  refuse_dash(made->add_option("--out", from->out,
+                               "write FILE.pem and FILE.key; existing files are not overwritten"))
       ->type_name("FILE")
       ->required();
   made->add_option("--ttl", from->ttl, "validity, such as 24h; default 720h, at most 8760h");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <string_view>
+#include <utility>
 
 #include <CLI/CLI.hpp>
 
@@ -136,8 +137,14 @@ std::string complaint(const CLI::App& app, const CLI::ParseError& error,
 
 Exit help(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* word = &app;
+  bool is_value = false;
   for (const std::string& name : words) {
-    if (name.starts_with("-")) continue;  // `muster help --help`
+    if (std::exchange(is_value, false)) continue;
+    if (name.starts_with("-")) {  // `muster help --help`, `muster help -o json`
+      const CLI::Option* option = app.get_option_no_throw(name);
+      is_value = option != nullptr && option->get_items_expected_max() > 0;
+      continue;
+    }
     const std::vector<std::string> known = words_of(*word);
     if (std::find(known.begin(), known.end(), name) == known.end()) {
       return complain({Code::InvalidArgument, unknown_word(*word, name)}, Exit::Usage);

@@ -236,15 +236,15 @@ std::string standing_of(const json& workload) {
          rollout_remark(workload);
 }
 
-bool warn_of_shell_syntax(const std::vector<WorkloadSpec>& specs) {
-  bool any = false;
+std::vector<std::string> warn_of_shell_syntax(const std::vector<WorkloadSpec>& specs) {
+  std::vector<std::string> all;
   for (const WorkloadSpec& spec : specs) {
     for (const std::string& warning : workloads::command_warnings(spec)) {
       std::fprintf(stderr, "muster: warning: %s\n", warning.c_str());
-      any = true;
+      all.push_back(warning);
     }
   }
-  return any;
+  return all;
 }
 
 void add_workloads(CLI::App& app, Chosen& chosen) {

@@ -29,7 +29,7 @@ namespace muster::agent {
 // A line for each reason why a copy finds no node.
 [[nodiscard]] std::string reasons_of(const nlohmann::json& workload);
 
-// Prints workloads::command_warnings() on stderr. True: there were some.
-bool warn_of_shell_syntax(const std::vector<WorkloadSpec>& specs);
+// Prints workloads::command_warnings() on stderr, and returns them.
+std::vector<std::string> warn_of_shell_syntax(const std::vector<WorkloadSpec>& specs);
 
 }  // namespace muster::agent

@@ -28,6 +28,8 @@ struct TopInstance {
   double cpu = 0;  // in cores; NaN: not measured yet
   double memory_bytes = 0;
   std::int64_t restarts = 0;
+  std::string workload{};
+  std::int64_t instance = 0;
 };
 
 struct TopState {

@@ -147,11 +147,6 @@ class History(unittest.TestCase):
         finally:
             self.cluster.start("n2").wait_whole(30)
 
-    def test_top_draws_and_says_who_has_the_values(self):
-        done = self.cluster.muster("--output", "json", "top", "--once", node="n1")
-        self.assertEqual(done.returncode, 2, done.stdout)
-        self.assertIn("muster history", done.stderr)
-
     def test_one_frame_of_top_is_plain_text_with_all_nodes(self):
         def frame():
             done = self.cluster.muster("top", "--once", node="n1")

@@ -80,14 +80,14 @@ class CliSnapshotTest : public testing::Test {
     SnapshotArguments arguments;
     arguments.file = file;
     arguments.config = config_;
-    return restore_snapshot(arguments);
+    return restore_snapshot(Target(), arguments);
   }
   Exit recover(bool yes) {
     RecoverArguments arguments;
     arguments.from_surviving_master = true;
     arguments.yes = yes;
     arguments.config = config_;
-    return run_recover(arguments);
+    return run_recover(Target(), arguments);
   }
   raft::Stored stored() {
     auto log = failover::SqliteLog::open(database_, "prod");

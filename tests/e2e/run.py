@@ -43,6 +43,7 @@ FILES = ("run_script_test", "build_test",
          "test_named_ports", "test_file_trees", "test_validate_files", "test_etcd",
          "test_page_incidents", "test_page_details", "test_page_actions", "test_witnesses", "test_holders",
          "test_consul_kv", "test_consul_reference", "test_patroni", "test_slow_links", "test_budgets",
+         "test_json_output",
          "test_used")  # last: it looks back on all others
 HEAVY = ("test_slow_links_large",)
 

@@ -1,4 +1,5 @@
 """Do the brakes hold moves back as they are set, tell of it once, and let an operator overrule them?"""
+import json
 import time
 
 import cluster as harness
@@ -111,7 +112,8 @@ class Brakes(test_maintenance.OperatorCase):
         self.assertEqual(self.nodes_of(), ["n3", "n4"])
         self.assertEqual(self.receiver.alerts("NodeFailed", "resolved", self.since), [])
         last = self.cluster.last_event()
-        self.muster("brake", "release", "--comment", "rack 2 is without power", node="n3")
+        released = self.muster("brake", "release", "--comment", "rack 2 is without power", "-o", "json", node="n3")
+        self.assertIs(json.loads(released)["changed"], True)
         self.cluster.wait_event("brake-released", last, text="rack 2 is without power")
         self.wait(lambda: len(self.nodes_of()) == 4, "the copies to be moved")
         self.told("BrakeEngaged", "resolved")

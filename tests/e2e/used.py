@@ -80,7 +80,7 @@ class Watched(Process):
     def communicate(self, input=None, timeout=None):  # pylint: disable=redefined-builtin
         for start in self.started:
             if input and "-" in start.words:
-                start.given.append(("-", input if isinstance(input, str) else input.decode()))
+                start.given.append(("-", input if isinstance(input, str) else input.decode(errors="replace")))
         return super().communicate(input, timeout)
 
 

@@ -48,6 +48,7 @@ FILES = ("run_script_test", "build_test",
          "test_page_incidents", "test_page_details", "test_page_actions", "test_witnesses", "test_holders",
          "test_consul_kv", "test_consul_reference", "test_patroni", "test_slow_links", "test_budgets",
          "test_gate", "test_secret_output", "test_lock_out", "test_long_life",
+         "test_json_output",
          "test_used")  # last: it looks back on all others
 HEAVY = ("test_slow_links_large",)
 # These wait for timers of a minute or so. In a whole run they have a second process, beside the others.

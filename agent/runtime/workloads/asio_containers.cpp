@@ -252,7 +252,8 @@ void AsioContainers::watch(const WatchProcess& order) {
 }
 
 void AsioContainers::await_end(Copy& copy) {
-  copy.memory_group = workloads::memory_group_of(copy.process.pid);
+  // Only once: at a later call the process may just have ended, and have no group any more.
+  if (copy.memory_group.empty()) copy.memory_group = workloads::memory_group_of(copy.process.pid);
   const Result<int> pidfd = workloads::open_pidfd(copy.process.pid, copy.process.start_time);
   if (pidfd) {
     copy.end.emplace(io_, *pidfd);

@@ -152,8 +152,8 @@ void add_doctor(CLI::App& app, Chosen& chosen) {
                    "the file to check if this node's agent does not work")
       ->type_name("FILE")
       ->capture_default_str();
-  doctor
-      ->add_option("--bundle", typed->bundle, "also write what a bug report needs, without secrets")
+  refuse_dash(doctor->add_option("--bundle", typed->bundle,
+                                 "also write what a bug report needs, without secrets"))
       ->type_name("FILE");
 }
 

@@ -183,9 +183,9 @@ void add_init(CLI::App& app, Chosen& chosen) {
   init->add_option("--cluster", from->cluster, "name of the cluster")->capture_default_str();
   add_advertise(*init, from->advertise)->required();
   add_dns_names(*init, from->dns_names);
-  init->add_option("--data-dir", from->data_dir, "data directory, an absolute path")
+  refuse_dash(init->add_option("--data-dir", from->data_dir, "data directory, an absolute path"))
       ->capture_default_str();
-  init->add_option("-c,--config", from->config, "the configuration file to write")
+  refuse_dash(init->add_option("-c,--config", from->config, "the configuration file to write"))
       ->capture_default_str();
 }
 
@@ -204,9 +204,9 @@ void add_join(CLI::App& app, Chosen& chosen) {
   add_advertise(*join, from->advertise)
       ->description("address to listen on; default: the one that leads to the master");
   add_dns_names(*join, from->dns_names);
-  join->add_option("--data-dir", from->data_dir, "data directory, an absolute path")
+  refuse_dash(join->add_option("--data-dir", from->data_dir, "data directory, an absolute path"))
       ->capture_default_str();
-  join->add_option("-c,--config", from->config, "the configuration file to write")
+  refuse_dash(join->add_option("-c,--config", from->config, "the configuration file to write"))
       ->capture_default_str();
 }
 

@@ -1,12 +1,11 @@
 #include "agent/cli/cli_present_node.h"
 
-#include <cstdio>
 #include <filesystem>
 
 #include <nlohmann/json.hpp>
 
+#include "agent/cli/cli_answers.h"
 #include "agent/config/yaml_config.h"
-#include "base/json_text.h"
 #include "identity/posix_identity.h"
 
 namespace muster::agent {
@@ -77,11 +76,10 @@ NodeReport report_of(const PresentNode& present, const std::string& config_file)
 }
 
 void print_node(const Target& target, const NodeReport& report, const std::string& text) {
-  const nlohmann::json body{{"changed", report.changed},   {"cluster", report.cluster},
-                            {"node", report.name},         {"role", to_text(report.role)},
-                            {"address", report.address},   {"identity_dir", report.identity_dir},
-                            {"config", report.config_file}};
-  std::fputs((target.json() ? write_json(body) + "\n" : text).c_str(), stdout);
+  const nlohmann::json body{{"cluster", report.cluster},           {"node", report.name},
+                            {"role", to_text(report.role)},        {"address", report.address},
+                            {"identity_dir", report.identity_dir}, {"config", report.config_file}};
+  say_change(target, report.changed, body, text);
 }
 
 void print_unchanged(const Target& target, const NodeReport& report) {

@@ -20,15 +20,6 @@ namespace {
 
 constexpr Duration kPatience = std::chrono::seconds(30);
 
-// The agent reports a reload only as lines of text. It says which settings it has applied. Of the
-// keyring it says what is in use now, so that line is compared with those of the previous reload.
-bool reports_change(const std::string& line, const std::vector<std::string>& previous) {
-  const auto has = [&](const char* part) { return line.find(part) != std::string::npos; };
-  if (has(": in force now: ")) return true;
-  if (has(": nothing has changed") || has(": needs a restart of the agent: ")) return false;
-  return std::ranges::find(previous, line) == previous.end();
-}
-
 Exit reload(const Target& target, const std::string& file) {
   ConfigContext context;
   context.offline = true;  // the agent knows its own command line
@@ -38,20 +29,11 @@ Exit reload(const Target& target, const std::string& file) {
     return complain({Code::InvalidArgument, "nothing was reloaded: what held before still holds"},
                     Exit::BadConfiguration);
   }
-  // If this cannot be read, ask_for_reload() says why.
-  const ReloadWords earlier = load_reload_words(config->data_dir).value_or(ReloadWords());
   const auto word = ask_for_reload(config->data_dir, kPatience);
   if (!word) return complain(word.error(), exit_of(word.error().code));
-  const ReloadWord previous =
-      earlier.newest_last.empty() ? ReloadWord() : earlier.newest_last.back();
-  // The agent does not say whether the passwords and certificates of a web configuration are new.
-  bool changed = !config->metrics.web_config.empty();
   std::string lines;
-  for (const std::string& line : word->done) {
-    changed = changed || reports_change(line, previous.done);
-    lines += shown(line) + "\n";
-  }
-  say_change(target, changed, {{"results", word->done}, {"refused", word->refused}}, lines);
+  for (const std::string& line : word->done) lines += shown(line) + "\n";
+  say_change(target, word->changed, {{"results", word->done}, {"refused", word->refused}}, lines);
   for (const std::string& line : word->refused) {
     complain({Code::InvalidArgument, line}, Exit::BadConfiguration);
   }

@@ -45,7 +45,7 @@ void Runtime::reload() {
     reload_->again = true;
     return;
   }
-  reload_ = Reload{{control_now(), {}, {}}, false};
+  reload_ = Reload{{control_now(), {}, {}, false}, false};
   asio::post(storage_.disk(),
              [this] { asio::post(io_, [this, read = source_.read()] { take(read); }); });
 }
@@ -63,9 +63,14 @@ void Runtime::take(const Result<Config>& read) {
     }
     if (lines == kProblemsMax) refuse("there may be more: muster validate -f " + source_.file);
   }
-  if (identity_.sealer() != nullptr) heard(identity_.reload());
+  if (const auto& sealer = identity_.sealer()) {
+    const auto before = sealer->key_ids();
+    heard(identity_.reload());
+    if (sealer->key_ids() != before) reload_->word.changed = true;
+  }
   const bool waits = http_.reload([this](const Result<std::string>& web) {
     heard(web);
+    if (web) reload_->word.changed = true;  // it also ends the connections of scrapers
     finish_reload();
   });
   if (!waits) finish_reload();
@@ -119,6 +124,7 @@ Result<Renewed> Runtime::apply(const Config& own, const AgentsConfig& agents) {
 void Runtime::say_renewed(const Renewed& renewed) {
   const auto& [config, applied, restarts] = renewed;
   std::vector<std::string>& done = reload_->word.done;
+  reload_->word.changed = !applied.empty();
   if (!applied.empty()) done.push_back(source_.file + ": in force now: " + listed(applied));
   if (applied.empty() && restarts.empty()) done.push_back(source_.file + ": nothing has changed");
   for (const std::string& line : done) say(Level::Info, line);

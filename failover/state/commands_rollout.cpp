@@ -71,8 +71,12 @@ Applying::Said Applying::operator()(const SteerConfig& c) {
   if (c.what == Steering::Promote) {
     rollout.promoted = true;
   } else {
-    rollout.paused = c.what == Steering::Pause;
+    const bool was_paused = std::exchange(rollout.paused, c.what == Steering::Pause);
     key = rollout.paused ? "config-step.paused" : "config-step.resumed";
+    if (was_paused == rollout.paused && version_ >= kHealingSince) {  // older masters add an event
+      return unchanged(EventWriter::answer(key, agents_subject(),
+                                           {{"version", std::to_string(rollout.version)}}));
+    }
   }
   return events_.announce(key, agents_subject(), {{"version", std::to_string(rollout.version)}});
 }

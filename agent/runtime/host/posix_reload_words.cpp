@@ -28,7 +28,8 @@ Status save_reload_words(const std::string& data_dir, const ReloadWords& words) 
   for (const ReloadWord& word : words.newest_last) {
     reloads.push_back({{"asked_ns", word.asked.time_since_epoch().count()},
                        {"done", word.done},
-                       {"refused", word.refused}});
+                       {"refused", word.refused},
+                       {"changed", word.changed}});
   }
   const json all{{"pid", words.pid}, {"start_time", words.start_time}, {"reloads", reloads}};
   return failover::write_private_file(reload_words_path(data_dir), write_json(all));
@@ -43,7 +44,7 @@ Result<ReloadWords> load_reload_words(const std::string& data_dir) {
     ReloadWords words{all.at("pid"), all.at("start_time")};
     for (const json& one : all.at("reloads")) {
       words.newest_last.push_back({Instant(Duration(one.at("asked_ns").get<Duration::rep>())),
-                                   one.at("done"), one.at("refused")});
+                                   one.at("done"), one.at("refused"), one.value("changed", true)});
     }
     return words;
   } catch (const json::exception& error) {

@@ -17,6 +17,7 @@ struct ReloadWord {
   Instant asked{};                // control_now() at the signal: what was read is as it was later
   std::vector<std::string> done;  // for people, a line each
   std::vector<std::string> refused;  // files that were not taken, and why
+  bool changed = true;  // false: the agent runs with the same settings and keys as before
 };
 
 struct ReloadWords {

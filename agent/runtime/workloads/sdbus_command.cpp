@@ -159,7 +159,8 @@ void add_seclusion(Properties& out, const StartProcess& order, const Surrounding
     std::error_code error;
     return std::filesystem::exists(path, error);
   };
-  if (!around.as_root) out.flag("NoNewPrivileges", true);
+  const NodeAction run_as_root{NodeAction::Kind::Run};
+  if (!around.gate->allows(run_as_root)) out.flag("NoNewPrivileges", true);
   out.other("TemporaryFileSystem", "a(ss)", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "(ss)"));
     for (const std::string& path : seclusion.hidden) {

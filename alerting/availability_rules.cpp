@@ -183,7 +183,13 @@ void AvailabilityRules::Evaluation::nodes() {
 void AvailabilityRules::Evaluation::renewals() {
   std::size_t count = 0;
   for (const auto& [name, certificate] : state_.certificates) {
-    const WallTime overdue = certificate.expires - (certificate.expires - certificate.issued) / 4;
+    WallTime expires = certificate.expires;
+    if (!certificate.former.empty() && around_.serial_in_use) {  // it may have failed to store it
+      const auto used = std::ranges::find(certificate.former, around_.serial_in_use(name),
+                                          &FormerCertificate::serial);
+      if (used != certificate.former.end()) expires = used->expires;
+    }
+    const WallTime overdue = expires - (certificate.expires - certificate.issued) / 4;
     if (now_ < overdue) continue;
     const auto node = state_.nodes.find(name);
     if (node == state_.nodes.end() || node->second.state != NodeState::Alive ||
@@ -192,7 +198,7 @@ void AvailabilityRules::Evaluation::renewals() {
     if (count++ == kAlertsOfRuleMax) return;
     add(labels_of("NodeRenewalOverdue", "warning", "node", name), overdue,
         "the certificate of node " + name + " was not renewed",
-        "the node drops out of the cluster at " + utc_text(certificate.expires) +
+        "the node drops out of the cluster at " + utc_text(expires) +
             "; `journalctl -u muster` on " + name + " says why the renewal fails");
   }
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -32,6 +33,8 @@ struct Surroundings {  // what only the coordinator knows; the pointers may be n
   const UnreachableNodes* unreachable = nullptr;
   std::vector<NodeName> voters{};
   std::string_view own_interface{};  // of the coordinator's floating IP
+  // The serial of the certificate that a node says it uses; empty: not known.
+  std::function<std::string_view(const NodeName&)> serial_in_use{};
 };
 
 // Instances of it shall run all the time.

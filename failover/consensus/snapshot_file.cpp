@@ -185,14 +185,17 @@ std::string snapshot_file_name(const SnapshotInfo& info) {
 
 std::vector<std::string> superseded(std::vector<std::string> names, std::string_view cluster,
                                     std::size_t keep) {
-  // The name of a cluster may begin with that of another: what follows it has one length.
-  const std::size_t tail = std::string_view("-000000000000-00000000T000000Z").size();
+  // The name of a cluster may begin with that of another. After a restore the index is longer.
+  const std::size_t index_min = cluster.size() + std::string_view("-000000000000").size();
+  const std::size_t tail = std::string_view("-00000000T000000Z").size() + kEnding.size();
   std::erase_if(names, [&](const std::string& name) {
-    return name.size() != cluster.size() + tail + kEnding.size() || !name.starts_with(cluster) ||
+    return name.size() < index_min + tail || !name.starts_with(cluster) ||
            !name.ends_with(kEnding) || name[cluster.size()] != '-' ||
-           name.find_first_not_of("0123456789", cluster.size() + 1) != cluster.size() + 13;
+           name.find_first_not_of("0123456789", cluster.size() + 1) != name.size() - tail;
   });
-  std::sort(names.begin(), names.end());
+  std::ranges::sort(names, [](const std::string& a, const std::string& b) {
+    return a.size() != b.size() ? a.size() < b.size() : a < b;
+  });
   names.resize(names.size() - std::min(keep, names.size()));
   return names;
 }

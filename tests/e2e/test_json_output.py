@@ -351,8 +351,9 @@ class EveryCommand(JsonCase):
         self.expect_no_change("masters add n2")  # it has had a vote since it joined
         self.change(ONCE, "ca rotate-gossip-key")
         self.change(ONCE, "ca rotate")
-        self.change(ONCE, "masters transfer n2")
-        self.until("masters", lambda all_: all_["coordinator"] == "n2")
+        other = "n1" if self.read("masters")["coordinator"] == "n2" else "n2"
+        self.change(ONCE, f"masters transfer {other}")
+        self.until("masters", lambda all_: all_["coordinator"] == other)
 
     def recovery(self):
         saved = self.change(NO_CHANGE, "snapshot save state.snap")

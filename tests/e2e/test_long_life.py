@@ -24,7 +24,7 @@ class LongLived(SecuredCase):
     def configure(cls, name):
         super().configure(name)
         with open(cls.directory / f"{name}.yaml", "a", encoding="utf-8") as config:
-            config.write(f"snapshots: {{interval: 1s, keep: 2}}\nrun_dir: {cls.directory}/run\n")
+            config.write(f"snapshots: {{interval: 1m, keep: 1}}\nrun_dir: {cls.directory}/run\n")
 
     @classmethod
     def close(cls):
@@ -90,6 +90,9 @@ class LongLived(SecuredCase):
         self.change("snapshot", "save", self.directory / name)
         return self.directory / name
 
+    def snapshots(self, name):
+        return list((self.directory / name / "snapshots").glob("*.snap"))
+
     def restore(self, snapshot, name, *lost):
         self.power_off(name, *lost)
         shutil.rmtree(self.directory / name)
@@ -122,12 +125,13 @@ class LongLived(SecuredCase):
         self.wait_registered("n4", "n5")
         self.change("apply", "-f", self.directory / "app.yaml")
         self.replace_masters(("n1", "n3"), ("n6", "n7"))
+        first = self.wait(lambda: self.snapshots("n2"), "a snapshot", 90)
         self.wait_renewed("n2", "n4", "n5")
         old = self.authorities("n2")
         self.change("ca", "rotate")
         self.wait(lambda: all(self.authorities(name) != old and self.authorities(name).count("BEGIN") == 1
                               for name in self.agents), "the rotation to end", 60)
-        self.wait(lambda: len(list((self.directory / "n2/snapshots").glob("*.snap"))) == 2, "two snapshots")
+        self.wait(lambda: len(self.snapshots("n2")) == 1 and self.snapshots("n2") != first, "a newer snapshot", 90)
         self.restore(self.save("second.snap"), "n6", "n2", "n7")
         self.wait_registered("n4", "n5")
         self.replace_masters(("n2", "n7"), ("n8", "n9"))

@@ -18,6 +18,7 @@ from test_secured import SecuredCase
 PASSWORD = "tulip-7731-orchid"
 PARTS = re.compile("tulip|7731|orchid")
 IMAGE = "registry.test/hello:1"
+STREAMS = ("/v1/events/stream", "/v1/live")  # they never end, and repeat what other routes show
 QUICK = {"periodSeconds": 0.2, "timeoutSeconds": 10, "failureThreshold": 1}
 
 
@@ -74,7 +75,7 @@ class Output(Checking, OwnCase):
         paths = yaml.load((harness.ROOT / "docs/openapi.yaml").read_text(), yaml.CSafeLoader)["paths"]
         routes = [path for path, methods in paths.items() if "get" in methods and "{" not in path]
         routes += [f"/v1/{part}/{name}" for name in names for part in ("workloads", "why/workload")]
-        for path in set(routes) - {"/v1/snapshot", "/v1/events/stream", "/v1/watch"}:
+        for path in set(routes) - {"/v1/snapshot", "/v1/watch", *STREAMS}:
             shown[path] = harness.request(self.cluster.nodes["n1"].address, "GET", path, timeout=10).body.decode()
         return shown
 

@@ -108,6 +108,11 @@ void Master::evaluate_alerts(Instant now) {
   alerting::Surroundings around{.waits = coordinator_.waits().get(),
                                 .unreachable = &fitness.unreachable(),
                                 .own_interface = options_.own_interface};
+  around.serial_in_use = [&sessions = coordinator_.sessions()](const NodeName& node) {
+    const auto agent = sessions.all().find(sessions.stream_of(node));
+    const bool known = agent != sessions.all().end() && agent->second.installed;
+    return known ? std::string_view(agent->second.installed->serial) : std::string_view();
+  };
   for (const ServerView& server : servers_view()) {
     if (server.voter) around.voters.push_back(server.name);
   }

@@ -75,5 +75,13 @@ TEST(SnapshotFile, OnlyTheOldestOfTheOwnClusterAreSuperseded) {
   EXPECT_TRUE(superseded({}, "prod", 1).empty());
 }
 
+TEST(SnapshotFile, ThoseFromAfterARestoreAreNewerAndAreSupersededToo) {
+  const std::vector<std::string> older{"prod-900000000000-20261121T101500Z.snap",
+                                       "prod-179884399214553-20261122T101500Z.snap"};
+  EXPECT_EQ(
+      superseded({"prod-179884399214563-20261122T111500Z.snap", older[1], older[0]}, "prod", 1),
+      older);
+}
+
 }  // namespace
 }  // namespace muster::failover

@@ -1,6 +1,10 @@
 #include "base/secret_filter.h"
 
 #include <algorithm>
+#include <array>
+#include <bitset>
+#include <cstdint>
+#include <cstring>
 #include <unordered_set>
 #include <vector>
 
@@ -9,38 +13,69 @@ namespace {
 
 constexpr std::size_t kWordBytesMin = 4;  // shorter words occur by chance
 constexpr std::size_t kRunBytes = 8;
-constexpr std::string_view kLineEnds = "\r\n";
-constexpr std::string_view kWordEnds = " \t\r\n;\"'\\{}:@/=&?,";
+
+using Separators = std::array<bool, 256>;  // by byte
+constexpr Separators separators(std::string_view bytes) {
+  Separators table{};
+  for (const char c : bytes) table[static_cast<unsigned char>(c)] = true;
+  return table;
+}
+constexpr Separators kLineEnds = separators("\r\n");
+constexpr Separators kWordEnds = separators(" \t\r\n;\"'\\{}:@/=&?,");
 
 template <class Visit>
-void each_piece(std::string_view text, std::string_view separators, const Visit& visit) {
-  for (std::size_t at = text.find_first_not_of(separators); at != text.npos;) {
-    const std::size_t end = text.find_first_of(separators, at);
-    visit(text.substr(at, end - at));
-    at = text.find_first_not_of(separators, end);
+void each_piece(std::string_view text, const Separators& ends, const Visit& visit) {
+  std::size_t start = 0;
+  for (std::size_t at = 0; at <= text.size(); ++at) {
+    if (at < text.size() && !ends[static_cast<unsigned char>(text[at])]) continue;
+    if (at > start) visit(text.substr(start, at - start));
+    start = at + 1;
   }
 }
+
+// Rules out most pieces of a large secret by their first four bytes.
+class Beginnings {
+ public:
+  explicit Beginnings(std::string_view text) {
+    for (; text.size() >= kWordBytesMin; text.remove_prefix(1)) seen_[slot(text)] = true;
+  }
+  [[nodiscard]] bool may_have(std::string_view piece) const {
+    return piece.size() < kWordBytesMin || seen_[slot(piece)];
+  }
+
+ private:
+  static std::size_t slot(std::string_view piece) {
+    std::uint32_t first = 0;
+    static_assert(sizeof first == kWordBytesMin);
+    std::memcpy(&first, piece.data(), sizeof first);
+    return first * 2'654'435'761U >> 16U;  // Fibonacci hashing
+  }
+  std::bitset<std::size_t{1} << 16U> seen_;
+};
+
+bool is_unprintable(char c) { return c != '\n' && (c < ' ' || c > '~'); }
 
 // Marks first, so that hiding one secret cannot keep another from being found.
 class SecretMarks {
  public:
-  explicit SecretMarks(std::string_view text) : text_(text), is_secret_(text.size()) {
+  explicit SecretMarks(std::string_view text)
+      : text_(text), is_secret_(text.size()), beginnings_(text) {
     for (std::size_t at = 0; at + kRunBytes <= text.size(); ++at)
       unmarked_runs_.insert(text.substr(at, kRunBytes));
   }
 
   void add(std::string_view secret) {
-    std::size_t lines = 0;
-    each_piece(secret, kLineEnds, [&](std::string_view /*line*/) { ++lines; });
+    const bool is_one_line = secret.find_first_of("\r\n", secret.find_first_not_of("\r\n")) >
+                             secret.find_last_not_of("\r\n");
     each_piece(secret, kLineEnds, [&](std::string_view line) {
-      if (lines == 1 || line.size() >= kWordBytesMin) mark_piece(line);
+      if (is_one_line || line.size() >= kWordBytesMin) mark_piece(line);
     });
     each_piece(secret, kWordEnds, [&](std::string_view word) {
       if (word.size() >= kWordBytesMin) mark_piece(word);
     });
     for (std::size_t at = 0; at + kRunBytes <= secret.size(); ++at) {
       const std::string_view run = secret.substr(at, kRunBytes);
-      if (unmarked_runs_.erase(run) != 0) mark_all(run);
+      if (beginnings_.may_have(run) && unmarked_runs_.erase(run) != 0) mark_all(run);
     }
   }
 
@@ -63,6 +98,7 @@ class SecretMarks {
   }
   // Longer pieces are found by their runs.
   void mark_piece(std::string_view piece) {
+    if (!beginnings_.may_have(piece)) return;
     if (piece.size() < kRunBytes) mark_all(piece);
     for (std::size_t size = kWordBytesMin; size < std::min(piece.size(), kRunBytes); ++size) {
       if (text_.ends_with(piece.substr(0, size))) mark(text_.size() - size, size);
@@ -71,6 +107,7 @@ class SecretMarks {
 
   std::string_view text_;
   std::vector<bool> is_secret_;
+  Beginnings beginnings_;                               // of text_
   std::unordered_set<std::string_view> unmarked_runs_;  // of text_
 };
 
@@ -79,7 +116,14 @@ class SecretMarks {
 std::string hide_secrets(const std::string& text, std::span<const std::string_view> secrets) {
   if (text.empty() || secrets.empty()) return text;
   SecretMarks marks(text);
-  for (const std::string_view secret : secrets) marks.add(secret);
+  const bool has_replacements = text.find('?') != text.npos;
+  for (const std::string_view secret : secrets) {
+    marks.add(secret);
+    if (!has_replacements || std::ranges::none_of(secret, is_unprintable)) continue;
+    std::string replaced(secret);  // as in a line that had control characters
+    std::ranges::replace_if(replaced, is_unprintable, '?');
+    marks.add(replaced);
+  }
   return marks.hidden();
 }
 

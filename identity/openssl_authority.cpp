@@ -144,8 +144,16 @@ Result<Key> key_of_request(std::string_view pem) {
   return key;
 }
 
+bool set_serial(X509* certificate, const std::string& hex) {
+  if (hex.empty()) return set_serial(certificate);
+  BIGNUM* parsed = nullptr;
+  const bool whole = std::cmp_equal(BN_hex2bn(&parsed, hex.c_str()), hex.size());
+  const BigNumber number(parsed);
+  return whole && BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
+}
+
 bool fill(X509* to, X509* issuer, const SignOrder& order, EVP_PKEY* key, WallTime ends) {
-  return X509_set_version(to, X509_VERSION_3) == 1 && set_serial(to) &&
+  return X509_set_version(to, X509_VERSION_3) == 1 &&
          set_life(to, order.now - kBackdatedMs, ends) && X509_set_pubkey(to, key) == 1 &&
          set_common_name(X509_get_subject_name(to), order.name.name) &&
          X509_set_issuer_name(to, X509_get_subject_name(issuer)) == 1 &&
@@ -217,7 +225,9 @@ Status check_request(std::string_view request) {
   return key ? Status() : tl::unexpected<Error>(key.error());
 }
 
-Result<SignedCertificate> sign(const SignOrder& order) {
+Result<SignedCertificate> sign(const SignOrder& order) { return sign_again(order, ""); }
+
+Result<SignedCertificate> sign_again(const SignOrder& order, const std::string& serial) {
   const auto key = key_of_request(order.request);
   if (!key) return tl::unexpected<Error>(key.error());
   if (order.hosts.size() > kHostsMax) {
@@ -241,7 +251,8 @@ Result<SignedCertificate> sign(const SignOrder& order) {
       std::min(order.now + std::chrono::duration_cast<std::chrono::milliseconds>(order.life),
                authority.ends);
   const Certificate made(X509_new());
-  if (!made || !fill(made.get(), issuer.get(), order, key->get(), ends) ||
+  if (!made || !set_serial(made.get(), serial) ||
+      !fill(made.get(), issuer.get(), order, key->get(), ends) ||
       X509_sign(made.get(), signer.get(),
                 EVP_PKEY_get_base_id(signer.get()) == EVP_PKEY_ED25519 ? nullptr : EVP_sha256()) ==
           0) {

@@ -33,6 +33,9 @@ struct KeyAndRequest {
 // Fails with InvalidArgument for a request that is none, with Unavailable when the authority has
 // expired or cannot be read.
 [[nodiscard]] Result<SignedCertificate> sign(const SignOrder& order);
+// The same with the serial of an earlier certificate, so that one revocation covers both.
+[[nodiscard]] Result<SignedCertificate> sign_again(const SignOrder& order,
+                                                   const std::string& serial);
 
 // SHA-256 in lower-case hexadecimal.
 [[nodiscard]] std::string sha256(std::string_view bytes);

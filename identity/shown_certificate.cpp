@@ -4,11 +4,18 @@
 
 namespace muster::identity {
 
-bool is_on_record(const ClusterState& state, const NodeName& node, const std::string& serial) {
+std::optional<WallTime> recorded_expiry(const ClusterState& state, const NodeName& node,
+                                        const std::string& serial) {
   const auto known = state.certificates.find(node);
-  return known != state.certificates.end() &&
-         (known->second.serial == serial ||
-          std::ranges::count(known->second.former, serial, &FormerCertificate::serial) != 0);
+  if (known == state.certificates.end()) return std::nullopt;
+  const CertificateRecord& record = known->second;
+  if (record.serial == serial) return record.expires;
+  const auto former = std::ranges::find(record.former, serial, &FormerCertificate::serial);
+  return former == record.former.end() ? std::nullopt : std::optional(former->expires);
+}
+
+bool is_on_record(const ClusterState& state, const NodeName& node, const std::string& serial) {
+  return recorded_expiry(state, node, serial).has_value();
 }
 
 bool was_revoked_unseen(const ClusterState& state, const PeerIdentity& peer) {
@@ -21,7 +28,8 @@ bool was_revoked_unseen(const ClusterState& state, const PeerIdentity& peer) {
 }
 
 std::optional<RecordCertificate> record_shown(const ClusterState& state, const PeerIdentity& peer) {
-  if (!state.authorities.contains(peer.authority) || is_on_record(state, peer.name, peer.serial) ||
+  if (!state.authorities.contains(peer.authority) ||
+      recorded_expiry(state, peer.name, peer.serial) >= peer.expires ||
       state.revoked.contains(peer.serial) || was_revoked_unseen(state, peer))
     return std::nullopt;
   const NodeRole role = peer.master ? NodeRole::Master : NodeRole::Agent;

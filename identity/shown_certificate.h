@@ -1,7 +1,7 @@
 // What the masters do about a valid certificate of a node that they have no record of.
 //
 // Core: pure functions of the replicated state. Such a certificate was issued after the snapshot
-// from which the cluster was restored, or a master has signed it for itself.
+// from which the cluster was restored, or a master has extended its own under the same serial.
 #pragma once
 
 #include <optional>
@@ -13,6 +13,10 @@
 
 namespace muster::identity {
 
+// Nothing: the node has no certificate with this serial on record.
+[[nodiscard]] std::optional<WallTime> recorded_expiry(const ClusterState& state,
+                                                      const NodeName& node,
+                                                      const std::string& serial);
 [[nodiscard]] bool is_on_record(const ClusterState& state, const NodeName& node,
                                 const std::string& serial);
 

@@ -22,6 +22,7 @@
 #include "identity/joining.h"
 #include "identity/openssl_authority.h"
 #include "identity/openssl_certificate.h"
+#include "identity/shown_certificate.h"
 #include "identity/token.h"
 
 namespace muster::agent {
@@ -31,6 +32,16 @@ constexpr std::size_t kRelayedBytesMax = rpc::kFrameBytesMax - 1024;
 
 constexpr int kReadsForOthersMax = 16;
 constexpr Duration kTransferPauseMax = std::chrono::seconds(6);  // more than Questions::kPatience
+
+// After a restore, a master may have been revoked by its name alone.
+bool is_revoked_master(const View& view, const UserIdentity& user) {
+  constexpr std::string_view kPrefix = "root@";
+  if (!view.master || !user.name.starts_with(kPrefix)) return false;
+  const ClusterState& state = *view.master->state;
+  const PeerIdentity node{user.name.substr(kPrefix.size()), true, user.serial, user.cluster};
+  return !state.user_certificates.contains(user.serial) &&
+         identity::was_revoked_unseen(state, node);
+}
 
 // A join token names the CA that its node will meet: the first of `authorities`, which signs.
 Result<NewSecret> new_secret(const std::string& authorities, const TokenRecord& token) {
@@ -188,7 +199,7 @@ Result<Caller> AsioHttp::authenticate(const Credentials& shown) {
   caller.actor.address = shown.address;
   if (shown.certificate) {
     const UserIdentity& user = *shown.certificate;
-    if (state->revoked.contains(user.serial)) {
+    if (state->revoked.contains(user.serial) || is_revoked_master(*behind_.views.read(), user)) {
       return fail(Code::PermissionDenied, "this certificate is revoked: ask for another one");
     }
     if (user.expires <= wall_now()) {

@@ -27,7 +27,8 @@ Result<std::optional<OwnCertificate>> renew_as_master(const Config& config,
   if (!is_out_of_date(present, now)) return std::nullopt;
   // If the cluster has accepted it, then this clock is behind. If not, it was signed here while the
   // clock was ahead.
-  if (now < present.begins && identity::is_on_record(state, self, present.serial))
+  if (now < present.begins &&
+      identity::recorded_expiry(state, self, present.serial) >= present.ends)
     return std::nullopt;
   const auto record = state.certificates.find(self);
   if (record == state.certificates.end() || record->second.role != NodeRole::Master)
@@ -42,15 +43,16 @@ Result<std::optional<OwnCertificate>> renew_as_master(const Config& config,
   std::vector<std::string> hosts = identity::own_hosts(self, NodeRole::Master);
   add_host(hosts, config.advertised_host());
   hosts.insert(hosts.end(), record->second.dns_names.begin(), record->second.dns_names.end());
-  const auto stored = identity::sign({{authority->certificate, **key},
-                                      request->request,
-                                      {config.cluster, self, NodeRole::Master},
-                                      std::move(hosts),
-                                      now,
-                                      config.identity.certificate_life})
-                          .and_then([&](const auto& made) {
-                            return own.store(made.certificate, request->key, now);
-                          });
+  const identity::SignOrder order{{authority->certificate, **key},
+                                  request->request,
+                                  {config.cluster, self, NodeRole::Master},
+                                  std::move(hosts),
+                                  now,
+                                  config.identity.certificate_life};
+  // The node may have been revoked while it was off.
+  const auto stored = identity::sign_again(order, present.serial).and_then([&](const auto& made) {
+    return own.store(made.certificate, request->key, now);
+  });
   if (!stored) return tl::unexpected(stored.error());
   say(Level::Warning, "this master's certificate was valid until " + utc_text(present.ends) +
                           ": it has signed itself a new one");

@@ -34,6 +34,16 @@ bool has_serial(const CertificateRecord& record, const std::string& serial) {
                      [&](const FormerCertificate& former) { return former.serial == serial; });
 }
 
+constexpr std::chrono::hours kLongestLife{24 * 3650};  // of a node's certificate
+
+// The node may have joined after the snapshot from which the state was restored.
+bool may_have_lost_certificate(const ClusterState& state, const NodeName& node) {
+  return state.restored_at != WallTime{} && valid_name(node) &&
+         std::none_of(state.revoked.begin(), state.revoked.end(), [&](const auto& one) {
+           return one.second.node == node && one.second.at >= state.restored_at;
+         });
+}
+
 Status check_certificate(const NodeName& node, const std::string& serial, WallTime expires,
                          WallTime at) {
   if (!valid_name(node)) {
@@ -230,11 +240,13 @@ Status Applying::make_room_for_revoked(std::size_t more) {
 Applying::Said Applying::operator()(const RevokeNode& c) {
   const ClusterState& state = state_;
   const auto known = state.certificates.find(c.node);
-  if (known == state.certificates.end()) {
+  const bool on_record = known != state.certificates.end();
+  if (!on_record && !(version_ >= kPromisersSince && may_have_lost_certificate(state, c.node)))
     return fail(Code::NotFound, "node " + quoted(c.node) + " has no certificate");
-  }
-  std::vector<FormerCertificate> all = known->second.former;
-  all.push_back({known->second.serial, known->second.expires});
+  std::vector<FormerCertificate> all = on_record ? known->second.former : decltype(all)();
+  // The masters refuse a certificate that they never saw by the node's name, so any serial will do.
+  all.push_back(on_record ? FormerCertificate{known->second.serial, known->second.expires}
+                          : FormerCertificate{std::to_string(fnv1a64(c.node)), at_ + kLongestLife});
   if (Status room = make_room_for_revoked(all.size()); !room) return tl::unexpected(room.error());
   for (const FormerCertificate& one : all) {
     state_.revoked[one.serial] = {
@@ -242,7 +254,8 @@ Applying::Said Applying::operator()(const RevokeNode& c) {
   }
   state_.certificates.erase(c.node);
   events_.add("node-revoked", {"node", c.node});
-  return "node " + c.node + " is revoked";
+  return "node " + c.node + " is revoked" +
+         (on_record ? "" : "; the restored state has no node of this name");
 }
 
 Applying::Said Applying::operator()(const PutAuthority& c) {

@@ -12,6 +12,8 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/hosts.h"
 
@@ -38,6 +40,28 @@ Result<Descriptor> connect_one(const IpAddress& address, std::uint16_t port, int
   if (::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
   if (error != 0) return cannot_connect(error);
   return socket;
+}
+
+// A Unix socket may have been opened as another user. A server with SO_PASSCRED sees who sends.
+ssize_t send_as_owner(int socket, std::string_view bytes) {
+  struct stat status {};
+  if (::fstat(socket, &status) != 0) return -1;
+  if (status.st_uid == ::geteuid()) return ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  const ucred owner{::getpid(), status.st_uid, status.st_gid};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof owner)> control{};
+  std::string copy(bytes);  // iovec has no const pointer
+  iovec data{copy.data(), copy.size()};
+  msghdr message{};
+  message.msg_iov = &data;
+  message.msg_iovlen = 1;
+  message.msg_control = control.data();
+  message.msg_controllen = control.size();
+  cmsghdr* const header = CMSG_FIRSTHDR(&message);
+  header->cmsg_level = SOL_SOCKET;
+  header->cmsg_type = SCM_CREDENTIALS;
+  header->cmsg_len = CMSG_LEN(sizeof owner);
+  std::memcpy(CMSG_DATA(header), &owner, sizeof owner);
+  return ::sendmsg(socket, &message, MSG_NOSIGNAL);
 }
 
 }  // namespace
@@ -145,7 +169,7 @@ Result<Descriptor> connect_to_unix(const std::string& path, const Opener& open,
 Status PlainStream::write(std::string_view bytes) {
   while (!bytes.empty()) {
     if (!deadline_.wait(socket_, Ready::ToWrite)) return deadline_.timed_out("sending");
-    const ssize_t sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const ssize_t sent = send_as_owner(socket_, bytes);
     if (sent < 0 && errno != EAGAIN && errno != EINTR)
       return fail(Code::Unavailable, "cannot send: " + errno_text(errno));
     if (sent > 0) bytes.remove_prefix(static_cast<std::size_t>(sent));

@@ -185,6 +185,20 @@ class Gate(Checking, OwnCase):
         self.wait(lambda: "Permission denied" in self.muster("workloads", "w"), "the probe to say why it is not made")
         self.assertEqual(self.connections, set())
 
+    def test_a_server_that_asks_who_sends_sees_the_user_of_the_probe(self):
+        self.cluster.start().wait_whole()
+        server = self.enterContext(socket.socket(socket.AF_UNIX))
+        server.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+        path = self.here / "credentials"
+        server.bind(str(path))
+        path.chmod(0o666)
+        server.listen()
+        server.settimeout(20)
+        self.cluster.apply(json.dumps({"name": "w", "user": "nobody", "command": SLEEP,
+                                       "readiness": {"tcpSocket": {"socket": str(path), "send": "order"}, **QUICK}}))
+        data, control, _, _ = self.enterContext(server.accept()[0]).recvmsg(100, 100)
+        self.assertEqual((data, struct.unpack("3i", control[0][2])[1]), (b"order", pwd.getpwnam("nobody").pw_uid))
+
 
 if __name__ == "__main__":
     unittest.main()

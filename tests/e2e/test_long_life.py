@@ -167,12 +167,31 @@ class RevokedAfterRestore(LongLived):
     def test_a_certificate_that_the_masters_never_saw_is_refused_too(self):
         snapshot = self.save("first.snap")
         self.wait_renewed("n2")
-        self.power_off("n2")
+        self.add("n3", "agent")  # the snapshot does not have it at all
+        self.power_off("n2", "n3")
         self.restore(snapshot, "n1")
-        self.change("revoke", "n2")
-        self.start("n2")
-        self.wait(lambda: "node n2 was revoked" in self.log("n1"), "n2 to be refused")
-        self.power_off("n2")
+        for name in ("n2", "n3"):
+            self.change("revoke", name)
+            self.start(name)
+            self.wait(lambda name=name: f"node {name} was revoked" in self.log("n1"), f"{name} to be refused")
+            self.power_off(name)
+
+
+class RevokedWhileOff(LongLived):
+    joining = (("n2", "master"), ("n3", "master"))
+
+    def test_a_master_cannot_sign_its_way_back(self):
+        self.power_off("n3")
+        self.change("masters", "remove", "n3")
+        self.change("revoke", "n3")
+        self.wait(lambda: time.time() > self.ends("n3"), "its certificate to expire", 60)
+        self.start("n3")
+        self.wait(lambda: "signed itself" in self.log("n3"), "n3 to renew its certificate")
+        self.power_off("n3")
+        refused = self.muster("token", "create", "--role", "admin", "-c", self.directory / "n3.yaml", "--address",
+                              f"https://{self.address('n1')}:{harness.HTTP}", status=None)
+        self.assertEqual(refused.stdout, "")
+        self.assertIn("revoked", refused.stderr)
 
 
 class SwitchedOff(LongLived):

@@ -130,6 +130,8 @@ class AlertingSecrets(SecuredCase):
                                                             "httpHeaders": [{"name": "X-Key", "value": pager}]}},
                  {"kind": "Check", "name": "c", "tcpSocket": {"host": "127.0.0.1", "port": 9, "send": pager}},
                  {**nowhere, "env": {"KEY": pager}},
+                 {"name": "w", "external": ["127.0.0.1:9"],
+                  "readiness": {"httpGet": {"httpHeaders": [{"name": "X-Key", "value": pager}]}}},
                  {**nowhere, "files": {"key": pager}},
                  {**nowhere, "files": {"conf": {"template": "admins/conf"}}},
                  {**nowhere, "driver": "podman", "image": IMAGE, "imagePullSecret": "pager"},

@@ -21,7 +21,11 @@ SecretNames alerting_secrets(const ClusterState& state) {
 SecretNames secrets_of_workload(const ClusterState& state, const std::string& name) {
   const auto found = state.workloads.find(name);
   if (found == state.workloads.end()) return {};
-  SecretNames names = download_secrets_of(found->second.spec);
+  const WorkloadSpec& spec = found->second.spec;
+  SecretNames names = download_secrets_of(spec);
+  for (const auto* probe : {&spec.startup, &spec.liveness, &spec.readiness}) {
+    if (*probe) names.merge(secrets_of(**probe));
+  }
   for (const Pin& pin : found->second.pins) {
     if (pin.source == FileSource::Secret) names.insert(pin.name);
   }

@@ -171,7 +171,8 @@ std::string Node::objection(StreamId stream, const rpc::Hello& hello) const {
   // Only the coordinator is sure to know of a node that has just joined again.
   const auto peer = master_->active() ? trust_.peer_of(stream) : std::nullopt;
   if (peer && identity::was_revoked_unseen(master_->state(), *peer))
-    return "node " + peer->name + " was revoked: join it again with a new token";
+    return "node " + peer->name +
+           " was revoked: move its configuration file and data directory away, and join it again";
   // Two lists could make two clusters. Once the masters were changed the lists mean nothing more.
   const bool listed_once = hello.masters != 0 && options_.masters_digest != 0;
   if (listed_once && hello.masters != options_.masters_digest && !master_->electorate().changed()) {

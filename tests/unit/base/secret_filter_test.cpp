@@ -24,7 +24,8 @@ TEST(SecretFilter, HidesWhatIsLeftOfASecretThatWasCut) {
 }
 
 TEST(SecretFilter, HidesASecretWhoseSpecialCharactersWereReplaced) {
-  EXPECT_EQ(without("long-start\xff long-finish", "long-start? long-finish"), "<secret>?<secret>");
+  EXPECT_EQ(without("long-start\xff long-finish", "long-start? long-finish"), "<secret>");
+  EXPECT_EQ(without("gr\xc3\xbcn-s\xc3\xbc\xc3\x9f", "?[0m not gr??n-s????"), "?[0m not <secret>");
 }
 
 }  // namespace

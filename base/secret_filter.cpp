@@ -21,7 +21,7 @@ constexpr Separators separators(std::string_view bytes) {
   return table;
 }
 constexpr Separators kLineEnds = separators("\r\n");
-constexpr Separators kWordEnds = separators(" \t\r\n;\"'\\{}:@/=&?,");
+constexpr Separators kWordEnds = separators(" \t\r\n;\"'\\{}[]()<>:@/=&?,");
 
 template <class Visit>
 void each_piece(std::string_view text, const Separators& ends, const Visit& visit) {
@@ -53,7 +53,30 @@ class Beginnings {
   std::bitset<std::size_t{1} << 16U> seen_;
 };
 
-bool is_unprintable(char c) { return c != '\n' && (c < ' ' || c > '~'); }
+// How muster itself changes a secret before it is quoted: in a template, or in a line of output.
+struct Rewrite {
+  char sign;  // a text without this byte does not contain the result
+  void (*rewrite)(char c, std::string& into);
+};
+constexpr std::array<Rewrite, 4> kRewrites{{
+    {' ', [](char c, std::string& into) { into += c == '\t' ? ' ' : c; }},
+    {'?',
+     [](char c, std::string& into) {
+       const bool is_kept = c == '\n' || (c >= ' ' && c <= '~');
+       into += is_kept ? c : (c == '\t' ? ' ' : '?');
+     }},
+    {'\\',  // JSON
+     [](char c, std::string& into) {
+       const std::size_t at = std::string_view("\"\\\n\r\t").find(c);
+       if (at != std::string_view::npos) into += '\\';
+       into += at == std::string_view::npos ? c : "\"\\nrt"[at];
+     }},
+    {'\\',  // shell
+     [](char c, std::string& into) {
+       if (c == '\'') into += "'\\'";
+       into += c;
+     }},
+}};
 
 // Marks first, so that hiding one secret cannot keep another from being found.
 class SecretMarks {
@@ -116,13 +139,14 @@ class SecretMarks {
 std::string hide_secrets(const std::string& text, std::span<const std::string_view> secrets) {
   if (text.empty() || secrets.empty()) return text;
   SecretMarks marks(text);
-  const bool has_replacements = text.find('?') != text.npos;
   for (const std::string_view secret : secrets) {
     marks.add(secret);
-    if (!has_replacements || std::ranges::none_of(secret, is_unprintable)) continue;
-    std::string replaced(secret);  // as in a line that had control characters
-    std::ranges::replace_if(replaced, is_unprintable, '?');
-    marks.add(replaced);
+    for (const auto& [sign, rewrite] : kRewrites) {
+      if (text.find(sign) == text.npos) continue;
+      std::string form;
+      for (const char c : secret) rewrite(c, form);
+      if (form != secret) marks.add(form);
+    }
   }
   return marks.hidden();
 }

@@ -160,8 +160,10 @@ Result<Admission> ask_for_admission(const std::vector<Address>& masters, JoinArg
   return Admission{std::move(*answer), std::move(made->key)};
 }
 
-// Masters that do not answer have revoked nothing, so a repeated join also succeeds without them.
-bool is_revoked_by(const std::vector<Address>& masters, const std::string& directory) {
+enum class Standing { Unknown, Accepted, Revoked, OtherCa };
+
+// What the first master that answers makes of this node's certificate.
+Standing standing_with(const std::vector<Address>& masters, const std::string& directory) {
   for (const Address& master : masters) {
     HttpRequest request;
     request.url = "https://" + master.text() + "/healthz";
@@ -170,10 +172,39 @@ bool is_revoked_by(const std::vector<Address>& masters, const std::string& direc
     request.certificate_file = directory + "/node.pem";
     request.key_file = directory + "/node.key";
     const HttpOutcome outcome = run(std::move(request));
-    if (outcome.reached) return false;
-    if (outcome.error.find("certificate revoked") != std::string::npos) return true;
+    const auto says = [&](const char* words) {
+      return outcome.error.find(words) != std::string::npos;
+    };
+    if (outcome.reached) return Standing::Accepted;
+    if (says("certificate revoked")) return Standing::Revoked;
+    if (says("unknown ca") || says("local issuer") || says("signed certificate") ||
+        says("signature failure"))
+      return Standing::OtherCa;
   }
-  return false;
+  return Standing::Unknown;
+}
+
+// Masters that do not answer have refused nothing, so a repeated join also succeeds without them.
+// Only the masters in the node's own configuration show that it has missed a change of the CA: any
+// other address may be that of another cluster.
+Result<bool> needs_readmission(const PresentNode& present, const std::vector<Address>& named,
+                               const std::vector<Address>& own, const identity::JoinToken& token) {
+  if (present.certificate.ends <= wall_now()) return true;
+  const Config& config = present.config;
+  const Standing with_named = standing_with(named, config.identity.dir);
+  if (with_named == Standing::Accepted) return false;
+  const Standing with_own = standing_with(own, config.identity.dir);
+  if (with_named == Standing::Revoked || with_own == Standing::Revoked ||
+      with_own == Standing::OtherCa)
+    return true;
+  const auto trusted = identity::read_bundle(present.credentials.bundle);
+  if (!trusted) return tl::unexpected(trusted.error());
+  if (std::ranges::count(*trusted, token.pin, &identity::CertificateFacts::pin) != 0) return false;
+  return fail(Code::Conflict,
+              "this machine is node " + config.node.name + " of cluster " + config.cluster +
+                  ", and the token is for another CA, or older than a rotation: nothing is "
+                  "overwritten; to make it a new node, move its configuration file and its data "
+                  "directory away");
 }
 
 // The certificate comes last: until it is there, the same command tries again.
@@ -193,8 +224,7 @@ Status replace_identity(const Config& config, const Admission& admission) {
       .and_then([&] { return identity::remove_draft(directory); });
 }
 
-// The machine is a node already. Only if its certificate has expired or was revoked is the token
-// used.
+// The machine is a node already. The token is used only if its certificate no longer works.
 Status join_again(const Target& target, JoinArguments from, const identity::JoinToken& token) {
   const auto present = load_present_node(from.config);
   if (!present) return tl::unexpected(present.error());
@@ -202,23 +232,17 @@ Status join_again(const Target& target, JoinArguments from, const identity::Join
   const std::string data_dir = from.data_dir == JoinArguments().data_dir ? "" : from.data_dir;
   const WantedNode wanted{"", from.name, from.advertise, data_dir, token.role, from.dns_names};
   if (Status same = check_same_node(*present, wanted, from.config); !same) return same;
-  Result<std::vector<Address>> masters =
+  const Result<std::vector<Address>> named =
       from.address.empty() ? std::vector<Address>() : masters_to_try(from);
-  if (!masters) return tl::unexpected(masters.error());
-  for (const auto& master : config.masters) {
-    if (from.address.empty()) masters->push_back({master.rpc.host, config.listen.http_port});
-  }
+  if (!named) return tl::unexpected(named.error());
+  std::vector<Address> own;
+  own.reserve(config.masters.size());
+  for (const auto& master : config.masters)
+    own.push_back({master.rpc.host, config.listen.http_port});
+  const Result<bool> readmits = needs_readmission(*present, *named, own, token);
+  if (!readmits) return tl::unexpected(readmits.error());
   NodeReport report = report_of(*present, from.config);
-  if (present->certificate.ends > wall_now() && !is_revoked_by(*masters, config.identity.dir)) {
-    const auto trusted = identity::read_bundle(present->credentials.bundle);
-    if (!trusted) return tl::unexpected(trusted.error());
-    if (std::ranges::count(*trusted, token.pin, &identity::CertificateFacts::pin) == 0) {
-      return fail(Code::Conflict, "this machine is node " + config.node.name + " of cluster " +
-                                      config.cluster +
-                                      ", and the token is for another CA: nothing is overwritten; "
-                                      "to make it a new node, move " +
-                                      from.config + " and its data directory away");
-    }
+  if (!*readmits) {
     print_unchanged(target, report);
     return {};
   }
@@ -227,10 +251,10 @@ Status join_again(const Target& target, JoinArguments from, const identity::Join
   from.dns_names = present->certificate.dns_names;
   std::erase_if(from.dns_names,
                 [](const std::string& name) { return !identity::check_dns_names({name}); });
-  const Status done = ask_for_admission(*masters, from, token, config.identity.dir)
-                          .and_then([&](const Admission& admission) {
-                            return replace_identity(config, admission);
-                          });
+  const Status done =
+      ask_for_admission(named->empty() ? own : *named, from, token, config.identity.dir)
+          .and_then(
+              [&](const Admission& admission) { return replace_identity(config, admission); });
   if (!done) return done;
   report.changed = true;
   print_node(target, report,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/io/curl_request.h"
+#include "base/ip_address.h"
 #include "base/problem.h"
 
 namespace muster {
@@ -42,7 +43,14 @@ std::string proxy_for_curl(std::string proxy) {
          ":80";
 }
 
-// Go also takes *.DOMAIN, HOST:PORT and * within a list. libcurl would never match those.
+bool is_in_network(std::string_view host, const std::string& network) {
+  const auto prefix = parse_prefix(network);
+  const auto ip = parse_ip(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
+  return prefix && ip && network_has(*prefix, *ip);
+}
+
+// Go also takes *.DOMAIN, HOST:PORT and * within a list. libcurl would never match those, and
+// some of its versions match no IPv6 network.
 std::string no_proxy_for_curl(const std::string& list, const std::string& url) {
   std::string_view port = host_and_port(url).second;
   if (port.empty()) port = is_https(url) ? "443" : "80";
@@ -50,7 +58,7 @@ std::string no_proxy_for_curl(const std::string& list, const std::string& url) {
   std::istringstream entries(list);
   for (std::string entry; std::getline(entries >> std::ws, entry, ',');) {
     entry.erase(entry.find_last_not_of(' ') + 1);
-    if (entry == "*") return entry;
+    if (entry == "*" || is_in_network(host_and_port(url).first, entry)) return "*";
     std::string_view host = entry;
     if (host.starts_with('[') || std::ranges::count(host, ':') == 1) {
       const auto [name, only] = host_and_port(entry);

@@ -161,6 +161,10 @@ class Gate(Checking, OwnCase):
             os.kill(instance["pid"], 9)
             self.wait(lambda name=name: "allow_workloads: false" in self.cluster.instances(name)[0]["why"],
                       "the restart to be refused")
+        self.configure(SETTINGS)
+        self.muster("reload", "-c", self.cluster.nodes["n1"].config)
+        self.wait(lambda: all(self.cluster.instances(f"before-n1-command-{user}")[0]["phase"] == "ready"
+                              for user in USERS), "the refused instances to start at once")
 
     def test_check_try_applies_the_settings_of_the_agent(self):
         self.configure(SETTINGS)

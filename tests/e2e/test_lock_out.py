@@ -56,6 +56,22 @@ class Access(SecuredCase):
         self.wait(lambda: "n8" in self.nodes(), "n8 to be registered")
 
 
+class MissedRotation(SecuredCase):
+    joining = (("n2", "agent"),)
+
+    def test_join_readmits_a_node_that_does_not_know_the_new_ca(self):
+        stale, old = self.token("agent"), self.authorities("n1")
+        self.join("n3", "agent")  # it stays off, and holds up the rotation
+        self.ask("ca", "rotate", status=0)
+        self.ask("revoke", "n3", status=0)
+        self.wait(lambda: all(self.authorities(name) != old and self.authorities(name).count("BEGIN") == 1
+                              for name in ("n1", "n2")), "the rotation to end", 60)
+        self.assertIn("nothing was changed", self.join("n2", "agent", stale).stdout)
+        self.assertIn("has a new certificate", self.join("n3", "agent").stdout)
+        self.start("n3")
+        self.wait(lambda: "n3" in self.nodes(), "n3 to be registered")
+
+
 class Absent(unittest.TestCase):
     def test_labels_taints_and_a_cordon_outlast_any_absence(self):
         cluster = self.enterContext(harness.Cluster(masters=1, workers=4, label="absent"))

@@ -274,6 +274,11 @@ void Instance::on(const ProcessNotStarted& event, Instant now) {
   enter(Waiting{now + restart.cap}, Phase::Refused, text, now);
 }
 
+void Instance::retry_refused(Instant now) {
+  auto* waiting = status_.phase == Phase::Refused ? std::get_if<Waiting>(&stage_) : nullptr;
+  if (waiting != nullptr) waiting->restart_at = now;
+}
+
 bool Instance::runs() const {
   return std::holds_alternative<Up>(stage_) || std::holds_alternative<Ending>(stage_);
 }

@@ -65,6 +65,8 @@ class Instance {
     if (files_) text = files_->filter(text);
   }
 
+  void retry_refused(Instant now);
+
   void on(const InstanceSaved& event, Instant now);
   void on(const ProcessStarted& event, Instant now);
   void on(const ProcessNotStarted& event, Instant now);

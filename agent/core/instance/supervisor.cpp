@@ -308,6 +308,13 @@ void Supervisor::doubt_leases(Instant now) {
   }
 }
 
+void Supervisor::retry_refused(Instant now) {
+  for (auto& [id, instance] : instances_) {
+    instance.retry_refused(now);
+    changed(instance, now);
+  }
+}
+
 bool Supervisor::late(Instant now) const {
   const Instant due = deadline();
   return due != kNever && now - due > kLate;

@@ -62,7 +62,8 @@ class Supervisor {
   void on(const FilesWritten& event, Instant now);
   void on(const AddressChanged& event, Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
-  void doubt_leases(Instant now);  // as WorkloadLease::doubt()
+  void doubt_leases(Instant now);   // as WorkloadLease::doubt()
+  void retry_refused(Instant now);  // the node allows more than before
   void on(const PauseFailed& event, Instant now);
   void on(const gossip::LeaseMessage& message, Instant now);
   void on_registering(Instant now);  // its effects must be carried out before Register is sent

@@ -185,6 +185,9 @@ void Node::on(const SettingsChanged& event, Instant now) {
   options_.info.takes_workloads = event.takes_workloads;
   options_.info.takes_root_workloads = event.takes_root_workloads;
   checks_.set_rights({options_.info.takes_workloads, options_.info.takes_root_workloads});
+  if ((event.takes_workloads && !before.takes_workloads) ||
+      (event.takes_root_workloads && !before.takes_root_workloads))
+    supervisor_.retry_refused(now);
   options_.info.history_keep = event.history_keep.value_or(before.history_keep);
   if (options_.info == before) return;
   if (options_.info.history_keep == Duration{0}) alerts_.on_evaluated({});  // no rule runs

@@ -54,16 +54,10 @@ void wrap_in_podman(RunCheck& check, const std::string& socket) {
   check.probe.command = std::move(words);
 }
 
-// Also as a template may have escaped them.
 std::vector<std::string> secrets_of(const WriteFiles& order) {
   std::vector<std::string> secrets;
-  for (const auto& [name, value] : configuration::secrets_in(order.stock, order.pins)) {
+  for (const auto& [name, value] : configuration::secrets_in(order.stock, order.pins))
     secrets.push_back(value);
-    for (const char* language : {"json", "shell"}) {
-      const Result<std::string> quoted = configuration::escaped_for(language, value);
-      if (quoted) secrets.push_back(quoted->substr(1, quoted->size() - 2));
-    }
-  }
   return secrets;
 }
 

@@ -28,5 +28,12 @@ TEST(SecretFilter, HidesASecretWhoseSpecialCharactersWereReplaced) {
   EXPECT_EQ(without("gr\xc3\xbcn-s\xc3\xbc\xc3\x9f", "?[0m not gr??n-s????"), "?[0m not <secret>");
 }
 
+TEST(SecretFilter, HidesASecretThatWasEscapedOrLostItsTabs) {
+  EXPECT_EQ(without(R"(k9"Lm\2x)", R"(is "k9\"Lm\\2x")"), R"(is "<secret>")");
+  EXPECT_EQ(without("it's-a'b", R"(is 'it'\''s-a'\''b')"), "is '<secret>'");
+  EXPECT_EQ(without("ab1\tcd2\tef3", "is ab1 cd2 ef3"), "is <secret>");
+  EXPECT_EQ(without("password=[hunter2]", "not hunter2."), "not <secret>.");
+}
+
 }  // namespace
 }  // namespace muster

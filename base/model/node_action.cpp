@@ -43,7 +43,8 @@ NodeAction action_of(const ProbeSpec& probe, const std::string& user) {
   using Kind = NodeAction::Kind;
   const ProbeOptions& options = options_of(probe);
   if (probe.kind == ProbeKind::Exec) return {Kind::Run, user};
-  if (options.file.empty()) return {Kind::Observe};
+  // The CAs to trust are read as the agent's user, because they are cached for all probes.
+  if (options.file.empty()) return {options.ca_file.empty() ? Kind::Observe : Kind::ReadFile};
   if (probe.kind != ProbeKind::Tcp) return {Kind::ReadFile, user};
   const bool sends = !options.payload.empty() || !options.payload_secret.empty();
   return {sends ? Kind::WriteSocket : Kind::ReadSocket, user};

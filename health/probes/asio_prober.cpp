@@ -4,6 +4,7 @@
 #include <map>
 #include <mutex>
 #include <set>
+#include <system_error>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -90,7 +91,26 @@ AsioProber::~AsioProber() {
 }
 
 void AsioProber::run(const Permitted<ProbeOrder>& permitted, Done done) {
-  ProbeOrder order = permitted.order();
+  const ProbeSpec& probe = permitted.order().probe;
+  const std::string& path = options_of(probe).ca_file;
+  if (path.empty() || permitted.permit().may_be_root)
+    return start(permitted.order(), permitted.permit(), std::move(done));
+  // libcurl and OpenSSL open the file themselves, with the agent's rights.
+  const auto try_reading = [path, open_as = open_as_](const ProbeDeadline& deadline) {
+    const Result<Opened> file = open_as({"", false}, OpenFor::Read, path, deadline.stop());
+    if (file && file->error == 0) return ProbeResult{CheckState::Passing};
+    return not_made("cannot read the CA file " + path + ": " +
+                    (file ? std::generic_category().message(file->error) : file.error().text));
+  };
+  run_blocking("read " + path, probe.timeout, try_reading,
+               not_made("cannot read " + path + " in time"),
+               [this, permitted, done = std::move(done)](ProbeResult read) {
+                 if (read.state != CheckState::Passing) return done(std::move(read));
+                 start(permitted.order(), permitted.permit(), done);
+               });
+}
+
+void AsioProber::start(ProbeOrder order, const Permit& permit, Done done) {
   const auto post = [this](Done to, ProbeResult result) {
     asio::post(io_, [alive = std::weak_ptr(threads_), to = std::move(to),
                      result = std::move(result)]() mutable {
@@ -112,8 +132,7 @@ void AsioProber::run(const Permitted<ProbeOrder>& permitted, Done done) {
   ProbeResult overdue = overdue_result(order);
   run_blocking(
       key, timeout,
-      [order = std::move(order), permit = permitted.permit(),
-       open_as = open_as_](const ProbeDeadline& deadline) {
+      [order = std::move(order), permit, open_as = open_as_](const ProbeDeadline& deadline) {
         const auto open = [&](OpenFor purpose, const std::string& path) {
           return open_as(permit, purpose, path, deadline.stop());
         };

@@ -40,6 +40,7 @@ class AsioProber {
   struct Threads;
   using Work = std::function<ProbeResult(const ProbeDeadline&)>;
 
+  void start(ProbeOrder order, const Permit& permit, Done done);
   // `overdue` is the result if the work does not return in time, and at once for as long as
   // earlier work with the same `key` has not returned: it holds a thread.
   void run_blocking(const std::string& key, Duration timeout, Work work, ProbeResult overdue,

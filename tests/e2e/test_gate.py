@@ -189,6 +189,13 @@ class Gate(Checking, OwnCase):
         self.wait(lambda: "Permission denied" in self.muster("workloads", "w"), "the probe to say why it is not made")
         self.assertEqual(self.connections, set())
 
+    def test_a_ca_file_is_not_read_as_root_where_that_is_forbidden(self):
+        self.configure({"n1": (True, False)})
+        check = self.write("check.yaml", json.dumps({"kind": "Check", "name": "c", "tls": {
+            "host": "127.0.0.1", "port": 9, "caFile": str(self.here / "private/file")}}))
+        tried = self.cluster.muster("check", "try", "-f", check, "-c", self.cluster.nodes["n1"].config, node=None)
+        self.assertIn("private/file: Permission denied", tried.stdout)
+
     def test_a_server_that_asks_who_sends_sees_the_user_of_the_probe(self):
         self.cluster.start().wait_whole()
         server = self.enterContext(socket.socket(socket.AF_UNIX))

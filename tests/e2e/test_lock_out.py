@@ -15,6 +15,7 @@ class Access(SecuredCase):
     def test_the_last_admin_token_stays_and_root_on_a_master_makes_another(self):
         first, = [one["id"] for one in json.loads(self.ask("token", "list", "-o", "json").stdout)["tokens"]
                   if one["role"] == "admin"]
+        self.ask("token", "create", "--role", "admin", "--ttl", "1m", status=0)
         self.assertIn("is the last admin token", self.ask("token", "revoke", first, status=1).stderr)
         self.assertIn("requires authentication", self.as_root_on("n3", "--role", "admin").stderr)
         self.assertRegex(self.as_root_on("n2", "--role", "admin").stdout, "^MUSTER-")  # n2 never had a token

@@ -109,6 +109,22 @@ class Output(Checking, OwnCase):
         shown = self.everything(set(workloads) - {"prestop"})
         self.assertEqual([where for where, text in shown.items() if PARTS.search(text)], [])
 
+    def test_an_earlier_value_stays_hidden_after_the_agent_has_restarted(self):
+        self.prepare()
+        self.cluster = self.enterContext(harness.Cluster(masters=1, workers=0, label="earlier")).start().wait_whole()
+        self.secret("db", PASSWORD)
+        self.cluster.apply(json.dumps({
+            "name": "app", "command": ["/bin/sleep", "600"], "files": {"url": {"secret": "db"}}, "onFileChange": "none",
+            "readiness": {"exec": {"command": prints("app", f"$(cat {self.write('held', PASSWORD)})")}, **QUICK}}))
+        self.wait(lambda: "cannot use <secret>" in self.muster("workloads", "app"), "the probe to be quoted")
+        self.secret("db", "another value")
+        self.wait(lambda: self.run_muster("exec", "app", "--", "sh", "-c", "cat $MUSTER_FILES/url").stdout
+                  == "another value", "the new value")
+        self.cluster.kill_agent("n1")
+        self.cluster.start("n1")
+        self.wait(lambda: "<not shown" in self.run_muster("workloads", "app").stdout, "the probe to fail again")
+        self.assertNotIn(PASSWORD, self.cluster.nodes["n1"].log.read_text())
+
 
 class AlertingSecrets(SecuredCase):
     def write(self, name, content):

@@ -54,6 +54,10 @@ void InstanceFiles::begin(Instant now) {
 
 void InstanceFiles::adopt(Instant started_at) {
   remember_secrets();
+  may_hold_unknown_secret_ = failover::reaction_of(spec()) != Reaction::Restart &&
+                             std::ranges::any_of(pins(), [](const Pin& pin) {
+                               return pin.source == FileSource::Secret && pin.version > 1;
+                             });
   complete_ = true;
   touched_ = true;
   digest_ = assignment_.files_seen;
@@ -107,6 +111,8 @@ void InstanceFiles::remember_secrets() {
 
 std::string InstanceFiles::filter(const std::string& output) {
   if (output.empty()) return output;
+  if (const std::size_t quote = output.find(": "); may_hold_unknown_secret_ && quote != output.npos)
+    return output.substr(0, quote) + ": <not shown: it may contain an earlier secret>";
   remember_secrets();
   std::vector<std::string_view> all;
   for (const auto& [name, values] : secrets_) {
@@ -170,6 +176,7 @@ bool InstanceFiles::has_come(Instant moment, Instant now) {
 bool InstanceFiles::on_start(Instant now) {
   const bool other = std::exchange(assignment_.files_seen, digest_) != digest_;
   secrets_.clear();
+  may_hold_unknown_secret_ = false;
   remember_secrets();
   storing_ = storing_ || other;
   taken_at_ = now;

@@ -83,12 +83,13 @@ class InstanceFiles {
   configuration::Gathering gathering_{};
   std::optional<std::uint64_t> stamp_;  // configuration::stamp_of() what is, or will be, written
   bool writing_ = false;
-  bool written_ = false;    // by this agent
-  bool complete_ = false;   // all are there
-  bool touched_ = false;    // a process has had them, and may have changed them
-  bool storing_ = false;    // a start waits for the saves that are not answered
-  bool restarted_ = false;  // in this turn
-  bool renewed_ = false;    // it has other pins than at its last start
+  bool written_ = false;                  // by this agent
+  bool complete_ = false;                 // all are there
+  bool touched_ = false;                  // a process has had them, and may have changed them
+  bool storing_ = false;                  // a start waits for the saves that are not answered
+  bool restarted_ = false;                // in this turn
+  bool renewed_ = false;                  // it has other pins than at its last start
+  bool may_hold_unknown_secret_ = false;  // its process is older than this agent
   Code failure_ = Code::Internal;
   std::uint64_t digest_ = 0;
   std::uint64_t writing_pins_ = 0;  // digest_of() those of the last WriteFiles

@@ -11,19 +11,23 @@ namespace {
 
 Status check_token_deletion(const ClusterState& state, const Command& command) {
   const auto* deletion = get_if<DeleteToken>(&command.body);
-  const auto is_admins = [&](const auto& entry) {
-    const TokenRecord& token = entry.second;
-    return token.kind == TokenKind::Api && token.role == Role::Admin && !expired(token, command.at);
-  };
   if (deletion == nullptr) return {};
+  const auto is_admins_at = [](const TokenRecord& token, WallTime at) {
+    return token.kind == TokenKind::Api && token.role == Role::Admin && !expired(token, at);
+  };
   const auto token = state.tokens.find(deletion->id);
-  if (token == state.tokens.end() || !is_admins(*token) ||
-      std::count_if(state.tokens.begin(), state.tokens.end(), is_admins) > 1)
+  if (token == state.tokens.end() || !is_admins_at(token->second, command.at)) return {};
+  // One that is about to expire is no substitute for one that is not.
+  const WallTime soon = command.at + std::chrono::minutes(30);
+  const WallTime needed_at = expired(token->second, soon) ? command.at : soon;
+  if (std::any_of(state.tokens.begin(), state.tokens.end(), [&](const auto& other) {
+        return other.first != deletion->id && is_admins_at(other.second, needed_at);
+      }))
     return {};
-  return fail(Code::Conflict,
-              "token " + deletion->id +
-                  " is the last admin token: first make another with `muster token create --role "
-                  "admin`; nothing was changed");
+  return fail(Code::Conflict, "token " + deletion->id +
+                                  " is the last admin token that lasts: first make another with "
+                                  "`muster token create --role "
+                                  "admin`; nothing was changed");
 }
 
 bool has_older_node(const ClusterState& state) {

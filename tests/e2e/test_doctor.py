@@ -147,8 +147,8 @@ class Alone(Examining, OwnCase):
 
     def test_a_bundle_has_nothing_that_a_probe_prints_or_asks_for(self):
         self.begin(1, 0)
-        self.secret("dsn", "hunter2")
-        for name, probe in (("prints", {"exec": {"command": ["sh", "-c", "echo bad password $DSN; exit 1"]}}),
+        self.secret("dsn", "tulip-7731")  # muster cannot hide a password that is no secret
+        for name, probe in (("prints", {"exec": {"command": ["sh", "-c", "echo bad password hunter2; exit 1"]}}),
                             ("asks", {"httpGet": {"path": "/?key=hunter2", "port": 1}})):
             self.cluster.apply(json.dumps({"name": name, "command": ["sleep", "1000"], "readiness": probe,
                                            "env": {"DSN": {"secret": "dsn"}}}))
@@ -167,7 +167,7 @@ class Certificates(SecuredCase):
         self.agents["n2"].wait()
         with clock_ahead(self, 100 * 86400):
             said = self.muster("doctor", "--address", self.address("n2"), "-c", self.directory / "n2.yaml", status=1)
-        self.assertRegex(said.stdout, "certificate: this node's certificate expired at .*\n  remedy: join")
+        self.assertRegex(said.stdout, "certificate: this node's certificate expired at .*\n  remedy: .*muster join")
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@
 #include <bitset>
 #include <cstdint>
 #include <cstring>
-#include <unordered_set>
+#include <set>
 #include <vector>
 
 namespace muster {
@@ -130,8 +130,8 @@ class SecretMarks {
 
   std::string_view text_;
   std::vector<bool> is_secret_;
-  Beginnings beginnings_;                               // of text_
-  std::unordered_set<std::string_view> unmarked_runs_;  // of text_
+  Beginnings beginnings_;                     // of text_
+  std::set<std::string_view> unmarked_runs_;  // of text_
 };
 
 }  // namespace

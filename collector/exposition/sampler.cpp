@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_text.h"
-#include "base/model/selector.h"
 #include "base/problem.h"
+#include "base/query/selector.h"
 #include "collector/exposition/exposition_parse.h"
 
 namespace muster::collector {

@@ -20,7 +20,7 @@ struct Sampled {
   bool counter = false;
 };
 
-// The sum of the series that a selector (base/model/selector.h) means, in the text format; 0 where
+// The sum of the series that a selector (base/query/selector.h) means, in the text format; 0 where
 // its name is there and none has such labels. NotFound, or InvalidArgument.
 [[nodiscard]] Result<Sampled> metric_in(std::string_view exposition, std::string_view selector);
 // Of the answer to /api/v1/query, which is to be one number.

@@ -1,7 +1,7 @@
 #include "workloads/spec/rules_check.h"
 
-#include "base/model/selector.h"
 #include "base/quantity.h"
+#include "base/query/selector.h"
 #include "workloads/spec/crontab.h"
 #include "workloads/spec/workload_check.h"
 

@@ -1,4 +1,4 @@
-#include "base/model/selector.h"
+#include "base/query/selector.h"
 
 #include <algorithm>
 

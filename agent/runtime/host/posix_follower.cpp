@@ -1,4 +1,4 @@
-#include "agent/runtime/posix_follower.h"
+#include "agent/runtime/host/posix_follower.h"
 
 #include <utility>
 

@@ -31,6 +31,7 @@ class Sampler(Background):
         super().__init__(self.watch)
 
     def watch(self):
+        most = 0
         while not self.ended.is_set():
             processes = self.cluster.processes(self.workload)
             running = [process.node for process in processes]
@@ -43,8 +44,10 @@ class Sampler(Background):
                         ready.append(node)
                 except OSError:
                     pass
-            # Who went meanwhile could not answer any more, and who came was not asked.
-            if len(ready) < len(running) and set(self.cluster.processes(self.workload)) != set(processes):
+            # Who went meanwhile could not answer any more, and who came was not asked. Listing the
+            # processes takes time too, so it can miss both an old one and its replacement.
+            most = max(most, len(running))
+            if len(ready) < most and set(self.cluster.processes(self.workload)) != set(processes):
                 ready = None
             self.samples.append((time.monotonic(), running, ready))
             self.ended.wait(0.01)

@@ -116,6 +116,11 @@ Surroundings surround(const Config& config, const std::string& cluster_id) {
 
 // What the node tells of its limits; the journal gets what else its workloads lack.
 std::vector<std::string> ask_launcher(Surroundings& around, const Config& config) {
+  // Connected now, because its socket accepts nobody once a shutdown has begun, and hooks run then.
+  if (around.root_launcher != around.launcher) {
+    if (const auto reached = around.root_launcher->shortcomings(); !reached)
+      say(Level::Warning, reached.error().text);
+  }
   const Result<workloads::Shortcomings> lacks = around.launcher->shortcomings();
   around.files_closed = !lacks || !lacks->unsecluded;
   if (!lacks) {  // each start asks again, and tells what it cannot keep

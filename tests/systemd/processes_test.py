@@ -64,6 +64,17 @@ class Processes(bed.Bed):
         self.said("confined", "confined")
         self.muster("stop", "confined")
 
+    def test_a_probe_talks_to_a_unix_socket_as_its_user(self):
+        # D-Bus accepts this login only from uid 65534.
+        login = {"socket": "/run/dbus/system_bus_socket", "send": f"\0AUTH EXTERNAL {b'65534'.hex()}\r\n",
+                 "expect": "^OK "}
+        self.addCleanup(self.muster, "check", "delete", "login")
+        self.muster("apply", "--wait", "-f", "-", input=json.dumps({
+            "kind": "Check", "name": "login", "constraints": ["node == n2"], "user": "nobody", "timeoutSeconds": 10,
+            "failureThreshold": 1, "tcpSocket": login}))
+        state = json.loads(self.muster("checks", "login", "-o", "json"))
+        self.assertEqual(state["state"], "passing", state)
+
     def test_a_workload_sees_that_its_node_was_renamed(self):
         self.place("renamed", "until [ $(uname -n) = other ]; do sleep 0.1; done; echo seen; exec sleep 1d")
         self.copy("renamed")

@@ -1,14 +1,18 @@
 #include "workloads/process/posix_keeper.h"
 
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <string>
 #include <utility>
 
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -60,14 +64,49 @@ bool await_dismissal(const Process& copy) {
   return true;
 }
 
-void open_for_agent(const Descriptor& agent, const Launch& order) {
+// Until either side closes. What a probe sends fits into the buffer of `server`, which never
+// blocks.
+void relay(const Descriptor& probe, const Descriptor& server) {
+  std::array<pollfd, 2> both{{{probe.get(), POLLIN, 0}, {server.get(), POLLIN, 0}}};
+  std::array<char, 16'384> buffer{};
+  while (::poll(both.data(), both.size(), -1) > 0) {
+    const std::size_t from = both[1].revents != 0 ? 1 : 0;
+    const ssize_t size = ::read(both[from].fd, buffer.data(), buffer.size());
+    if (size <= 0 || ::send(both[1 - from].fd, buffer.data(), static_cast<std::size_t>(size),
+                            MSG_NOSIGNAL) != size)
+      return;
+  }
+}
+
+void open_for_agent(Descriptor agent, const Launch& order) {
   const ProcessStart& start = order.start;
-  const Result<Opened> opened = open_as({start.user, start.as_root}, order.opens, start.command[0]);
+  Result<Opened> opened = open_as({start.user, start.as_root}, order.opens, start.command[0]);
+  // A server with SO_PASSCRED sees who sends, and the confined agent cannot send as another user.
+  struct stat owner {};
+  Descriptor server;
+  Descriptor probe;
+  if (opened && order.opens == OpenFor::Connect && ::fstat(opened->descriptor.get(), &owner) == 0 &&
+      owner.st_uid != ::geteuid()) {
+    std::array<int, 2> ends{-1, -1};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0 &&
+        ::fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0) {
+      server = std::exchange(opened->descriptor, Descriptor(ends[0]));
+      probe = Descriptor(ends[1]);
+    } else {
+      opened = fail(Code::Exhausted, "no descriptor is free");
+    }
+  }
   const Result<Launched> answer = opened.map([](const Opened& one) {
     return Launched{{}, {}, {true, {one.error, 0}, ""}};
   });
   if (!send_parcel(agent.get(), encode_launched(answer), opened ? opened->descriptor.get() : -1))
-    std::perror("cannot answer the agent");
+    return std::perror("cannot answer the agent");
+  if (!server.good()) return;
+  opened->descriptor.reset();
+  agent.reset();
+  if (::setgid(owner.st_gid) != 0 || ::setuid(owner.st_uid) != 0)
+    return std::perror("cannot become the user of a probe");
+  relay(probe, server);
 }
 
 void run_keeper(Descriptor agent, const ControlGroups& launchers) {
@@ -75,7 +114,7 @@ void run_keeper(Descriptor agent, const ControlGroups& launchers) {
   if (!order) return;  // the agent has died
   Result<Launch> launch = decode_launch(order->bytes);
   if (launch && launch->opens != OpenFor::Nothing && !launch->start.command.empty())
-    return open_for_agent(agent, *launch);
+    return open_for_agent(std::move(agent), *launch);
   const bool copy = launch && !launch->workload.empty();
   const ControlGroups here = copy ? groups_for_copy(*launch, launchers) : launchers;
   if (copy && launch->start.command.empty()) {  // Launcher::prepare()

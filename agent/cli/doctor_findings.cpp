@@ -27,8 +27,8 @@ constexpr double kDiskUsedMax = 0.9;
 constexpr std::int64_t kDiskPlenty = std::int64_t{20} << 30;
 
 const json& part(const json& object, const char* key) {
-  static const json kNothing;
-  return object.is_object() && object.contains(key) ? object[key] : kNothing;
+  static const json nothing;
+  return object.is_object() && object.contains(key) ? object[key] : nothing;
 }
 std::string string_at(const json& object, const char* key) {
   return part(object, key).is_string() ? part(object, key).get<std::string>() : "";
@@ -124,7 +124,7 @@ class Examination {
       if (state == "alive" && part(node, "registered") == true) known.insert(name);
       if (!known.contains(name)) certificate_expired(name);
       if (state != "alive" && string_at(node, "maintenance") == "none") {
-        add("node", "node " + name + " has the state " + state,
+        add("node", ("node " + name + " has the state ").append(state),
             "start it; if it is gone for good, `muster node forget " + name + "`");
       }
       for (const json& condition : part(node, "conditions"))
@@ -167,7 +167,7 @@ class Examination {
       if (failed.first.contains(node)) continue;  // the program itself takes no TCP there
       const std::string named = "port " + std::to_string(number) + " " + protocol;
       add("port",
-          named + " of " + node + " (" + purpose + ") cannot be reached from " +
+          (named + " of ").append(node).append(" (").append(purpose) + ") cannot be reached from " +
               names_text(failed.first) + ": " + failed.second,
           "open " + named +
               " between the nodes; INSTALLING.md has rules for nftables, ufw and firewalld");

@@ -179,7 +179,7 @@ TEST_F(CivetwebServerTest, EveryDocumentOfABodyIsOneWriteWithAnIdOfItsOwn) {
   const std::string body = "name: a\ncommand: [x]\n---\n{\"name\": \"b\", \"command\": [\"y\"]}\n";
   const HttpOutcome outcome = ask("POST", "/v1/workloads", body, {{"Muster-Request-Id", "mine"}});
   EXPECT_EQ(outcome.status, 200) << outcome.body;
-  EXPECT_EQ(outcome.body, "{\"results\":[\"done\",\"done\"]}\n");
+  EXPECT_EQ(outcome.body, "{\"changed\":true,\"results\":[\"done\",\"done\"]}\n");
   ASSERT_EQ(writes_.size(), 2U);
   EXPECT_EQ(get<PutWorkload>(writes_[0]).spec.name, "a");
   EXPECT_EQ(get<PutWorkload>(writes_[1]).spec.name, "b");

@@ -135,7 +135,8 @@ TEST_F(CivetwebServerTest, WatchesAreBoundedAndLeaveThreadsForOthers) {
 TEST_F(CivetwebServerTest, AKeyIsWrittenAsItsBytesUnderItsPrecondition) {
   open();
   const std::string bytes("\0\xff{", 3);
-  EXPECT_EQ(ask("PUT", "/v1/kv/a/%2Fb", bytes, {{"If-Match", "\"17\""}}).body, "{\"index\":7}\n");
+  EXPECT_EQ(ask("PUT", "/v1/kv/a/%2Fb", bytes, {{"If-Match", "\"17\""}}).body,
+            "{\"index\":7,\"changed\":true}\n");
   const auto& put = get<PutKey>(writes_.back());
   EXPECT_EQ(put.key, "a//b");
   EXPECT_EQ(*put.value, bytes);

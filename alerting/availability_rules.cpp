@@ -173,8 +173,8 @@ void AvailabilityRules::Evaluation::nodes() {
         now_ >= node.since + kLeftFor) {
       add(labels_of("NodeLeft", "warning", "node", name), node.since + kLeftFor,
           "node " + name + " was shut down and has not come back",
-          "start it; or if that is intended, `muster node cordon " + name +
-              "` or `muster node forget " + name + "`");
+          ("start it; or if that is intended, `muster node cordon " + name)
+              .append("` or `muster node forget " + name + "`"));
     }
   }
 }

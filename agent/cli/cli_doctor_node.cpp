@@ -51,11 +51,11 @@ void examine_master(const ListenConfig& ports, const std::string& host,
   for (std::size_t i = 0; i < results.size(); ++i) {
     if (results[i]) continue;
     const std::string port = "port " + std::to_string(addresses[i].port) + " TCP";
-    found.push_back(
-        {"port",
-         port + " of master " + host + " cannot be reached from here: " + results[i].error().text,
-         "see that its agent runs, and open " + port +
-             "; INSTALLING.md has rules for nftables, ufw and firewalld"});
+    found.push_back({"port",
+                     (port + " of master ").append(host) +
+                         " cannot be reached from here: " + results[i].error().text,
+                     "see that its agent runs, and open " + port +
+                         "; INSTALLING.md has rules for nftables, ufw and firewalld"});
   }
   if (results.back()) compare_clocks(addresses.back(), found);
 }

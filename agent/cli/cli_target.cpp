@@ -37,7 +37,7 @@ Status check_readable(const std::string& path, const char* option) {
 }
 
 std::string variable(const char* name) {
-  const char* value = std::getenv(name);
+  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): never set
   return value == nullptr ? "" : value;
 }
 

@@ -127,7 +127,7 @@ std::string complaint(const CLI::App& app, const CLI::ParseError& error,
     return typed.starts_with("-") ? unknown_option(word, typed) : unknown_word(word, typed);
   }
   const std::string said = error.what();
-  const std::string line = said.substr(0, said.find('\n'));
+  std::string line = said.substr(0, said.find('\n'));
   if (error.get_name() != "RequiredError") return line;
   if (word.get_require_subcommand_min() > 0) {
     return spelled(word) + " needs a subcommand: " + listed(words_of(word));

@@ -27,7 +27,7 @@ namespace {
 
 using nlohmann::json;
 
-std::string or_dash(std::string value) { return value.empty() ? "-" : value; }
+std::string or_dash(const std::string& value) { return value.empty() ? "-" : value; }
 
 std::string places_of(const json& workload) {
   std::string places;
@@ -215,8 +215,9 @@ std::string failure_of(const json& workload) {
     if (yes(copy, "moving")) continue;
     const std::string phase = phase_of(copy);
     if (phase != "failed" && phase != "refused") continue;
-    return "instance " + digits(copy, "instance") + " of " + name + " on " + text(copy, "node") +
-           " is " + phase + ": " + why_of(copy) + "\n\"muster restart " + name + "\" runs it again";
+    std::string said = "instance " + digits(copy, "instance") + " of ";
+    said.append(name).append(" on " + text(copy, "node")).append(" is " + phase + ": ");
+    return said.append(why_of(copy)).append("\n\"muster restart " + name + "\" runs it again");
   }
   return "";
 }

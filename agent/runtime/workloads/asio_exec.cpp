@@ -53,8 +53,8 @@ struct AsioExec::Session {
 
   void take_input(const ExecIo& asked) {
     workloads::set_window_size(input.get(), asked.size.rows, asked.size.columns);
-    const std::uint64_t end = asked.input_offset + asked.input.size();
-    if (asked.input_offset <= input_offset && input_offset < end) {
+    const std::uint64_t input_end = asked.input_offset + asked.input.size();
+    if (asked.input_offset <= input_offset && input_offset < input_end) {
       const std::string_view rest =
           std::string_view(asked.input).substr(input_offset - asked.input_offset);
       const ssize_t written = ::write(input.get(), rest.data(), rest.size());
@@ -63,7 +63,7 @@ struct AsioExec::Session {
                       : errno == EAGAIN ? 0
                                         : rest.size();
     }
-    if (asked.input_ends && input_offset == end && !has_terminal) input.reset();
+    if (asked.input_ends && input_offset == input_end && !has_terminal) input.reset();
   }
 
   // False: there is nothing new.

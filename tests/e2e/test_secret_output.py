@@ -15,8 +15,8 @@ from fake_podman import FakePodman
 from receiver import Receiver
 from test_secured import SecuredCase
 
-PASSWORD = "tulip-7731-orchid"
-PARTS = re.compile("tulip|7731|orchid")
+PASSWORD = "tulip-peony-orchid"  # no digits, which a timestamp may contain by chance
+PARTS = re.compile("tulip|peony|orchid")
 IMAGE = "registry.test/hello:1"
 STREAMS = ("/v1/events/stream", "/v1/live")  # they never end, and repeat what other routes show
 QUICK = {"periodSeconds": 0.2, "timeoutSeconds": 10, "failureThreshold": 1}
@@ -107,7 +107,7 @@ class Output(Checking, OwnCase):
         self.cluster.wait_for(lambda: "cannot use <secret>" in json.dumps(self.receiver.notifications),
                               "a notification that quotes a program", 60, 0.2)
         shown = self.everything(set(workloads) - {"prestop"})
-        self.assertEqual([where for where, text in shown.items() if PARTS.search(text)], [])
+        self.assertEqual({where: text for where, text in shown.items() if PARTS.search(text)}, {})
 
     def test_an_earlier_value_stays_hidden_after_the_agent_has_restarted(self):
         self.prepare()

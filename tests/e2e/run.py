@@ -53,7 +53,8 @@ FILES = ("run_script_test", "build_test",
 HEAVY = ("test_slow_links_large",)
 # These wait for timers of a minute or so. In a whole run they have a second process, beside the others.
 WAITING = ("test_long_life.", "test_consul_catalog.Reaping.", "test_steps_outlive_their_coordinator_and_files",
-           "test_a_session_outlasts_a_reader_that_pauses", "test_a_planted_secret_is_hidden", "test_torture.")
+           "test_a_session_outlasts_a_reader_that_pauses", "test_a_planted_secret_is_hidden", "test_torture.",
+           "test_json_output.EveryCommand.", "test_every_way_obeys_both_settings")
 
 
 class Result(unittest.TextTestResult):

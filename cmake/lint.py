@@ -4,7 +4,7 @@
     lint.py scripts                        flake8, mypy and shellcheck
     lint.py sources BUILD [REVISION | all] clang-tidy, and that files compile alone
 
-`sources` covers the product's files that differ from REVISION, by default the last release. BUILD is a configured
+`sources` covers the product's files that differ from REVISION, by default LAST_CHECKED. BUILD is a configured
 build directory that compiles each source separately. Files that existed in the first release, under any name, get
 only the compiler's warnings.
 """
@@ -26,7 +26,7 @@ import batches
 
 ROOT = batches.ROOT
 FIRST_RELEASE = "2e9f99a"
-LAST_RELEASE = "90484a98"
+LAST_CHECKED = "1df44d27"  # the check passed there; moving it forward keeps the check short
 EXCEPTIONS = "cmake/lint_exceptions.txt"
 NO_HISTORY = 77  # the exit status that .ci/run reports as skipped
 CORES = len(os.sched_getaffinity(0))
@@ -237,7 +237,7 @@ def lint_sources(build: pathlib.Path, revision: str) -> bool:
              if name.split("/")[0] in folders and name.endswith((".h", ".cpp"))}
     changes = [*sorted(files_since("HEAD")), *git("log", "--format=", "--name-only", "-n", "1000")]
     latest = [name for name in dict.fromkeys(changes) if name in files and name.endswith(".cpp")][:LATEST_SOURCES]
-    alone = [name for name in sorted(files) if name.endswith(".h") or name in latest or revision != LAST_RELEASE]
+    alone = [name for name in sorted(files) if name.endswith(".h") or name in latest or revision != LAST_CHECKED]
     return all([compile_alone(alone, build), tidy(files, latest, build)])
 
 
@@ -248,7 +248,7 @@ def main(arguments: list[str]) -> bool:
         sys.exit(NO_HISTORY)
     if arguments == ["scripts"]:
         return lint_scripts()
-    return lint_sources(pathlib.Path(arguments[1]).resolve(), arguments[2] if arguments[2:] else LAST_RELEASE)
+    return lint_sources(pathlib.Path(arguments[1]).resolve(), arguments[2] if arguments[2:] else LAST_CHECKED)
 
 
 if __name__ == "__main__":

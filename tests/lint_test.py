@@ -47,7 +47,7 @@ class Lint(unittest.TestCase):
     def lint(self, *arguments, passes, latest=0):
         subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON"], cwd=self.root,
                        check=True, capture_output=True)
-        script = (f"import lint, sys; lint.FIRST_RELEASE, lint.LAST_RELEASE = {self.first!r}, {self.last!r}; "
+        script = (f"import lint, sys; lint.FIRST_RELEASE, lint.LAST_CHECKED = {self.first!r}, {self.last!r}; "
                   f"lint.LATEST_SOURCES = {latest}; sys.exit(not lint.main(sys.argv[1:]))")
         done = subprocess.run(["/usr/bin/python3", "-Bc", script, "sources", "../build", *arguments], text=True,
                               cwd=self.root / "cmake", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)

@@ -1,5 +1,7 @@
 #include "alerting/alert.h"
 
+#include <algorithm>
+
 namespace muster::alerting {
 namespace {
 
@@ -39,6 +41,14 @@ std::string go_quoted(std::string_view text) {
   return out;
 }
 
+std::string first_of(const std::vector<std::string>& items, std::size_t most, const char* between) {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(items.size(), most); ++i)
+    text.append(i == 0 ? "" : between).append(items[i]);
+  if (items.size() <= most) return text;
+  return text.append(between).append("and " + std::to_string(items.size() - most) + " more");
+}
+
 Alert alert_of(const AlertRecord& record) {
   return {.labels = record.labels,
           .annotations = record.annotations,
@@ -65,6 +75,24 @@ std::string_view instance_of(const Alert& alert) {
     if (const std::string_view value = text_in(alert.labels, name); !value.empty()) return value;
   }
   return {};
+}
+
+// A pager notifies nobody of an alert that joins an open incident. So a critical alert never joins
+// a warning, and each of a node's alerts stands alone.
+std::string incident_of(const Alert& alert) {
+  const auto label = [&](std::string_view name) { return text_in(alert.labels, name); };
+  const bool is_own = alert.source == AlertSource::Cluster;
+  if (is_own && alert.annotations.contains(kIncident))
+    return std::string(alert.annotations.at(kIncident));
+  if (instance_of(alert).empty()) return "";
+  const bool by_subject = is_own && (!label("check").empty() || !label("workload").empty());
+  std::string incident(by_subject ? "" : label("alertname"));
+  for (const char* name :
+       {"check", "workload", "node", "instance", "component", "integration", "severity"}) {
+    if (label(name).empty()) continue;
+    incident.append(incident.empty() ? "" : " ").append(name).append("=").append(label(name));
+  }
+  return incident;
 }
 
 Labels group_labels(const Labels& labels, const std::vector<std::string>& group_by) {

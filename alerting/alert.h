@@ -15,6 +15,10 @@ namespace muster::alerting {
 
 using Labels = AlertTexts;
 
+// An annotation of the cluster's alerts that share one cause. It is set when an alert begins, and
+// never changes.
+inline constexpr std::string_view kIncident = "incident";
+
 struct Alert {
   Labels labels;       // with alertname; names match [a-zA-Z_][a-zA-Z0-9_]*
   Labels annotations;  // summary and description
@@ -36,11 +40,19 @@ struct Alert {
 // their workload, check or cluster.
 [[nodiscard]] std::string_view instance_of(const Alert& alert);
 
+// What a pager opens an incident for: its subject, unless it has kIncident. Empty: somebody has
+// posted it without the label `instance`.
+[[nodiscard]] std::string incident_of(const Alert& alert);
+
 // The labels of `labels` that are named in `group_by`.
 [[nodiscard]] Labels group_labels(const Labels& labels, const std::vector<std::string>& group_by);
 
 // {}:{alertname="NodeFailed"}: what Alertmanager calls a group of the route with this key.
 [[nodiscard]] std::string group_key(const Labels& group, std::string_view route = "{}");
+
+// "a; b; c; and 4 more".
+[[nodiscard]] std::string first_of(const std::vector<std::string>& items, std::size_t most,
+                                   const char* between = "; ");
 
 // As Go's %q does for what can be in a label; bytes above 0x7f stay as they are.
 [[nodiscard]] std::string go_quoted(std::string_view text);

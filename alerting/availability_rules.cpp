@@ -98,11 +98,22 @@ bool is_wanted(const ClusterState& state, const WorkloadRecord& record) {
 
 bool is_served(const ClusterState& state, const WorkloadRecord& record) {
   return std::ranges::any_of(placements_of(state, record.spec.name), [&](const Placement* copy) {
-    const auto node = state.nodes.find(copy->node);
-    if (copy->lost || copy->status.phase != Phase::Ready || node == state.nodes.end()) return false;
-    return !(copy->leased() && node->second.cut_off) &&
-           link_trouble(node->second, record.spec) == nullptr;
+    return copy->status.phase == Phase::Ready && is_reachable(state, record.spec, *copy);
   });
+}
+
+bool stops_without_quorum(const WorkloadRecord& record) {
+  const WorkloadSpec& spec = record.spec;
+  const bool releases = has_active(spec) && spec.without_quorum == WithoutQuorum::Release;
+  return (spec.exclusive || releases) && !spec.job && record.replicas() != 0;
+}
+
+bool is_in_maintenance(const ClusterState& state, const CheckSpec& spec) {
+  const auto is_marked = [&](std::string_view service_id) {
+    return state.checks.contains(
+        registered_check_name(spec.registered->node, maintenance_check_id(service_id)));
+  };
+  return spec.registered && (is_marked("") || is_marked(spec.registered->service_id));
 }
 
 std::size_t nodes_in_maintenance(const ClusterState& state, WallTime now) {

@@ -20,10 +20,11 @@
 namespace muster::alerting {
 
 // Rules of users may have these names too: they were free in earlier releases.
-inline constexpr std::array<std::string_view, 11> kAvailabilityAlertNames{
-    "CheckFailed", "CheckUnknown",       "CheckWarning",  "MasterRedundancyLost",
-    "NodeLeft",    "NodeRenewalOverdue", "NodeUnhealthy", "NodeUnreachable",
-    "ProbeBlind",  "RolloutReverted",    "WorkloadDown"};
+inline constexpr std::array<std::string_view, 13> kAvailabilityAlertNames{
+    "CheckFailed",          "CheckUnknown", "CheckWarning",       "ComponentFailing",
+    "MasterRedundancyLost", "NodeLeft",     "NodeRenewalOverdue", "NodeUnhealthy",
+    "NodeUnreachable",      "ProbeBlind",   "ReceiverFailing",    "RolloutReverted",
+    "WorkloadDown"};
 
 inline constexpr std::chrono::seconds kDownFor{30};
 inline constexpr std::chrono::minutes kLeftFor{10};
@@ -42,6 +43,11 @@ struct Surroundings {  // what only the coordinator knows; the pointers may be n
 // Some instance is ready, and within reach of its clients as far as the masters know.
 [[nodiscard]] bool is_served(const ClusterState& state, const WorkloadRecord& record);
 
+// Its leases run out without a coordinator, and it then serves nobody.
+[[nodiscard]] bool stops_without_quorum(const WorkloadRecord& record);
+// It is registered, and its service or its node is in Consul's maintenance mode.
+[[nodiscard]] bool is_in_maintenance(const ClusterState& state, const CheckSpec& spec);
+
 // How many nodes are cordoned, draining or leaving, or were shut down a short while ago.
 [[nodiscard]] std::size_t nodes_in_maintenance(const ClusterState& state, WallTime now);
 
@@ -50,6 +56,10 @@ class AvailabilityRules {
   // Adds those that fire. To be called on every change and once a second.
   void evaluate(const ClusterState& state, WallTime now, const std::string& cluster,
                 const Surroundings& around, std::vector<Alert>& alerts);
+  // As of the last evaluation: it is not served, or only since a moment.
+  [[nodiscard]] bool is_down(std::string_view workload) const {
+    return outages_.contains(std::string(workload));
+  }
 
  private:
   class Evaluation;

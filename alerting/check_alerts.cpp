@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "alerting/availability_rules.h"
 #include "alerting/rules.h"
 
 namespace muster::alerting {
@@ -26,21 +27,13 @@ std::string vote_text(const CheckVote& vote) {
          (vote.action.empty() ? "" : " (" + vote.action + ")");
 }
 
-// It is registered, and its service or its node is in Consul's maintenance mode.
-bool is_in_maintenance(const ClusterState& state, const CheckSpec& spec) {
-  const auto is_marked = [&](std::string_view service_id) {
-    return state.checks.contains(
-        registered_check_name(spec.registered->node, maintenance_check_id(service_id)));
-  };
-  return spec.registered && (is_marked("") || is_marked(spec.registered->service_id));
-}
-
 // `vote`: null for the check as a whole.
 Alert alert_of_check(const ClusterState& state, const std::string& cluster,
-                     const CheckRecord& record, const CheckVote* vote) {
+                     const CheckRecord& record, const CheckVote* vote, WallTime now) {
   const CheckSpec& spec = record.spec;
   const CheckState level = vote != nullptr ? vote->state : record.state;
-  Alert alert = check_alert_of(level, cluster, spec.severity, record.since);
+  // An alert keeps the start that it first had, and a node may fail long after the check did.
+  Alert alert = check_alert_of(level, cluster, spec.severity, vote != nullptr ? now : record.since);
   for (const auto& [name, value] : spec.labels) alert.labels.set(name, value);
   alert.labels.set("check", spec.name);
   if (!spec.workload.empty()) alert.labels.set("workload", spec.workload);
@@ -71,7 +64,7 @@ Alert alert_of_check(const ClusterState& state, const std::string& cluster,
 
 }  // namespace
 
-void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster,
+void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster, WallTime now,
                            std::vector<Alert>& alerts) {
   state.checks.changes_since(checks_, [&](const auto* was, const auto* is) {
     if (was != nullptr) not_passing_.erase(was->first);
@@ -86,7 +79,8 @@ void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster
     const auto add = [&](const CheckVote* vote) {
       const CheckState level = vote != nullptr ? vote->state : record.state;
       const std::size_t before = counts[level]++;
-      if (before < kAlertsOfRuleMax) alerts.push_back(alert_of_check(state, cluster, record, vote));
+      if (before < kAlertsOfRuleMax)
+        alerts.push_back(alert_of_check(state, cluster, record, vote, now));
       if (before != kAlertsOfRuleMax) return;
       alerts.emplace_back(check_alert_of(level, cluster, "critical", record.since)).annotations = {
           {"summary",

@@ -16,7 +16,8 @@ namespace muster::alerting {
 class CheckAlerts {
  public:
   // Adds those that fire: one for each check, or for each of its nodes if each has its own state.
-  void evaluate(const ClusterState& state, const std::string& cluster, std::vector<Alert>& alerts);
+  void evaluate(const ClusterState& state, const std::string& cluster, WallTime now,
+                std::vector<Alert>& alerts);
 
  private:
   CowMap<std::string, CheckRecord> checks_;  // as they were

@@ -140,6 +140,7 @@ struct Route {
   std::vector<std::size_t> receivers{};  // in Document::receivers; several only by muster.yaml
   std::vector<std::string> group_by{"alertname"};
   bool group_by_all = false;
+  bool groups_by_default = true;  // nobody has set group_by: pagers group by incident_of()
   Duration group_wait = std::chrono::milliseconds(500);  // for more of the group to come along
   Duration group_interval = std::chrono::seconds(5);     // between two news of one group
   // Until somebody sets group_interval, a check that begins to fail waits a second at most.

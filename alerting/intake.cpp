@@ -19,6 +19,13 @@ std::size_t bytes_of(const AlertRecord& alert) {
   return bytes;
 }
 
+// In another incident, a pager would never hear of the alert's end in the first one.
+void keep_incident(const Labels& before, Labels& annotations) {
+  const std::string_view incident = text_in(before, kIncident);
+  if (text_in(annotations, kIncident) == incident) return;
+  incident.empty() ? annotations.erase(kIncident) : annotations.set(kIncident, incident);
+}
+
 }  // namespace
 
 void Intake::adopt(const ClusterState& state) {
@@ -53,15 +60,18 @@ void Intake::take(const NodeName& owner, const std::vector<AlertRecord>& firing,
   }
   for (const auto& [id, alert] : said) {
     const auto known = owned.find(id);
-    if (known != owned.end() && known->second.annotations == alert->annotations) continue;
+    Labels annotations = alert->annotations;
+    if (known != owned.end() && owner.empty())
+      keep_incident(known->second.annotations, annotations);
+    if (known != owned.end() && known->second.annotations == annotations) continue;
     if (known == owned.end() && !owner.empty() && owned.size() >= kAlertsOfNodeMax) continue;
     // What a node says of the cluster's own alerts counts for nothing.
     if (!owner.empty() && owned_[""].contains(id)) continue;
     // One of the cluster keeps its start for as long as it fires.
     const WallTime since =
         owner.empty() && known != owned.end() ? known->second.starts_at : alert->starts_at;
-    owned[id] = {alert->annotations, since};
-    changes_[id] = {source_of(owner), AlertRecord{alert->labels, alert->annotations, since}};
+    owned[id] = {annotations, since};
+    changes_[id] = {source_of(owner), AlertRecord{alert->labels, annotations, since}};
   }
   if (owned.empty()) owned_.erase(owner);
 }

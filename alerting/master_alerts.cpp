@@ -2,6 +2,7 @@
 // state.
 #include <utility>
 
+#include "alerting/availability_rules.h"
 #include "alerting/rules.h"
 
 namespace muster::alerting {
@@ -19,7 +20,12 @@ Alert planner_suspended(const std::string& cluster, const std::string& workload,
   return alert;
 }
 
-Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since) {
+Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since,
+                  const std::vector<std::string>& stopping) {
+  constexpr std::size_t kNamedMax = 20;
+  const std::string stop = stopping.empty() ? ""
+                                            : "these workloads need a quorum, and stop: " +
+                                                  first_of(stopping, kNamedMax, ", ") + "; ";
   Alert alert;
   alert.labels = {{"alertname", "QuorumLost"},
                   {"severity", "critical"},
@@ -27,11 +33,20 @@ Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime s
                   {"node", master}};
   alert.annotations = {
       {"summary", "master " + master + " reaches no quorum"},
-      {"description",
-       "no coordinator can act: workloads run on as they are, nothing is moved or changed until a "
-       "majority of the masters reach each other again"}};
+      {kIncident, "no quorum"},
+      {"description", "no coordinator can act: " + stop + (stop.empty() ? "" : "other ") +
+                          "workloads run on as they are, nothing is moved or changed until a "
+                          "majority of the masters reach each other again"}};
   alert.starts_at = since;
   return alert;
+}
+
+std::vector<std::string> workloads_needing_quorum(const ClusterState& state) {
+  std::vector<std::string> names;
+  for (const auto& [name, record] : state.workloads) {
+    if (stops_without_quorum(record)) names.push_back(name);
+  }
+  return names;
 }
 
 }  // namespace muster::alerting

@@ -70,7 +70,13 @@ struct NodeRules {  // what agents get of the document
   std::optional<Labels> node_labels{};
 };
 
-inline constexpr std::string_view kNodeNotSelected = "`nodes` selects no node";
+// Why a rule has nothing to evaluate on a node.
+struct IdleReason {
+  // How far the node came with the rule. The numbers are sent to the coordinator.
+  enum class Stage { NotSelected = 1, NoMetric = 2, NoSample = 3, Other = 4 };
+  std::string text{};  // empty: it has something
+  Stage stage = Stage::Other;
+};
 [[nodiscard]] inline std::string cannot_fire_text(const NodeRule& rule, std::string_view why) {
   return "rule " + rule.alert + " cannot fire: " + std::string(why);
 }

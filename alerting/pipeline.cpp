@@ -28,8 +28,8 @@ void Pipeline::add_seat(Tracked& tracked, const Seat& seat) {
 }
 
 // Gives it a seat in each flow that it is routed to and has none in.
-void Pipeline::seat(Tracked& tracked) {
-  for (Way& way : ways_of(*options_.document, tracked.alert.labels, options_.whole_match)) {
+void Pipeline::seat(Tracked& tracked, const AlertRecord* record) {
+  for (Way& way : ways_of(*options_.document, tracked.alert, options_.whole_match, record)) {
     if (tracked.seat_in(way.flow) == nullptr) add_seat(tracked, {way.flow});
     Flow& flow = flows_.at(way.flow);
     flow.way = std::move(way);
@@ -37,10 +37,10 @@ void Pipeline::seat(Tracked& tracked) {
   touch(tracked);
 }
 
-Pipeline::Tracked& Pipeline::track(const std::string& id, Alert alert) {
+Pipeline::Tracked& Pipeline::track(const std::string& id, Alert alert, const AlertRecord* record) {
   auto& [key, tracked] = alerts_.put_and_edit(id, {std::move(alert)});
   tracked.id = key;
-  seat(tracked);
+  seat(tracked, record);
   return tracked;
 }
 
@@ -55,7 +55,7 @@ void Pipeline::touch(const Tracked& tracked) {
 void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTime wall,
                        Instant now) {
   wall_ = wall;
-  for (Seat& seat : track(id, alert_of(record)).seats) {
+  for (Seat& seat : track(id, alert_of(record), &record).seats) {
     const std::uint64_t number = seat.flow;
     Flow& flow = flows_.at(number);
     const Route& route = *flow.way.route;

@@ -133,8 +133,9 @@ class Pipeline {
   };
 
   // pipeline.cpp
-  Tracked& track(const std::string& id, Alert alert);  // Pre: it is new
-  void seat(Tracked& tracked);
+  // Pre: it is new. `record`: as for ways_of().
+  Tracked& track(const std::string& id, Alert alert, const AlertRecord* record = nullptr);
+  void seat(Tracked& tracked, const AlertRecord* record = nullptr);
   void add_seat(Tracked& tracked, const Seat& seat);
   // From the document before.
   void carry_over(Tracked& tracked, const std::map<std::uint64_t, Flow>& old);

@@ -33,13 +33,16 @@ struct Way {
   Labels group;
   std::string group_key;
 };
-// Each flow once, escalations behind the others of their route.
-[[nodiscard]] std::vector<Way> ways_of(const Document& document, const Labels& labels,
-                                       const WholeMatch& whole_match);
+// Each flow once, escalations behind the others of their route. `record`: where an older
+// coordinator has announced the alert by its labels alone, it stays in that group. May be null.
+[[nodiscard]] std::vector<Way> ways_of(const Document& document, const Alert& alert,
+                                       const WholeMatch& whole_match,
+                                       const AlertRecord* record = nullptr);
 // What `record` says of Way::flow; it points into `record`. Null: nothing was announced there.
 [[nodiscard]] const AlertTold* told_in(const AlertRecord& record, std::uint64_t flow);
 
-[[nodiscard]] Labels group_of(const Route& route, const Labels& labels);
+// By its group_by, in which `instance` is instance_of().
+[[nodiscard]] Labels group_of(const Route& route, const Alert& alert);
 
 // Null: there is none of this name.
 [[nodiscard]] const Receiver* receiver_called(const Document& document, const std::string& name);

@@ -20,16 +20,7 @@ WallTime after(WallTime time, Duration d) {
   return time + std::chrono::duration_cast<std::chrono::milliseconds>(d);
 }
 
-std::string joined(const std::vector<std::string>& lines) {
-  std::string text;
-  for (std::size_t i = 0; i < std::min(lines.size(), kListedMax); ++i) {
-    text += (i == 0 ? "" : "; ") + lines[i];
-  }
-  if (lines.size() > kListedMax) {
-    text += "; and " + std::to_string(lines.size() - kListedMax) + " more";
-  }
-  return text;
-}
+std::string joined(const std::vector<std::string>& lines) { return first_of(lines, kListedMax); }
 
 // BrakeEngaged stands for it: it had failed when the brake engaged, or has since.
 bool behind_brake(const ClusterState& state, const NodeName& name, const NodeRecord& node) {

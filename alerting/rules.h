@@ -36,6 +36,8 @@ inline constexpr std::array<std::string_view, 17> kAlertNames{"AddressConflict",
                                                               "WorkloadGivenUp",
                                                               "WorkloadUnplaceable"};
 inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warning"};
+inline constexpr std::array<std::string_view, 3> kFreeTextLabels{"check", "component",
+                                                                 "integration"};
 inline constexpr std::array<std::string_view, 8> kAlertLabels{
     "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
 
@@ -89,8 +91,10 @@ struct RuleOptions {
 [[nodiscard]] Alert planner_suspended(const std::string& cluster, const std::string& workload,
                                       std::string description, WallTime since);
 
-// What a master says of itself when it cannot reach a quorum; there is no ClusterState to trust.
-// `master` is the node's name.
-[[nodiscard]] Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since);
+// What a master says of itself when it cannot reach a quorum. `master` is the node's name, and
+// `stopping` the result of workloads_needing_quorum() for its last state.
+[[nodiscard]] Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since,
+                                const std::vector<std::string>& stopping = {});
+[[nodiscard]] std::vector<std::string> workloads_needing_quorum(const ClusterState& state);
 
 }  // namespace muster::alerting

@@ -38,7 +38,7 @@ std::string doubt_of(const Matcher& matcher, const WholeMatch& whole_match) {
     return none_of(values, words + in_quotes(matcher.value));
   };
   const MatchKind kind = matcher.kind;
-  if (matcher.label == "check") return {};
+  if (std::ranges::count(kFreeTextLabels, matcher.label) != 0) return {};
   if (std::find(kAlertLabels.begin(), kAlertLabels.end(), matcher.label) == kAlertLabels.end()) {
     return none_of(kAlertLabels, "has a label " + in_quotes(matcher.label));
   }

@@ -158,6 +158,10 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
       status.address_conflict.clear();
     }
     if (state.version < kHealingSince) status.start_ms = 0;
+    if (state.version < kOutagesSince) {
+      status.first_served_at = {};
+      status.failures.reset();
+    }
     if (state.version < kConditionsSince) {
       status.cannot_start = status.was_ready = false;
       status.blind.clear();

@@ -113,7 +113,7 @@ json receivers_json(const alerting::Document& document) {
 struct Listed {
   json alert;
   std::vector<std::pair<const alerting::Route*, std::string>> receivers;  // that were asked for
-  alerting::Labels labels;
+  alerting::Alert identity;  // its labels and its source
 };
 
 json alert_json(const ShownAlert& one, const View& view, json receivers) {
@@ -161,7 +161,8 @@ Result<std::vector<Listed>> listed_alerts(const ViewRead& read) {
         !alerting::matches(*filter, one.alert.labels, master.whole_match)) {
       continue;
     }
-    Listed listed{{}, {}, one.alert.labels};
+    Listed listed{
+        {}, {}, {.labels = one.alert.labels, .annotations = {}, .source = one.alert.source}};
     json names = json::array();
     const auto add = [&](const alerting::Route* route, const std::string& name) {
       names.push_back({{"name", name}});
@@ -169,7 +170,7 @@ Result<std::vector<Listed>> listed_alerts(const ViewRead& read) {
         listed.receivers.emplace_back(route, name);
     };
     for (const alerting::Route* route :
-         alerting::routes_of(*master.document, listed.labels, master.whole_match)) {
+         alerting::routes_of(*master.document, one.alert.labels, master.whole_match)) {
       for (const std::size_t place : route->receivers)
         add(route, master.document->receivers[place].name);
       if (route->receivers.empty()) add(route, "none");
@@ -231,7 +232,7 @@ ApiResponse am_groups(const ViewRead& read) {
   std::map<std::tuple<std::string, std::string, std::size_t>, json> groups;
   for (const Listed& one : *all) {
     for (const auto& [route, name] : one.receivers) {
-      const alerting::Labels labels = alerting::group_of(*route, one.labels);
+      const alerting::Labels labels = alerting::group_of(*route, one.identity);
       json& group = groups[{alerting::group_key(labels, route->key), name, route->twins}];
       if (group.is_null()) group = {{"labels", labels}, {"receiver", {{"name", name}}}};
       group["alerts"].push_back(one.alert);

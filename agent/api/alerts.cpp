@@ -10,6 +10,7 @@
 #include "agent/api/json.h"
 #include "alerting/availability_rules.h"
 #include "alerting/intake.h"
+#include "alerting/problems/incidents.h"
 #include "alerting/routing.h"
 #include "alerting/rules.h"
 #include "base/json_text.h"
@@ -31,7 +32,7 @@ json ways_json(const ShownAlert& one, const View& view) {
   const MasterView& master = *view.master;
   json ways = json::array();
   for (const alerting::Way& way :
-       alerting::ways_of(*master.document, one.alert.labels, master.whole_match)) {
+       alerting::ways_of(*master.document, one.alert, master.whole_match, one.record)) {
     const AlertTold* known =
         one.record != nullptr ? alerting::told_in(*one.record, way.flow) : nullptr;
     const AlertTold told = known != nullptr ? *known : AlertTold{};
@@ -90,14 +91,20 @@ std::vector<ShownAlert> alerts_now(const View& view) {
   options.brakes = master.brakes;
   std::vector<alerting::Alert> own = alerting::evaluate(state, view.now, options);
   if (master.quorum_lost && master.leaderless_since) {
-    own.push_back(alerting::quorum_lost(view.cluster, view.self.name, *master.leaderless_since));
+    own.push_back(alerting::quorum_lost(view.cluster, view.self.name, *master.leaderless_since,
+                                        alerting::workloads_needing_quorum(state)));
   }
   std::vector<ShownAlert> all;
+  std::set<const AlertRecord*> found;
   for (alerting::Alert& alert : own) {
     ShownAlert& one = all.emplace_back(ShownAlert{fingerprint(alert.labels), std::move(alert)});
     const auto kept = state.alerts.find(one.id);
     if (kept == state.alerts.end() || kept->second.over) continue;
     one.record = &kept->second;
+    for (const auto& [name, value] : kept->second.annotations) {  // the coordinator adds the cause
+      if (!one.alert.annotations.contains(name)) one.alert.annotations.set(name, value);
+    }
+    found.insert(one.record);
     one.alert.starts_at = kept->second.starts_at;
     one.alert.acknowledged_until = alerting::alert_of(kept->second).acknowledged_until;
   }
@@ -106,7 +113,8 @@ std::vector<ShownAlert> alerts_now(const View& view) {
     const bool by_record =  // it does not follow from the state
         record.source == AlertSource::Cluster &&
         (name == "PlannerSuspended" ||
-         std::ranges::count(alerting::kAvailabilityAlertNames, name) != 0);
+         std::ranges::count(alerting::kAvailabilityAlertNames, name) != 0 ||
+         (!record.over && !found.contains(&record) && alerting::awaits_recovery(state, record)));
     const bool fires = by_record || record.source == AlertSource::Node ||
                        (record.source == AlertSource::Outside && view.now < record.ends_at);
     if (fires && !record.over) all.push_back({id, alerting::alert_of(record), &record});
@@ -237,7 +245,7 @@ json routes_json(const alerting::Document& document, const alerting::Labels& lab
     for (const std::size_t receiver : route->receivers) {
       routes.push_back({{"receiver", document.receivers[receiver].name},
                         {"route", route->key},
-                        {"group", alerting::group_of(*route, labels)},
+                        {"group", alerting::group_of(*route, {labels, {}})},
                         {"open", alerting::is_open(document, *route, now)},
                         {"escalate", escalate}});
     }

@@ -11,6 +11,7 @@
 #include "agent/api/routes.h"
 #include "agent/api/services.h"
 #include "agent/api/workloads.h"
+#include "alerting/problems/components.h"
 #include "base/model/fitness.h"
 #include "base/problem.h"
 #include "base/quantity.h"
@@ -116,8 +117,9 @@ json secrets_json(const View& view) {
 
 json parts_json(const View& view) {
   json list = json::array();
-  for (const auto& [name, trouble] : view.parts) {
-    list.push_back({{"name", name}, {"works", trouble.empty()}, {"why", trouble}});
+  for (const auto& [name, one] : view.components) {
+    if (alerting::component_named(name).is_for_services)
+      list.push_back({{"name", name}, {"works", one.trouble.empty()}, {"why", one.trouble}});
   }
   return list;
 }

@@ -101,7 +101,7 @@ void add_record(const CheckRecord& record, WallTime now, CheckFamilies& out) {
   constexpr std::array kNagiosCodes{0, 1, 3, 2};  // as CheckState
   const Pairs labels = labels_of_check(record.spec);
   out.add(kState, labels, kNagiosCodes.at(static_cast<std::size_t>(record.state)));
-  const Uptime uptime = uptime_of(record, now);
+  const Uptime uptime = uptime_of(history_of(record, now), now);
   if (uptime.day) out.add(kUptime, labels, *uptime.day, {{"window", "24h"}});
   if (uptime.month) out.add(kUptime, labels, *uptime.month, {{"window", "30d"}});
   if (is_pinged(record.spec) && record.has_result())

@@ -6,6 +6,7 @@
 
 #include "agent/api/changing.h"
 #include "agent/api/json.h"
+#include "agent/api/uptime.h"
 #include "failover/state/decisions.h"
 #include "workloads/spec/probe_json.h"
 
@@ -15,8 +16,6 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kCheckEventsShownMax = 100;
-
-json number_or_null(std::optional<double> value) { return value ? json(*value) : json(); }
 
 json check_summary(const CheckRecord& record, const MasterView& master, WallTime now) {
   const CheckSpec& spec = record.spec;
@@ -38,25 +37,24 @@ json check_summary(const CheckRecord& record, const MasterView& master, WallTime
     message = spec.probe.kind == ProbeKind::Heartbeat ? "waiting for the first ping"
                                                       : "waiting for the first results";
   std::ranges::sort(latencies);
-  const Uptime uptime = uptime_of(record, now);
-  return {{"name", spec.name},
-          {"kind", to_text(spec.probe.kind)},
-          {"target", target_of(spec.probe)},
-          {"state", to_text(record.state)},
-          {"has_result", record.has_result()},
-          {"since", time_json(record.since)},
-          {"since_ms", record.since.time_since_epoch().count()},
-          {"message", message},
-          {"severity", spec.severity},
-          {"labels", spec.labels},
-          {"workload", spec.workload},
-          {"per_node", is_per_node(spec)},
-          {"nodes_total", nodes},
-          {"nodes_passing", passing},
-          {"latency_seconds", latencies.empty() ? json() : json(latencies[latencies.size() / 2])},
-          {"uptime_24h", number_or_null(uptime.day)},
-          {"uptime_30d", number_or_null(uptime.month)},
-          {"pinged_at", time_json(record.pinged_at)}};
+  json out{{"name", spec.name},
+           {"kind", to_text(spec.probe.kind)},
+           {"target", target_of(spec.probe)},
+           {"state", to_text(record.state)},
+           {"has_result", record.has_result()},
+           {"since", time_json(record.since)},
+           {"since_ms", record.since.time_since_epoch().count()},
+           {"message", message},
+           {"severity", spec.severity},
+           {"labels", spec.labels},
+           {"workload", spec.workload},
+           {"per_node", is_per_node(spec)},
+           {"nodes_total", nodes},
+           {"nodes_passing", passing},
+           {"latency_seconds", latencies.empty() ? json() : json(latencies[latencies.size() / 2])},
+           {"pinged_at", time_json(record.pinged_at)}};
+  add_uptime(history_of(record, now), now, out);
+  return out;
 }
 
 json check_nodes(const CheckRecord& record, const MasterView& master) {
@@ -94,9 +92,7 @@ json check_details(const CheckRecord& record, const ViewRead& read) {
   out["quorum"] =
       is_per_node(record.spec) || checkers == 0 ? json() : json(quorum_of(record.spec, checkers));
   out["ping_due"] = is_pinged(record.spec) ? time_json(ping_deadline(record)) : json();
-  json& days = out["days"] = json::array();
-  for (const auto& [day, uptime] : daily_uptime(record, read.view.now))
-    days.push_back({{"day", rfc3339(day).substr(0, 10)}, {"uptime", number_or_null(uptime)}});
+  out["days"] = days_json(history_of(record, read.view.now), read.view.now);
   out["stale"] = !master.has_leader;
   out["index"] = master.state->index;
   return out;

@@ -30,11 +30,12 @@ enum class LiveTopic {
   Events,
   Checks,
   Receivers,
-  Users
+  Users,
+  Problems  // one row: the body of /v1/problems
 };
-inline constexpr std::array<std::string_view, 12> kLiveTopics{
-    "agent",  "cluster",  "masters", "nodes",  "workloads", "copies",
-    "alerts", "silences", "events",  "checks", "receivers", "users"};
+inline constexpr std::array<std::string_view, 13> kLiveTopics{
+    "agent",    "cluster", "masters", "nodes",     "workloads", "copies",  "alerts",
+    "silences", "events",  "checks",  "receivers", "users",     "problems"};
 using LiveTopics = std::bitset<kLiveTopics.size()>;
 // Of names separated by commas; all for none; always with Agent. InvalidArgument: one is unknown.
 [[nodiscard]] Result<LiveTopics> live_topics(std::string_view names);

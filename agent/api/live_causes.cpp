@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
 #include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
-#include "alerting/routing.h"
+#include "alerting/problems/failing_receivers.h"
 #include "base/json_text.h"
 
 namespace muster::agent {
@@ -36,35 +35,6 @@ int trouble_rank(const Placement& instance) {
 json uptime_json(std::optional<double> share) {
   constexpr double kSteps = 10'000;
   return share ? json(std::floor(*share * kSteps) / kSteps) : json();
-}
-
-struct FailedDeliveries {  // to one alerting::Way::flow
-  const AlertRecord* example = nullptr;
-  std::string_view problem;
-  WallTime since = WallTime::max();
-  std::size_t alerts = 0;
-};
-
-std::map<std::uint64_t, FailedDeliveries> failed_deliveries(const ClusterState& state) {
-  std::map<std::uint64_t, WallTime> accepted;
-  for (const auto& [id, record] : state.alerts) {
-    for (const AlertTold& told : record.told) {
-      if (told.problem.empty())
-        accepted[told.flow] = std::max(accepted[told.flow], told.accepted_at);
-    }
-  }
-  std::map<std::uint64_t, FailedDeliveries> failed;
-  for (const auto& [id, record] : state.alerts) {
-    for (const AlertTold& told : record.told) {
-      // A refusal stays on record, also when the receiver has accepted other alerts since.
-      const bool outdated =
-          told.accepted_at != WallTime{} && told.accepted_at < accepted[told.flow];
-      if (told.problem.empty() || outdated) continue;
-      FailedDeliveries& one = failed[told.flow];
-      one = {&record, told.problem, std::min(one.since, told.since), one.alerts + 1};
-    }
-  }
-  return failed;
 }
 
 }  // namespace
@@ -116,8 +86,9 @@ std::string check_row(const CheckRecord& record, WallTime now) {
     if (vote.state != CheckState::Passing && votes.size() < kVotesShown)
       votes.push_back({{"node", vote.node}, {"message", vote.message}});
   }
+  const UptimeHistory history = history_of(record, now);
   json days = json::array();
-  for (const auto& [day, uptime] : daily_uptime(record, now)) days.push_back(uptime_json(uptime));
+  for (const auto& [day, uptime] : daily_uptime(history, now)) days.push_back(uptime_json(uptime));
   return write_json({{"kind", to_text(spec.probe.kind)},
                      {"target", target_of(spec.probe).substr(0, kCheckMessageBytesMax)},
                      {"state", to_text(record.state)},
@@ -126,27 +97,15 @@ std::string check_row(const CheckRecord& record, WallTime now) {
                      {"reason", record.reason},
                      {"severity", spec.severity},
                      {"votes", std::move(votes)},
-                     {"uptime_30d", uptime_json(uptime_of(record, now).month)},
+                     {"uptime_30d", uptime_json(uptime_of(history, now).month)},
                      {"days", std::move(days)}});
 }
 
 LiveBoard::Rows failing_receivers(const MasterView& master) {
-  std::map<std::string, std::pair<std::string, FailedDeliveries>> by_integration;
-  for (const auto& [flow, failed] : failed_deliveries(*master.state)) {
-    const alerting::Labels labels = alerting::alert_of(*failed.example).labels;
-    for (const alerting::Way& way :
-         alerting::ways_of(*master.document, labels, master.whole_match)) {
-      if (way.flow != flow) continue;
-      auto& [receiver, all] = by_integration[way.to->name];
-      receiver = way.to->receiver;
-      all = {failed.example, failed.problem, std::min(all.since, failed.since),
-             all.alerts + failed.alerts};
-    }
-  }
   LiveBoard::Rows rows;
-  for (const auto& [integration, one] : by_integration) {
-    const auto& [receiver, failed] = one;
-    rows[integration] = write_json({{"receiver", receiver},
+  for (const auto& [integration, failed] :
+       alerting::find_failing_receivers(*master.state, *master.document, master.whole_match)) {
+    rows[integration] = write_json({{"receiver", failed.receiver},
                                     {"problem", failed.problem},
                                     {"since_ms", failed.since.time_since_epoch().count()},
                                     {"alerts", failed.alerts}});

@@ -11,6 +11,7 @@
 #include "agent/api/json.h"
 #include "agent/api/live_causes.h"
 #include "agent/api/masters.h"
+#include "agent/api/problems.h"
 #include "agent/api/workloads.h"
 #include "base/json_text.h"
 
@@ -22,7 +23,8 @@ using nlohmann::json;
 // Silences end and acknowledgements run out: alerts are looked at so often, and a millisecond later
 // for each that there is.
 constexpr std::chrono::seconds kAlertsAgeWithin{1};
-constexpr std::size_t kReasonsShown = 3;  // there may be one for each node
+constexpr std::size_t kRecordsPerMillisecond = 50;  // of the pause
+constexpr std::size_t kReasonsShown = 3;            // there may be one for each node
 constexpr std::size_t kSummaryBytesShown = 1024;
 constexpr std::size_t kRunbookBytesMax = 512;
 
@@ -108,8 +110,13 @@ void LiveRows::follow(const View& view) {
   follow_events(state);
   follow_checks(state, view.now);
   follow_users(state);
+  // Problems are found by reading all records, so in a large cluster that is done less often.
+  const std::size_t records = state.nodes.size() + state.placements.size() + state.checks.size();
+  const WallTime::duration age = std::chrono::abs(view.now - alerts_at_);
+  problems_due_ = problems_due_ || state.index != before_->index;
   if (!state.alerts.shares_all_with(before_->alerts) || state.silences != before_->silences ||
-      std::chrono::abs(view.now - alerts_at_) >= kAlertsAgeWithin + WallTime::duration(alerts_))
+      age >= (problems_due_ ? WallTime::duration{0} : kAlertsAgeWithin) +
+                 WallTime::duration(alerts_ + records / kRecordsPerMillisecond))
     follow_alerts(view);
   board_.put(LiveTopic::Cluster, view.cluster, cluster_row(view, alerts_));
   before_ = master.state;
@@ -177,6 +184,8 @@ void LiveRows::follow_alerts(const View& view) {
   LiveBoard::Rows rows;
   std::vector<ShownAlert> all = alerts_now(view);
   alerts_ = all.size();
+  problems_due_ = false;
+  board_.put(LiveTopic::Problems, view.cluster, write_json(problems_json(view, all)));
   std::stable_partition(all.begin(), all.end(), [](const ShownAlert& one) {
     return text_in(one.alert.labels, "severity") == "critical";
   });

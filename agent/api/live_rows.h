@@ -47,7 +47,8 @@ class LiveRows {
   std::set<std::string> checks_not_passing_;
   WallTime checks_at_{};
   WallTime alerts_at_{};
-  std::size_t alerts_ = 0;  // that fired then
+  std::size_t alerts_ = 0;     // that fired then
+  bool problems_due_ = false;  // the state has changed since
 };
 
 }  // namespace muster::agent

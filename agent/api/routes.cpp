@@ -21,6 +21,7 @@
 #include "agent/api/operations.h"
 #include "agent/api/own_reads.h"
 #include "agent/api/plans.h"
+#include "agent/api/problems.h"
 #include "agent/api/query.h"
 #include "agent/api/rollouts.h"
 #include "agent/api/services.h"
@@ -56,6 +57,7 @@ constexpr std::array kRoutes{
     Route{"GET", "/metrics", Source::Agent, kViewer, "collect[]", FromAgent{metrics_text}},
     Route{"GET", "/v1/openapi.yaml", Source::Agent, std::nullopt, "", FromAgent{api_description}},
     Route{"GET", "/v1/status", Source::Agent, kViewer, "", FromView{agent_status}},
+    Route{"GET", kProblemsPath, Source::Cluster, kViewer, "stale,subject", FromView{problem_list}},
     Route{"GET", "/v1/self", Source::Agent, kViewer, "", FromAgent{caller_itself}},
     Route{"GET", "/v1/members", Source::Agent, kViewer, kOwnListing,
           FromView{member_list, Topic::Members}},

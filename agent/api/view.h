@@ -130,6 +130,7 @@ struct InstanceView {  // what this agent runs itself
   std::map<std::uint16_t, std::uint16_t> container_ports{};  // by the node's port
   Pins pins{};
   std::shared_ptr<const ShownFiles> files{};  // that this agent has written; null: none
+  bool exclusive = false;
 };
 
 struct View {
@@ -169,8 +170,8 @@ struct View {
   discovery::ServiceList services;
   std::optional<WallTime> services_stale_since;  // as discovery::Directory's
   discovery::Naming naming;
-  std::map<std::string, std::string> parts;  // PartChanged::trouble of those that are set up
-  std::uint64_t config_version = 0;          // of kAgentsSet, in use; 0: none
+  std::map<std::string, ComponentFault> components;  // all that are set up, also if they work
+  std::uint64_t config_version = 0;                  // of kAgentsSet, in use; 0: none
   AgentsReport config;
   std::shared_ptr<const MasterView> master;  // null on agents that are not masters
 };

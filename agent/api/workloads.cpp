@@ -9,6 +9,7 @@
 #include "agent/api/json.h"
 #include "agent/api/rollouts.h"
 #include "agent/api/steps.h"
+#include "agent/api/uptime.h"
 #include "base/json_text.h"
 #include "base/model/instance_index.h"
 #include "base/model/ladder.h"
@@ -155,7 +156,9 @@ ApiResponse why(const ViewRead& read, const std::string& workload, const std::st
   if (steps.empty() && !is_listed(*master.state, workload)) {
     return problem(Error{Code::NotFound, "no workload is called " + in_quotes(workload)});
   }
-  const json body{{"workload", any_json(master, workload)},
+  json shown = any_json(master, workload);
+  add_availability(*master.state, workload, read.view.now, shown);
+  const json body{{"workload", std::move(shown)},
                   {"instance", instance.empty() ? json() : json(std::stoull(instance))},
                   {"events", std::move(steps)},
                   {"stale", !master.has_leader},
@@ -230,6 +233,7 @@ ApiResponse one_workload(const ViewRead& read) {
   const auto record = master.state->workloads.find(name);
   out["spec"] =
       record == master.state->workloads.end() ? json() : workloads::to_json(record->second.spec);
+  add_availability(*master.state, name, read.view.now, out);
   out["stale"] = !master.has_leader;
   out["index"] = master.state->index;
   return indexed(ok_json(out), *master.state);

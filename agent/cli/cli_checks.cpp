@@ -2,7 +2,6 @@
 #include "agent/cli/cli_checks.h"
 
 #include <algorithm>
-#include <cmath>
 #include <cstdio>
 #include <memory>
 
@@ -14,6 +13,7 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
+#include "agent/cli/cli_problems.h"
 #include "agent/cli/cli_wait.h"
 #include "agent/cli/text_table.h"
 #include "base/quantity.h"
@@ -35,15 +35,6 @@ struct CheckArguments {
 std::string latency_text(const json& from) {
   const json& latency = field(from, "latency_seconds");
   return latency.is_number() ? value_text(latency.get<double>(), "s") : "-";
-}
-
-// Rounded down: 100% means that it never failed.
-std::string uptime_text(const json& check, const char* key) {
-  const json& share = field(check, key);
-  if (!share.is_number()) return "-";
-  char text[16];
-  std::snprintf(text, sizeof text, "%.2f%%", std::floor(share.get<double>() * 10'000) / 100);
-  return text;
 }
 
 std::string checks_text(const json& body) {
@@ -77,8 +68,7 @@ std::string check_text(const json& check) {
   line("Since:   ", moment(check, "since") + " (" + age(check, "since_ms") + ")");
   if (!text(check, "target").empty())
     line("Target:  ", text(check, "kind") + " " + text(check, "target"));
-  line("Uptime:  ", uptime_text(check, "uptime_24h") + " in 24 hours, " +
-                        uptime_text(check, "uptime_30d") + " in 30 days");
+  line("Uptime:  ", both_uptimes_text(check));
   if (field(check, "quorum").is_number())
     line("Quorum:  ", digits(check, "quorum") + " of " + digits(check, "nodes_total") + " nodes");
   if (field(check, "ping_due").is_string())
@@ -96,9 +86,11 @@ std::string check_text(const json& check) {
   return out + "\n" + table.text();
 }
 
-std::string why_check_text(const json& body) {
+std::string why_check_text(const Target& target, const json& body) {
   const json& check = field(body, "check");
-  std::string out = stale_line(body) + (check.is_object() ? check_text(check) + "\n" : "");
+  std::string out = stale_line(body);
+  if (check.is_object())
+    out += check_text(check) + problems_text(target, "check/" + text(check, "name")) + "\n";
   for (const json& event : objects(body, "events")) {
     out += moment(event, "at") + "  " + text(event, "text") + "\n";
     for (const json& ground : field(event, "grounds")) {
@@ -190,7 +182,7 @@ void add_checks(CLI::App& app, Chosen& chosen) {
                  "Explain the state of a check, with what each node saw",
                  [typed](const Target& target) {
                    return show(target, "/v1/why/check/" + percent_encoded(typed->name),
-                               why_check_text);
+                               [&](const json& body) { return why_check_text(target, body); });
                  }))
       ->required();
 }

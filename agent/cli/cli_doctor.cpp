@@ -11,6 +11,7 @@
 #include "agent/cli/cli_doctor_node.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
+#include "agent/cli/cli_problems.h"
 #include "agent/cli/cli_series.h"
 #include "base/json_text.h"
 #include "base/version.h"
@@ -59,15 +60,22 @@ void collect_cluster(const Target& target, bool for_bundle, json& report) {
     json answer = read_into(client, "/v1/" + name, report);
     report[name] = std::move(answer);
   };
-  for (const char* name : {"members", "masters"}) read(name);
+  for (const char* name : {"members", "masters", "problems"}) read(name);
   const bool has_quorum = report["masters"].is_object() && !yes(report["masters"], "stale");
   std::set<NodeName> nodes{text(report["status"], "node")};
   if (has_quorum) {
-    for (const char* name : {"nodes", "workloads", "alerts", "events", "brake"}) read(name);
+    for (const char* name : {"nodes", "workloads"}) read(name);
     for (const json& node : objects(report["nodes"], "nodes")) {
       if (yes(node, "registered")) nodes.insert(text(node, "name"));
     }
     if (nodes.size() > 1) plan_node_losses(client, report);
+  }
+  for (const auto& [node, answer] : ask_nodes(target, nodes, "diagnosis", kNodeTimeout))
+    report[answer ? "diagnosis" : "unanswered"][node] =
+        answer ? read_json(*answer) : json(answer.error().text);
+  if (!for_bundle) return;
+  if (has_quorum) {
+    for (const char* name : {"alerts", "events", "brake"}) read(name);
     for (const json& alert : objects(report["alerts"], "alerts")) {
       if (report["alert_details"].size() == kAlertsReadMax) break;
       // It may have been resolved meanwhile.
@@ -75,13 +83,23 @@ void collect_cluster(const Target& target, bool for_bundle, json& report) {
           read_json(client.get("/v1/alerts/" + text(alert, "fingerprint")).value_or("{}")));
     }
   }
-  for (const auto& [node, answer] : ask_nodes(target, nodes, "diagnosis", kNodeTimeout))
-    report[answer ? "diagnosis" : "unanswered"][node] =
-        answer ? read_json(*answer) : json(answer.error().text);
-  if (!for_bundle) return;
   for (const char* name : {"failovers", "services"}) read(name);
   for (const auto& [node, answer] : ask_nodes(target, nodes, "settings", kNodeTimeout))
     report["settings"][node] = answer ? read_json(*answer) : json(answer.error().text);
+}
+
+// The problems, and then the advice. Other notes are about what is planned.
+std::vector<Finding> listed_problems(const json& list) {
+  std::vector<Finding> found;
+  for (const char* key : {"problems", "notes"}) {
+    for (const json& one : objects(list, key)) {
+      if (text(one, "severity") == "note") continue;
+      const std::string kind = text(one, "kind");
+      found.push_back({kind.substr(0, kind.find('-')), problem_line(one), text(one, "remedy"),
+                       output_lines(one, "  output: ")});
+    }
+  }
+  return found;
 }
 
 std::vector<Finding> examine_all(const Target& target, const DoctorArguments& typed, json& report) {
@@ -91,7 +109,8 @@ std::vector<Finding> examine_all(const Target& target, const DoctorArguments& ty
   if (status) {
     report["status"] = read_json(*status);
     collect_cluster(target, !typed.bundle.empty(), report);
-    found = find_problems(report);
+    found = listed_problems(report["problems"]);
+    for (Finding& one : judge_tests(report)) found.push_back(std::move(one));
     for (const char* key : {"blocked", "refusal"}) {
       const std::string why = text(report["status"], key);
       if (!why.empty() && !yes(report["status"], "registered"))
@@ -120,7 +139,11 @@ Exit run_doctor(const Target& target, const DoctorArguments& typed) {
   std::string out;
   for (const Finding& one : found) {
     list.push_back({{"kind", one.kind}, {"problem", one.problem}, {"remedy", one.remedy}});
-    out += shown(one.kind) + ": " + shown(one.problem) + "\n  remedy: " + shown(one.remedy) + "\n";
+    out += shown(one.kind) + ": " + shown(one.problem) + "\n" + one.output +
+           "  remedy: " + shown(one.remedy) + "\n";
+  }
+  for (const json& one : objects(field(report, "problems"), "notes")) {
+    if (text(one, "severity") == "note") out += "note: " + problem_line(one) + "\n";
   }
   out += found.empty()
              ? "no problems found\n"

@@ -14,6 +14,7 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
+#include "agent/cli/cli_problems.h"
 #include "agent/cli/text_table.h"
 #include "base/ids.h"
 #include "base/json_text.h"
@@ -101,7 +102,7 @@ std::string status_text(const Target& target, const json& body) {
                               "same");
   }
   if (yes(body, "insecure")) line("INSECURE", "this agent does not authenticate its clients");
-  return out;
+  return out + all_problems_text(target);
 }
 
 std::string members_text(const json& body) {

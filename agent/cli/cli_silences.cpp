@@ -103,7 +103,8 @@ std::string alerts_there_are() {
   for (const std::string_view name : alerting::kAlertNames) text += " " + std::string(name);
   for (const std::string_view name : alerting::kAvailabilityAlertNames)
     text += " " + std::string(name);
-  text += "\nTheir labels: check";
+  text += "\nTheir labels:";
+  for (const std::string_view label : alerting::kFreeTextLabels) text += " " + std::string(label);
   for (const std::string_view label : alerting::kAlertLabels) text += " " + std::string(label);
   return text;
 }

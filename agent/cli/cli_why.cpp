@@ -13,6 +13,7 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
+#include "agent/cli/cli_problems.h"
 #include "agent/cli/cli_workloads.h"
 #include "agent/cli/text_table.h"
 #include "base/ids.h"
@@ -22,6 +23,8 @@ namespace muster::agent {
 namespace {
 
 using nlohmann::json;
+
+constexpr std::size_t kOutagesPrintedMax = 50;
 
 std::string present_text(const json& body) {
   const std::string name = text(body, "name");
@@ -53,8 +56,8 @@ std::string event_text(const json& event) {
   return out;
 }
 
-std::string why_text(const json& body) {
-  std::string out = present_text(body);
+std::string why_text(const Target& target, const json& body) {
+  std::string out = present_text(body) + problems_text(target, "node/" + text(body, "name"));
   const auto events = objects(body, "events");
   if (!events.empty()) out += "\nSeen by " + word(body, "agent") + ":\n";
   for (const json& event : events) out += event_text(event);
@@ -70,7 +73,8 @@ Exit why_node(const Target& target, const std::string& name) {
                                          ": see \"muster members\" for the names"},
                     Exit::NotFound);
   }
-  return show(target, "/v1/why/node/" + name, why_text);
+  return show(target, "/v1/why/node/" + name,
+              [&](const json& body) { return why_text(target, body); });
 }
 
 std::string step_text(const json& step) {
@@ -88,7 +92,7 @@ std::string step_text(const json& step) {
   return out;
 }
 
-std::string why_workload_text(const json& body) {
+std::string why_workload_text(const json& body, const std::string& problems) {
   const json& workload = field(body, "workload");
   std::string out = stale_line(body) + standing_of(workload) + "\n" + reasons_of(workload);
   for (const json& copy : objects(workload, "instances")) {  // no event tells these
@@ -97,9 +101,10 @@ std::string why_workload_text(const json& body) {
              "\n";
     }
   }
-  out += "\n";
+  out += problems + "\n";
   for (const json& step : objects(body, "events")) out += step_text(step);
-  return out;
+  const std::string outages = outages_text(workload, kOutagesPrintedMax);
+  return outages.empty() ? out : out + "\nOutages:\n" + outages;
 }
 
 std::string why_alert_text(const json& body) {
@@ -114,7 +119,9 @@ Exit why_workload(const Target& target, const std::string& name) {
   if (!valid_name(name)) {
     return complain({Code::NotFound, "no workload is called " + in_quotes(name)}, Exit::NotFound);
   }
-  return show(target, "/v1/why/workload/" + name, why_workload_text);
+  return show(target, "/v1/why/workload/" + name, [&](const json& body) {
+    return why_workload_text(body, problems_text(target, "workload/" + name));
+  });
 }
 
 }  // namespace
@@ -143,7 +150,7 @@ void add_why(CLI::App& app, Chosen& chosen) {
   add_word(*why, chosen, "instance", "Explain the history of one instance",
            [instance](const Target& target) {
              return show(target, "/v1/why/instance/" + std::to_string(*instance),
-                         why_workload_text);
+                         [](const json& body) { return why_workload_text(body, ""); });
            })
       ->add_option("instance", *instance, "its number")
       ->type_name("INSTANCE")

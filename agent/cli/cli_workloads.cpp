@@ -14,6 +14,7 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
+#include "agent/cli/cli_problems.h"
 #include "agent/cli/cli_series.h"
 #include "agent/cli/text_table.h"
 #include "base/ids.h"
@@ -26,6 +27,8 @@ namespace muster::agent {
 namespace {
 
 using nlohmann::json;
+
+constexpr std::size_t kOutagesListedMax = 5;
 
 std::string or_dash(const std::string& value) { return value.empty() ? "-" : value; }
 
@@ -140,7 +143,9 @@ std::string workload_text(const Target& target, const json& body) {
   for (const json& one : objects(body, "setbacks")) {
     out += "not acknowledged: " + moment(one, "at") + " " + text(one, "what") + "\n";
   }
-  return out;
+  // With --watch the uptime would be printed again whenever it creeps up.
+  if (target.watch || !field(body, "uptime_30d").is_number()) return out;
+  return out + "uptime: " + both_uptimes_text(body) + "\n" + outages_text(body, kOutagesListedMax);
 }
 
 Exit show_workloads(const Target& target, const std::string& name) {

@@ -155,6 +155,7 @@ class Reader {
     out.twins = is_root ? 0 : seen_[{out.key, out.receivers}]++;
     if (const YamlNode group_by = from.key("group_by"); group_by.present()) {
       out.group_by = read_names(group_by, true);
+      out.groups_by_default = false;
       out.group_by_all = out.group_by == std::vector<std::string>{"..."};
     }
     read_within(values_.given(from, "group_wait"), out.group_wait, 0s, 24h);

@@ -126,7 +126,7 @@ using Effect =
             Unguard, HoldAddress, DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies,
             configuration::KeepTrial, configuration::UseAgentsConfig, TakeSamples, BeginLeaving,
             WatchLinks, CheckStart, health::RunProbe, health::RunAction, health::KeepChecks,
-            SetDownloads, EndConnections>;
+            SetDownloads, EndConnections, ReadOutput>;
 
 }  // namespace muster::agent
 

@@ -180,6 +180,11 @@ struct CheckEnded {
   health::CheckResult result = health::CheckResult::NotMade;
   std::string text;             // for people
   WallTime certificate_ends{};  // of what the server showed; 0: nothing
+  std::string body{};           // as health::ProbeResult::body
+};
+struct OutputRead {  // of a ReadOutput
+  InstanceId instance = 0;
+  std::string text{};  // whole lines; empty: there are none, or they cannot be read
 };
 struct HookEnded {  // of a RunHook
   InstanceId instance = 0;
@@ -256,8 +261,8 @@ struct DriverChanged {  // NodeInfo::drivers
 struct MastersAnnounced {  // on the link, while this agent has no coordinator
   std::vector<discovery::Announcement> found;
 };
-struct PartChanged {    // of what brings services to clients; repeats do nothing
-  std::string part;     // its key in muster.yaml: "router", "dns.resolved"
+struct PartChanged {    // a component of this agent works, or does not; repeats do nothing
+  std::string part;     // its name in alerting/problems/components.cpp
   std::string trouble;  // for people; empty: it works
 };
 struct FilesWritten {  // of a WriteFiles
@@ -301,7 +306,7 @@ using Event =
             MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
             PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded, health::ProbeEnded,
             health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled, StreamProgress,
-            InputDelayed, LongTurn>;
+            InputDelayed, LongTurn, OutputRead>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

@@ -107,6 +107,10 @@ struct NudgeProcess {  // a signal to its main process alone; not answered
   std::uint64_t start_time = 0;
   std::string signal;  // of workloads::kFileSignals
 };
+struct ReadOutput {  // the end of what it has printed; answered by one OutputRead
+  InstanceId instance = 0;
+  bool is_last = false;  // it has ended for good
+};
 struct FilesTold {  // status.files is another one
   InstanceStatus status;
   std::string workload;
@@ -128,7 +132,7 @@ struct ProbeCounted {  // for metrics
 using InstanceEffect =
     Variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunCheck,
             RunHook, EndHook, StatusChanged, ProbeCounted, WantLease, Guard, Unguard, HoldAddress,
-            DropAddress, WriteFiles, NudgeProcess, FilesTold, TellPeer>;
+            DropAddress, WriteFiles, NudgeProcess, FilesTold, TellPeer, ReadOutput>;
 
 // What all instances of an agent share. Referenced, never copied.
 struct InstanceContext {
@@ -146,6 +150,7 @@ struct InstanceContext {
   Instant alone_since{};    // it has heard no coordinator; kNever: it is registered
   // Secrets for downloads that the coordinator has named, and that have not arrived yet.
   std::set<std::string> secrets_to_come{};
+  Instant registered_at{};  // the last time
 };
 
 [[nodiscard]] configuration::Variables variables_of(const InstanceContext& context,

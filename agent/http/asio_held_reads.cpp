@@ -8,6 +8,7 @@
 #include <asio/post.hpp>
 
 #include "agent/api/api.h"
+#include "agent/api/problems.h"
 #include "agent/api/query.h"
 #include "agent/api/routes.h"
 
@@ -50,8 +51,8 @@ std::optional<Blocking> blocking_of(const rpc::Read& read) {
 
 void AsioHeldReads::reply(StreamId stream, const rpc::Read& read,
                           std::shared_ptr<const View> view) {
-  const bool of_alerts =
-      read.path.starts_with("/v1/alerts") || read.path.starts_with("/alertmanager/api/v2/alerts");
+  const bool of_alerts = read.path == kProblemsPath || read.path.starts_with("/v1/alerts") ||
+                         read.path.starts_with("/alertmanager/api/v2/alerts");
   Lane& lane = of_alerts ? alerts_ : usual_;
   if (lane.open >= kOpenMax) return send_(stream, too_busy(read.id));
   ++lane.open;

@@ -8,6 +8,7 @@
 #include <malloc.h>
 
 #include "agent/api/alertmanager.h"
+#include "agent/api/problems.h"
 #include "agent/api/secrets.h"
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
@@ -224,8 +225,21 @@ ApiResponse Handlers::read(OpenRequest& request) {
     const Admission admission(waiting_, CivetwebServer::kWaitingMax);
     return admission.granted() ? from_agent->answer(request) : busy("wait for other nodes here");
   }
+  if (request.route.path == kProblemsPath) return problems_read(request);
   const bool of_cluster = source_of(request.route, request.query) == Source::Cluster;
   return unless_known(request, of_cluster ? cluster_read(request) : own_read(request));
+}
+
+// It is needed most when no coordinator answers. Then this agent lists what it knows itself.
+ApiResponse Handlers::problems_read(const OpenRequest& request) {
+  if (!is_isolated(*ports_.view())) {
+    ApiResponse answer = cluster_read(request);
+    const bool is_too_old = answer.status == 404;
+    if (!is_too_old && (answer.status < 500 || !is_isolated(*ports_.view()))) return answer;
+  }
+  const Making making(making_);
+  const auto view = ports_.view();
+  return problem_list({*view, request.name, request.query});
 }
 
 struct Handlers::KeyRead {

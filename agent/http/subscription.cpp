@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/page.h"
+#include "agent/api/problems.h"
 #include "agent/api/query.h"
 #include "agent/net/posix_clock.h"
 #include "base/json_text.h"
@@ -96,6 +97,10 @@ void Subscription::ask_for_all(std::unique_lock<std::mutex>& lock, const Ask& as
     source_ = view->self.name;
   }
   using nlohmann::json;
+  const json own_problems =
+      stale_ && is_isolated(*view)
+          ? problems_json(*view, view->master ? alerts_now(*view) : std::vector<ShownAlert>())
+          : json();
   board_.put(LiveTopic::Agent, view->self.name,
              write_json({{"cluster", view->cluster},
                          {"version", view->self.version},
@@ -106,6 +111,7 @@ void Subscription::ask_for_all(std::unique_lock<std::mutex>& lock, const Ask& as
                          {"as_of_ms",
                           stale_ && true_at_ ? json(true_at_->time_since_epoch().count()) : json()},
                          {"masters", stale_ ? masters_seen(*view) : json()},
+                         {"own_problems", own_problems},
                          {"problem", problem}}));
   ++round_;
   round_ended_ = Clock::now();

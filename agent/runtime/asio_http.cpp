@@ -14,7 +14,6 @@
 #include "agent/api/plans.h"
 #include "agent/core/credentials.h"
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/asio_logs.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/posix_diagnosis.h"
 #include "base/hosts.h"
@@ -128,6 +127,12 @@ void AsioHttp::published(const std::shared_ptr<const View>& view) {
 
 void AsioHttp::act(WriteDone& effect) {
   if (auto waiting = writes_.extract(effect.request)) waiting.mapped()(effect.result);
+}
+
+void AsioHttp::act(ReadOutput& effect) {
+  logs_->read_last_lines(effect.instance, [this, instance = effect.instance](std::string text) {
+    happened(OutputRead{instance, std::move(text)});
+  });
 }
 
 void AsioHttp::act(ReadDone& effect) {
@@ -367,14 +372,11 @@ HttpPorts AsioHttp::http_ports() {
     if (heard == Instant::min()) return std::nullopt;
     return std::max(Duration::zero(), control_now() - heard);
   };
-  const auto logs =
-      std::make_shared<AsioLogs>(behind_.io, behind_.disk, behind_.config.data_dir + "/logs",
-                                 [this] { return behind_.views.read(); });
-  logs->start();
-  ports.log_read = [logs](InstanceId instance, const LogQuery& query) {
+  logs_->start();
+  ports.log_read = [logs = logs_](InstanceId instance, const LogQuery& query) {
     return logs->read(instance, query);
   };
-  ports.logs_kept = [logs] { return logs->kept(); };
+  ports.logs_kept = [logs = logs_] { return logs->kept(); };
   AsioHistory* history = &behind_.metrics.history();
   ports.history = [history](const HistoryQuery& query) { return history->read(query); };
   ports.history_series = [history] { return history->series(); };

@@ -31,6 +31,7 @@
 #include "agent/runtime/asio_aside.h"
 #include "agent/runtime/asio_identity.h"
 #include "agent/runtime/asio_live.h"
+#include "agent/runtime/asio_logs.h"
 #include "agent/runtime/asio_metrics.h"
 #include "agent/runtime/asio_network.h"
 #include "agent/runtime/asio_notifications.h"
@@ -77,6 +78,7 @@ class AsioHttp {
   void act(WriteDone& effect);
   void act(ReadDone& effect);
   void act(AnswerRead& effect);
+  void act(ReadOutput& effect);
 
  private:
   Status open_server();
@@ -100,6 +102,9 @@ class AsioHttp {
                const Address& from);  // likewise; counted, and said as DropNotices has it
 
   Behind behind_;
+  std::shared_ptr<AsioLogs> logs_ =
+      std::make_shared<AsioLogs>(behind_.io, behind_.disk, behind_.config.data_dir + "/logs",
+                                 [this] { return behind_.views.read(); });
   std::mutex audit_limits_mutex_;
   AuditLimits audit_limits_;
   std::unique_ptr<PosixAudit> audit_;

@@ -18,6 +18,8 @@ namespace {
 
 constexpr auto kNoteEvery = std::chrono::seconds(5);  // how exact `since` is
 constexpr std::size_t kBytesMax = std::size_t{1} << 20;
+constexpr std::size_t kLastLines = 20;
+constexpr std::size_t kLastBytesMax = std::size_t{16} << 10;
 
 }  // namespace
 
@@ -68,6 +70,19 @@ Result<LogText> AsioLogs::read(InstanceId instance, const LogQuery& query) {
   }
   const bool skipped = piece->skipped && !query.after.empty() && query.after != kLogBeginning;
   return LogText{std::move(piece->text), std::move(piece->position), skipped};
+}
+
+void AsioLogs::read_last_lines(InstanceId instance, std::function<void(std::string)> done) {
+  if (!reader_) reader_.emplace(1);
+  asio::post(*reader_, [this, instance, control = timer_.get_executor(), done = std::move(done)] {
+    // Output that cannot be read is only left out: `muster logs` says why.
+    std::string text = read(instance, {kLastLines, {}, {}}).value_or(LogText{}).text;
+    if (text.size() > kLastBytesMax) {
+      const std::size_t line_end = text.find('\n', text.size() - kLastBytesMax);
+      text.erase(0, line_end == std::string::npos ? line_end : line_end + 1);
+    }
+    asio::post(control, [done, text = std::move(text)]() mutable { done(std::move(text)); });
+  });
 }
 
 std::vector<KeptLog> AsioLogs::kept() const {

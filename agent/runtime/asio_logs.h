@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,6 +32,8 @@ class AsioLogs : public std::enable_shared_from_this<AsioLogs> {
   // NotFound: no copy with this number runs here, and none left anything to be read.
   [[nodiscard]] Result<LogText> read(InstanceId instance, const LogQuery& query);
   [[nodiscard]] std::vector<KeptLog> kept() const;
+  // Reads the last lines on a thread of its own. `done` comes on the control thread.
+  void read_last_lines(InstanceId instance, std::function<void(std::string)> done);
 
  private:
   [[nodiscard]] std::string path_of(InstanceId instance) const;
@@ -41,6 +44,7 @@ class AsioLogs : public std::enable_shared_from_this<AsioLogs> {
   std::string directory_;
   ViewOf view_;
   workloads::LogMarks marks_;
+  std::optional<asio::thread_pool> reader_;  // made when first needed; last, so it ends first
 };
 
 }  // namespace muster::agent

@@ -99,6 +99,7 @@ Result<Renewed> Runtime::apply(const Config& own, const AgentsConfig& agents) {
   auto collectors = collector_options(config.metrics);
   if (!collectors) return tl::unexpected<Error>(collectors.error());
   in_force_ = config;
+  snapshot_interval_ = config.snapshots.interval;
   gate_->set_rights(rights_of(config));
   own_ = own;
   agents_ = agents;

@@ -16,6 +16,7 @@
 #include "agent/runtime/asio_wiring.h"
 #include "agent/runtime/host/posix_abort_record.h"
 #include "agent/runtime/host/posix_held_signals.h"
+#include "agent/runtime/host/posix_self_check.h"
 #include "agent/runtime/host/posix_urgency.h"
 #include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/service_status.h"
@@ -32,6 +33,7 @@ constexpr auto kPublishRest = std::chrono::seconds(1);
 // A view with other members costs some microseconds for each of them.
 constexpr auto kPublishForMember = std::chrono::milliseconds(1);
 constexpr auto kChores = std::chrono::seconds(5);
+constexpr auto kSelfCheckEvery = std::chrono::seconds(3);
 constexpr auto kLastWordsWithin = std::chrono::seconds(2);
 constexpr auto kLongTurn = std::chrono::milliseconds(40);
 constexpr auto kLeapMin = std::chrono::milliseconds(250);
@@ -130,12 +132,14 @@ int Runtime::run() {
   chores();
   strain_.start();
   metrics_.start();
+  start_self_check();
   carry_out(control_now());
   notify_.begin(kSettleMax);
   run_or_abort(io_);
   notify_.stopping();
   http_.stop();  // its threads may still hand in requests: before what serves them
   metrics_.stop();
+  self_check_.reset();
   services_.stop(leaving_);
   storage_.join();  // what was to be saved is, before what saves it goes
   configuration_.stop(left_);
@@ -253,6 +257,18 @@ void Runtime::chores() {
   chores_.expires_after(kChores);
   chores_.async_wait([this](const asio::error_code& error) {
     if (!error) chores();
+  });
+}
+
+void Runtime::start_self_check() {
+  const auto check = std::make_shared<PosixSelfCheck>(config_, source_.file, source_.read);
+  self_check_.emplace("muster-check", views_, [this, check](const View& view) {
+    for (PartChanged& one : check->run(view, snapshot_interval_)) {
+      const auto known = view.components.find(one.part);
+      if (known != view.components.end() && known->second.trouble == one.trouble) continue;
+      asio::post(io_, [this, event = std::move(one)] { happened(event); });
+    }
+    return PosixFollower::Next{kSelfCheckEvery, kSelfCheckEvery};
   });
 }
 

@@ -85,14 +85,16 @@ Status AsioServices::serve_containers(const IpAddress& gateway, const IpPrefix& 
   const Address& listen = config_.services.dns.listen;
   containers_.publish(std::make_shared<const IpPrefix>(subnet));
   if (listen == at || (listen.port == at.port && is_everywhere(listen.host))) return {};
-  return discovery::PosixDnsServer::open(
-             at,
-             {[subnet](const IpAddress& from) { return network_has(subnet, from); },
-              [answers = dns_answers()](std::string_view message, bool tcp) {
-                return answers->answer(message, tcp);
-              }},
-             true)
-      .map([this](auto server) { container_dns_ = std::move(server); });
+  Status works = discovery::PosixDnsServer::open(
+                     at,
+                     {[subnet](const IpAddress& from) { return network_has(subnet, from); },
+                      [answers = dns_answers()](std::string_view message, bool tcp) {
+                        return answers->answer(message, tcp);
+                      }},
+                     true)
+                     .map([this](auto server) { container_dns_ = std::move(server); });
+  reporter()("dns.containers", works);
+  return works;
 }
 
 Status AsioServices::open_dns() {

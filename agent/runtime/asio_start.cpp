@@ -137,9 +137,10 @@ std::vector<std::string> ask_launcher(Surroundings& around, const Config& config
 }
 
 // What a master goes on with. A history that cannot be read says so when it is to be written.
-std::optional<Leaderless> leaderless_of(collector::SqliteHistory& history) {
-  const auto newest = history.newest(kLeaderlessSeries);
-  return leaderless_before(newest ? *newest : std::nullopt, wall_now());
+void recover_from_history(collector::SqliteHistory& history, Recovered& recovered) {
+  const auto newest = history.newest(kLeaderlessSeries).value_or(std::nullopt);
+  recovered.leaderless = leaderless_before(newest, wall_now());
+  if (newest) recovered.last_ran = newest->at;
 }
 
 // Longer than most networks need, and no longer than people wait for a service or a boot.
@@ -330,7 +331,7 @@ Result<Prepared> prepare(const Config& config) {
   if (!consensus) return tl::unexpected(consensus.error());
   renew_from_log(config, *consensus, prepared);
   prepared.recovered.consensus = std::move(*consensus);
-  if (prepared.history) prepared.recovered.leaderless = leaderless_of(*prepared.history);
+  if (prepared.history) recover_from_history(*prepared.history, prepared.recovered);
   return made;
 }
 

@@ -33,6 +33,9 @@ AsioStorage::AsioStorage(const Config& config, std::string files_dir, asio::io_c
       snapshots_(config, encoder_,
                  [this](const Result<std::string>& path) {
                    after_encoding();
+                   asio::post(io_, [this, trouble = path ? "" : path.error().text] {
+                     happened_(PartChanged{"snapshots", trouble});
+                   });
                    if (path) return say(Level::Info, "snapshot kept: " + *path);
                    say(Level::Warning, "no snapshot was kept: " + path.error().text);
                  }),
@@ -58,6 +61,8 @@ void AsioStorage::join() {
 
 void AsioStorage::set(const SnapshotsConfig& snapshots, const LogsConfig& logs) {
   snapshots_.set(snapshots.interval, snapshots.keep);
+  if (snapshots.interval == Duration::zero())  // no further attempt would end a failure
+    asio::post(io_, [this] { happened_(PartChanged{"snapshots", ""}); });
   logs_ = logs;
 }
 

@@ -5,6 +5,7 @@
 // thread but for what says otherwise.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <span>
@@ -62,6 +63,7 @@ class Runtime {
   void publish_later();
   void await_signal();
   void chores();
+  void start_self_check();
 
   // asio_reload.cpp
   struct Reload {  // one that is under way
@@ -146,6 +148,8 @@ class Runtime {
   PosixSamples samples_;
   Node node_;
   AsioHttp http_;
+  std::atomic<Duration> snapshot_interval_{config_.snapshots.interval};  // in force
+  std::optional<PosixFollower> self_check_;
   Instant notices_wait_until_{};
   Instant publish_at_ = kNever;
   WallAnchor wall_read_;  // when the wall clock last leapt

@@ -10,11 +10,11 @@
 #include "agent/api/json.h"
 #include "agent/net/asio_reach.h"
 #include "agent/net/posix_clock.h"
+#include "agent/runtime/host/posix_self_check.h"
 #include "base/hosts.h"
 #include "base/io/curl_transfers.h"
 #include "base/quantity.h"
 #include "failover/consensus/posix_snapshots.h"
-#include "identity/openssl_certificate.h"
 
 namespace muster::agent {
 namespace {
@@ -139,14 +139,6 @@ json snapshots_json(const Config& config, const std::vector<Setting>& settings) 
           {"newest_ms", newest.value_or(WallTime{}).time_since_epoch().count()}};
 }
 
-std::int64_t authority_ends_ms(const ClusterState& state) {
-  for (const auto& [id, authority] : state.authorities) {
-    const auto facts = identity::read_certificate(authority.certificate);
-    if (authority.active && facts) return facts->ends.time_since_epoch().count();
-  }
-  return 0;
-}
-
 json disk_json(const std::string& path) {
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(path, error);
@@ -163,8 +155,8 @@ ApiResponse diagnose(const Config& config, const std::vector<Setting>& settings,
     return view.master ? receivers_json(*view.master->document) : json::array();
   });
   json parts = json::array();
-  for (const auto& [name, trouble] : view.parts)
-    parts.push_back({{"name", name}, {"failure", trouble}});
+  for (const auto& [name, one] : view.components)
+    parts.push_back({{"name", name}, {"failure", one.trouble}});
   const auto life = std::chrono::floor<std::chrono::milliseconds>(config.identity.certificate_life);
   json body{{"node", view.self.name},
             {"now_ms", wall_now().time_since_epoch().count()},
@@ -173,7 +165,8 @@ ApiResponse diagnose(const Config& config, const std::vector<Setting>& settings,
             {"certificate_ends_ms",
              view.certificate_ends.value_or(WallTime{}).time_since_epoch().count()},
             {"certificate_life_ms", life.count()},
-            {"ca_ends_ms", view.master ? authority_ends_ms(*view.master->state) : 0},
+            {"ca_ends_ms",
+             view.master ? authority_ends(*view.master->state).time_since_epoch().count() : 0},
             {"disks", json::array({disk_json(config.data_dir), disk_json("/")})},
             {"parts", std::move(parts)},
             {"snapshots", view.master ? snapshots_json(config, settings) : json()},

@@ -149,8 +149,8 @@ std::optional<PosixRules::Evaluated> PosixRules::evaluate(WallTime at,
   Evaluated found{evaluator_->firing(&beyond), evaluator_->due()};
   if (!nodes_.rules.empty()) found.idle.rules = fnv1a64(text_);
   for (std::uint32_t i = 0; i < evaluator_->idle().size(); ++i) {
-    if (const std::string& why = evaluator_->idle()[i]; !why.empty())
-      found.idle.items.push_back({i, why});
+    if (const alerting::IdleReason& why = evaluator_->idle()[i]; !why.text.empty())
+      found.idle.items.push_back({i, why.text, static_cast<std::uint32_t>(why.stage)});
   }
   if (!std::exchange(too_many_, beyond > 0) && beyond > 0) {
     say(Level::Warning,

@@ -155,8 +155,11 @@ void PosixDirectTraffic::follow_routes(const discovery::ServiceList& list) {
   if (reloads != 0)
     instruments_.count("muster_router_reloads_total", {}, static_cast<double>(reloads));
   if (config_.services.router.https.port == 0) return;
-  const std::string trouble = router_->certificate_trouble();
-  report_("router.certificates", trouble.empty() ? Status() : fail(Code::InvalidArgument, trouble));
+  const auto report = [this](const char* part, const std::string& trouble) {
+    report_(part, trouble.empty() ? Status() : fail(Code::InvalidArgument, trouble));
+  };
+  report("router.certificates", router_->certificate_trouble());
+  report("router.expiry", router_->expiring_certificates());
 }
 
 PosixVirtualTraffic::PosixVirtualTraffic(const Config& config, collector::Instruments& instruments,

@@ -9,6 +9,7 @@
 
 #include "agent/api/alerts.h"
 #include "alerting/availability_rules.h"
+#include "base/model/fitness.h"
 #include "failover/placement.h"
 
 namespace muster::agent {
@@ -82,7 +83,7 @@ void measure_rules(collector::Instruments& to, const ClusterState& state) {
   to.replace("muster_job_next_run_timestamp_seconds", due);
 }
 
-void measure_fitness(collector::Instruments& to, const MasterView& master) {
+void measure_fitness(collector::Instruments& to, const MasterView& master, WallTime now) {
   const ClusterState& state = *master.state;
   Series conditions;
   Series left;
@@ -103,11 +104,15 @@ void measure_fitness(collector::Instruments& to, const MasterView& master) {
   Series blind;
   for (const auto& [name, count] : counts) blind.push_back({{{"workload", name}}, count});
   Series served;
+  Series uptimes;
   Series reverted;
   for (const auto& [name, record] : state.workloads) {
     const Labels labels{{"workload", name}};
     if (alerting::is_wanted(state, record))
       served.push_back({labels, alerting::is_served(state, record) ? 1 : 0});
+    const Uptime uptime = uptime_of(history_of(state, record, now), now);
+    if (uptime.day) uptimes.push_back({{{"workload", name}, {"window", "24h"}}, *uptime.day});
+    if (uptime.month) uptimes.push_back({{{"workload", name}, {"window", "30d"}}, *uptime.month});
     if (record.roll.like != 0 && !record.roll.why.empty())
       reverted.push_back({labels, unix_seconds(record.applied_at)});
   }
@@ -116,6 +121,7 @@ void measure_fitness(collector::Instruments& to, const MasterView& master) {
   to.replace("muster_node_unreachable", unreachable);
   to.replace("muster_probe_blind_instances", blind);
   to.replace("muster_workload_up", served);
+  to.replace("muster_workload_uptime_ratio", uptimes);
   to.replace("muster_rollout_reverted_timestamp_seconds", reverted);
 }
 
@@ -349,7 +355,7 @@ void Measures::measure(const View& view, std::size_t rpc_streams) {
   measure_masters(to_, view);
   measure_state(to_, *view.master);
   measure_alerts(to_, view);
-  measure_fitness(to_, *view.master);
+  measure_fitness(to_, *view.master, view.now);
   measure_failover(to_, *view.master->state);
   measure_rules(to_, *view.master->state);
 }

@@ -52,15 +52,16 @@ void Evaluator::configure(const std::vector<NodeRule>& rules, std::size_t own) {
     const NodeRule& rule = rules[i];
     const bool selected = matches(rule.nodes, node, options_.whole_match);
     const bool is_own = i + own >= rules.size();
-    if (is_own) idle_.push_back(why_impossible(rule));
-    if (is_own && !selected && idle_.back().empty()) idle_.back() = kNodeNotSelected;
+    if (is_own) idle_.push_back({why_impossible(rule)});
+    if (is_own && !selected && idle_.back().text.empty())
+      idle_.back() = {"`nodes` selects no node", IdleReason::Stage::NotSelected};
     if (!selected) continue;
     const Condition& first = rule.conditions.front();
     const std::string name = rule.alert + (first.above ? ">" : "<") + fingerprint(rule.labels);
     std::uint64_t key = fnv1a64(name + fingerprint(options_.own), digest_of(first.of));
     while (!keys.insert(key).second) ++key;
     rules_.push_back({key, rule});
-    if (is_own && idle_.back().empty()) rules_.back().own = idle_.size() - 1;
+    if (is_own && idle_.back().text.empty()) rules_.back().own = idle_.size() - 1;
   }
   std::erase_if(remembered_.progress,
                 [&](const auto& entry) { return !keys.contains(entry.first); });

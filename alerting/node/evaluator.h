@@ -78,7 +78,7 @@ class Evaluator {
   // Each once; at most kAlertsOfNodeMax, and half as many of one rule. `beyond` counts the others.
   [[nodiscard]] std::vector<AlertRecord> firing(std::size_t* beyond = nullptr) const;
   // For each of the user's rules, why the last measurement had nothing for it; empty: it had.
-  [[nodiscard]] const std::vector<std::string>& idle() const { return idle_; }
+  [[nodiscard]] const std::vector<IdleReason>& idle() const { return idle_; }
   // So long after the last measurement something that is pending would fire.
   [[nodiscard]] std::optional<Duration> due() const;
   [[nodiscard]] const Remembered& remembered() const { return remembered_; }
@@ -101,7 +101,7 @@ class Evaluator {
 
   EvaluatorOptions options_;
   std::vector<Keyed> rules_;
-  std::vector<std::string> idle_;
+  std::vector<IdleReason> idle_;
   Remembered remembered_;
   // The last measurement was this object's. An agent's first one lacks what is a difference of two.
   bool watched_ = false;

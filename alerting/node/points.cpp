@@ -242,8 +242,8 @@ std::vector<Point> Points::subjects_of(const Condition& condition) {
   return subjects;
 }
 
-std::string Points::why_idle(const NodeRule& rule) {
-  if (rule.missing == Missing::Fire) return "";
+IdleReason Points::why_idle(const NodeRule& rule) {
+  if (rule.missing == Missing::Fire) return {};
   std::vector<Point> first;
   for (const Condition& condition : rule.conditions) {
     // Without a window nothing is changed by asking.
@@ -252,9 +252,10 @@ std::string Points::why_idle(const NodeRule& rule) {
                              in_quotes(measure.metric + measure.series);
     std::vector<Point> points = of(measure);
     if (points.empty() && of(Measure{measure.series, measure.metric}).empty())
-      return "no node has " + name;
+      return {"no node has " + name, IdleReason::Stage::NoMetric};
     if (points.empty())
-      return "no sample of " + name + " matches " + matchers_text(measure.matchers).substr(0, 200);
+      return {"no sample of " + name + " matches " + matchers_text(measure.matchers).substr(0, 200),
+              IdleReason::Stage::NoSample};
     if (first.empty()) {
       first = std::move(points);
       continue;
@@ -262,11 +263,11 @@ std::string Points::why_idle(const NodeRule& rule) {
     const Join join(first, points);
     if (std::ranges::any_of(first, [&](const Point& point) { return join.has_partner(point); }))
       continue;
-    return "its conditions are joined by the label " + in_quotes(*join.shared().begin()) +
-           (join.shared().size() > 1 ? " and others" : "") + ", and " + name +
-           " has other values there";
+    return {"its conditions are joined by the label " + in_quotes(*join.shared().begin()) +
+            (join.shared().size() > 1 ? " and others" : "") + ", and " + name +
+            " has other values there"};
   }
-  return "";
+  return {};
 }
 
 std::vector<std::optional<bool>> Points::holds(const Condition& condition,

@@ -39,7 +39,7 @@ class Points {
   // for its shortest mount point; a read-only mount has no usage, unless it is named.
   [[nodiscard]] std::vector<Point> subjects_of(const Condition& condition);
   // Why the rule has nothing to evaluate in this measurement; empty: it has.
-  [[nodiscard]] std::string why_idle(const NodeRule& rule);
+  [[nodiscard]] IdleReason why_idle(const NodeRule& rule);
   // For each of `first`: whether `condition` holds for one of the points that go with it; nothing:
   // none of them has a value.
   [[nodiscard]] std::vector<std::optional<bool>> holds(const Condition& condition,

@@ -1,6 +1,9 @@
 #include "alerting/receivers/wording.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
 
 #include "base/base64.h"
 #include "base/problem.h"
@@ -14,10 +17,14 @@ constexpr std::size_t kLineBytesMax = 900;  // of a header: RFC 5322 allows 998
 std::string paragraph(const NotifiedAlert& one) {
   const Alert& alert = one.alert;
   const std::string_view summary = text_in(alert.annotations, "summary");
+  const std::string_view description = text_in(alert.annotations, "description");
   std::string text = one.firing ? "FIRING: " : "RESOLVED: ";
   text += on_one_line(summary.empty() ? text_in(alert.labels, "alertname") : summary) + "\n";
   for (const auto& [name, value] : alert.annotations) {
     if (name == "summary" || value.empty() || !one.firing) continue;
+    const bool adds_nothing =
+        name == kIncident || (name == "cause" && description.find(value) != description.npos);
+    if (alert.source == AlertSource::Cluster && adds_nothing) continue;
     if (name != "description") text.append(name).append(": ");
     text += on_one_line(value) + "\n";
   }
@@ -25,6 +32,69 @@ std::string paragraph(const NotifiedAlert& one) {
     text.append(name).append("=" + on_one_line(value) + " ");
   text += "\nid " + one.fingerprint + ", since " + rfc3339(alert.starts_at);
   return text + (one.firing ? "" : ", until " + rfc3339(one.ends_at)) + "\n";
+}
+
+// The alert that a title speaks of: a failed node before its consequences, else the newest.
+const NotifiedAlert& leading_alert(const Notification& notification) {
+  return *std::ranges::max_element(notification.alerts, {}, [](const NotifiedAlert& one) {
+    const Labels& labels = one.alert.labels;
+    return std::tuple(one.firing, text_in(labels, "alertname") == "NodeFailed",
+                      text_in(labels, "severity") == "critical", one.alert.starts_at);
+  });
+}
+
+std::string_view subject_of(const Alert& alert) {
+  for (const char* name : {"check", "workload", "node"}) {
+    if (alert.labels.contains(name)) return alert.labels.at(name);
+  }
+  return {};
+}
+
+std::string cause_of(const Alert& alert) {
+  std::string cause(text_in(alert.annotations, "cause"));
+  if (cause.empty())
+    cause =
+        text_in(alert.annotations, alert.source == AlertSource::Node ? "summary" : "description");
+  if (const std::string_view output = text_in(alert.annotations, "output"); !output.empty())
+    cause.append(": ").append(output.substr(output.rfind('\n') + 1));  // npos + 1 is 0
+  return cause;
+}
+
+// " shop, blog: status 503; wiki: timeout", for alerts of muster's own. `named`: what the title has
+// already.
+std::string subjects_and_causes(const Notification& notification, const Labels& named) {
+  constexpr std::size_t kNamedMax = 3;
+  constexpr std::size_t kTitleCauseBytesMax = 300;
+  const NotifiedAlert& lead = leading_alert(notification);
+  if (lead.alert.source == AlertSource::Outside) return "";
+  const std::string_view name = text_in(lead.alert.labels, "alertname");
+  std::map<std::string, std::vector<std::string>> subjects;  // by cause
+  std::set<std::string_view> seen;
+  const auto add = [&](const NotifiedAlert& one) {
+    const std::string_view subject = subject_of(one.alert);
+    if (one.firing != lead.firing || text_in(one.alert.labels, "alertname") != name ||
+        !seen.insert(subject).second)
+      return;
+    std::vector<std::string>& with_cause = subjects[one.firing ? cause_of(one.alert) : ""];
+    const auto is_it = [&](const auto& label) { return label.second == subject; };
+    if (!subject.empty() && std::none_of(named.begin(), named.end(), is_it))
+      with_cause.emplace_back(subject);
+  };
+  add(lead);
+  for (const NotifiedAlert& one : notification.alerts) add(one);
+  const std::size_t bytes = kTitleCauseBytesMax / std::min(subjects.size(), kNamedMax);
+  std::vector<std::string> parts;
+  parts.reserve(subjects.size());
+  for (const auto& [cause, names] : subjects) {
+    parts.push_back((names.empty() ? "" : " " + first_of(names, kNamedMax, ", ")) +
+                    (cause.empty() ? "" : ": " + cut_text(cause, bytes)));
+  }
+  if (parts.size() > kNamedMax) {
+    parts[kNamedMax] = " and more";
+    parts.resize(kNamedMax + 1);
+  }
+  return (named.contains("alertname") ? "" : " " + std::string(name)) +
+         first_of(parts, parts.size(), ";");
 }
 
 }  // namespace
@@ -61,16 +131,21 @@ std::string cut_characters(std::string_view text, std::size_t most) {
 std::string title_of(const Notification& notification) {
   const std::size_t firing = notification.firing();
   std::string title = firing > 0 ? "[FIRING:" + std::to_string(firing) + "]" : "[RESOLVED]";
-  Labels shared = common(notification, &Alert::labels);
-  if (shared.contains("alertname")) title.append(" ").append(shared.at("alertname"));
+  const Labels shared = common(notification, &Alert::labels);
+  Labels named;
+  const auto add = [&](std::string_view name, std::string_view value) {
+    title.append(" ").append(value);
+    named.set(name, value);
+  };
+  if (shared.contains("alertname")) add("alertname", shared.at("alertname"));
   for (const char* telling : {"node", "workload", "instance"}) {
     if (shared.contains(telling) && !notification.group_labels.contains(telling))
-      title.append(" ").append(shared.at(telling));
+      add(telling, shared.at(telling));
   }
   for (const auto& [name, value] : notification.group_labels) {
-    if (name != "alertname") title.append(" ").append(value);
+    if (name != "alertname" && (name != kIncident || shared.contains(kIncident))) add(name, value);
   }
-  return on_one_line(title);
+  return on_one_line(title + subjects_and_causes(notification, named));
 }
 
 std::string body_of(const Notification& notification) {

@@ -14,7 +14,7 @@ namespace muster::alerting {
 
 inline constexpr std::size_t kAlertsShownMax = 20;  // to people; of the others they read the number
 
-// "[FIRING:2] NodeFailed", as Alertmanager begins: one line.
+// "[FIRING:2] CheckFailed shop, wiki: n1: status 503". It begins as Alertmanager's; one line.
 [[nodiscard]] std::string title_of(const Notification& notification);
 // A paragraph for each alert, with the id by which it is acknowledged.
 [[nodiscard]] std::string body_of(const Notification& notification);

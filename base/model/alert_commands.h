@@ -1,5 +1,4 @@
-// What may be proposed to the masters about alerts? A part of base/model/command.h, under its
-// rules.
+// The commands about alerts and outages. A part of base/model/command.h, under its rules.
 #pragma once
 
 #include <cstdint>
@@ -82,6 +81,19 @@ struct AcknowledgeAlert {  // NotFound unless one that fires has such a fingerpr
   Duration time{0};  // from Command::at
   std::string comment{};
   bool operator==(const AcknowledgeAlert&) const = default;
+};
+
+struct FoundOutages {  // of one workload, for OutageLog::merge()
+  std::string workload;
+  std::vector<Outage> outages{};
+  bool operator==(const FoundOutages&) const = default;
+};
+inline constexpr std::size_t kOutageLogsAtOnceMax = 256;
+struct RecordOutages {  // by the coordinator
+  static constexpr CommandKind kKind{
+      .field = 89, .name = "record-outages", .since = kOutagesSince, .leaves_plan = true};
+  std::vector<FoundOutages> found;
+  bool operator==(const RecordOutages&) const = default;
 };
 
 }  // namespace muster

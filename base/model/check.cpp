@@ -10,46 +10,6 @@ namespace {
 
 using Millis = WallTime::duration;
 
-constexpr Millis kHour = std::chrono::hours(1);
-constexpr Millis kDay = std::chrono::hours(24);
-constexpr Millis kMonth = 30 * kDay;
-
-WallTime start_of(WallTime at, Millis bucket) { return at - at.time_since_epoch() % bucket; }
-
-// Adds the time from `record.since` to `until`, and drops what is older than `kept`.
-void add_downtime(std::vector<Downtime>& buckets, Millis bucket, Millis kept,
-                  const CheckRecord& record, WallTime until) {
-  const WallTime oldest = start_of(until - kept, bucket);
-  // After `until`: the clock was set back.
-  std::erase_if(buckets,
-                [&](const Downtime& one) { return one.from < oldest || one.from > until; });
-  if (!record.has_result() || record.state < CheckState::Unknown) return;
-  for (WallTime at = std::max(record.since, oldest); at < until;) {
-    const WallTime from = start_of(at, bucket);
-    const WallTime to = std::min(from + bucket, until);
-    auto entry = std::ranges::lower_bound(buckets, from, {}, &Downtime::from);
-    if (entry == buckets.end() || entry->from != from) entry = buckets.insert(entry, {from});
-    std::uint32_t& sum =
-        record.state == CheckState::Failing ? entry->failing_ms : entry->unknown_ms;
-    sum = static_cast<std::uint32_t>(std::min(bucket, Millis(sum) + (to - at)).count());
-    at = to;
-  }
-}
-
-std::optional<double> share_up(const CheckRecord& record, const std::vector<Downtime>& buckets,
-                               WallTime from, WallTime to) {
-  if (!record.has_result()) return std::nullopt;
-  auto known = static_cast<double>((to - std::max(from, record.first_result_at)).count());
-  double failing = 0;
-  for (const Downtime& one : buckets) {
-    if (one.from < from || one.from >= to) continue;
-    known -= one.unknown_ms;
-    failing += one.failing_ms;
-  }
-  if (known <= 0) return std::nullopt;
-  return std::max(0.0, 1 - failing / known);
-}
-
 std::string why_forbidden(const NodeAction& action, ProgramRights rights) {
   const Result<Permit> permit = permit_for(action, rights);
   return permit ? "" : permit.error().text;
@@ -139,8 +99,9 @@ std::vector<CheckSpec> endpoint_checks(const WorkloadSpec& workload) {
 
 void change_state(CheckRecord& record, CheckState state, WallTime at) {
   if (record.has_result() && record.state == state) return;
-  add_downtime(record.hours, kHour, kDay, record, at);
-  add_downtime(record.days, kDay, kMonth, record, at);
+  UptimeHistory history = history_of(record, at);
+  record.hours = std::move(history.hours);
+  record.days = std::move(history.days);
   if (!record.has_result()) record.first_result_at = at;
   record.state = state;
   record.since = at;
@@ -155,22 +116,12 @@ WallTime ping_deadline(const CheckRecord& record) {
          std::chrono::ceil<Millis>(probe.timeout);
 }
 
-Uptime uptime_of(const CheckRecord& record, WallTime now) {
-  const auto over = [&](std::vector<Downtime> buckets, Millis bucket, Millis period) {
-    add_downtime(buckets, bucket, period, record, now);
-    return share_up(record, buckets, start_of(now - period, bucket), now);
-  };
-  return {over(record.hours, kHour, kDay), over(record.days, kDay, kMonth)};
-}
-
-std::vector<std::pair<WallTime, std::optional<double>>> daily_uptime(const CheckRecord& record,
-                                                                     WallTime now) {
-  std::vector<Downtime> buckets = record.days;
-  add_downtime(buckets, kDay, kMonth, record, now);
-  std::vector<std::pair<WallTime, std::optional<double>>> days;
-  for (WallTime day = start_of(now - kMonth, kDay); day <= now; day += kDay)
-    days.emplace_back(day, share_up(record, buckets, day, std::min(day + kDay, now)));
-  return days;
+UptimeHistory history_of(const CheckRecord& record, WallTime now) {
+  UptimeHistory history{record.first_result_at, record.hours, record.days};
+  const bool is_down = record.has_result() && record.state >= CheckState::Unknown;
+  history.add(is_down ? record.since : now, now,
+              record.state == CheckState::Failing ? &Downtime::failing_ms : &Downtime::unknown_ms);
+  return history;
 }
 
 }  // namespace muster

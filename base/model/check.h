@@ -15,6 +15,7 @@
 #include "base/ids.h"
 #include "base/model/registration.h"
 #include "base/model/workload.h"
+#include "base/uptime.h"
 
 namespace muster {
 
@@ -92,13 +93,6 @@ struct CheckVote {  // what one node saw
   bool operator==(const CheckVote&) const = default;
 };
 
-struct Downtime {  // within one hour or one day
-  WallTime from{};
-  std::uint32_t failing_ms = 0;
-  std::uint32_t unknown_ms = 0;
-  bool operator==(const Downtime&) const = default;
-};
-
 struct CheckRecord {
   CheckSpec spec;
   std::uint64_t version = 0;  // index of the command that last changed the spec, or pinged it
@@ -136,16 +130,7 @@ void change_state(CheckRecord& record, CheckState state, WallTime at);
 // When a heartbeat check fails unless it is pinged.
 [[nodiscard]] WallTime ping_deadline(const CheckRecord& record);
 
-// The share of the time with a known state in which it was not failing; nothing: there was no such
-// time. Periods begin at a full hour or day (UTC).
-struct Uptime {
-  std::optional<double> day;
-  std::optional<double> month;  // 30 days
-};
-[[nodiscard]] Uptime uptime_of(const CheckRecord& record, WallTime now);
-// One for each of the last 30 days and today, oldest first.
-[[nodiscard]] std::vector<std::pair<WallTime, std::optional<double>>> daily_uptime(
-    const CheckRecord& record, WallTime now);
+[[nodiscard]] UptimeHistory history_of(const CheckRecord& record, WallTime now);
 
 // --- between the coordinator and agents ---
 
@@ -192,6 +177,7 @@ struct CheckObservation {
   CheckReport report{};  // without its name
   StreamId ordered_on = 0;
   bool absent = false;
+  WallTime reworded_at{};  // when a new message was last a reason to write
 };
 using CheckObservations = CowMap<std::string, CheckObservation>;  // by "CHECK NODE"
 [[nodiscard]] inline std::string observation_key(const std::string& check, const NodeName& node) {

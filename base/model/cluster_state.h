@@ -26,6 +26,7 @@
 #include "base/model/remembered_requests.h"
 #include "base/model/revisions.h"
 #include "base/model/workload.h"
+#include "base/outages.h"
 #include "base/packed_list.h"
 #include "base/shared_map.h"
 #include "base/time.h"
@@ -38,7 +39,7 @@ namespace muster {
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
 // kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
 // before kLimitsSince, kTypedEventsSince, kPausesSince, kConditionsSince, kChecksSince,
-// kSitesSince and kSessionsSince; 11: before kPromisersSince and kHealingSince.
+// kSitesSince and kSessionsSince; 11: before kPromisersSince, kHealingSince and kOutagesSince.
 inline constexpr std::uint32_t kStateVersion = 12;
 // kStateVersion: Promisers, conflicts and moves of floating IPs, and holders after a restore.
 inline constexpr std::uint32_t kPromisersSince = 12;
@@ -135,8 +136,9 @@ struct NodeRecord {
   WallTime unhealthy_since{};  // it has had conditions without a break
   WallTime recovered_at{};     // a condition ended, or it came back: what had failed may work now
   // These two: since kHealingSince.
-  Setbacks lost_work{};     // instances that failed here and then ran elsewhere; the last few
-  std::string downloads{};  // the download_key() of each artifact and image that it has
+  Setbacks lost_work{};      // instances that failed here and then ran elsewhere; the last few
+  std::string downloads{};   // the download_key() of each artifact and image that it has
+  ComponentFaults faults{};  // as its agent last reported them; since kOutagesSince
   [[nodiscard]] const std::map<std::string, std::string>& own_labels() const {
     return marks.labels.empty() ? info.labels : marks.own_labels;
   }
@@ -234,6 +236,9 @@ struct InstanceStatus {
   bool paused = false;             // its lease has run out
   std::string address_conflict{};  // another host answers for its floating IP; for people
   std::uint32_t start_ms = 0;      // from its last start until it was ready; since kHealingSince
+  // These two: since kOutagesSince.
+  WallTime first_served_at{};  // by the agent's clock; 0: never. It serves except in its gaps
+  BoxedOptional<RecentFailures> failures{};
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -473,6 +478,7 @@ struct ClusterState {
   CowMap<std::string, LockDelay> lock_delays;   // by key
   HeldKeys held_keys;
   CowMap<InstanceId, SecondTry> second_tries;  // by the second instance; since kHealingSince
+  CowMap<std::string, OutageLog> outages;      // by workload; since kOutagesSince
   InstanceIndex instance_index;
   WorkloadIndex workload_index;
   DecisionBytes decision_bytes;

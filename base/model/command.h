@@ -329,7 +329,8 @@ struct SetConditions {  // NodeRecord::conditions
       .field = 81, .name = "set-conditions", .since = kConditionsSince};
   NodeName node;
   NodeConditions conditions;
-  std::string downloads{};  // NodeRecord::downloads
+  std::string downloads{};   // NodeRecord::downloads
+  ComponentFaults faults{};  // NodeRecord::faults
   bool operator==(const SetConditions&) const = default;
 };
 struct NodeParting {  // NodeRecord::parting
@@ -421,22 +422,21 @@ struct ResizeDecisionLog {  // ClusterState::decision_log_size
   bool operator==(const ResizeDecisionLog&) const = default;
 };
 
-using CommandBody =
-    Variant<CoordinatorElected, NodeUp, NodeSuspected, NodeFailed, NodeLeft, PutWorkload,
-            StopWorkload, PlaceInstance, StopInstance, ForgetInstance, KeepInstance,
-            ReportInstances, MarkUnplaceable, AlertFiring, AlertResolved, ClusterFormed, SetMaster,
-            ForgetMaster, PutKey, DeleteKey, DeletePrefix, GrantLease, RenewLease, ReleaseLease,
-            ExpireLease, PutToken, DeleteToken, UseJoinToken, RecordCertificate, RevokeNode,
-            PutAuthority, RetireAuthority, PutGossipKeys, PutSilence, DeleteSilence,
-            RecordUserCertificate, RevokeUserCertificates, ForgetNode, RestartWorkload, NodeCutOff,
-            NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload, SetBrake, ReleaseBrake,
-            Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts, NoteTelling,
-            AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal, GrantTurn,
-            StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
-            Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance,
-            StepRebalance, KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck,
-            DeleteCheck, PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession,
-            DestroySession, ExpireSessions, ResizeDecisionLog, SetPromisers, KeepSecond>;
+using CommandBody = Variant<
+    CoordinatorElected, NodeUp, NodeSuspected, NodeFailed, NodeLeft, PutWorkload, StopWorkload,
+    PlaceInstance, StopInstance, ForgetInstance, KeepInstance, ReportInstances, MarkUnplaceable,
+    AlertFiring, AlertResolved, ClusterFormed, SetMaster, ForgetMaster, PutKey, DeleteKey,
+    DeletePrefix, GrantLease, RenewLease, ReleaseLease, ExpireLease, PutToken, DeleteToken,
+    UseJoinToken, RecordCertificate, RevokeNode, PutAuthority, RetireAuthority, PutGossipKeys,
+    PutSilence, DeleteSilence, RecordUserCertificate, RevokeUserCertificates, ForgetNode,
+    RestartWorkload, NodeCutOff, NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload,
+    SetBrake, ReleaseBrake, Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts,
+    NoteTelling, AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal,
+    GrantTurn, StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
+    Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance, StepRebalance,
+    KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck, DeleteCheck,
+    PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession, DestroySession, ExpireSessions,
+    ResizeDecisionLog, SetPromisers, KeepSecond, RecordOutages>;
 extern template struct VariantOperations<CommandBody>;
 
 template <class... Bodies>

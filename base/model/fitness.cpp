@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/model/instance_index.h"
+
 namespace muster {
 namespace {
 
@@ -93,6 +95,39 @@ std::string why_avoided(const NodeRecord& node, const Brakes& brakes, WallTime n
     return "work that fails there runs on other nodes: " + node.lost_work.back().what;
   if (!keeps_failing(node, brakes, now)) return "";
   return "it fails often: " + std::to_string(node.setbacks.size()) + " failures are on record";
+}
+
+bool is_serving(const WorkloadSpec& spec, const InstanceStatus& status) {
+  return status.phase == Phase::Ready && !status.paused &&
+         (!has_active(spec) || status.standing == Standing::Active);
+}
+
+bool is_reachable(const ClusterState& state, const WorkloadSpec& spec, const Placement& instance) {
+  const auto node = state.nodes.find(instance.node);
+  return !instance.lost && node != state.nodes.end() &&
+         !(instance.leased() && node->second.cut_off) &&
+         link_trouble(node->second, spec) == nullptr;
+}
+
+WallTime uptime_known_since(const ClusterState& state, const WorkloadRecord& record) {
+  WallTime since = WallTime::max();
+  for (const Placement* one : placements_of(state, record.spec.name)) {
+    const WallTime first = one->status.first_served_at;
+    if (first != WallTime{} || one->status.phase == Phase::Ready)
+      since = std::min(since, std::max(first, one->placed_at));
+  }
+  if (since == WallTime::max()) return {};
+  // Instances that are gone have served before, and without an outage.
+  const auto revisions = state.revisions.find(record.spec.name);
+  if (revisions == state.revisions.end() || revisions->second.past.empty()) return since;
+  return std::min(since, revisions->second.past.at(0).at);
+}
+
+UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
+  if (record.spec.job || record.spec.restart.when == RestartWhen::Never) return {};
+  const auto log = state.outages.find(record.spec.name);
+  return log != state.outages.end() ? log->second.history(now)
+                                    : UptimeHistory{uptime_known_since(state, record)};
 }
 
 WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& copy) {

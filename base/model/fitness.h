@@ -33,6 +33,16 @@ namespace muster {
 [[nodiscard]] std::string why_avoided(const NodeRecord& node, const Brakes& brakes, WallTime now);
 inline constexpr std::size_t kLostWorkUntilAvoided = 2;
 
+// By its own status, it answers clients.
+[[nodiscard]] bool is_serving(const WorkloadSpec& spec, const InstanceStatus& status);
+// Clients can reach it, as far as the masters know.
+[[nodiscard]] bool is_reachable(const ClusterState& state, const WorkloadSpec& spec,
+                                const Placement& instance);
+// Since when its uptime is counted; 0: it has never served.
+[[nodiscard]] WallTime uptime_known_since(const ClusterState& state, const WorkloadRecord& record);
+[[nodiscard]] UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record,
+                                       WallTime now);
+
 // Without a probe an instance is ready as soon as it runs. That counts once it has lasted so long.
 inline constexpr std::chrono::seconds kUnprobedCountsAfter{3};
 // From when its being ready counts. Pre: its phase is Ready, and it runs `spec`.

@@ -34,6 +34,16 @@ struct NodeCondition {
 using NodeConditions = std::vector<NodeCondition>;
 inline constexpr std::size_t kConditionsMax = 32;
 
+// A part of an agent that does not work; alerting/problems/components.h lists the parts.
+struct ComponentFault {
+  std::string component;
+  std::string trouble;  // for people. Only in rpc::NodeHealth may it be empty: the part works
+  WallTime since{};     // only in the replicated state
+  bool operator==(const ComponentFault&) const = default;
+};
+using ComponentFaults = std::vector<ComponentFault>;  // by component
+inline constexpr std::size_t kComponentsMax = 32;
+
 struct StartFailure {
   NodeName node;
   std::uint64_t revision = 0;

@@ -133,6 +133,10 @@ struct NodeHealth {  // since kConditionsSince
   std::vector<StartChecked> checked{};
   std::string blocked{};    // a port or protocol that does not get through, for people
   std::string downloads{};  // as NodeRecord::downloads
+  // These two: since kOutagesSince.
+  ComponentFaults components{};
+  // The agent has just started, so a component that is not listed may still be broken.
+  bool is_starting = false;
   bool operator==(const NodeHealth&) const = default;
 };
 struct Heartbeat {
@@ -341,6 +345,7 @@ struct NodeAlerts {
 struct IdleRule {  // a rule of the alerting configuration that has nothing to evaluate on a node
   std::uint32_t index = 0;  // among its `rules`
   std::string why;
+  std::uint32_t stage = 0;  // alerting::IdleReason::Stage; 0: the agent is older
   bool operator==(const IdleRule&) const = default;
 };
 // Agent to a coordinator of kChecksSince, if there are rules: after a registration, and when it

@@ -37,7 +37,13 @@ MESSAGE(SetConditions,
         "set_conditions",
         field(1, "node", &T::node, Name{}),
         list(2, "conditions", &T::conditions, kConditionsMax),
-        field(3, "downloads", &T::downloads, kDownloadsText));
+        field(3, "downloads", &T::downloads, kDownloadsText),
+        list(4, "faults", &T::faults, kComponentsMax));
+MESSAGE(FoundOutages,
+        "found_outages",
+        field(1, "workload", &T::workload, Name{}),
+        list(2, "outages", &T::outages, kOutagesMax));
+MESSAGE(RecordOutages, "record_outages", list(1, "found", &T::found, kOutageLogsAtOnceMax));
 MESSAGE(ResizeDecisionLog, "resize_decision_log", field(1, "bytes", &T::bytes));
 MESSAGE(NodeParting,
         "node_parting",

@@ -96,7 +96,9 @@ MESSAGE(rpc::NodeHealth,
         list(1, "conditions", &T::conditions, kConditionsMax),
         list(2, "checked", &T::checked, rpc::kStartChecksMax),
         field(3, "blocked", &T::blocked, Text{kLabelBytesMax}),
-        field(4, "downloads", &T::downloads, kDownloadsText));
+        field(4, "downloads", &T::downloads, kDownloadsText),
+        list(5, "components", &T::components, kComponentsMax),
+        field(6, "is_starting", &T::is_starting));
 
 MESSAGE(rpc::Heartbeat,
         "heartbeat",
@@ -307,7 +309,8 @@ MESSAGE(rpc::NodeAlerts,
 MESSAGE(rpc::IdleRule,
         "idle_rule",
         field(1, "index", &T::index),
-        field(2, "why", &T::why, Text{kLabelBytesMax}));
+        field(2, "why", &T::why, Text{kLabelBytesMax}),
+        field(3, "stage", &T::stage));
 MESSAGE(rpc::IdleRules,
         "idle_rules",
         field(1, "rules", &T::rules, Fixed{}),

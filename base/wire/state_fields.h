@@ -7,6 +7,7 @@
 #include "base/wire/check_fields.h"
 #include "base/wire/config_fields.h"
 #include "base/wire/fields.h"
+#include "base/wire/outage_fields.h"
 #include "base/wire/rollout_fields.h"
 #include "base/wire/session_fields.h"
 #include "base/wire/workload_fields.h"
@@ -86,6 +87,12 @@ MESSAGE(NodeCondition,
         field(2, "text", &T::text, Text{kTextBytesMax}),
         field(3, "interface", &T::interface, Text{kLabelBytesMax}));
 
+MESSAGE(ComponentFault,
+        "component_fault",
+        field(1, "component", &T::component, Text{kLabelBytesMax}),
+        field(2, "trouble", &T::trouble, Text{kTextBytesMax}),
+        field(3, "since_ms", &T::since));
+
 MESSAGE(StartFailure,
         "start_failure",
         field(1, "node", &T::node, Name{}),
@@ -128,7 +135,8 @@ MESSAGE(NodeRecord,
         field(12, "unhealthy_since_ms", &T::unhealthy_since),
         field(13, "recovered_at_ms", &T::recovered_at),
         list(14, "lost_work", &T::lost_work, kSetbacksMax),
-        field(15, "downloads", &T::downloads, kDownloadsText));
+        field(15, "downloads", &T::downloads, kDownloadsText),
+        list(16, "faults", &T::faults, kComponentsMax));
 
 MESSAGE(FormerSpec,
         "former_spec",
@@ -178,7 +186,9 @@ MESSAGE(InstanceStatus,
         field(18, "peer_list", &T::peer_list),
         field(19, "paused", &T::paused),
         field(20, "address_conflict", &T::address_conflict, Text{kLabelBytesMax}),
-        field(21, "start_ms", &T::start_ms));
+        field(21, "start_ms", &T::start_ms),
+        field(22, "first_served_at_ms", &T::first_served_at),
+        field(23, "failures", &T::failures));
 
 ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,
@@ -435,6 +445,7 @@ MESSAGE(ClusterState,
         entries<RegistrationEntry>(60, "registrations", &T::registrations, kAnyCount),
         field(61, "registered_bytes", &T::registered_bytes),
         entries(62, "second_tries", &T::second_tries, kRecordsMost),
+        entries(63, "outages", &T::outages, kAnyCount),
         keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::held_keys),

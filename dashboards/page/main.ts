@@ -7,7 +7,7 @@ import { Child, h, harmless, inOneFrame, show } from "./dom";
 import { Kept } from "./kept";
 import { broken, follow, forget, isStale, now, paused, polled, togglePause, viewer, watchOver } from "./live";
 import { quiet } from "./parts";
-import { problems } from "./problems";
+import { currentProblems } from "./problems";
 import { agent } from "./rows";
 import { drawWith, redraw } from "./signal";
 import { alerts } from "./views/alerts";
@@ -46,7 +46,7 @@ function content(): Child {
   if (!self) return h("h1", { class: "unseen" }, "Connecting");
   const { view, name } = place.value;
   if (!self.source && !(view === "nodes" && name === self.key)) {
-    return [h("h1", {}, "No cluster data available"), !view && problemList(),
+    return [!view && problemList(), h(view ? "h1" : "h2", {}, "No cluster data available"),
       quiet(h("a", { href: `#/nodes/${self.key}` }, `Show the local data of ${self.key}`))];
   }
   const single = name ? SINGLES.get(view) : undefined;
@@ -136,7 +136,7 @@ function draw(): void {
     if (link.getAttribute("aria-current") !== current) link.setAttribute("aria-current", current);
   }
   if (document.documentElement.className !== theme.value) document.documentElement.className = theme.value;
-  const troubled = problems().filter((one) => one.tone !== "off").length;
+  const troubled = currentProblems()?.total;
   const wrong = !agent() ? "" : isStale() ? "(not live) " : troubled ? `(${count(troubled, "problem")}) ` : "";
   const title = harmless(`${wrong}${name || view || "overview"} · ${agent()?.cluster ?? "muster"}`, 100);
   if (document.title !== title) document.title = title;

@@ -1,4 +1,4 @@
-// The output of an instance: its last lines for a problem, or a live view with search.
+// The output of an instance: a live view with search.
 import { filter, setFilter } from "./address";
 import { detail } from "./details";
 import { Child, h, text } from "./dom";
@@ -9,8 +9,6 @@ import { count } from "./words";
 const LINES = 200;
 const LINES_SEARCHED = 5000;
 const LINE_MAX = 2000; // characters
-const LAST_LINES = 4;
-const LAST_LINE_MAX = 160;
 
 const pathOf = (node: string, instance: string | number, lines: number): string =>
   `v1/nodes/${encodeURIComponent(node)}/logs?lines=${lines}&instance=${encodeURIComponent(instance)}`;
@@ -63,12 +61,4 @@ export function liveOutput(node: string, instance: string): Child {
       return [logView(shown, sought), shown !== log && quiet("New output is available. To see it, clear the selection and scroll to the end.")];
     }),
   ];
-}
-
-// A crash loop prints the same lines again and again: each is shown once.
-export function lastOutput(node: string, instance: number): Child {
-  const { value = "" } = detail<string>(pathOf(node, instance, 5 * LAST_LINES), { everyMs: 5000, text: true });
-  const lines = [...new Set(linesOf(value).filter((line) => line.trim()).reverse())].slice(0, LAST_LINES).reverse();
-  return lines.length > 0 && h("div", { class: "output", role: "group", "aria-label": "Last lines of output" },
-    lines.map((line) => h("div", {}, text(line, LAST_LINE_MAX))));
 }

@@ -19,6 +19,7 @@ export interface Agent extends Row {
   as_of_ms: number | null;
   problem: string;
   masters: Record<string, string> | null; // their states in this agent's gossip, while the rows are stale
+  own_problems?: ProblemList | null; // while this agent has no coordinator
 }
 export interface Cluster extends Row {
   coordinator: string;
@@ -75,7 +76,6 @@ export interface Workload extends Row {
   rollout_state: string | null;
   rollout_failure?: string | null;
   failure?: Failure | null;
-  lost_on?: string[];
 }
 export interface Copy extends Row {
   workload: string;
@@ -119,15 +119,38 @@ export interface Check extends Row {
   since_ms: number;
   reason: string;
   severity: string;
-  votes: { node: string; message: string }[];
   uptime_30d: number | null;
   days: (number | null)[];
 }
-export interface Receiver extends Row {
-  receiver: string;
-  problem: string;
+export interface Subject {
+  kind: string;
+  name: string;
+  note?: string;
+}
+export interface Problem {
+  id: string;
+  kind: string;
+  subject: Subject;
+  severity: string;
+  outage: boolean;
+  disables_muster: boolean;
+  title: string;
+  impact: string;
   since_ms: number;
-  alerts: number;
+  cause: string;
+  output: string;
+  instance: number | null;
+  node: string | null;
+  remedy: string;
+  affected: Subject[];
+  affected_total: number;
+  alerts: string[];
+  alerts_total: number;
+}
+export interface ProblemList {
+  problems: Problem[];
+  notes: Problem[];
+  total: number;
 }
 export interface User extends Row {
   name: string;
@@ -199,7 +222,7 @@ export const rows = {
   silences: new Table<Silence>(),
   events: new Table<Happening>(),
   checks: new Table<Check>(),
-  receivers: new Table<Receiver>(),
+  problems: new Table<Row & ProblemList>(),
   users: new Table<User>(),
 };
 export type Changes = Record<string, Record<string, Row | null>>;

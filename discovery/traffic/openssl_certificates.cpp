@@ -1,6 +1,9 @@
 #include "discovery/traffic/openssl_certificates.h"
 
 #include <algorithm>
+#include <array>
+#include <chrono>
+#include <ctime>
 #include <filesystem>
 #include <memory>
 #include <set>
@@ -19,6 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kPemBytesMax = std::size_t{64} << 10;
+constexpr int kNamedMax = 8;
 
 std::string key_file_of(const std::string& path) {
   return fs::path(path).replace_extension(".key");
@@ -92,6 +96,13 @@ std::shared_ptr<X509> first_certificate(const std::string& checked) {
 
 bool has_expired(const std::shared_ptr<X509>& certificate) {
   return certificate && X509_cmp_current_time(X509_get0_notAfter(certificate.get())) < 0;
+}
+
+std::chrono::seconds time_between(const ASN1_TIME* from, const ASN1_TIME* to) {  // null: now
+  int days = 0;
+  int seconds = 0;
+  if (ASN1_TIME_diff(&days, &seconds, from, to) != 1) return {};
+  return std::chrono::days(days) + std::chrono::seconds(seconds);
 }
 
 Result<std::string> read_pem(const std::string& path) {
@@ -202,8 +213,30 @@ std::string OpensslCertificates::list_text(const std::string& first) const {
   return text;
 }
 
+std::string OpensslCertificates::expiring() const {
+  constexpr std::chrono::seconds kWarnAhead = std::chrono::days(14);
+  constexpr std::chrono::days kShortLived{7};
+  std::string text;
+  int named = 0;
+  for (const auto& [name, seen] : seen_) {
+    if (!seen.served) continue;
+    const ASN1_TIME* ends = X509_get0_notAfter(seen.served.get());
+    const auto lifetime = time_between(X509_get0_notBefore(seen.served.get()), ends);
+    const auto left = time_between(nullptr, ends);
+    if (left > (lifetime <= kShortLived ? lifetime / 4 : kWarnAhead) || ++named > kNamedMax)
+      continue;
+    std::tm day{};
+    std::array<char, 32> date{};
+    if (ASN1_TIME_to_tm(ends, &day) != 1 ||
+        std::strftime(date.data(), date.size(), "%F %H:%M UTC", &day) == 0)
+      continue;
+    text.append(text.empty() ? "" : "; ").append(in_quotes(name)).append(" is valid until ");
+    text.append(date.data());
+  }
+  return text;
+}
+
 std::string OpensslCertificates::trouble() const {
-  constexpr int kNamedMax = 8;
   std::string text = unreadable_;
   int named = 0;
   for (const auto& [name, seen] : seen_) {

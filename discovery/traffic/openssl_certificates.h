@@ -37,6 +37,9 @@ class OpensslCertificates {
   [[nodiscard]] bool has(const std::string& name) const;  // that file is kept
   // For people: what was wrong at the last look, and what has expired; empty: nothing.
   [[nodiscard]] std::string trouble() const;
+  // For people: those with less than 14 days left; empty: none. One that is valid for a week or
+  // less is named in the last quarter of that time.
+  [[nodiscard]] std::string expiring() const;
 
  private:
   struct Seen {

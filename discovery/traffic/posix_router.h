@@ -32,6 +32,9 @@ class PosixRouter {
   [[nodiscard]] bool up() { return haproxy_.runs(); }
   [[nodiscard]] std::uint64_t take_reloads();             // since the last call
   [[nodiscard]] std::string certificate_trouble() const;  // empty: none
+  [[nodiscard]] std::string expiring_certificates() const {
+    return certificates_ ? certificates_->expiring() : "";
+  }
 
  private:
   using Clock = std::chrono::steady_clock;

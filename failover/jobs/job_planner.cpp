@@ -112,8 +112,11 @@ std::optional<TaskNews> JobPlanner::news_of(const WorkloadRecord& record, const 
   }
   if (cannot_start(copy.status) && has_another_node(record, task, copy))
     return news(TaskEnd::Moved, instance_text(copy) + ": " + copy.status.why);
-  if (going_nowhere(copy) && !unknown)
-    return news(TaskEnd::Failed, instance_text(copy) + ": " + copy.status.why);
+  if (going_nowhere(copy) && !unknown) {
+    const std::string words(copy.status.failures ? copy.status.failures->last_words() : "");
+    return news(TaskEnd::Failed,
+                instance_text(copy) + ": " + copy.status.why + (words.empty() ? "" : ": " + words));
+  }
   std::string why;
   if (unknown) {
     why = kUnwatched;

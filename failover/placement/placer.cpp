@@ -93,13 +93,14 @@ void Placer::hold(const WorkloadRecord& record, std::string why) {
 
 // The instance that the next placement stands in for: one that was given up where it was, else the
 // oldest not yet replaced of those that are lost or whose node is vacated; null: none.
-const Placement* Placer::unreplaced(const WorkloadRecord& record, const Copies& copies) {
+const Placement* Placer::unreplaced(const WorkloadRecord& record, const Copies& copies,
+                                    bool is_short) {
   for (const Placement* copy : copies.moving) {
     if (holds_.why_not_replaced(record, *copy).empty()) return copy;
   }
   if (copies.lost.empty() && copies.old.empty()) return nullptr;
   const Placements& all = draft_.occupancy().copies_of(record.spec.name);
-  const bool missing = copies.current.size() + copies.old.size() < record.replicas();
+  const bool missing = is_short || copies.current.size() + copies.old.size() < record.replicas();
   std::set<InstanceId> taken;
   std::set<InstanceId> relieved;  // by one that is still to run
   for (const Placement* copy : all) {

@@ -29,7 +29,9 @@ class Placer {
   // --- single steps, for other planners ---
   enum class Step { Taken, Waits, NoRoom };
   [[nodiscard]] Step add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls);
-  [[nodiscard]] const Placement* unreplaced(const WorkloadRecord& record, const Copies& copies);
+  // `is_short`: an instance is missing, although new ones that are not ready make up the number.
+  [[nodiscard]] const Placement* unreplaced(const WorkloadRecord& record, const Copies& copies,
+                                            bool is_short = false);
   [[nodiscard]] PlacementRequest request_for(const WorkloadRecord& record, const Copies& copies,
                                              const Placement* replaces) const;
   [[nodiscard]] Choice choose(const WorkloadSpec& spec, const PlacementRequest& request,

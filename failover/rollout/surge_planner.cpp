@@ -118,7 +118,9 @@ bool SurgePlanner::place(const WorkloadRecord& record, SurgeStep step, const Sur
   };
   if (repairs_first || (may_repair && !new_fits())) {
     if (replaces != nullptr && done(*replaces)) replaces = nullptr;  // a new one that was given up
-    if (repair(record, step, tally, replaces)) return true;
+    const Placement* lost =
+        replaces != nullptr ? replaces : placer_.unreplaced(record, copies, true);
+    if (repair(record, step, tally, lost != nullptr && !done(*lost) ? lost : nullptr)) return true;
   }
   if (!awaited.empty()) draft_.wait(record, awaited);
   if (only_repairs && !tally.is_promoted) make_room_for_repair(record);

@@ -100,6 +100,7 @@ class Applying {
   Said operator()(const PostAlerts& c);
   Said operator()(const NoteTelling& c);
   Said operator()(const AcknowledgeAlert& c);
+  Said operator()(const RecordOutages& c);
 
   // commands_checks.cpp
   Said operator()(const PutCheck& c);

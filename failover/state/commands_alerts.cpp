@@ -2,6 +2,7 @@
 #include <map>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/legacy_texts.h"
 #include "base/problem.h"
 #include "base/quantity.h"
@@ -241,6 +242,24 @@ Applying::Said Applying::operator()(const AcknowledgeAlert& c) {
                {"summary", one_line_of(words_of(alert, false))}},
               grounds_of(alert));
   return "alert " + *id + " is acknowledged for " + duration;
+}
+
+Applying::Said Applying::operator()(const RecordOutages& c) {
+  constexpr std::size_t kClusterOutagesMax = 100'000;
+  constexpr std::size_t kKeptAtLeast = 3;
+  const ClusterState& state = state_;
+  for (const FoundOutages& found : c.found) {
+    const auto record = state.workloads.find(found.workload);
+    if (record == state.workloads.end()) continue;  // deleted meanwhile
+    OutageLog& log = state_.outages[found.workload];
+    WallTime& known_since = log.older.known_since;
+    if (known_since == WallTime{}) known_since = uptime_known_since(state, record->second);
+    if (known_since == WallTime{}) known_since = record->second.applied_at;
+    log.merge(found.outages,
+              std::clamp(kClusterOutagesMax / state.outages.size(), kKeptAtLeast, kOutagesMax));
+    if (!log.outages.empty()) known_since = std::min(known_since, log.outages.front().from);
+  }
+  return "noted";
 }
 
 }  // namespace muster::failover

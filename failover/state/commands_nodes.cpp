@@ -70,6 +70,7 @@ Applying::Said Applying::operator()(const SetConditions& c) {
   if (record == nullptr) return no_node(c.node);
   if (record->state != NodeState::Alive) return fail(Code::Conflict, c.node + " is gone");
   record->downloads = c.downloads;
+  record->faults = c.faults;
   if (record->conditions == c.conditions) return "this was said of " + c.node + " already";
   if (record->conditions.empty()) record->unhealthy_since = at_;
   if (c.conditions.size() < record->conditions.size()) record->recovered_at = at_;

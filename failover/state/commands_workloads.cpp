@@ -153,6 +153,7 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
   state_.unplaceable.erase(c.name);
   state_.revisions.erase(c.name);
   state_.jobs.erase(c.name);
+  state_.outages.erase(c.name);
   edit_placements(state_, placements_of(state_, c.name), [&](Placement& placement) {
     if (c.keep && placement.wanted == Wanted::Run) placement.released = true;
     placement.wanted = Wanted::Stop;

@@ -137,6 +137,7 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
               .first_run = last_run_ + 1,
               .is_queued = check.is_queued,
               .unreported = check.unreported,
+              .bad_in_row = check.bad_in_row,  // a new spec or secret is no recovery
               .report = {.name = {}, .stamp = order.stamp}};
   check = std::move(fresh);
   if (!kept_.contains(order.spec.name)) kept_.put(order.spec.name, {});

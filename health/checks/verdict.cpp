@@ -106,9 +106,10 @@ std::optional<CheckChange> by_pings(const CheckRecord& record, WallTime now, Che
   return change;
 }
 
-bool is_news(const CheckRecord& record, const CheckChange& change) {
-  const auto same = [](const CheckVote& a, const CheckVote& b) {
-    return a.node == b.node && a.state == b.state && a.action == b.action && a.absent == b.absent;
+bool is_news(const CheckRecord& record, const CheckChange& change, bool rewords) {
+  const auto same = [&](const CheckVote& a, const CheckVote& b) {
+    return a.node == b.node && a.state == b.state && a.action == b.action && a.absent == b.absent &&
+           (!rewords || a.state == CheckState::Passing || a.message == b.message);
   };
   return !record.has_result() || record.state != change.state ||
          !std::ranges::equal(record.votes, change.votes, same);
@@ -117,7 +118,8 @@ bool is_news(const CheckRecord& record, const CheckChange& change) {
 }  // namespace
 
 std::optional<CheckChange> judge_check(const CheckRecord& record,
-                                       const CheckObservations& observations, WallTime now) {
+                                       const CheckObservations& observations, WallTime now,
+                                       bool rewords) {
   Poll poll = poll_of(record, observations);
   std::optional<CheckChange> change = CheckChange{record.spec.name, record.version};
   if (record.spec.registered && record.spec.registered->is_maintenance()) {
@@ -131,7 +133,7 @@ std::optional<CheckChange> judge_check(const CheckRecord& record,
   } else {
     change = (is_per_node(record.spec) ? by_node : by_quorum)(record, std::move(poll), *change);
   }
-  return change && is_news(record, *change) ? change : std::nullopt;
+  return change && is_news(record, *change, rewords) ? change : std::nullopt;
 }
 
 }  // namespace muster::health

@@ -9,11 +9,11 @@
 
 namespace muster::health {
 
-// What is to be written; nothing: the record is up to date. Only a change of a state or of an
-// action is a reason to write, not one of a message. A node that has no result yet never causes a
-// change.
+// What is to be written; nothing: the record is up to date. A change of a state or of an action is
+// a reason to write, and with `rewords` also a new message of a node that does not pass. A node
+// that has no result yet never causes a change.
 [[nodiscard]] std::optional<CheckChange> judge_check(const CheckRecord& record,
                                                      const CheckObservations& observations,
-                                                     WallTime now);
+                                                     WallTime now, bool rewords = false);
 
 }  // namespace muster::health

@@ -123,6 +123,8 @@ ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
                            ? judge_http(order, outcome)
                            : ProbeResult{CheckState::Passing, "connected"};
   result.took = outcome.times.total();
+  if (!order.for_check && probe.kind == ProbeKind::Http && result.state == CheckState::Failing)
+    result.body = outcome.body.substr(0, kUnusedBodyBytesMax);
   if (order.for_check && probe.kind == ProbeKind::Http) add_http_figures(outcome, result);
   if (order.for_check && probe.kind != ProbeKind::Http)
     result.figures.emplace_back(Figure::LookupSeconds, seconds(outcome.times.resolve));

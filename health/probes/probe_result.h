@@ -64,6 +64,7 @@ struct ProbeResult {
   Duration took{};
   std::vector<std::pair<Figure, double>> figures{};
   std::vector<PerformanceValue> performance{};
+  std::string body{};  // of a failing HTTP answer to a workload's probe; it may hold secrets
 
   // Takes the state and the message if the state is worse than the present one.
   void worsen(CheckState to, std::string why);

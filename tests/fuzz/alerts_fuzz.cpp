@@ -54,7 +54,7 @@ void use(const Document& document) {
   notification.alerts = {
       {{{{"alertname", "A"}, {"team", "\xff\"<\n"}}, {{"summary", "{{a}}"}}, kNow}, "f"}};
   for (const Way& way :
-       ways_of(document, notification.alerts[0].alert.labels, agent::make_whole_match())) {
+       ways_of(document, notification.alerts[0].alert, agent::make_whole_match())) {
     (void)is_open(document, *way.route, kNow);
   }
   for (const Receiver& receiver : document.receivers) {

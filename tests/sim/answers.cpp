@@ -36,6 +36,7 @@ ANSWERS(StartProcess, ProcessStarted, ProcessNotStarted, ProcessChanged, Process
 ANSWERS(SignalProcess, ProcessExited)
 ANSWERS(WatchProcess, ProcessChanged, ProcessExited)
 ANSWERS(RunCheck, CheckEnded)
+ANSWERS(ReadOutput, OutputRead)
 ANSWERS(RunHook, HookEnded)
 ANSWERS(Guard, PauseFailed)
 ANSWERS(HoldAddress, AddressChanged)

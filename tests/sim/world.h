@@ -293,6 +293,7 @@ class World {
   void act(HostId id, Host& host, agent::SignalProcess& effect);
   void act(HostId id, Host& host, agent::WatchProcess& effect);
   void act(HostId id, Host& host, agent::RunCheck& effect);
+  void act(HostId id, Host& host, agent::ReadOutput& effect);
   void act(HostId id, Host& host, agent::RunHook& effect);
   void act(HostId id, Host& host, agent::EndHook& effect);
   void act(HostId id, Host& host, agent::Guard& effect);

@@ -67,6 +67,10 @@ void World::act(HostId id, Host& host, agent::CheckStart& effect) {
        agent::StartCheckEnded{{spec.name, effect.check.revision, failure}});
 }
 
+void World::act(HostId id, Host& host, agent::ReadOutput& effect) {
+  post(id, host.life, options_.exec, agent::OutputRead{effect.instance, ""});
+}
+
 // The targets of checks are outside the world, and well.
 void World::act(HostId id, Host& host, health::RunProbe& effect) {
   post(id, host.life, options_.exec,

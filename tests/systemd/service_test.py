@@ -189,6 +189,15 @@ class Service(bed.Bed):
         journal = self.bed("sh", node, "journalctl", "--boot=-1", "--output=cat")
         self.assertNotIn("Sending SIGKILL to remaining", journal)
 
+    def test_a_unit_that_is_not_enabled_is_a_problem(self):
+        def named():
+            return "would not start after a reboot on n3" in self.muster("status")
+        self.shell("n3", "systemctl enable muster")
+        self.wait_for("no such problem", lambda: not named())
+        self.addCleanup(self.shell, "n3", "systemctl enable muster")
+        self.shell("n3", "systemctl disable muster")
+        self.wait_for("the problem", named)
+
     def test_a_reload_takes_what_changed_or_fails_with_the_reason(self):
         file = "/etc/muster/muster.yaml"
         self.bed("sh", "n3", "cp", file, "/root/before")

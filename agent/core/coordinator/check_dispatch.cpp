@@ -13,6 +13,8 @@ constexpr std::size_t kPairsPerCheck = 50;  // what a check costs beside its nod
 constexpr std::size_t kJudgedAtOnce = 4 * kChecksAtOnceMax;
 constexpr std::size_t kVotesAtOnce = 5'000;
 constexpr std::size_t kDeregisteredAtOnce = 64;
+constexpr std::chrono::seconds kRewordedEvery{10};
+constexpr std::chrono::milliseconds kRewordedEveryEach{10};  // pair of a check and a node
 constexpr std::size_t kSecretBytesMax = std::size_t{64} << 10;
 
 template <class Entry>
@@ -133,6 +135,22 @@ void CheckDispatch::assign(const std::string& name) {
   if (changed) to_judge_.insert(name);
 }
 
+// A message may differ with every run, so it is written at a rate that the whole cluster can bear.
+void CheckDispatch::follow_message(const CheckRecord& record, const NodeName& node,
+                                   CheckObservation& seen) {
+  const CheckReport& report = seen.report;
+  const auto vote = std::ranges::lower_bound(record.votes, node, {}, &CheckVote::node);
+  if (vote == record.votes.end() || vote->node != node || vote->state == CheckState::Passing ||
+      vote->state != report.state || vote->message == report.message)
+    return;
+  const WallTime::duration pause = std::max<WallTime::duration>(
+      kRewordedEvery, kRewordedEveryEach * static_cast<std::int64_t>(observations_.size()));
+  if (std::chrono::abs(report.ran_at - seen.reworded_at) < pause) return;
+  seen.reworded_at = report.ran_at;
+  to_judge_.insert(record.spec.name);
+  to_reword_.insert(record.spec.name);
+}
+
 void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const CheckReports& reports) {
   for (const CheckReport& report : reports.items) {
     // A new coordinator may hear of a check before it has come to it. It asks again then.
@@ -146,6 +164,7 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
         before.action != report.action)
       to_judge_.insert(report.name);
     const auto record = checks_.find(report.name);
+    if (record != checks_.end()) follow_message(record->second, node, *seen);
     if (const auto due =
             record == checks_.end() ? std::nullopt : deregistration_deadline(record->second))
       deadlines_.emplace(*due, report.name);
@@ -212,10 +231,13 @@ std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, 
   std::size_t votes = 0;
   for (std::size_t judged = 0; !to_judge_.empty() && judged < kJudgedAtOnce && votes < kVotesAtOnce;
        ++judged) {
-    const auto record = checks_.find(to_judge_.extract(to_judge_.begin()).value());
+    const std::string name = to_judge_.extract(to_judge_.begin()).value();
+    const bool rewords = to_reword_.erase(name) != 0;
+    const auto record = checks_.find(name);
     // One that is not assigned yet has no observations, and is judged when it has.
     if (record == checks_.end() || to_assign_.contains(record->first)) continue;
-    std::optional<CheckChange> change = health::judge_check(record->second, observations_, wall);
+    std::optional<CheckChange> change =
+        health::judge_check(record->second, observations_, wall, rewords);
     if (!change) continue;
     votes += change->votes.size();
     changes.changes.push_back(std::move(*change));

@@ -43,6 +43,7 @@ class CheckDispatch {
   void follow(const ClusterState& state);
   void follow_check(const CheckRecord* was, const CheckRecord* is);
   void revisit_all() { to_revisit_ = checks_.size(); }
+  void follow_message(const CheckRecord& record, const NodeName& node, CheckObservation& seen);
   void assign(
       const std::string& name);  // to the nodes that should run it now; to none if it is gone
   [[nodiscard]] std::uint64_t stamp_of(const CheckSpec& spec) const;
@@ -67,6 +68,7 @@ class CheckDispatch {
   std::size_t to_revisit_ = 0;
   std::string revisit_from_;
   std::set<std::string> to_judge_;
+  std::set<std::string> to_reword_;            // those of them whose new messages count too
   std::set<std::string> workloads_to_sync_;    // their endpoint checks may be out of date
   std::vector<std::string> workloads_synced_;  // by the last batch
   // When a heartbeat check fails, or the service of a failing check is deregistered.

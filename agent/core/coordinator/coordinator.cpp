@@ -91,6 +91,7 @@ void Coordinator::on_stream_closed(StreamId stream, const NodeName& node) {
   if (term_->granting) term_->granting->on_closed(stream);
   term_->updates.on_closed(stream);
   if (node.empty()) return;
+  evidence_.on_silent_since(node, sessions_.all().at(stream).last_heard);
   verdicts_.on_closed(node);
   term_->witnesses.on_closed(stream, node);
 }
@@ -174,6 +175,8 @@ void Coordinator::end() {
 
 void Coordinator::on_sighting(const NodeName& node, const Sighting& sighting) {
   sightings_[node] = sighting;
+  if (sighting.state != gossip::MemberState::Alive)
+    evidence_.on_silent_since(node, sighting.silent_since);
   verdicts_.on_sighting(node, sighting);
   if (seen_alive(sightings_, node) == nullptr) sessions_.give_up(node);
   dirty_ = true;
@@ -241,6 +244,7 @@ void Coordinator::on_batch_done(std::uint64_t batch) {
   }
   term_->fitness.on_batch_failed();
   term_->checks.on_batch_failed();
+  term_->outages.on_batch_failed();
   notes_.insert(notes_.begin(), done.notes.begin(), done.notes.end());
   not_before_ = done.at + options_.retry;
   dirty_ = true;
@@ -411,13 +415,19 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
     rest_until(now + std::min(reconnect_wait(sightings_.size()) / 4, kCrowdPauseMax));
   sessions_.add_partings(batch);
   batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
-  if (written_for_ >= kConditionsSince) batch.add_all(term_->fitness.take_changes(batch.scratch()));
+  if (written_for_ >= kConditionsSince)
+    batch.add_all(term_->fitness.take_changes(batch.scratch(), wall));
   sessions_.add_reports(batch);
+  if (written_for_ >= kOutagesSince) {
+    batch.add_all(
+        term_->outages.take_changes(state, batch.scratch(), evidence_.at({now, wall}, sessions_)));
+  }
   batch.add_all(notes_);
   if (written_for_ >= kLimitsSince && state.decision_log_size != options_.decision_log_size)
     batch.add(ResizeDecisionLog{options_.decision_log_size});
   if (has_check_changes()) batch.add_all(term_->checks.take_changes(batch.scratch(), wall));
-  dirty_ = has_check_changes() || admitted.size() == AgentSessions::kAdmittedPerBatch;
+  dirty_ = has_check_changes() || term_->outages.has_more() ||
+           admitted.size() == AgentSessions::kAdmittedPerBatch;
   if (planner_suspended_) return batch.take();
   if (auto next = next_settings_step(batch.scratch(), sessions_, options_.read_layers, self_, wall))
     batch.add(std::move(*next));

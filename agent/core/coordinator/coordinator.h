@@ -24,6 +24,8 @@
 #include "agent/core/coordinator/coordinator_options.h"
 #include "agent/core/coordinator/failure_verdicts.h"
 #include "agent/core/coordinator/node_fitness.h"
+#include "agent/core/coordinator/outage_evidence.h"
+#include "agent/core/coordinator/outage_finder.h"
 #include "agent/core/coordinator/witnesses.h"
 #include "base/pacer.h"
 #include "failover/autoscale/sampling.h"
@@ -79,6 +81,7 @@ class Coordinator {
 
   // --- what it decides from ---
   void on_sighting(const NodeName& node, const Sighting& sighting);
+  void set_watched_until(Instant until) { evidence_.set_watched_until(until); }
   void on_quorum_back(Instant now) { verdicts_.on_quorum_back(now); }        // on every master
   void on_isolation_over(Instant now) { verdicts_.on_isolation_over(now); }  // likewise
   void note(CommandBody body);  // to be proposed with the next batch
@@ -158,6 +161,7 @@ class Coordinator {
     NodeFitness fitness;
     Witnesses witnesses;
     CheckDispatch checks;
+    OutageFinder outages;
     ClusterClock clock;
     Instant began;
     std::optional<failover::LeaseGrantor> granting;  // from the first step(), and the next two
@@ -189,6 +193,7 @@ class Coordinator {
   NodeName self_;
   CoordinatorEffects effects_;
   Sightings sightings_;
+  OutageEvidence evidence_;
   AgentSessions sessions_;
   FailureVerdicts verdicts_;
   std::optional<Term> term_;

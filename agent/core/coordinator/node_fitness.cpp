@@ -16,13 +16,33 @@ constexpr Duration kHeardWithin = std::chrono::seconds(2);
 
 bool is_clock(const NodeCondition& one) { return one.kind == ConditionKind::Clock; }
 
+// A restart of the agent is no recovery: a fault stays until its component is known to work.
+ComponentFaults faults_of(const ComponentFaults& known, const rpc::NodeHealth& health,
+                          WallTime now) {
+  std::map<std::string_view, ComponentFault> all;
+  for (const ComponentFault& one : known) {
+    if (health.is_starting) all[one.component] = one;
+  }
+  for (const ComponentFault& one : health.components) {
+    const auto before = std::ranges::find(known, one.component, &ComponentFault::component);
+    all[one.component] = {one.component, one.trouble, before != known.end() ? before->since : now};
+  }
+  ComponentFaults faults;
+  for (auto& [name, one] : all) {
+    if (!one.trouble.empty() && faults.size() < kComponentsMax) faults.push_back(std::move(one));
+  }
+  return faults;
+}
+
 }  // namespace
 
 bool NodeFitness::on_heartbeat(const AgentSession& agent, const rpc::Heartbeat& beat,
                                std::optional<WallTime> time) {
   bool news = agent.beat_at == Instant::min() ||
               beat.health.conditions != agent.beat.health.conditions ||
-              beat.health.downloads != agent.beat.health.downloads;
+              beat.health.downloads != agent.beat.health.downloads ||
+              beat.health.components != agent.beat.health.components ||
+              beat.health.is_starting != agent.beat.health.is_starting;
   if (time && beat.clock != WallTime{}) {
     const auto [entry, first] = wrong_clocks_.try_emplace(agent.node);
     std::string& text = entry->second;
@@ -46,7 +66,7 @@ void NodeFitness::on_batch_failed() {
   for (const auto& [stream, agent] : sessions_.all()) changed_.insert(agent.node);
 }
 
-std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state) {
+std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, WallTime now) {
   std::vector<CommandBody> changes;
   for (const NodeName& name : std::exchange(changed_, {})) {
     const AgentSession* agent = sessions_.of_node(name);
@@ -64,8 +84,12 @@ std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state) {
       conditions.push_back(
           before != known.end() ? *before : NodeCondition{ConditionKind::Clock, judged->second});
     std::string downloads = state.version >= kHealingSince ? agent->beat.health.downloads : "";
-    if (conditions != known || downloads != node->second.downloads)
-      changes.emplace_back(SetConditions{name, std::move(conditions), std::move(downloads)});
+    ComponentFaults faults = state.version >= kOutagesSince
+                                 ? faults_of(node->second.faults, agent->beat.health, now)
+                                 : ComponentFaults();
+    if (conditions != known || downloads != node->second.downloads || faults != node->second.faults)
+      changes.emplace_back(
+          SetConditions{name, std::move(conditions), std::move(downloads), std::move(faults)});
   }
   return changes;
 }

@@ -28,7 +28,7 @@ class NodeFitness {
                     std::optional<WallTime> time);
   void on_admitting(const NodeName& node) { changed_.insert(node); }
   void on_batch_failed();
-  [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state);
+  [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state, WallTime now);
   // As failover::Circumstances::start_check.
   [[nodiscard]] std::optional<rpc::StartChecked> start_check(const NodeName& node,
                                                              const WorkloadRecord& record) const;

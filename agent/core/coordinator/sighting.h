@@ -8,6 +8,7 @@
 
 #include "base/ids.h"
 #include "base/model/gossip.h"
+#include "base/time.h"
 
 namespace muster::agent {
 
@@ -15,7 +16,8 @@ namespace muster::agent {
 struct Sighting {
   gossip::MemberState state = gossip::MemberState::Alive;
   std::string evidence;
-  Address rpc{};  // of the agent that was seen; empty: not known
+  Address rpc{};           // of the agent that was seen; empty: not known
+  Instant silent_since{};  // of one that is not alive; an estimate
 };
 using Sightings = std::map<NodeName, Sighting>;
 

@@ -45,6 +45,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   start_time_ = running.start_time;
   if (assignment_.address.empty()) assignment_.address = context_.address;
   started_at_ = now - age;
+  failures_.adopt(started_at_);
   context_.effects.emplace_back(
       WatchProcess{status_.instance, status_.pid, start_time_, assignment_.spec});
   post_start_due_ = running.post_start_due;

@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "agent/core/instance/failure_record.h"
 #include "agent/core/instance/instance_files.h"
 #include "agent/core/instance/instance_hooks.h"
 #include "agent/core/instance/instance_lease.h"
@@ -60,6 +61,8 @@ class Instance {
   void on_stock(WallTime at, Instant now);
   void heed_files(Instant now);  // does what they ask for now; after everything that it is told
   void on(const FilesWritten& event, Instant now);
+  void record_failures(Instant now);  // last of all, after everything that it is told
+  void on(const OutputRead& event, Instant now);
   // Hides its secrets in a text that may quote one of its programs.
   void filter(std::string& text) {
     if (files_) text = files_->filter(text);
@@ -154,6 +157,7 @@ class Instance {
   void carry_out(std::vector<InstanceProbes::Action> actions, Instant now);
   void on_verdict(const InstanceProbes::Verdict& verdict, Instant now);
   void report_probes(Instant now);
+  void report_failures();
   void begin_hook(Hook hook, Instant by, Instant now) {
     hooks_.begin(hook, environment(), by, now);
   }
@@ -217,6 +221,7 @@ class Instance {
   int saves_ = 0;          // that are not answered
   InstanceProbes probes_{context_, assignment_};
   InstanceHooks hooks_{context_, assignment_};
+  FailureRecord failures_{context_, status_};
   bool post_start_due_ = false;         // of its present process, and it has not ended well yet
   bool started_ = false;                // its present process has passed its startup probe
   std::optional<InstanceLease> lease_;  // where lease_of() its spec is not 0

@@ -24,6 +24,35 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
   if (!probes_.on(event, late, now)) return;
   carry_out(probes_.take_actions(event.role, now), now);
   report_probes(now);
+  if (event.result != health::CheckResult::Failed) return;
+  record_failures(now);
+  std::string body = event.body;
+  filter(body);
+  if (failures_.on_failed_probe(body, now)) report_failures();
+}
+
+void Instance::on(const OutputRead& event, Instant /*now*/) {
+  if (failures_.on_output(event.text)) report_failures();
+}
+
+void Instance::record_failures(Instant now) {
+  const Instant lease_ends = lease_ ? lease_->term().ends() : Instant::min();
+  if (failures_.follow(spec(), lease_ends == Instant::min() ? kNever : lease_ends, now))
+    report_failures();
+}
+
+// Usually the change of phase that caused it is still in the queue.
+void Instance::report_failures() {
+  constexpr std::ptrdiff_t kEffectsSearched = 16;
+  std::vector<InstanceEffect>& effects = context_.effects;
+  const auto end = effects.rbegin() + std::min(std::ssize(effects), kEffectsSearched);
+  for (auto effect = effects.rbegin(); effect != end; ++effect) {
+    auto* changed = get_if<StatusChanged>(&*effect);
+    if (changed == nullptr || changed->status.instance != status_.instance) continue;
+    changed->status = status_;
+    return;
+  }
+  effects.emplace_back(StatusChanged{status_, spec().name, true});
 }
 
 void Instance::report_probes(Instant now) {

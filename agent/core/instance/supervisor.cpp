@@ -191,6 +191,7 @@ Instant Supervisor::stop_all(Instant now) {
 void Supervisor::changed(Instance& instance, Instant now) {
   instance.heed_files(now);
   instance.heed_lease(now);
+  instance.record_failures(now);
   const InstanceId id = instance.status().instance;
   const Instant due = instance.deadline();
   const auto [entry, fresh] = due_of_.try_emplace(id, due);
@@ -231,6 +232,7 @@ void Supervisor::on(const ProcessKilled& event, Instant now) { tell(event, now);
 void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
 void Supervisor::on(const CheckEnded& event, Instant now) { tell(filtered(event), now, late(now)); }
 void Supervisor::on(const HookEnded& event, Instant now) { tell(filtered(event), now); }
+void Supervisor::on(const OutputRead& event, Instant now) { tell(filtered(event), now); }
 void Supervisor::on(const FilesWritten& event, Instant now) { tell(event, now); }
 void Supervisor::on(const AddressChanged& event, Instant now) { tell(event, now); }
 
@@ -246,6 +248,7 @@ void Supervisor::on(const gossip::LeaseMessage& message, Instant now) {
 
 void Supervisor::on_registering(Instant now) {
   context_.alone_since = kNever;
+  context_.registered_at = now;
   start_alone_at_ = kNever;
   for (auto& [id, instance] : instances_) {
     if (lease_of(instance.spec()) == Duration{0}) continue;

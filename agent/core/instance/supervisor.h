@@ -59,6 +59,7 @@ class Supervisor {
   void set_busy_percent(std::uint32_t percent) { context_.busy.set_percent(percent); }
   void on(const Strained& event, Instant now) { context_.busy.on_strain(event.strain, now); }
   void on(const HookEnded& event, Instant now);
+  void on(const OutputRead& event, Instant now);
   void on(const FilesWritten& event, Instant now);
   void on(const AddressChanged& event, Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);

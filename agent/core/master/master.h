@@ -171,6 +171,7 @@ class Master {
   void on(const failover::EngineFailed& stopped);
   void measure(const Command& command);
   void resume_planner();
+  [[nodiscard]] Instant watched_until(Instant now) const;
   void take_over(raft::Term term, Instant now);
   void bring_founding();
   void step_down(Instant now);

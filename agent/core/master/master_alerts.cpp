@@ -79,8 +79,12 @@ void MasterAlerts::evaluate_own(std::optional<WallTime> quorum_lost_since,
                                 const ClusterState& state, WallTime wall, Instant now) {
   next_evaluation_ = now + kEvaluateEvery;
   std::optional<alerting::Alert> lost;
-  if (quorum_lost_since)
-    lost = alerting::quorum_lost(options_.rules.cluster, self_, *quorum_lost_since);
+  if (quorum_lost_since) {
+    if (!stopping_) stopping_ = alerting::workloads_needing_quorum(state);
+    lost = alerting::quorum_lost(options_.rules.cluster, self_, *quorum_lost_since, *stopping_);
+  } else {
+    stopping_.reset();
+  }
   quorum_lost_.set(std::move(lost), state, wall, now);
 }
 
@@ -113,7 +117,10 @@ void MasterAlerts::evaluate_cluster(const ClusterState& state, const Brakes& bra
   rules.brakes = brakes;
   std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);
   role_->availability.evaluate(state, wall, rules.cluster, around, alerts);
-  role_->checks.evaluate(state, rules.cluster, alerts);
+  role_->checks.evaluate(state, rules.cluster, wall, alerts);
+  role_->components.evaluate(state, rules.cluster, *in_force_.document, in_force_.whole_match, wall,
+                             alerts);
+  role_->incidents.complete(state, role_->availability, around, wall, alerts);
   not_before_ = now + std::chrono::milliseconds(alerts.size() / kAlertsPerPause +
                                                 state.nodes.size() / kNodesPerAlertPause);
   if (aborts != nullptr) {

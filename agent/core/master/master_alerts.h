@@ -17,6 +17,8 @@
 #include "alerting/check_alerts.h"
 #include "alerting/dispatcher.h"
 #include "alerting/lone_alert.h"
+#include "alerting/problems/component_alerts.h"
+#include "alerting/problems/incidents.h"
 #include "alerting/rules.h"
 
 namespace muster::agent {
@@ -86,6 +88,8 @@ class MasterAlerts {
     alerting::Notables notables{};
     alerting::AvailabilityRules availability{};
     alerting::CheckAlerts checks{};
+    alerting::ComponentAlerts components{};
+    alerting::Incidents incidents{};
   };
 
   const MasterOptions& options_;
@@ -96,6 +100,7 @@ class MasterAlerts {
   // AlertDocument::revision and applied_at of that. Nothing: it is to be read again.
   std::optional<std::pair<std::uint64_t, WallTime>> revision_;
   alerting::LoneAlert quorum_lost_{in_force_};
+  std::optional<std::vector<std::string>> stopping_;  // workloads, while there is no quorum
   Instant next_evaluation_ = kNever;
   Instant not_before_{};  // for a change of the state
   std::optional<Role> role_;

@@ -42,6 +42,7 @@ struct MasterOptions {
   Duration quorum_patience = std::chrono::seconds(3);
   // It knew no leader when it ran last; nothing: it knew one, or what it knew is not known.
   std::optional<Leaderless> leaderless{};
+  WallTime last_ran{};   // the last sign of this node's previous agent; 0: none is known
   Duration lease_min{};  // membership needs as long to notice a death: shorter leases are refused
   std::optional<IpAddress> own_address{};  // that the coordinator has: no workload gets it
   std::string own_interface{};             // of that

@@ -318,6 +318,16 @@ void Master::step_down(Instant now) {
   proposals_.forget_batches();
 }
 
+// When this master lost the last coordinator. If all masters were down: when it last ran itself.
+Instant Master::watched_until(Instant now) const {
+  if (const auto lost_at = leader_.lost_at()) return *lost_at;
+  WallTime until = leader_.leaderless_since();
+  if (options_.last_ran != WallTime{}) until = std::min(until, options_.last_ran);
+  if (!state().events.empty()) until = std::max(until, state().events.back().at);
+  constexpr WallTime::duration kAgoMax = std::chrono::days(365);
+  return now - std::clamp(wall_.wall_at(now) - until, WallTime::duration{0}, kAgoMax);
+}
+
 void Master::take_over(raft::Term term, Instant now) {
   if (const auto lost_at = leader_.lost_at()) {
     emit(Measured{"muster_election_seconds", seconds(now - *lost_at)});
@@ -332,6 +342,7 @@ void Master::take_over(raft::Term term, Instant now) {
   facts_due_ = true;
   publish_facts();
   follow_alerting();
+  coordinator_.set_watched_until(watched_until(now));
   coordinator_.begin(term, engine_->election_reason(), now, engine_->handed_over());
   effects_.emplace_back(Leading{term});
   coordinating_.emplace(

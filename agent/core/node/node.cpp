@@ -70,6 +70,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
   if (options_.info.master) {
     options_.master.masters = options_.masters;
     options_.master.leaderless = recovered.leaderless;
+    options_.master.last_ran = recovered.last_ran;
     options_.master.lease_min = options_.swim.probe_interval * (1 + options_.swim.suspicion_mult);
     options_.master.coordinator.probe_interval = options_.swim.probe_interval;
     options_.master.coordinator.witness_rounds = 1 + options_.swim.suspicion_mult;
@@ -266,7 +267,8 @@ Instant Node::deadline() const {
   if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
   next = std::min({next, questions_.deadline(), hand_overs_.deadline(), conditions_.deadline(),
-                   start_checks_.deadline(), checks_.deadline(can_report_checks())});
+                   start_checks_.deadline(), checks_.deadline(can_report_checks()),
+                   reports_.deadline()});
   if (going_) next = std::min({next, going_->by, going_->alone_by, going_->lead_by});
   if (own_address_) next = std::min(next, own_address_->deadline());
   if (!strangers_.empty()) next = std::min(next, strangers_.begin()->first);
@@ -332,7 +334,7 @@ std::shared_ptr<const View> Node::view(Instant now) const {
                      in_journal ? "" : options_.log_dir + "/" + std::to_string(id) + ".log",
                      instance.start_time(), instance.probed(),
                      workloads::container_ports(instance.spec()), instance.pins(),
-                     instance.shown_files()});
+                     instance.shown_files(), instance.spec().exclusive});
   }
   view->settled = supervisor_.heard();
   view->checks = checks_.last_runs();
@@ -341,7 +343,7 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->services = directory_.list();
   view->services_stale_since = directory_.stale_since();
   view->naming = options_.naming;
-  view->parts = parts_;
+  view->components = components_.all();
   view->config_version = trial_.version();
   view->config = trial_.report();
   const bool spare = master_ && !master_->belongs() && session_.registered();

@@ -24,10 +24,12 @@
 #include "agent/core/master/master.h"
 #include "agent/core/node/blocked_ports.h"
 #include "agent/core/node/own_alerts.h"
+#include "agent/core/node/own_components.h"
 #include "agent/core/node/own_conditions.h"
 #include "agent/core/node/questions.h"
 #include "agent/core/node/session.h"
 #include "agent/core/node/start_checks.h"
+#include "agent/core/node/status_reports.h"
 #include "agent/core/node/trust.h"
 #include "agent/core/node/witness.h"
 #include "agent/core/renewing.h"
@@ -76,6 +78,7 @@ struct Recovered {
   Supplies supplies{};
   configuration::KeepTrial trial{};
   std::vector<StoredCheck> checks{};
+  WallTime last_ran{};  // MasterOptions::last_ran
 };
 
 class Node {
@@ -202,6 +205,8 @@ class Node {
   void on(const StateDirectoryChecked& event, Instant /*now*/) { conditions_.on(event); }
   void on(const LinkChanged& event, Instant now) { conditions_.on(event, now); }
   void on(const StartCheckEnded& event, Instant now) { start_checks_.on_ended(event.result, now); }
+  void on(const PartChanged& event, Instant now);
+  void on(const OutputRead& event, Instant now);
   void report_health(Instant now);
   void on(const health::ProbeEnded& event, Instant now) { checks_.on(event, now); }
   void on(const health::ActionEnded& event, Instant now) { checks_.on(event, now); }
@@ -214,7 +219,6 @@ class Node {
 
   // node_services.cpp
   void on(const MastersAnnounced& event, Instant now);
-  void on(const PartChanged& event, Instant now);
   void on_services(const ServiceUpdate& news, Instant now);
   void on_address_holders(const rpc::AddressHolders& holders);
   void note_takeover(const InstanceStatus& status);
@@ -252,7 +256,7 @@ class Node {
   void rejoin_gossip(const NodeName& coordinator, Instant now);
   void send_register();
   void register_anew();  // NodeInfo has changed
-  void send_reports();
+  void send_reports(Instant now);
   void send_alerts();
   [[nodiscard]] std::shared_ptr<const MemberViews> member_views() const;
   void emit(Effect effect);
@@ -277,6 +281,7 @@ class Node {
   bool clock_off_ = false;  // the coordinator's and this one differ, and that was said
   Supervisor supervisor_;
   OwnConditions conditions_;
+  OwnComponents components_{wall_};
   StartChecks start_checks_;
   health::CheckRunner checks_{wall_};
   BlockedPorts blocked_;
@@ -286,7 +291,6 @@ class Node {
   Instant last_heard_{};  // of any other member, by gossip
   discovery::Announcements announcements_;
   bool tried_announced_ = false;                        // since it was last registered
-  std::map<std::string, std::string> parts_;            // View::parts
   std::optional<failover::WorkloadLease> own_address_;  // NodeOptions::coordinator_address
   bool knows_assignments_ = false;                      // all of them: partial ones can be applied
   std::vector<std::string> images_;  // that the coordinator wants to be pulled ahead
@@ -305,9 +309,9 @@ class Node {
   bool idle_rules_sent_ = false;
   Questions questions_;
   HandOvers hand_overs_;
-  std::map<InstanceId, InstanceStatus> reports_;  // changed, not sent yet
-  std::uint64_t member_changes_ = 0;              // MemberChanged so far
-  struct MembersShown {                           // in the last view, and the table's state then
+  StatusReports reports_;
+  std::uint64_t member_changes_ = 0;  // MemberChanged so far
+  struct MembersShown {               // in the last view, and the table's state then
     std::shared_ptr<const MemberViews> views;
     std::uint64_t changes = 0;
     std::uint64_t digest = 0;

@@ -40,7 +40,7 @@ void Node::measure_propagation(WallTime caused_at, Instant now) {
 }
 
 void Node::tell_files(const FilesTold& told, Instant now) {
-  reports_[told.status.instance] = told.status;
+  reports_.put(told.status);
   const FilesStatus& files = told.status.files;
   const Subject about{told.workload, told.status.instance};
   if (files.changed_at != told.before.changed_at) {

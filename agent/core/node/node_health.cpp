@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "agent/core/node/node.h"
+#include "alerting/problems/components.h"
 #include "base/model/fitness.h"
 
 namespace muster::agent {
@@ -18,6 +19,20 @@ void Node::on(const ProcessNotStarted& event, Instant now) {
   supervisor_.on(event, now);
 }
 
+void Node::on(const PartChanged& event, Instant now) {
+  const bool is_first = !components_.all().contains(event.part);
+  if (!components_.on(event, wall_.wall_at(now))) return;
+  if (!event.trouble.empty())
+    return emit(Notice{Level::Warning, event.part + ": " + event.trouble});
+  if (!is_first || alerting::component_named(event.part).is_for_services)
+    emit(Notice{Level::Info, event.part + " works"});
+}
+
+void Node::on(const OutputRead& event, Instant now) {
+  reports_.release(event.instance);
+  supervisor_.on(event, now);
+}
+
 void Node::report_health(Instant now) {
   conditions_.tick(now);
   if (std::optional<WatchLinks> watch = conditions_.take_watch()) emit(std::move(*watch));
@@ -30,6 +45,7 @@ void Node::report_health(Instant now) {
   }
   rpc::NodeHealth health{conditions_.current(), start_checks_.results(), blocked_.text(),
                          conditions_.downloads()};
+  components_.report(health, now);
   if (health.conditions != session_.health().conditions) {
     emit(health.conditions.empty()
              ? Notice{Level::Info, "this node is healthy again"}

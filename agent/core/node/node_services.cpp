@@ -66,11 +66,4 @@ void Node::join_masters(Instant now) {
   swim_.join(seeds, now);
 }
 
-void Node::on(const PartChanged& event, Instant /*now*/) {
-  const auto [known, fresh] = parts_.try_emplace(event.part);
-  if (std::exchange(known->second, event.trouble) == event.trouble && !fresh) return;
-  emit(event.trouble.empty() ? Notice{Level::Info, event.part + " works"}
-                             : Notice{Level::Warning, event.part + ": " + event.trouble});
-}
-
 }  // namespace muster::agent

@@ -30,7 +30,7 @@ void Node::settle(Instant now) {
     reports_.clear();  // the registration says everything
     send_register();   // it has a log now, or another one
   }
-  send_reports();
+  send_reports(now);
   for (rpc::WitnessReport& report : witness_.take_reports()) session_.send(std::move(report));
   report_health(now);
   drain_checks(now);
@@ -132,7 +132,12 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   const std::uint64_t whose = member.meta().cluster_id;
   const bool ours = whose == 0 || whose == gossip::cluster_number(cluster_id());
   if (master_ && ours) {
-    master_->on_sighting(member.name(), {member.state, change.evidence.text, member.meta().rpc});
+    // In a large cluster it may not have spoken to this node for minutes.
+    const Instant silent_since =
+        std::max(change.evidence.last_heard,
+                 change.evidence.suspected_at - 2 * options_.swim.probe_interval);
+    master_->on_sighting(member.name(),
+                         {member.state, change.evidence.text, member.meta().rpc, silent_since});
   }
 }
 
@@ -231,11 +236,9 @@ void Node::send_alerts() {
 
 // What changed goes up as one report; while nobody is there to hear it, the next registration
 // carries the whole.
-void Node::send_reports() {
-  if (reports_.empty() || !session_.registered()) return;
-  rpc::StatusReport report;
-  for (auto& [id, status] : std::exchange(reports_, {})) report.statuses.push_back(status);
-  session_.send(std::move(report));
+void Node::send_reports(Instant now) {
+  rpc::StatusReport report{reports_.take(session_.registered(), now)};
+  if (!report.statuses.empty()) session_.send(std::move(report));
 }
 
 void Node::on_leases(const LeasesAnswered& answered, Instant now) {
@@ -280,9 +283,13 @@ bool Node::drain_supervisor(Instant now) {
   for (InstanceEffect& effect : effects) {
     visit(Overloaded{
               [&](StatusChanged& changed) {
-                reports_[changed.status.instance] = changed.status;
+                reports_.put(changed.status);
                 if (!changed.quiet) emit(notice_of(changed));
                 note_takeover(changed.status);
+              },
+              [&](ReadOutput& order) {
+                if (order.is_last) reports_.hold(order.instance, now);
+                emit(order);
               },
               [&](TellPeer& order) { tell_peer(std::move(order)); },
               [&](FilesTold& told) { tell_files(told, now); },

@@ -310,6 +310,7 @@ void AsioWorkloads::act(RunCheck& effect) {
     CheckEnded event = asked;
     std::tie(event.result, event.text) = health::for_workload(probe, result);
     event.certificate_ends = result.certificate_ends();
+    event.body = result.body;
     happened_(event);
   };
   const auto permitted = gate_->probe(std::move(order), effect.spec);

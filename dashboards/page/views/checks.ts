@@ -1,28 +1,29 @@
 // All health checks with their uptime, and one with what each node saw.
 import { filter } from "../address";
 import { detail } from "../details";
-import { Child, h, Shape } from "../dom";
-import { now } from "../live";
-import { checkLink, choice, facts, filters, heading, loaded, matching, nodeLink, pairs, quiet, section, table, tags } from "../parts";
+import { Child, h } from "../dom";
+import { checkLink, choice, Column, facts, filters, heading, loaded, matching, nodeLink, pairs, quiet, section, table, tags } from "../parts";
 import { problemOf } from "../problems";
 import { Check, rows } from "../rows";
 import { Step, steps } from "../steps";
-import { age, checkState, count, prose, quantity, status, time, Tone, worstFirst } from "../words";
+import { age, checkState, count, prose, quantity, status, time, worstFirst } from "../words";
 import { problemOfSubject } from "./problems";
+import { percent, uptimeBars, uptimeDetails } from "./uptime";
 
 const STATES = ["failing", "unknown", "warning", "passing"];
-const DAY_MS = 86_400_000;
-const MOSTLY_UP = 0.99;
 
-const percent = (share: number | null): string => (share === null ? "no data" : `${Number((share * 100).toFixed(2))} %`);
-const toneOf = (share: number | null): Tone => (share === null ? "off" : share === 1 ? "good" : share >= MOSTLY_UP ? "warn" : "bad");
-
-// One bar for each day (UTC), today last. Tones also differ in height, for people who cannot tell them apart.
-function uptimeBars({ days, uptime_30d: month }: Check): Shape {
-  const down = days.filter((share) => share !== null && share < 1).length;
-  const date = (i: number): string => new Date(now() - (days.length - 1 - i) * DAY_MS).toISOString().slice(0, 10);
-  return h("span", { class: "uptime", role: "img", "aria-label": `Uptime ${percent(month)}, ${count(down, "day")} with downtime` },
-    days.map((share, i) => h("span", { class: toneOf(share), title: `${date(i)}: ${percent(share)}` })));
+export function checkTable(shown: Check[], isBrief = false): Child {
+  const columns: Column<Check>[] = [
+    ["Name", (one) => checkLink(one.key)],
+    ["State", (one) => status(checkState(one))],
+    ["For", (one) => age(one.since_ms), "number"],
+    ["Uptime", (one) => percent(one.uptime_30d), "number"],
+  ];
+  const details: Column<Check>[] = [
+    ["Last 30 days", uptimeBars],
+    ["Details", (one) => [`${one.kind} ${one.target}`, one.state !== "passing" && h("div", { class: "quiet" }, prose(one.reason))], "prose"],
+  ];
+  return table("checks", isBrief ? columns : [...columns, ...details], shown);
 }
 
 export function checks(): Child {
@@ -32,14 +33,7 @@ export function checks(): Child {
   return [
     h("h1", {}, "Checks"),
     filters(shown.length, rows.checks.all.length, choice("state", "State", STATES)),
-    table("checks", [
-      ["Name", (one) => checkLink(one.key)],
-      ["State", (one) => status(checkState(one))],
-      ["For", (one) => age(one.since_ms), "number"],
-      ["Uptime", (one) => percent(one.uptime_30d), "number"],
-      ["Last 30 days", uptimeBars],
-      ["Details", (one) => [`${one.kind} ${one.target}`, one.state !== "passing" && h("div", { class: "quiet" }, prose(one.reason))], "prose"],
-    ], shown),
+    checkTable(shown),
   ];
 }
 
@@ -78,8 +72,7 @@ export function check(name: string): Child {
     facts(["Kind", one.kind], ["Target", one.target], ["Since", time(one.since_ms)], ["Severity", one.severity],
       ["Quorum", more?.quorum && `${more.quorum} of ${count(more.nodes.length, "node")}`],
       ["Last ping", more?.pinged_at && time(Date.parse(more.pinged_at))], ["Labels", tags(pairs(more?.labels))]),
-    section("Uptime", facts(["Last 24 hours", more && percent(more.uptime_24h)], ["Last 30 days", percent(one.uptime_30d)]),
-      uptimeBars(one), h("div", { class: "axis" }, h("span", {}, "30 days ago"), h("span", {}, "today"))),
+    section("Uptime", uptimeDetails(one, more?.uptime_24h)),
     one.kind !== "heartbeat" && section("What each node saw", loaded(read, (why) => seenByNodes(why.check?.nodes ?? []))),
     section("Events and reasons", loaded(read, (why) => steps("steps", why.events))),
   ];

@@ -1,11 +1,12 @@
-// The list of nodes, with what each uses beside what is reserved on it.
+// The list of nodes, with what each uses beside what is reserved on it, and the masters.
 import { filter } from "../address";
 import { Child, h } from "../dom";
-import { choice, filters, matching, nodeLink, pairs, table } from "../parts";
+import { choice, filters, matching, nodeLink, pairs, section, table } from "../parts";
 import { byName, Node, rows } from "../rows";
 import { remembered } from "../signal";
 import { usageMeter } from "../usage";
 import { age, nodeState, quantity, status, worstFirst } from "../words";
+import { masters } from "./masters";
 
 const STATES = ["failed", "blocked", "unregistered", "unhealthy", "restarting", "leaving", "alive", "left"];
 
@@ -44,5 +45,6 @@ export function nodes(): Child {
       ["Disk used", (one) => usageMeter(one, "disk"), "", 9],
       ["Note", note, "prose"],
     ], shown, true),
+    section("Masters", masters()),
   ];
 }

@@ -12,13 +12,14 @@ import { problemOf } from "../problems";
 import { Copy, lastEvent, rows, Workload } from "../rows";
 import { remembered } from "../signal";
 import { Step, steps } from "../steps";
-import { copyAge, copyState, mark, prose, quantity, status, time, Tone, workloadState, worstFirst } from "../words";
+import { age, copyAge, copyState, mark, prose, quantity, status, time, Tone, workloadState, worstFirst } from "../words";
 import { problemOfSubject } from "./problems";
 import { routesOf, serviceLink } from "./services";
 import { canRollBack, Revision, revisions, specLines } from "./spec";
+import { uptimeDetails } from "./uptime";
 
 const REASONS_MAX = 100;
-const REASONS_IN_PROBLEM = 3;
+const OUTAGES_SHOWN = 20;
 const PLOTTED_MAX = 4; // instances
 const RUNS: Record<string, Tone> = { succeeded: "good", failed: "bad", replaced: "off" };
 
@@ -43,7 +44,7 @@ interface Rollout {
   like: number | null; // the revision that a rollback returns to
 }
 interface Why {
-  workload: { instances: Instance[]; unplaceable: string[]; rollout: Rollout | null };
+  workload: { instances: Instance[]; unplaceable: string[]; rollout: Rollout | null } & Availability;
   events: Step[];
 }
 interface Spec {
@@ -179,6 +180,23 @@ function runs(name: string, when: string, events: Step[]): Child {
   ], job.runs.map((run) => ({ ...run, key: String(run.run) })).reverse())]);
 }
 
+interface Availability {
+  uptime_24h?: number | null;
+  uptime_30d?: number | null;
+  days?: { uptime: number | null }[];
+  outages?: { start_ms: number; end: string | null; seconds: number; cause: string }[];
+}
+
+function availability({ uptime_24h: day, uptime_30d: month, days = [], outages = [] }: Availability): Child {
+  const latest = outages.slice(-OUTAGES_SHOWN).reverse().map((one) => ({ ...one, key: String(one.start_ms) }));
+  return typeof month === "number" && section("Uptime", uptimeDetails({ uptime_30d: month, days: days.map((one) => one.uptime) }, day),
+    latest.length > 0 && table("outages", [
+      ["Outage began", (one) => time(one.start_ms)],
+      ["Length", (one) => (one.end ? quantity(one.seconds, "s") : [age(one.start_ms), " so far"]), "number"],
+      ["Cause", (one) => prose(one.cause), "prose"],
+    ], latest));
+}
+
 function existing(one: Workload, read: Detail<Why>, when: string): Child {
   const name = one.key;
   const history = detail<{ revisions: Revision[] }>(`v1/workloads/${encodeURIComponent(name)}/revisions`,
@@ -195,12 +213,13 @@ function existing(one: Workload, read: Detail<Why>, when: string): Child {
     problemOfSubject(problemOf("workloads", name)),
     summary(one, spec, read.value?.workload.instances),
     first && printed,
-    one.unplaceable.length > 0 && (unplaceable.length > REASONS_IN_PROBLEM || one.lost_on?.length !== 0) &&
+    one.unplaceable.length > 0 &&
       section("Cannot be placed", h("ul", {}, unplaceable.slice(0, REASONS_MAX).map((reason) => h("li", {}, prose(reason))))),
     rollout?.under_way && changes,
     one.job && section("Runs", runs(name, when, read.value?.events ?? [])),
     (!one.job || instances.length > 0) && section("Instances", loaded(read, () => instanceTable(instances))),
     !first && printed,
+    availability(read.value?.workload ?? {}),
     resourceUse(instances),
     !rollout?.under_way && changes,
     spec && section("Spec", specLines(spec)),

@@ -94,20 +94,23 @@ TEST_F(VerdictTest, AHeartbeatFailsAfterItsPeriodAndGrace) {
 
 TEST(CheckUptime, CountsFailuresAndLeavesUnknownTimeOut) {
   CheckRecord record;
-  EXPECT_FALSE(uptime_of(record, kMidnight).day);
+  EXPECT_FALSE(uptime_of(history_of(record, kMidnight), kMidnight).day);
   change_state(record, CheckState::Passing, kMidnight);
   change_state(record, CheckState::Failing, kMidnight + 30min);
   change_state(record, CheckState::Unknown, kMidnight + 90min);
   change_state(record, CheckState::Warning, kMidnight + 150min);
-  EXPECT_EQ(uptime_of(record, kMidnight + 5h).day, 0.75);
-  const Uptime later = uptime_of(record, kMidnight + 101h);
+  EXPECT_EQ(uptime_of(history_of(record, kMidnight + 5h), kMidnight + 5h).day, 0.75);
+  const Uptime later = uptime_of(history_of(record, kMidnight + 101h), kMidnight + 101h);
   EXPECT_EQ(later.day, 1.0);
   EXPECT_DOUBLE_EQ(*later.month, 0.99);
   change_state(record, CheckState::Failing, kMidnight + 101h);
-  EXPECT_EQ(uptime_of(record, kMidnight + 400 * 24h).month, 0.0);
+  EXPECT_EQ(uptime_of(history_of(record, kMidnight + 400 * 24h), kMidnight + 400 * 24h).month, 0.0);
   change_state(record, CheckState::Passing, kMidnight + 400 * 24h);
   EXPECT_LE(record.days.size(), 31U);
-  EXPECT_EQ(daily_uptime(record, kMidnight + 401 * 24h + 1h).back().second, 1.0);
+  EXPECT_EQ(daily_uptime(history_of(record, kMidnight + 401 * 24h + 1h), kMidnight + 401 * 24h + 1h)
+                .back()
+                .second,
+            1.0);
 }
 
 TEST(CheckerChoice, SpreadsOverZonesAndNodesAndReplacesOnlyTheNodeThatIsLost) {

@@ -1,0 +1,35 @@
+#include "agent/core/coordinator/outage_evidence.h"
+
+#include <algorithm>
+
+namespace muster::agent {
+namespace {
+
+constexpr std::chrono::seconds kClockDifferenceMin{2};  // less may be the delay of a heartbeat
+
+}  // namespace
+
+void OutageEvidence::on_silent_since(const NodeName& node, Instant since) {
+  Instant& known = silent_since_[node];
+  known = std::max(known, since);
+}
+
+OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock,
+                                          const AgentSessions& sessions) const {
+  const auto silent_since = [this, clock, &sessions](const NodeName& node) {
+    const AgentSession* agent = sessions.of_node(node);
+    if (agent != nullptr && agent->admitted) return clock.wall_at(agent->last_heard);
+    const auto known = silent_since_.find(node);
+    return clock.wall_at(known == silent_since_.end() ? watched_until_
+                                                      : std::max(watched_until_, known->second));
+  };
+  const auto clock_ahead = [clock, &sessions](const NodeName& node) {
+    const AgentSession* agent = sessions.of_node(node);
+    if (agent == nullptr || agent->beat.clock == WallTime{}) return WallTime::duration{0};
+    const WallTime::duration ahead = agent->beat.clock - clock.wall_at(agent->beat_at);
+    return std::chrono::abs(ahead) < kClockDifferenceMin ? WallTime::duration{0} : ahead;
+  };
+  return {clock.wall, silent_since, clock_ahead};
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,252 @@
+#include "agent/core/coordinator/outage_finder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "alerting/availability_rules.h"
+#include "base/model/fitness.h"
+#include "base/model/instance_index.h"
+#include "failover/leases/lease.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr std::size_t kInstancesReadAtOnce = 10'000;  // some milliseconds
+constexpr std::size_t kCostOfWorkload = 10;           // in instances
+constexpr WallTime kOngoing = WallTime::max();
+
+const Outage* open_outage(const ClusterState& state, const std::string& workload) {
+  const auto log = state.outages.find(workload);
+  return log == state.outages.end() ? nullptr : log->second.open();
+}
+
+const std::vector<Outage>& gaps_of(const InstanceStatus& status) {
+  static const std::vector<Outage> none;
+  return status.failures ? status.failures->gaps : none;
+}
+
+std::string cause_on(const Placement& instance, const std::string& why) {
+  return shortened("instance " + std::to_string(instance.instance) + " on " + instance.node + ": " +
+                   why);
+}
+
+}  // namespace
+
+// When one instance has served, by the coordinator's clock.
+class OutageFinder::Timeline {
+ public:
+  Timeline(const WorkloadSpec& spec, const Placement& instance, const Evidence& evidence)
+      : spec_(spec),
+        instance_(instance),
+        evidence_(evidence),
+        ahead_(evidence.clock_ahead(instance.node)) {
+    const InstanceStatus& status = instance.status;
+    const bool serves = is_serving(spec, status);
+    if (status.first_served_at == WallTime{}) {  // or its agent is too old to say
+      if (serves) periods_.push_back({std::min(instance.ready_at, evidence.now)});
+      return;
+    }
+    periods_.push_back({corrected(status.first_served_at)});
+    for (const Outage& gap : gaps_of(status)) {
+      periods_.back().until = corrected(gap.from);
+      periods_.back().ended_by = cause_on(instance, gap.cause);
+      if (!gap.is_open()) periods_.push_back({corrected(gap.until)});
+    }
+    if (!serves) end_ongoing(evidence.now, cause_on(instance, "it was stopped"));
+  }
+
+  [[nodiscard]] WallTime corrected(WallTime by_agent) const {
+    return std::min(std::max(by_agent - ahead_, instance_.placed_at), evidence_.now);
+  }
+
+  // Returns the new end; kOngoing: no period was ongoing.
+  WallTime end_ongoing(WallTime at, std::string cause) {
+    if (periods_.empty() || periods_.back().until != kOngoing) return kOngoing;
+    Period& last = periods_.back();
+    last = {last.from, std::max(last.from, std::min(at, evidence_.now)), std::move(cause)};
+    return last.until;
+  }
+
+  // Likewise. `not_after`: what is known of the end already.
+  WallTime end_if_unreachable(const ClusterState& state, WallTime not_after) {
+    if (is_reachable(state, spec_, instance_)) return kOngoing;
+    const NodeName& name = instance_.node;
+    const auto found = state.nodes.find(name);
+    const WallTime silent = evidence_.silent_since(name);
+    if (found == state.nodes.end() || instance_.lost) {
+      const bool has_left = found != state.nodes.end() && found->second.state == NodeState::Left;
+      if (found != state.nodes.end()) not_after = std::min(not_after, found->second.since);
+      return end_ongoing(std::min(silent, not_after),
+                         "node " + name + (has_left ? " was shut down" : " failed"));
+    }
+    if (const NodeCondition* link = link_trouble(found->second, spec_))
+      return end_ongoing(not_after, shortened("node " + name + ": " + link->text));
+    const auto lease = failover::LeaseTimes{instance_.lease}.terminate();
+    return end_ongoing(std::min(silent + std::chrono::floor<WallTime::duration>(lease), not_after),
+                       "node " + name + " was cut off from the coordinator");
+  }
+
+  // Whatever its agent says, it served nobody while its node or its link was down.
+  void exclude_absence(const ClusterState& state, WallTime down_from) {
+    const auto node = state.nodes.find(instance_.node);
+    if (node == state.nodes.end() || node->second.state != NodeState::Alive) return;
+    const WallTime back = std::max(node->second.since,
+                                   spec_.floating_address ? node->second.recovered_at : WallTime{});
+    if (back <= down_from) return;
+    for (Period& one : std::exchange(periods_, {})) {
+      if (one.from < down_from) periods_.push_back({one.from, std::min(one.until, down_from)});
+      if (one.until > back) periods_.push_back({std::max(one.from, back), one.until, one.ended_by});
+    }
+  }
+
+  void add_to(std::vector<Period>& all) const {
+    all.insert(all.end(), periods_.begin(), periods_.end());
+  }
+
+ private:
+  const WorkloadSpec& spec_;
+  const Placement& instance_;
+  const Evidence& evidence_;
+  WallTime::duration ahead_;
+  std::vector<Period> periods_;
+};
+
+void OutageFinder::follow_instance(const ClusterState& state, const Placement* was,
+                                   const Placement* is, const Evidence& evidence) {
+  const std::string& name = (is != nullptr ? is : was)->workload;
+  const auto record = state.workloads.find(name);
+  if (record == state.workloads.end() || record->second.spec.job) return;
+  const WorkloadSpec& spec = record->second.spec;
+  const auto serves = [&](const ClusterState& in, const Placement* one) {
+    return one != nullptr && is_serving(spec, one->status) && is_reachable(in, spec, *one);
+  };
+  const auto note = [&](WallTime at) { pending_[name].from = std::min(pending_[name].from, at); };
+  if (open_outage(state, name) != nullptr) note(kOngoing);
+  const bool has_stopped = serves(*before_, was) && !serves(state, is);
+  if (is != nullptr && (has_stopped || is->status.failures)) {
+    Timeline timeline(spec, *is, evidence);
+    for (const Outage& gap : gaps_of(is->status)) {
+      if (was == nullptr || std::ranges::count(gaps_of(was->status), gap) == 0)
+        note(timeline.corrected(gap.from));
+    }
+    if (has_stopped) note(std::min(timeline.end_if_unreachable(state, kOngoing), evidence.now));
+  }
+  if (was == nullptr) return;
+  const WallTime first = was->status.first_served_at;
+  // Its agent has restarted and does not know the past, or is too old to keep it.
+  const bool is_replaced =
+      is != nullptr && first != WallTime{} && first != is->status.first_served_at;
+  if (is != nullptr && !is_replaced && !(has_stopped && first == WallTime{})) return;
+  Timeline former(spec, *was, evidence);
+  WallTime end = former.end_if_unreachable(*before_, kOngoing);
+  if (end == kOngoing && is != nullptr && !is_replaced) {
+    end = former.end_if_unreachable(state, kOngoing);
+    if (end == kOngoing && is_reachable(state, spec, *is))
+      end = former.end_ongoing(evidence.now, cause_on(*is, is->status.why));
+  }
+  if (end == kOngoing) {
+    end = former.end_ongoing(evidence.silent_since(was->node),
+                             cause_on(*was, "it ended while its agent or its node was down"));
+  }
+  note(serves(*before_, was) ? end : kOngoing);
+  former.add_to(pending_[name].former);
+}
+
+void OutageFinder::follow(const ClusterState& state, const Evidence& evidence) {
+  const auto placement_in = [](const auto* entry) {
+    return entry != nullptr ? &entry->second : nullptr;
+  };
+  state.placements.changes_since(before_->placements, [&](const auto* was, const auto* is) {
+    follow_instance(state, placement_in(was), placement_in(is), evidence);
+  });
+  state.nodes.changes_since(before_->nodes, [&](const auto* was, const auto* is) {
+    if (was == nullptr || is == nullptr ||
+        (was->second.cut_off == is->second.cut_off &&
+         was->second.conditions == is->second.conditions))
+      return;
+    for (const Placement* one : placements_on(state, is->first)) {
+      const auto known = before_->placements.find(one->instance);
+      if (known != before_->placements.end()) follow_instance(state, &known->second, one, evidence);
+    }
+  });
+  state.workloads.changes_since(before_->workloads, [&](const auto* was, const auto* is) {
+    if (is == nullptr) covered_until_.erase(was->first);
+    if (is != nullptr && open_outage(state, is->first) != nullptr) pending_[is->first];
+  });
+  before_->nodes = state.nodes;
+  before_->workloads = state.workloads;
+  before_->placements = state.placements;
+}
+
+std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
+                                             const WorkloadRecord& record, Pending pending,
+                                             const Evidence& evidence) {
+  const std::string& name = record.spec.name;
+  const Outage* open = open_outage(state, name);
+  const WallTime open_from = open != nullptr ? open->from : kOngoing;
+  const auto covered = covered_until_.find(name);
+  if (covered != covered_until_.end()) pending.from = std::max(pending.from, covered->second);
+  for (const Period& one : pending.former)
+    covered_until_[name] = std::max(covered_until_[name], one.until);
+  Outage next{std::min(pending.from, open_from), {}, open != nullptr ? open->cause : ""};
+  if (next.from == kOngoing) return {};
+  if (!alerting::is_wanted(state, record)) {
+    if (open == nullptr) return {};
+    return {{open->from, std::max(evidence.now, open->from), open->cause}};
+  }
+  std::vector<Period> periods = std::move(pending.former);
+  for (const Placement* one : placements_of(state, name)) {
+    Timeline timeline(record.spec, *one, evidence);
+    timeline.end_if_unreachable(state, open_from);
+    timeline.exclude_absence(state, open_from);
+    timeline.add_to(periods);
+  }
+  std::ranges::sort(periods, {}, &Period::from);
+  std::vector<Outage> outages;
+  for (Period& period : periods) {
+    if (period.from > next.from) outages.push_back({next.from, period.from, next.cause});
+    if (period.until < next.from) continue;
+    next.from = period.until;
+    if (!period.ended_by.empty()) next.cause = std::move(period.ended_by);
+  }
+  if (next.from != kOngoing) outages.push_back(std::move(next));
+  const std::size_t surplus = outages.size() - std::min(outages.size(), kOutagesMax);
+  outages.erase(outages.begin(), outages.begin() + static_cast<std::ptrdiff_t>(surplus));
+  return outages;
+}
+
+std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
+                                                    const ClusterState& next,
+                                                    const Evidence& evidence) {
+  if (!before_) {
+    before_.emplace();
+    before_->nodes = applied.nodes;
+    before_->workloads = applied.workloads;
+    before_->placements = applied.placements;
+    for (const auto& [name, log] : applied.outages) {
+      if (log.open() != nullptr) pending_[name];
+    }
+  }
+  follow(next, evidence);
+  std::vector<CommandBody> commands;
+  RecordOutages command;
+  for (std::size_t read = 0; !pending_.empty() && read < kInstancesReadAtOnce;) {
+    auto entry = pending_.extract(pending_.begin());
+    const auto record = next.workloads.find(entry.key());
+    if (record == next.workloads.end()) continue;
+    read += kCostOfWorkload + placements_of(next, entry.key()).size();
+    std::vector<Outage> found =
+        outages_of(next, record->second, std::move(entry.mapped()), evidence);
+    const auto known = next.outages.find(entry.key());
+    const OutageLog before = known != next.outages.end() ? known->second : OutageLog{};
+    OutageLog after = before;
+    after.merge(found, kOutagesMax);
+    if (after != before) command.found.push_back({std::move(entry.key()), std::move(found)});
+    if (command.found.size() == kOutageLogsAtOnceMax)
+      commands.emplace_back(std::exchange(command, {}));
+  }
+  if (!command.found.empty()) commands.emplace_back(std::move(command));
+  return commands;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,154 @@
+#include "agent/core/instance/failure_record.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "base/model/fitness.h"
+#include "workloads/logs/last_line.h"
+
+namespace muster::agent {
+namespace {
+
+// With a coordinator for so long, all instances of the workload have reported the same period.
+constexpr Duration kGapsKept = std::chrono::minutes(1);
+constexpr Duration kFirstReadAfter = std::chrono::seconds(2);
+constexpr Duration kReadAfterMax = std::chrono::minutes(10);
+constexpr std::size_t kLinesShown = 3;
+constexpr std::size_t kShownLineBytesMax = 160;
+
+// As a terminal shows it: without colours, and of a progress bar only the last state.
+std::string as_printed(std::string_view line) {
+  while (line.ends_with('\r')) line.remove_suffix(1);
+  line.remove_prefix(line.rfind('\r') + 1);  // npos + 1 is 0
+  std::string plain;
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    if (!line.substr(at).starts_with("\x1b[")) {
+      plain += line[at];
+      continue;
+    }
+    at = std::min(line.find_first_not_of("0123456789;?", at + 2), line.size());
+  }
+  return shortened(workloads::last_line(plain), kShownLineBytesMax);
+}
+
+// A crash loop prints the same lines again and again, so each is kept once.
+std::string last_lines_of(std::string_view text) {
+  std::vector<std::string> lines;  // newest first
+  while (!text.empty() && lines.size() < kLinesShown) {
+    const std::size_t start = text.rfind('\n') + 1;
+    std::string line = as_printed(text.substr(start));
+    text = text.substr(0, start == 0 ? 0 : start - 1);
+    if (!line.empty() && std::ranges::count(lines, line) == 0) lines.push_back(std::move(line));
+  }
+  std::string joined;
+  for (auto line = lines.rbegin(); line != lines.rend(); ++line)
+    joined.append(joined.empty() ? "" : "\n").append(*line);
+  return joined;
+}
+
+// The start of an HTML page says nothing.
+std::string answer_in(std::string_view body) {
+  std::string line;
+  for (const char c : body) {
+    const bool is_blank = c == ' ' || c == '\t' || c == '\r' || c == '\n';
+    if (!is_blank || (!line.empty() && line.back() != ' ')) line += is_blank ? ' ' : c;
+  }
+  return line.starts_with('<') ? "" : as_printed(line);
+}
+
+std::string why_not_serving(const InstanceStatus& status) {
+  if (status.paused) return "paused: its lease has run out";
+  if (!status.why.empty()) return status.why;
+  return status.phase == Phase::Ready ? "it is no longer the active instance" : "it was stopped";
+}
+
+}  // namespace
+
+RecentFailures& FailureRecord::failures() {
+  return status_.failures ? *status_.failures : status_.failures.emplace();
+}
+
+void FailureRecord::read_output() {
+  context_.effects.emplace_back(ReadOutput{status_.instance, status_.phase == Phase::Done});
+}
+
+void FailureRecord::note_failure() {
+  failures().last_exit = shortened(status_.why);
+  failures().answer.clear();
+  read_output();
+}
+
+bool FailureRecord::follow(const WorkloadSpec& spec, Instant lease_ends, Instant now) {
+  const Phase before = std::exchange(phase_, status_.phase);
+  const bool has_failed =
+      phase_ != before && (phase_ == Phase::Backoff || (phase_ == Phase::Done && status_.failed));
+  if (has_failed) note_failure();
+  if (phase_ != before && phase_ == Phase::Running) {
+    read_after_ = kFirstReadAfter;
+    read_at_ = before == Phase::Ready ? now : now + read_after_;
+  }
+  const bool serves = is_serving(spec, status_);
+  const bool is_undecided = phase_ == Phase::Running && status_.probe.empty() &&
+                            (!has_active(spec) || status_.standing == Standing::Active);
+  if (!serves && !is_undecided) adopted_from_ = kNever;
+  if (std::exchange(serves_, serves) == serves) return has_failed;
+  if (serves) {
+    close_gap(now);
+  } else {
+    open_gap(std::min(lease_ends, now), now);  // an agent that was stalled learns of it late
+    gap_awaits_output_ = has_failed;
+  }
+  return true;
+}
+
+void FailureRecord::open_gap(Instant at, Instant now) {
+  std::vector<Outage>& gaps = failures().gaps;
+  const bool is_registered = context_.alone_since == kNever;
+  if (is_registered && now >= context_.registered_at + kGapsKept) {
+    const WallTime oldest = context_.wall.wall_at(now - kGapsKept);
+    std::erase_if(gaps, [&](const Outage& one) { return one.until < oldest; });
+  }
+  if (gaps.size() == kGapsMax) {
+    if (!is_registered) gaps[1] = {gaps[0].from, gaps[1].until, gaps[0].cause};
+    gaps.erase(gaps.begin());
+  }
+  const WallTime served_from = gaps.empty() ? status_.first_served_at : gaps.back().until;
+  const std::string cause =
+      why_not_serving(status_) + (is_registered ? "" : " (no coordinator could be reached)");
+  gaps.push_back({std::max(context_.wall.wall_at(at), served_from), {}, shortened(cause)});
+}
+
+void FailureRecord::close_gap(Instant now) {
+  if (status_.first_served_at == WallTime{}) {
+    status_.first_served_at = context_.wall.wall_at(std::min(adopted_from_, now));
+    return;
+  }
+  Outage& gap = failures().gaps.back();
+  gap.until = std::max(context_.wall.wall_at(now), gap.from);
+}
+
+bool FailureRecord::on_failed_probe(const std::string& body, Instant now) {
+  if (status_.phase != Phase::Running || now < read_at_) return false;
+  read_at_ = now + read_after_;
+  read_after_ = std::min(2 * read_after_, kReadAfterMax);
+  read_output();
+  const std::string answer = answer_in(body);
+  if (answer.empty() && !status_.failures) return false;
+  return std::exchange(failures().answer, answer) != answer;
+}
+
+bool FailureRecord::on_output(const std::string& tail) {
+  const std::string output = last_lines_of(tail);
+  const bool explains_gap = std::exchange(gap_awaits_output_, false) && !output.empty();
+  if (output.empty() && !status_.failures) return false;
+  RecentFailures& all = failures();
+  const bool is_new = std::exchange(all.output, output) != output;
+  if (explains_gap) {
+    std::string& cause = all.gaps.back().cause;
+    cause = shortened(cause.append(": ").append(all.last_words()));
+  }
+  return is_new || explains_gap;
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,29 @@
+// Which components of this agent work, as their drivers have reported.
+//
+// A core; owned by Node. Heartbeats carry the answer to the coordinator.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "agent/core/events.h"
+
+namespace muster::agent {
+
+class OwnComponents {
+ public:
+  explicit OwnComponents(const WallAnchor& started) : started_(started.at) {}
+
+  // True: that is news.
+  bool on(const PartChanged& event, WallTime now);
+  // Sets rpc::NodeHealth::components and is_starting.
+  void report(rpc::NodeHealth& health, Instant now) const;
+  // With those that work.
+  [[nodiscard]] const std::map<std::string, ComponentFault>& all() const { return all_; }
+
+ private:
+  Instant started_;
+  std::map<std::string, ComponentFault> all_;
+};
+
+}  // namespace muster::agent

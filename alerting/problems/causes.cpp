@@ -1,0 +1,281 @@
+#include "alerting/problems/causes.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "alerting/availability_rules.h"
+#include "alerting/rules.h"
+#include "base/model/fitness.h"
+#include "base/model/instance_index.h"
+#include "base/model/ladder.h"
+
+namespace muster::alerting {
+namespace {
+
+using Kind = WorkloadCause::Kind;
+
+constexpr std::size_t kReasonsShown = 3;
+// For so long after a node's failure, a lack of instances is put down to it.
+constexpr std::chrono::minutes kMovesWithin{5};
+
+// From the least to the most telling.
+enum class Trouble { None, Starting, Unreachable, ProbeFails, Crashes, CannotStart, GivenUp };
+
+Trouble trouble_of(const ClusterState& state, const WorkloadSpec& spec, const Placement& instance,
+                   WallTime now) {
+  const InstanceStatus& status = instance.status;
+  if (instance.wanted != Wanted::Run) return Trouble::None;
+  if (status.phase == Phase::Done) return status.failed ? Trouble::GivenUp : Trouble::None;
+  if (instance.lost) return Trouble::None;
+  if (cannot_start(status)) return Trouble::CannotStart;
+  if (status.paused || !is_reachable(state, spec, instance)) return Trouble::Unreachable;
+  const bool has_crashed = status.failures && !status.failures->last_exit.empty();
+  const RuleOptions rules;
+  const bool loops = has_crashed && instance.setbacks() >= rules.restarts_min &&
+                     std::chrono::abs(now - status.at) < rules.settled_after;
+  if (status.phase == Phase::Backoff || loops) return Trouble::Crashes;
+  if (status.standing == Standing::Unfit) return Trouble::ProbeFails;
+  if (status.phase == Phase::Ready) return Trouble::None;
+  return status.probe.empty() ? Trouble::Starting : Trouble::ProbeFails;
+}
+
+std::string text_of(const ClusterState& state, const WorkloadSpec& spec, const Placement& instance,
+                    Trouble trouble) {
+  const InstanceStatus& status = instance.status;
+  const std::string which =
+      "instance " + std::to_string(instance.instance) + " on " + instance.node;
+  const auto with = [](std::string text, const std::string& why) {
+    return why.empty() ? text : text.append(": ").append(why);
+  };
+  switch (trouble) {
+    case Trouble::CannotStart: return with(instance.node, status.why);
+    case Trouble::GivenUp: return with(which + " failed", status.why);
+    case Trouble::Crashes:
+      return with(which + " failed", status.failures ? status.failures->last_exit : status.why);
+    case Trouble::ProbeFails:
+      return status.standing == Standing::Unfit ? with(which + " cannot become active", status.why)
+                                                : with(which + " is not ready", status.probe);
+    case Trouble::Unreachable: break;
+    case Trouble::None:
+    case Trouble::Starting:
+      return with(which + " is " + std::string(to_text(status.phase)), status.why);
+  }
+  if (status.paused) return which + " is paused: its lease has run out";
+  const auto node = state.nodes.find(instance.node);
+  const NodeCondition* link =
+      node == state.nodes.end() ? nullptr : link_trouble(node->second, spec);
+  return link != nullptr ? with(which, link->text) : which + " is cut off from the coordinator";
+}
+
+bool meets_constraints(const NodeInfo& node, const WorkloadSpec& spec) {
+  return std::ranges::all_of(spec.constraints, [&](const Constraint& one) {
+    return meets(node.name, node.zone, node.labels, one);
+  });
+}
+
+// Nodes with the same reason are named together. Those that the constraints rule out matter only if
+// all are. `reasons`: ClusterState::unplaceable.
+std::string why_unplaceable(const ClusterState& state, const WorkloadSpec& spec,
+                            const std::vector<std::string>& reasons) {
+  std::map<std::string, std::vector<std::string>> nodes;  // by reason
+  std::vector<std::string> general;
+  std::vector<std::string> ruled_out;
+  for (const std::string& entry : reasons) {
+    const std::size_t colon = entry.find(": ");
+    const auto node = state.nodes.find(entry.substr(0, colon));
+    if (node == state.nodes.end()) {
+      general.push_back(entry);
+    } else if (!meets_constraints(node->second.info, spec)) {
+      ruled_out.push_back(entry);
+    } else {
+      nodes[entry.substr(colon + 2)].push_back(node->first);
+    }
+  }
+  std::vector<std::string> lines;
+  lines.reserve(nodes.size() + general.size() + 1);
+  for (const auto& [reason, names] : nodes)
+    lines.push_back(first_of(names, kReasonsShown, ", ").append(": ").append(reason));
+  if (nodes.empty() && !ruled_out.empty()) lines.push_back(first_of(ruled_out, 1));
+  lines.insert(lines.end(), general.begin(), general.end());
+  return first_of(lines, kReasonsShown);
+}
+
+class Diagnosis {
+ public:
+  Diagnosis(const ClusterState& state, const WorkloadRecord& record,
+            const CowMap<std::string, std::string>* waits, WallTime now)
+      : state_(state), record_(record), now_(now) {
+    const std::string& name = record.spec.name;
+    if (const auto found = state.unplaceable.find(name); found != state.unplaceable.end()) {
+      is_unplaceable_ = true;
+      cause_.obstacle = why_unplaceable(state, record.spec, found->second);
+      obstacle_ = "no node can run it: " + cause_.obstacle;
+    } else if (waits != nullptr && waits->contains(name)) {
+      obstacle_ = waits->at(name);
+    }
+  }
+
+  WorkloadCause of_job() &&;
+  WorkloadCause of_service() &&;
+
+ private:
+  void count(const Placement& instance);
+  void quote_worst();
+  WorkloadCause as(Kind kind, std::string text);
+  [[nodiscard]] bool has_own_fault() const;
+  [[nodiscard]] bool is_explained_by_loss() const;
+
+  const ClusterState& state_;
+  const WorkloadRecord& record_;
+  WallTime now_;
+  bool is_unplaceable_ = false;
+  std::string obstacle_;  // what the planner waits for
+  WorkloadCause cause_;
+  const Placement* worst_ = nullptr;
+  Trouble trouble_ = Trouble::None;        // of that
+  const NodeRecord* lost_with_ = nullptr;  // the last node that failed with one of its instances
+  std::size_t present_ = 0;
+  std::size_t done_ = 0;
+  bool serves_ = false;
+  WallTime changed_at_{};
+};
+
+WorkloadCause Diagnosis::as(Kind kind, std::string text) {
+  cause_.kind = kind;
+  cause_.text = shortened(text, 2 * kCauseBytesMax);
+  return std::move(cause_);
+}
+
+WorkloadCause Diagnosis::of_job() && {
+  const auto job = state_.jobs.find(record_.spec.name);
+  const JobRun* run = job == state_.jobs.end() ? nullptr : job->second.last_ended();
+  cause_.since = record_.applied_at;
+  if (is_unplaceable_) return as(Kind::Unplaceable, obstacle_);
+  if (run == nullptr || run->state != RunState::Failed) return {};
+  cause_.since = run->ended;
+  cause_.instance = run->instance;
+  return as(Kind::JobFailed, "run " + std::to_string(run->number) + ": " + run->why);
+}
+
+void Diagnosis::count(const Placement& instance) {
+  const InstanceStatus& status = instance.status;
+  const WorkloadSpec& spec = record_.spec;
+  const bool is_there = is_reachable(state_, spec, instance);
+  serves_ = serves_ || (is_there && is_serving(spec, status));
+  const auto node = state_.nodes.find(instance.node);
+  if (instance.lost && node != state_.nodes.end()) {
+    changed_at_ = std::max(changed_at_, node->second.since);
+    const bool is_later = lost_with_ == nullptr || node->second.since > lost_with_->since;
+    if (node->second.state == NodeState::Failed && is_later) lost_with_ = &node->second;
+  }
+  if (!instance.lost) changed_at_ = std::max(changed_at_, std::min(status.at, now_));
+  if (instance.wanted == Wanted::Run) {
+    present_ += instance.lost ? 0 : 1;
+    done_ += status.phase == Phase::Done && !status.failed ? 1 : 0;
+    cause_.ready += is_there && status.phase == Phase::Ready && !status.paused ? 1 : 0;
+  }
+  const Trouble trouble = trouble_of(state_, spec, instance, now_);
+  if (trouble <= trouble_) return;
+  trouble_ = trouble;
+  worst_ = &instance;
+}
+
+void Diagnosis::quote_worst() {
+  const InstanceStatus& status = worst_->status;
+  cause_.instance = worst_->instance;
+  cause_.node = worst_->node;
+  cause_.is_unreachable = trouble_ == Trouble::Unreachable;
+  cause_.since = std::max(worst_->placed_at, worst_->unready_since);
+  if (!status.failures || trouble_ < Trouble::ProbeFails || trouble_ == Trouble::CannotStart)
+    return;
+  const RecentFailures& failures = *status.failures;
+  cause_.output = failures.output;
+  if (!failures.answer.empty())
+    cause_.output.append(cause_.output.empty() ? "" : "\n").append(failures.answer);
+}
+
+// A probe that fails while a new instance starts is no fault yet.
+bool Diagnosis::has_own_fault() const {
+  return trouble_ == Trouble::ProbeFails &&
+         (worst_->status.was_ready || worst_->status.standing == Standing::Unfit ||
+          now_ - cause_.since >= kDownFor);
+}
+
+bool Diagnosis::is_explained_by_loss() const {
+  if (lost_with_ == nullptr || has_own_fault() || trouble_ == Trouble::Unreachable) return false;
+  return now_ - lost_with_->since < kMovesWithin ||
+         (present_ < cause_.wanted && !obstacle_.empty()) || present_ == 0;
+}
+
+WorkloadCause Diagnosis::of_service() && {
+  const WorkloadSpec& spec = record_.spec;
+  changed_at_ = record_.applied_at;
+  for (const Placement* instance : placements_of(state_, spec.name)) count(*instance);
+  cause_.wanted = !has_instances(spec) ? 0 : spec.on_every_node ? present_ : record_.replicas();
+  cause_.is_down = !serves_ && is_wanted(state_, record_);
+  cause_.since = changed_at_;
+  if (worst_ != nullptr) quote_worst();
+  const auto log = state_.outages.find(spec.name);
+  const Outage* outage =
+      cause_.is_down && log != state_.outages.end() ? log->second.open() : nullptr;
+  if (outage != nullptr) cause_.since = outage->from;
+  const std::string instance = worst_ == nullptr ? "" : text_of(state_, spec, *worst_, trouble_);
+  if (const Roll& roll = record_.roll; roll.pause > Pause::Asked) {
+    cause_.since = roll.progress_at;
+    return as(Kind::RolloutFailed,
+              "revision " + std::to_string(record_.revision) + ": " + roll.why);
+  }
+  if (record_.unmanaged) return {};
+  if (trouble_ == Trouble::GivenUp)
+    return as(given_up(state_, *worst_) == GivenUp::There ? Kind::Crashing : Kind::GivenUp,
+              instance);
+  if (trouble_ == Trouble::CannotStart) return as(Kind::CannotStart, instance);
+  if (trouble_ == Trouble::Crashes) return as(Kind::Crashing, instance);
+  if (cause_.ready + done_ >= cause_.wanted && !cause_.is_down && !is_unplaceable_) return {};
+  if (is_explained_by_loss()) {
+    const std::string next = obstacle_.empty() ? instance : obstacle_;
+    cause_.node = lost_with_->info.name;
+    cause_.instance = 0;
+    cause_.output.clear();
+    cause_.obstacle = is_unplaceable_ ? "no other node can run it" : next;
+    return as(Kind::NodeLost,
+              "node " + cause_.node + " failed" + (next.empty() ? "" : "; " + next));
+  }
+  if (is_unplaceable_ && !has_own_fault()) return as(Kind::Unplaceable, obstacle_);
+  cause_.may_be_planned = !has_own_fault() && trouble_ != Trouble::Unreachable;
+  std::string text = !instance.empty()    ? instance
+                     : !obstacle_.empty() ? obstacle_
+                                          : "its instances are being replaced";
+  if (outage != nullptr && trouble_ <= Trouble::Starting)  // that alone explains nothing
+    text.append("; the outage began with ").append(outage->cause);
+  return as(
+      cause_.is_down && has_active(spec) &&
+              (cause_.ready != 0 || worst_ == nullptr || worst_->status.standing == Standing::Unfit)
+          ? Kind::NoActive
+          : Kind::NotReady,
+      text);
+}
+
+}  // namespace
+
+WorkloadCause find_cause(const ClusterState& state, const WorkloadRecord& record,
+                         const CowMap<std::string, std::string>* waits, WallTime now) {
+  Diagnosis diagnosis(state, record, waits, now);
+  return record.spec.job ? std::move(diagnosis).of_job() : std::move(diagnosis).of_service();
+}
+
+std::string find_cause(const CheckRecord& record, const NodeName& node) {
+  std::map<std::string_view, std::vector<std::string>> nodes;  // by message
+  for (const CheckVote& vote : record.votes) {
+    const bool explains = node.empty() ? vote.state == record.state : vote.node == node;
+    if (explains) nodes[vote.message].push_back(vote.node);
+  }
+  std::vector<std::string> lines;
+  lines.reserve(nodes.size());
+  for (const auto& [message, names] : nodes)
+    lines.push_back(first_of(names, kReasonsShown, ", ").append(": ").append(message));
+  return lines.empty() ? record.reason : first_of(lines, kReasonsShown);
+}
+
+}  // namespace muster::alerting

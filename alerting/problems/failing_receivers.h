@@ -1,0 +1,27 @@
+// The integrations that did not accept their last notification, by the masters' records.
+//
+// Pure. It reads every alert.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+#include "alerting/document.h"
+#include "base/model/cluster_state.h"
+
+namespace muster::alerting {
+
+struct FailingReceiver {
+  std::string receiver{};
+  std::string problem{};
+  WallTime since = WallTime::max();
+  std::size_t alerts = 0;  // that have not reached it
+};
+using FailingReceivers = std::map<std::string, FailingReceiver>;  // by Integration::name
+
+[[nodiscard]] FailingReceivers find_failing_receivers(const ClusterState& state,
+                                                      const Document& document,
+                                                      const WholeMatch& whole_match);
+
+}  // namespace muster::alerting

@@ -1,0 +1,190 @@
+#include "alerting/problems/incidents.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "alerting/problems/causes.h"
+#include "alerting/rules.h"
+#include "base/model/instance_index.h"
+#include "base/quantity.h"
+
+namespace muster::alerting {
+namespace {
+
+constexpr std::string_view kHeld = "held";  // an annotation
+
+// Each stays for as long as its workload is down.
+constexpr std::array<std::string_view, 9> kOfWorkload{
+    "AddressConflict", "JobFailed",       "NoActiveCopy",    "ProbeBlind",         "RolloutFailed",
+    "WorkloadDown",    "WorkloadFailing", "WorkloadGivenUp", "WorkloadUnplaceable"};
+// Each stays for as long as its node is down.
+constexpr std::array<std::string_view, 4> kOfNode{"NodeFailed", "NodeRenewalOverdue",
+                                                  "NodeUnhealthy", "NodeUnreachable"};
+constexpr std::array<std::string_view, 2> kOfCheck{"CheckFailed", "CheckWarning"};
+
+template <std::size_t N>
+bool is_among(const Labels& labels, const std::array<std::string_view, N>& names) {
+  return std::ranges::count(names, text_in(labels, "alertname")) != 0;
+}
+
+template <class Map>
+const auto* subject_in(const Map& all, const Labels& labels, std::string_view label) {
+  const auto found = all.find(text_in(labels, label));
+  return found == all.end() ? nullptr : &found->second;
+}
+
+// A warning is a recovery from a failure. An unknown result is none.
+bool has_check_recovered(const ClusterState& state, const Labels& labels) {
+  const CheckRecord* check = subject_in(state.checks, labels, "check");
+  if (check == nullptr || is_in_maintenance(state, check->spec)) return true;
+  CheckState level = check->state;
+  if (const std::string_view node = text_in(labels, "node");
+      is_per_node(check->spec) && !node.empty()) {
+    const auto vote = std::ranges::find(check->votes, node, &CheckVote::node);
+    const bool has_no_checker = level == CheckState::Unknown && check->votes.empty();
+    if (vote == check->votes.end() && !(has_no_checker && state.nodes.contains(node))) return true;
+    if (vote != check->votes.end()) level = vote->state;
+  }
+  return level <= (text_in(labels, "alertname") == "CheckFailed" ? CheckState::Warning
+                                                                 : CheckState::Passing);
+}
+
+bool is_unrecovered_apart_from_workloads(const ClusterState& state, const Labels& labels) {
+  if (is_among(labels, kOfCheck)) return !has_check_recovered(state, labels);
+  const NodeRecord* node =
+      is_among(labels, kOfNode) ? subject_in(state.nodes, labels, "node") : nullptr;
+  return node != nullptr && node->state != NodeState::Alive;
+}
+
+const AlertRecord* record_firing(const ClusterState& state, const Alert& alert) {
+  const auto found = state.alerts.find(fingerprint(alert.labels));
+  return found == state.alerts.end() || found->second.over ? nullptr : &found->second;
+}
+
+// By node: the incident that its failure belongs to. Sets it in the alerts that tell of failures.
+std::map<std::string, std::string> name_failures(const ClusterState& state,
+                                                 std::vector<Alert>& alerts) {
+  std::vector<Alert*> failures;
+  for (Alert& alert : alerts) {
+    const std::string_view name = text_in(alert.labels, "alertname");
+    // A coordinator is replaced before its node is declared failed.
+    if (name == "NodeFailed" || name == "CoordinatorChanged" || name == "BrakeEngaged")
+      failures.push_back(&alert);
+  }
+  std::ranges::stable_sort(failures, {}, &Alert::starts_at);
+  std::map<std::string, std::string> incidents;
+  std::string incident;
+  WallTime last{};
+  for (Alert* alert : failures) {
+    const std::string node(text_in(alert->labels, "node"));
+    const AlertRecord* record = record_firing(state, *alert);
+    if (record != nullptr && record->annotations.contains(kIncident)) {
+      incident = record->annotations.at(kIncident);
+    } else if (incident.empty() || alert->starts_at - last > kFailTogetherWithin) {
+      incident = "loss of nodes at " + utc_text(alert->starts_at);
+    }
+    last = alert->starts_at;
+    alert->annotations.set(kIncident, incident);
+    if (!node.empty()) incidents[node] = incident;
+    if (text_in(alert->labels, "alertname") != "BrakeEngaged" || !state.brake) continue;
+    for (const NodeName& behind : state.brake->nodes) incidents.emplace(behind, incident);
+  }
+  return incidents;
+}
+
+// The node whose failure has just made a group fail over; empty: there is none.
+NodeName failed_member(const ClusterState& state, const Alert& alert) {
+  const std::string workload(text_in(alert.labels, "workload"));
+  for (const Placement* instance : placements_of(state, workload)) {
+    const auto node = state.nodes.find(instance->node);
+    if (instance->lost && node != state.nodes.end() &&
+        std::chrono::abs(alert.starts_at - node->second.since) < std::chrono::minutes(2))
+      return instance->node;
+  }
+  return {};
+}
+
+// Returns the node whose failure is the cause; empty: there is none.
+NodeName explain_workload(const ClusterState& state, const WorkloadCause& cause, Alert& alert) {
+  if (cause.kind != WorkloadCause::Kind::None) {
+    alert.annotations.set("cause", cause.text);
+    alert.annotations.erase("output");
+    if (!cause.output.empty()) alert.annotations.set("output", cause.output);
+    return cause.kind == WorkloadCause::Kind::NodeLost ? cause.node : NodeName();
+  }
+  // Between two crashes nothing is wrong.
+  const AlertRecord* record = record_firing(state, alert);
+  for (const char* name : {"cause", "output"}) {
+    if (record != nullptr && record->annotations.contains(name))
+      alert.annotations.set(name, record->annotations.at(name));
+  }
+  return {};
+}
+
+void explain(const ClusterState& state, const Surroundings& around, WallTime now,
+             std::vector<Alert>& alerts) {
+  const std::map<std::string, std::string> incidents = name_failures(state, alerts);
+  std::map<const WorkloadRecord*, WorkloadCause> causes;
+  for (Alert& alert : alerts) {
+    const std::string name(text_in(alert.labels, "alertname"));
+    const WorkloadRecord* workload = subject_in(state.workloads, alert.labels, "workload");
+    const CheckRecord* check = subject_in(state.checks, alert.labels, "check");
+    const NodeName node(text_in(alert.labels, "node"));
+    NodeName failed;
+    if (check != nullptr) {
+      alert.annotations.set("cause", find_cause(*check, is_per_node(check->spec) ? node : ""));
+    } else if (name == "NodeFailed") {
+      alert.annotations.set("cause", kNodeSilentText);
+    } else if (name == "MasterRedundancyLost" || name == "NodeFlapping") {
+      failed = node;
+    } else if (name == "GroupFailedOver") {
+      failed = failed_member(state, alert);
+    } else if (workload != nullptr && is_among(alert.labels, kOfWorkload) &&
+               name != "AddressConflict" && name != "ProbeBlind") {
+      const auto [cause, is_new] = causes.try_emplace(workload);
+      if (is_new) cause->second = find_cause(state, *workload, around.waits, now);
+      failed = explain_workload(state, cause->second, alert);
+    }
+    if (const auto incident = incidents.find(failed); incident != incidents.end())
+      alert.annotations.set(kIncident, incident->second);
+  }
+}
+
+}  // namespace
+
+bool awaits_recovery(const ClusterState& state, const AlertRecord& record) {
+  if (record.annotations.contains(kHeld)) return true;
+  if (!is_among(record.labels, kOfWorkload))
+    return is_unrecovered_apart_from_workloads(state, record.labels);
+  const WorkloadRecord* workload = subject_in(state.workloads, record.labels, "workload");
+  return workload != nullptr && is_wanted(state, *workload) && !is_served(state, *workload);
+}
+
+void Incidents::complete(const ClusterState& state, const AvailabilityRules& availability,
+                         const Surroundings& around, WallTime now, std::vector<Alert>& alerts) {
+  state.alerts.changes_since(records_, [&](const auto* was, const auto* is) {
+    if (was != nullptr) firing_.erase(was->first);
+    if (is != nullptr && !is->second.over && is->second.source == AlertSource::Cluster)
+      firing_.insert(is->first);
+  });
+  records_ = state.alerts;
+  std::vector<std::string> found;
+  found.reserve(alerts.size());
+  for (const Alert& alert : alerts) found.push_back(fingerprint(alert.labels));
+  std::ranges::sort(found);
+  for (const std::string& id : firing_) {
+    if (std::ranges::binary_search(found, id)) continue;
+    const AlertRecord& record = records_.at(id);
+    const bool stays = is_among(record.labels, kOfWorkload)
+                           ? availability.is_down(text_in(record.labels, "workload"))
+                           : is_unrecovered_apart_from_workloads(state, record.labels);
+    if (!stays) continue;
+    Alert& alert = alerts.emplace_back(alert_of(record));
+    alert.annotations.set(kHeld, "no recovery has been seen yet");
+    alert.muted = !muted_by(state, alert.labels).empty();
+  }
+  explain(state, around, now, alerts);
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,230 @@
+// The problems of workloads and of checks.
+#include <algorithm>
+#include <set>
+
+#include "alerting/availability_rules.h"
+#include "alerting/problems/causes.h"
+#include "alerting/problems/problem_list.h"
+#include "alerting/rules.h"
+#include "base/model/instance_index.h"
+
+namespace muster::alerting {
+namespace {
+
+using Kind = WorkloadCause::Kind;
+
+// For so long a planned step may leave a workload short of instances, or without any.
+constexpr std::chrono::seconds kPlannedShortageMax{30};
+constexpr std::chrono::seconds kPlannedOutageMax{15};
+
+ClusterProblem described(const std::string& name, const WorkloadCause& cause) {
+  const auto as = [&](std::string_view kind, std::string title, std::string remedy) {
+    return ClusterProblem{.kind = kind, .title = std::move(title), .remedy = std::move(remedy)};
+  };
+  const std::string logs = "`muster logs " + name + "` shows its output";
+  switch (cause.kind) {
+    case Kind::RolloutFailed:
+      return as("workload-rollout-failed", "the rollout of " + name + " failed",
+                "`muster rollout revert " + name + "`, or apply a corrected spec");
+    case Kind::JobFailed:
+      return as("workload-job-failed", "job " + name + " failed",
+                "fix the cause, then `muster job start " + name + "`");
+    case Kind::CannotStart:
+      return as("workload-cannot-start", name + " cannot start",
+                "install what is missing on " + cause.node + ", or correct the spec");
+    case Kind::GivenUp:
+      return as("workload-given-up", name + " failed and is not restarted",
+                "fix the cause, then `muster restart " + name + "`");
+    case Kind::Crashing: return as("workload-crashing", name + " keeps crashing", logs);
+    case Kind::Unplaceable:
+      return as("workload-unplaceable", "no node can run " + name,
+                "add a node, or relax its constraints or resources");
+    case Kind::NoActive:
+      return as("workload-inactive", "no instance of " + name + " is active",
+                "`muster workloads " + name + "` says what each instance waits for");
+    case Kind::None:
+    case Kind::NodeLost:
+    case Kind::NotReady: break;
+  }
+  return as("workload-not-ready", name + " is not ready", logs);
+}
+
+class WorkloadProblems {
+ public:
+  WorkloadProblems(const Situation& situation, ProblemList& list)
+      : situation_(situation),
+        list_(list),
+        maintained_(nodes_in_maintenance(situation.state, situation.now)) {}
+
+  void add(const WorkloadRecord& record);
+  void add_notes(const WorkloadRecord& record);
+
+ private:
+  [[nodiscard]] bool is_planned(const WorkloadCause& cause) const;
+  [[nodiscard]] std::string impact_of(const WorkloadCause& cause) const;
+  // Adds it to the problem that is its cause. False: no other problem is.
+  bool add_as_affected(const WorkloadRecord& record, const WorkloadCause& cause);
+
+  const Situation& situation_;
+  ProblemList& list_;
+  std::size_t maintained_;
+};
+
+bool WorkloadProblems::is_planned(const WorkloadCause& cause) const {
+  const bool lacks_only_maintained =
+      maintained_ != 0 && !cause.is_down && cause.ready + maintained_ >= cause.wanted;
+  if (lacks_only_maintained && cause.kind == Kind::Unplaceable) return true;
+  if (!cause.may_be_planned) return false;
+  return (lacks_only_maintained && cause.instance == 0) ||
+         situation_.now - cause.since < (cause.is_down ? kPlannedOutageMax : kPlannedShortageMax);
+}
+
+std::string WorkloadProblems::impact_of(const WorkloadCause& cause) const {
+  if (cause.wanted == 0) return "";
+  return std::to_string(std::min(cause.ready, cause.wanted)) + " of " +
+         std::to_string(cause.wanted) + " ready" +
+         (situation_.knows_only_itself ? " on " + situation_.self : "");
+}
+
+bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const WorkloadCause& cause) {
+  const WorkloadSpec& spec = record.spec;
+  ClusterProblem* owner = nullptr;
+  std::string note = cause.text;
+  bool is_down = cause.is_down;
+  const bool waits = cause.kind == Kind::NotReady || cause.kind == Kind::NoActive;
+  if (situation_.isolation && cause.kind == Kind::None && stops_without_quorum(record)) {
+    if (!situation_.isolation->is_quorum_lost) return false;
+    owner = list_.explaining("quorum", "");
+    note = "it stops without a quorum";
+    is_down = true;
+  } else if (situation_.isolation && waits &&
+             (cause.instance == 0 || lease_of(spec) != Duration{0})) {
+    owner = list_.explaining("quorum", "");
+    if (cause.instance == 0) note = "its nodes do not answer, and it cannot be moved";
+  } else if (cause.kind == Kind::NodeLost) {
+    owner = list_.explaining("node", cause.node);
+    note = cause.obstacle;
+  } else if (waits && cause.is_unreachable) {
+    owner = list_.explaining("node", cause.node);
+  }
+  if (owner == nullptr) return false;
+  const std::string impact = impact_of(cause);
+  owner->affected.push_back(
+      {"workload", spec.name, impact + (impact.empty() || note.empty() ? "" : ", ") + note});
+  owner->is_outage = owner->is_outage || is_down;
+  owner->severity = std::min(owner->severity, is_down ? Severity::Critical : Severity::Warning);
+  list_.explain("workload", spec.name, *owner);
+  return true;
+}
+
+void WorkloadProblems::add(const WorkloadRecord& record) {
+  const std::string& name = record.spec.name;
+  const WorkloadCause cause =
+      find_cause(situation_.state, record, situation_.waits, situation_.now);
+  if (add_as_affected(record, cause) || cause.kind == Kind::None || is_planned(cause)) return;
+  ClusterProblem problem = described(name, cause);
+  const bool needs_operator = cause.kind == Kind::RolloutFailed || cause.kind == Kind::GivenUp ||
+                              cause.kind == Kind::Unplaceable;
+  problem.subject = {"workload", name};
+  problem.severity = cause.is_down || needs_operator ? Severity::Critical : Severity::Warning;
+  problem.impact = impact_of(cause);
+  problem.cause = cause.kind == Kind::Unplaceable ? cause.obstacle : cause.text;
+  problem.output = cause.output;
+  problem.since = cause.since;
+  problem.instance = cause.instance;
+  problem.node = cause.node;
+  problem.is_outage = cause.is_down;
+  const std::string key =
+      cause.kind == Kind::Unplaceable ? "unplaceable " + cause.text : "workload " + name;
+  list_.explain("workload", name,
+                list_.share(key, std::move(problem), [](const std::string& number) {
+                  return "no node can run " + number + " workloads";
+                }));
+}
+
+void WorkloadProblems::add_notes(const WorkloadRecord& record) {
+  const std::string& name = record.spec.name;
+  if (record.unmanaged) {
+    list_.add({"workload-unmanaged",
+               {"workload", name},
+               Severity::Info,
+               name + " is not managed",
+               "it is neither probed, restarted nor moved",
+               "",
+               "",
+               "`muster manage " + name + "`"});
+  }
+  const RollState roll = state_of(record.roll);
+  if (roll == RollState::AwaitsPromotion) {
+    list_.add({"workload-awaits-promotion",
+               {"workload", name},
+               Severity::Note,
+               "the rollout of " + name + " waits for you",
+               "",
+               "the canaries are healthy",
+               "",
+               "`muster rollout promote " + name + "`, or `revert`",
+               record.roll.progress_at});
+  } else if (record.roll.pause == Pause::Asked) {
+    list_.add({"workload-rollout-paused",
+               {"workload", name},
+               Severity::Note,
+               "the rollout of " + name + " is paused",
+               "",
+               "",
+               "",
+               "`muster rollout resume " + name + "`, or `revert`",
+               record.roll.progress_at});
+  }
+}
+
+}  // namespace
+
+void add_workloads(const Situation& situation, ProblemList& list) {
+  WorkloadProblems problems(situation, list);
+  for (const auto& [name, record] : situation.state.workloads) {
+    problems.add(record);
+    problems.add_notes(record);
+  }
+}
+
+void add_checks(const Situation& situation, ProblemList& list) {
+  for (const auto& [name, record] : situation.state.checks) {
+    const CheckSpec& spec = record.spec;
+    if (!record.has_result() || record.state == CheckState::Passing ||
+        is_in_maintenance(situation.state, spec))
+      continue;
+    const bool fails = record.state == CheckState::Failing;
+    const bool warns = record.state == CheckState::Warning;
+    const auto nodes = static_cast<std::size_t>(
+        std::ranges::count_if(record.votes, [state = record.state](const CheckVote& vote) {
+          return !vote.absent && vote.state == state;
+        }));
+    if (nodes == 0 && !record.votes.empty() && !fails) {  // its nodes are down
+      if (ClusterProblem* owner = list.explaining("node", record.votes.front().node))
+        list.explain("check", name, *owner);
+      if (is_per_node(spec)) continue;
+    }
+    const std::string target = shortened(target_of(spec.probe));
+    ClusterProblem& problem =
+        list.add({.kind = fails   ? "check-failing"
+                          : warns ? "check-warning"
+                                  : "check-unknown",
+                  .subject = {"check", name},
+                  .severity = spec.severity == "info"                ? Severity::Note
+                              : fails && spec.severity == "critical" ? Severity::Critical
+                                                                     : Severity::Warning,
+                  .title = "check " + name +
+                           (fails   ? " is failing"
+                            : warns ? " has a warning"
+                                    : " cannot be run"),
+                  .impact = nodes == 0 ? "" : "on " + counted(nodes, "node"),
+                  .cause = find_cause(record),
+                  .remedy = (target.empty() ? "" : "look at " + target + "; ")
+                                .append("`muster checks " + name + "` shows what each node saw"),
+                  .since = record.since});
+    list.explain("check", name, problem);
+  }
+}
+
+}  // namespace muster::alerting

@@ -1,0 +1,46 @@
+// Uptime over the last 24 hours and 30 days, for checks and for workloads.
+//
+// Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/time.h"
+
+namespace muster {
+
+struct Downtime {  // within one hour or one day
+  WallTime from{};
+  std::uint32_t failing_ms = 0;
+  std::uint32_t unknown_ms = 0;
+  bool operator==(const Downtime&) const = default;
+};
+
+struct UptimeHistory {
+  WallTime known_since{};  // 0: nothing is known
+  // Oldest first. Hours and days without downtime are left out.
+  std::vector<Downtime> hours{};
+  std::vector<Downtime> days{};
+
+  // Adds a period to one of the two sums, and drops what is too old at `until`. Periods must be
+  // added oldest first.
+  void add(WallTime from, WallTime until, std::uint32_t Downtime::*sum = &Downtime::failing_ms);
+  void expire(WallTime now) { add(now, now); }
+  bool operator==(const UptimeHistory&) const = default;
+};
+
+// The share of the time with a known state in which it was not failing; nothing: there was no such
+// time. Periods begin at a full hour or day (UTC).
+struct Uptime {
+  std::optional<double> day;
+  std::optional<double> month;  // 30 days
+};
+[[nodiscard]] Uptime uptime_of(const UptimeHistory& history, WallTime now);
+// One for each of the last 30 days and today, oldest first.
+[[nodiscard]] std::vector<std::pair<WallTime, std::optional<double>>> daily_uptime(
+    const UptimeHistory& history, WallTime now);
+
+}  // namespace muster

@@ -1,0 +1,279 @@
+"""Faults to stage in a cluster, and the four places that must name their causes."""
+import collections
+import datetime
+import json
+import pathlib
+import shutil
+import subprocess
+import time
+import unittest
+
+import cluster as harness
+import lan
+from browser import Browser
+from configured import Configuring
+from receiver import Receiver
+from test_page_incidents import FIRST_SCREEN
+
+Cause = collections.namedtuple("Cause", "subject words")  # every place must have the subject and all the words
+PHONE = (390, 664)  # less its browser's bars
+QUICK_ROLLOUT = {"minReady": "100ms", "deadline": "3s", "onFailure": "pause"}
+CA = ("[ca]\ndefault_ca = c\n[c]\ndatabase = index\nnew_certs_dir = .\nrand_serial = yes\ndefault_md = sha256\n"
+      "policy = p\n[p]\ncommonName = supplied\n")
+
+
+def make_certificate(folder, days_left):
+    """shop.pem and shop.key, valid for 90 days."""
+    def date(days):
+        return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days)).strftime("%y%m%d%H%M%SZ")
+    folder.mkdir(exist_ok=True)
+    (folder / "index").write_text("")
+    (folder / "ca.cnf").write_text(CA)
+    for command in ("req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout shop.key "
+                    "-subj /CN=shop.example -out shop.csr",
+                    "ca -batch -notext -config ca.cnf -selfsign -keyfile shop.key -in shop.csr -out shop.pem "
+                    f"-startdate {date(days_left - 90)} -enddate {date(days_left)}"):
+        subprocess.run(["openssl", *command.split()], cwd=folder, check=True, capture_output=True)
+    return (folder / "shop.pem").read_text() + (folder / "shop.key").read_text()
+
+
+@unittest.skipUnless(lan.possible() and shutil.which("haproxy"), "it takes root and haproxy")
+class IncidentCase(Configuring, unittest.TestCase):
+    """Three masters and two workers; n5 has a load balancer. Each test has a cluster of its own."""
+
+    def setUp(self):
+        self.prepare()
+        self.cluster = self.enterContext(lan.Lan(3, 2, "page: {mode: full}\n", "incidents"))
+        self.receiver = self.enterContext(Receiver(lan.OWN))
+        self.certificates = self.here / "certificates"
+        self.certificates.mkdir()
+        self.configure("n5", f'router: {{https: "0.0.0.0:8443", certificates: {self.certificates}}}')
+        self.cluster.start().wait_whole()
+        # The node rules would tell of the machine that runs the tests.
+        self.document = {
+            "builtin_rules": False, "route": {"receiver": "chat", "group_wait": "1s", "group_interval": "1s"},
+            "receivers": [{"name": "chat", "slack_configs": [{"api_url": f"{self.receiver.root}/chat"}],
+                           "webhook_configs": [{"url": self.receiver.url}]}]}
+        self.apply_alerts()
+        self.wait(lambda: self.problems() == [], "a healthy cluster")
+
+    def configure(self, node, line):
+        config = self.cluster.nodes[node].config
+        config.write_text(f"{config.read_text()}{line}\n")
+
+    def apply_alerts(self):
+        self.muster("alerts", "apply", "-f", self.write("alerts.json", json.dumps(self.document)))
+
+    def apply(self, **spec):
+        self.muster("apply", "-f", self.write("spec.json", json.dumps(spec)))
+
+    def script(self, name, script, **keys):
+        self.apply(name=name, command=["/bin/sh", "-c", script], **keys)
+
+    def place(self, name, **keys):
+        self.script(name, "exec sleep 1h", **keys)
+        self.wait(lambda: self.cluster.settled(name), f"{name} to be ready", 30)
+
+    def check(self, name, **keys):
+        self.apply(**{"kind": "Check", "name": name, "periodSeconds": 1, "failureThreshold": 1, **keys})
+
+    def problems(self, node="n1"):
+        return self.cluster.get("/v1/problems", node)["problems"]
+
+    def chat(self):
+        """(title, text) of each message."""
+        return [(one["title"], one["text"]) for request in self.receiver.at("/chat")
+                for one in json.loads(request.body)["attachments"]]
+
+    def shows(self, place, read, causes, timeout=30):
+        def has_all():
+            text = read()
+            if not all(words.lower() in text.lower() for one in causes for words in (one.subject, *one.words)):
+                raise harness.Failure(text)
+            return True
+        self.cluster.wait_for(has_all, f"{causes} in {place}", timeout, 0.3)
+
+    def incident(self, *faults):
+        """Stages the faults. The first screen of a phone, status, doctor and a notification name each cause."""
+        browser = Browser(names=f"EXCLUDE {lan.NETWORK}*")
+        self.addCleanup(browser.close)
+        browser.size(*PHONE)
+        browser.open(f"http://{self.cluster.nodes['n1'].address}:{harness.HTTP}/")
+        browser.live()
+        causes = [fault(self) for fault in faults]
+        for one in causes:
+            self.shows("a notification", lambda one=one: "\n".join(
+                f"{title}\n{text}" for title, text in self.chat() if one.subject in title), [one], 120)
+        self.shows("the first screen", lambda: browser.run(FIRST_SCREEN), causes)
+        self.shows("status", lambda: self.run_muster("status").stdout, causes)
+        self.shows("doctor", lambda: self.run_muster("doctor").stdout, causes)
+        self.assertEqual(self.run_muster("doctor").returncode, 1)
+        self.wait(lambda: len(self.problems()) == len(causes), "one problem for each cause")
+        browser.shows(f"{len(causes)} problem", "h1")
+        folder = pathlib.Path(self.cluster.binary).parent / "screenshots"
+        folder.mkdir(exist_ok=True)
+        name = "staged-" + "-and-".join(fault.__name__ for fault in faults)
+        browser.driver.save_screenshot(str(folder / f"{name}.png"))
+        (folder / f"{name}.txt").write_text("\n".join(
+            [self.run_muster("status").stdout, self.run_muster("doctor").stdout, *map("\n".join, self.chat())]))
+        self.assertEqual(browser.complaints(), [])
+
+
+# --- faults: each returns its Cause ---
+
+def crash_loop(case):
+    case.script("mailer", "echo starting; echo 'FATAL: smtp login refused' >&2; sleep 0.3; exit 1",
+                constraints=["node == n2"])
+    return Cause("mailer", ["exit 1", "FATAL: smtp login refused"])
+
+
+def killed_by_a_signal(case):
+    case.script("resize", "echo 'reading photo 17'; sleep 0.3; kill -SEGV $$", constraints=["node == n2"])
+    return Cause("resize", ["signal 11", "reading photo 17"])
+
+
+def probe_answers_503(case):
+    case.receiver.answers["/ready"] = lambda asked: asked.answer(503, b"database schema is outdated")
+    case.script("api", "exec sleep 1h", constraints=["node == n2"], readiness={
+        "httpGet": {"host": lan.OWN, "port": case.receiver.server.server_port, "path": "/ready"}, "periodSeconds": 1})
+    return Cause("api", ["503", "database schema is outdated"])
+
+
+def hangs(case):
+    case.script("queue", "exec sleep 1h", constraints=["node == n2"], stopGracePeriod="1s", liveness={
+        "exec": {"command": ["/bin/sh", "-c", "echo no heartbeat; exit 1"]}, "periodSeconds": 1, "failureThreshold": 1})
+    return Cause("queue", ["no heartbeat"])
+
+
+def failed_rollout(case):
+    case.place("search", replicas=2, update=QUICK_ROLLOUT, constraints=["role == worker"])
+    case.script("search", "echo 'index 7 is corrupt'; exec sleep 1h", replicas=2, update=QUICK_ROLLOUT,
+                constraints=["role == worker"], readiness={"tcpSocket": {"port": 9200}, "periodSeconds": 1})
+    return Cause("search", ["rollout", "refused", "index 7 is corrupt"])
+
+
+def failed_job(case):
+    case.script("backup", "echo 'tar: no space left'; exit 2", job={"retries": 0}, constraints=["node == n1"])
+    return Cause("backup", ["exit 2", "tar: no space left"])
+
+
+def wrong_checksum(case):
+    case.receiver.answers["/shop.bin"] = lambda asked: asked.answer(200, b"version 2")
+    case.script("store", "exec sleep 1h", constraints=["node == n4"],
+                artifacts=[{"url": f"{case.receiver.root}/shop.bin", "sha256": "9f" * 32}])
+    return Cause("store", ["sha256"])
+
+
+def missing_program(case):
+    case.apply(name="absent", command=["/opt/none"], constraints=["node == n4"])
+    return Cause("absent", ["there is no command /opt/none"])
+
+
+def given_up(case):
+    case.script("import", "echo 'bad line 12'; exit 4", restart={"initialDelay": "100ms", "attempts": 1},
+                constraints=["node == n4"])
+    return Cause("import", ["exit 4", "bad line 12"])
+
+
+def cannot_promote(case):
+    case.script("orders", "exec sleep 1h", group={"promote": ["/bin/false"], "demote": ["/bin/true"]})
+    return Cause("orders", ["promote failed"])
+
+
+def unplaceable(case):
+    case.script("huge", "exec sleep 1h", resources={"memory": "900GiB"})
+    return Cause("huge", ["memory"])
+
+
+def dead_worker(case):
+    case.place("pinned", constraints=["node == n4"])
+    case.cluster.kill_node("n4")
+    return Cause("n4", ["get no answer"])
+
+
+def dead_master(case):
+    case.cluster.kill_node("n3")
+    return Cause("n3", ["get no answer"])
+
+
+def lost_quorum(case):
+    case.place("billing", exclusive=True, constraints=["node == n1"])
+    case.cluster.kill_node("n2", "n3")
+    return Cause("billing", ["quorum"])
+
+
+def blocked_port(case):
+    for master in case.cluster.masters():
+        case.cluster.hosts[master.name].filter(f"ip saddr {case.cluster.hosts['n4'].address} tcp dport 7947 drop")
+    return Cause("n4", ["7947"])
+
+
+def full_disk(case):
+    data = case.cluster.nodes["n4"].data
+    case.cluster.stop("n4")
+    shutil.copytree(data, case.here / "data")
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=32m,mode=755", "none", data], check=True)
+    case.addCleanup(subprocess.run, ["umount", "-l", data], check=True)
+    shutil.copytree(case.here / "data", data, dirs_exist_ok=True)
+    case.cluster.start("n4").wait_whole()
+    with case.assertRaises(OSError), open(data / "filler", "wb", buffering=0) as file:
+        while file.write(bytes(1 << 16)):
+            continue
+    return Cause("n4", ["full"])
+
+
+def site_answers_503(case):
+    case.receiver.answers["/shop"] = lambda asked: asked.answer(503)
+    case.check("shop", httpGet={"url": f"{case.receiver.root}/shop"})
+    return Cause("shop", ["503"])
+
+
+def site_refuses(case):
+    case.check("wiki", tcpSocket={"host": lan.OWN, "port": 1})
+    return Cause("wiki", ["refused"])
+
+
+def plugin_is_critical(case):
+    case.check("raid", exec={"command": ["/bin/sh", "-c", "echo 'CRITICAL - md0 is degraded'; exit 2"]},
+               constraints=["node == n2"], on="every node")
+    return Cause("raid", ["md0 is degraded"])
+
+
+def cron_job_is_late(case):
+    case.apply(kind="Check", name="nightly", heartbeat={}, periodSeconds=2, timeoutSeconds=1)
+    return Cause("nightly", ["ping"])
+
+
+def load_balancer_port_is_taken(case):
+    case.cluster.kill_node("n5")
+    other = subprocess.Popen([*case.cluster.hosts["n5"].inside, case.cluster.hello],
+                             env={"MUSTER_PORT": "8443", "MUSTER_ADDRESS": "0.0.0.0"}, stdout=subprocess.DEVNULL)
+    case.addCleanup(other.wait)
+    case.addCleanup(other.kill)
+    case.wait(lambda: harness.request(case.cluster.nodes["n5"].address, "GET", "/", port=8443), "the other server")
+    (case.certificates / "shop.pem").write_text(make_certificate(case.here / "ca", 60))
+    case.cluster.start("n5")
+    return Cause("n5", ["load balancer", "8443"])
+
+
+def certificate_expires_soon(case):
+    (case.certificates / "shop.pem").write_text(make_certificate(case.here / "ca", 13))
+    return Cause("n5", ["shop.pem", time.strftime("%Y-%m-", time.gmtime(time.time() + 13 * 86400))])
+
+
+def snapshots_cannot_be_written(case):
+    case.write("file", "")
+    case.cluster.stop("n2")
+    case.configure("n2", f"snapshots: {{dir: {case.here}/file/snapshots}}")
+    case.cluster.start("n2")
+    return Cause("n2", ["snapshots", "Not a directory"])
+
+
+def dead_receiver(case):
+    case.receiver.answers["/pager"] = lambda asked: asked.answer(503, b"maintenance")
+    case.document["receivers"].append({"name": "pager", "webhook_configs": [{"url": f"{case.receiver.root}/pager"}]})
+    case.document["route"]["routes"] = [{"matchers": ["alertname=Watchdog"], "receiver": "pager"}]
+    case.apply_alerts()
+    alert = {"labels": {"alertname": "Watchdog", "severity": "none"}, "endsAt": "2100-01-01T00:00:00Z"}
+    harness.request(case.cluster.nodes["n1"].address, "POST", "/alertmanager/api/v2/alerts", json.dumps([alert]))
+    return Cause("pager", ["HTTP 503"])

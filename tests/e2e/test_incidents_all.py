@@ -1,0 +1,27 @@
+"""Every staged incident. test_problems.py has two more, which run in CI."""
+import unittest
+
+import incidents as stage
+
+INCIDENTS = (
+    (stage.crash_loop,), (stage.killed_by_a_signal,), (stage.probe_answers_503,), (stage.hangs,),
+    (stage.failed_rollout,), (stage.failed_job,), (stage.wrong_checksum,), (stage.missing_program,),
+    (stage.given_up,), (stage.cannot_promote,), (stage.unplaceable,), (stage.dead_worker,), (stage.dead_master,),
+    (stage.blocked_port,), (stage.full_disk,), (stage.site_answers_503,), (stage.plugin_is_critical,),
+    (stage.cron_job_is_late,), (stage.load_balancer_port_is_taken,), (stage.certificate_expires_soon,),
+    (stage.snapshots_cannot_be_written,), (stage.dead_receiver,),
+    (stage.dead_worker, stage.crash_loop), (stage.site_refuses, stage.site_answers_503),
+    (stage.failed_job, stage.unplaceable), (stage.load_balancer_port_is_taken, stage.probe_answers_503),
+    (stage.failed_rollout, stage.dead_master))
+
+
+class Staged(stage.IncidentCase):
+    pass
+
+
+for faults in INCIDENTS:
+    setattr(Staged, "test_" + "_and_".join(fault.__name__ for fault in faults),
+            lambda self, faults=faults: self.incident(*faults))
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,138 @@
+#include "outage_checker.h"
+
+#include <algorithm>
+
+#include "alerting/availability_rules.h"
+
+namespace muster::sim {
+namespace {
+
+std::string outages_text(const std::vector<Outage>& outages) {
+  std::string text;
+  for (const Outage& one : outages) {
+    text += " [" + std::to_string(one.from.time_since_epoch().count() % 1'000'000) + ", " +
+            std::to_string(one.until.time_since_epoch().count() % 1'000'000) + "] " + one.cause;
+  }
+  return text;
+}
+
+bool is_near(WallTime one, WallTime other) {
+  return std::chrono::abs(one - other) <= OutageChecker::kTolerance;
+}
+
+// Neither side can tell a moment of service from none, so such outages count as one.
+std::vector<Outage> joined(const std::vector<Outage>& outages) {
+  std::vector<Outage> all;
+  for (const Outage& one : outages) {
+    if (all.empty() || !is_near(all.back().until, one.from)) all.push_back(one);
+    all.back().until = one.until;
+  }
+  return all;
+}
+
+}  // namespace
+
+bool OutageChecker::is_served(const WorkloadSpec& spec) const {
+  const std::vector<NodeName> nodes =
+      spec.floating_address ? world_.holders_of(spec.floating_address->ip) : world_.names();
+  return std::ranges::any_of(nodes, [&](const NodeName& node) {
+    return (!spec.floating_address || world_.has_link(node)) &&
+           std::ranges::any_of(world_.processes_on(node), [&](const auto& entry) {
+             const Process& process = entry.second;
+             return process.workload == spec.name && world_.answers(node, process) &&
+                    (!spec.group || process.promoted);
+           });
+  });
+}
+
+void OutageChecker::look() {
+  const NodeName leader = world_.coordinator();
+  const ClusterState* state = leader.empty() ? nullptr : &world_.node(leader).master()->state();
+  if (state != nullptr) {
+    for (const auto& [name, record] : state->workloads) clients_[name].spec = record.spec;
+  }
+  const WallTime wall = world_.wall_of(world_.names().front());
+  for (auto& [name, client] : clients_) {
+    const bool was_down = !client.outages.empty() && client.outages.back().is_open();
+    if (is_served(client.spec)) {
+      if (was_down) client.outages.back().until = wall;
+      client.last_served = world_.now();
+    } else if (!was_down && client.last_served != kNever) {
+      client.outages.push_back({wall});
+    }
+  }
+  for (const NodeName& node : world_.names()) {
+    if (world_.alive(node)) last_alive_[node] = world_.now();
+  }
+  if (state != nullptr && state->index > index_) look_at_alerts(*state);
+}
+
+// An alert may fire a moment after the trouble has ended.
+bool OutageChecker::has_recovered(const ClusterState& state, const Firing& firing) const {
+  const std::string_view name = text_in(firing.alert.labels, "alertname");
+  if (name == "NodeFailed") {
+    const NodeName node(text_in(firing.alert.labels, "node"));
+    return !state.nodes.contains(node) || last_alive_.at(node) >= firing.since;
+  }
+  if (name != "WorkloadDown" && name != "WorkloadFailing" && name != "NoActiveCopy") return true;
+  const std::string workload(text_in(firing.alert.labels, "workload"));
+  const auto record = state.workloads.find(workload);
+  if (record == state.workloads.end() || !alerting::is_wanted(state, record->second)) return true;
+  const Instant served = clients_.at(workload).last_served;
+  return served != kNever && served >= firing.since - kTolerance;
+}
+
+void OutageChecker::look_at_alerts(const ClusterState& state) {
+  index_ = state.index;
+  std::erase_if(firing_, [&](const auto& entry) {
+    const auto record = state.alerts.find(entry.first);
+    if (record != state.alerts.end() && !record->second.over) return false;
+    ++resolved_;
+    if (has_recovered(state, entry.second)) return true;
+    const auto& alert = entry.second.alert;
+    world_.report({world_.now(),
+                   "no alert resolves while its subject is down",
+                   std::string(text_in(alert.labels, "alertname"))
+                       .append(": ")
+                       .append(text_in(alert.annotations, "summary")),
+                   {world_.coordinator()}});
+    return true;
+  });
+  for (const auto& [id, record] : state.alerts) {
+    if (!record.over) firing_.try_emplace(id, Firing{record, world_.now()});
+  }
+}
+
+void OutageChecker::compare_records() {
+  const auto state = world_.state();
+  for (const auto& [name, client] : clients_) {
+    const auto log = state->outages.find(name);
+    const std::vector<Outage> recorded =
+        joined(log == state->outages.end() ? std::vector<Outage>() : log->second.outages);
+    const std::vector<Outage> seen = joined(client.outages);
+    const auto covers = [](const std::vector<Outage>& all, const std::vector<Outage>& others) {
+      return std::ranges::all_of(others, [&](const Outage& one) {
+        return is_near(one.from, one.until) || std::ranges::any_of(all, [&](const Outage& other) {
+                 return is_near(one.from, other.from) &&
+                        is_near(one.from + (other.until - other.from), one.until);
+               });
+      });
+    };
+    const auto has_cause = [](const Outage& one) { return !one.cause.empty(); };
+    if (covers(recorded, seen) && covers(seen, recorded) &&
+        std::ranges::all_of(recorded, has_cause))
+      continue;
+    world_.report({world_.now(),
+                   "every outage of a client is on record",
+                   name + " was down" + outages_text(seen) + "; on record" + outages_text(recorded),
+                   {world_.coordinator()}});
+  }
+}
+
+std::size_t OutageChecker::outages_seen() const {
+  std::size_t count = 0;
+  for (const auto& [name, client] : clients_) count += client.outages.size();
+  return count;
+}
+
+}  // namespace muster::sim

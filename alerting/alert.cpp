@@ -85,6 +85,7 @@ std::string incident_of(const Alert& alert) {
   if (is_own && alert.annotations.contains(kIncident))
     return std::string(alert.annotations.at(kIncident));
   if (instance_of(alert).empty()) return "";
+  if (alert.source == AlertSource::Node) return group_key(alert.labels, "");
   const bool by_subject = is_own && (!label("check").empty() || !label("workload").empty());
   std::string incident(by_subject ? "" : label("alertname"));
   for (const char* name :

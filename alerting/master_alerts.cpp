@@ -4,6 +4,7 @@
 
 #include "alerting/availability_rules.h"
 #include "alerting/rules.h"
+#include "base/quantity.h"
 
 namespace muster::alerting {
 
@@ -33,7 +34,8 @@ Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime s
                   {"node", master}};
   alert.annotations = {
       {"summary", "master " + master + " reaches no quorum"},
-      {kIncident, "no quorum"},
+      // An incident may have stayed open, if the master that opened it was restarted.
+      {kIncident, "no quorum at " + utc_text(std::chrono::floor<std::chrono::minutes>(since))},
       {"description", "no coordinator can act: " + stop + (stop.empty() ? "" : "other ") +
                           "workloads run on as they are, nothing is moved or changed until a "
                           "majority of the masters reach each other again"}};

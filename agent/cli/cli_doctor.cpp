@@ -118,9 +118,12 @@ std::vector<Finding> examine_all(const Target& target, const DoctorArguments& ty
             {"node", text(report["status"], "node") + ": " + why, "see TROUBLESHOOTING.md"});
     }
     for (const auto& [path, why] : field(report, "unread").items()) {
-      if (path != "/v1/masters")
-        found.push_back(
-            {"unread", path + " was not examined: " + why.get<std::string>(), "try again"});
+      const std::string version = text(report["status"], "version");
+      if (path == "/v1/masters") continue;
+      found.push_back({"unread", path + " was not examined: " + why.get<std::string>(),
+                       version == MUSTER_VERSION
+                           ? "try again"
+                           : "use the command of the agent's version, " + version});
     }
   } else {
     found.push_back({"agent", status.error().text, "see `journalctl -u muster`"});

@@ -201,6 +201,10 @@ void redact_below(json& value, bool in_spec, bool quotes) {
   if (string_at(value, "key").starts_with("alerts.receivers") ||
       string_at(value, "key") == "alerts")
     value["value"] = "<redacted>";
+  for (const char* annotation : {"title", "cause", "problem", "affected"}) {
+    if (quotes && string_at(value, "kind").starts_with("alert") && value.contains(annotation))
+      value[annotation] = "<redacted>";
+  }
   for (const auto& item : value.items()) {
     const auto is_in = [&](const auto& keys) { return std::ranges::count(keys, item.key()) != 0; };
     if ((in_spec && is_in(kRedactedKeys)) || (quotes && is_in(kQuotedKeys)))

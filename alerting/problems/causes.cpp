@@ -223,8 +223,10 @@ WorkloadCause Diagnosis::of_service() && {
   const std::string instance = worst_ == nullptr ? "" : text_of(state_, spec, *worst_, trouble_);
   if (const Roll& roll = record_.roll; roll.pause > Pause::Asked) {
     cause_.since = roll.progress_at;
-    return as(Kind::RolloutFailed,
-              "revision " + std::to_string(record_.revision) + ": " + roll.why);
+    const bool came_later = outage != nullptr && outage->from > roll.progress_at;
+    return as(Kind::RolloutFailed, (came_later ? outage->cause + "; before that, " : "") +
+                                       "revision " + std::to_string(record_.revision) + ": " +
+                                       roll.why);
   }
   if (record_.unmanaged) return {};
   if (trouble_ == Trouble::GivenUp)
@@ -248,7 +250,7 @@ WorkloadCause Diagnosis::of_service() && {
                      : !obstacle_.empty() ? obstacle_
                                           : "its instances are being replaced";
   if (outage != nullptr && trouble_ <= Trouble::Starting)  // that alone explains nothing
-    text.append("; the outage began with ").append(outage->cause);
+    text.append("; before that, ").append(outage->cause);
   return as(
       cause_.is_down && has_active(spec) &&
               (cause_.ready != 0 || worst_ == nullptr || worst_->status.standing == Standing::Unfit)

@@ -33,6 +33,8 @@ void ComponentAlerts::add_components(const ClusterState& state, const std::strin
           {"summary", std::string(title).append(" on ").append(name)},
           {"cause", std::string(title).append(": ").append(fault.trouble)},
           {"description", std::string(fault.trouble).append("; ").append(component.remedy)}};
+      // It costs no service yet, so one page for all nodes is enough.
+      if (component.severity == Severity::Warning) alert.annotations.set(kIncident, title);
       alert.starts_at = fault.since + kBrokenFor;
       alert.muted = !muted_by(state, alert.labels).empty();
     }

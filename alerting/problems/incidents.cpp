@@ -57,6 +57,27 @@ bool is_unrecovered_apart_from_workloads(const ClusterState& state, const Labels
   return node != nullptr && node->state != NodeState::Alive;
 }
 
+bool is_served_again(const ClusterState& state, const Labels& labels) {
+  const WorkloadRecord* workload = subject_in(state.workloads, labels, "workload");
+  return workload != nullptr && is_served(state, *workload);
+}
+
+// `muster unmanage` is no recovery.
+bool is_left_down(const ClusterState& state, const Labels& labels) {
+  const WorkloadRecord* workload = subject_in(state.workloads, labels, "workload");
+  return workload != nullptr && workload->unmanaged && !workload->spec.job &&
+         !is_served(state, *workload);
+}
+
+// A check's alert with other labels or another severity succeeds the one before.
+std::string identity_of(const Labels& labels) {
+  if (!is_among(labels, kOfCheck)) return fingerprint(labels);
+  std::string identity;
+  for (const char* name : {"alertname", "check", "node"})
+    identity.append(text_in(labels, name)).append("\n");
+  return identity;
+}
+
 const AlertRecord* record_firing(const ClusterState& state, const Alert& alert) {
   const auto found = state.alerts.find(fingerprint(alert.labels));
   return found == state.alerts.end() || found->second.over ? nullptr : &found->second;
@@ -68,9 +89,7 @@ std::map<std::string, std::string> name_failures(const ClusterState& state,
   std::vector<Alert*> failures;
   for (Alert& alert : alerts) {
     const std::string_view name = text_in(alert.labels, "alertname");
-    // A coordinator is replaced before its node is declared failed.
-    if (name == "NodeFailed" || name == "CoordinatorChanged" || name == "BrakeEngaged")
-      failures.push_back(&alert);
+    if (name == "NodeFailed" || name == "BrakeEngaged") failures.push_back(&alert);
   }
   std::ranges::stable_sort(failures, {}, &Alert::starts_at);
   std::map<std::string, std::string> incidents;
@@ -103,6 +122,19 @@ NodeName failed_member(const ClusterState& state, const Alert& alert) {
       return instance->node;
   }
   return {};
+}
+
+// An outage is an incident of its own, also while an earlier alert about the workload is open.
+void name_outage(const ClusterState& state, const WorkloadCause& cause, Alert& alert) {
+  const AlertRecord* record = record_firing(state, alert);
+  if (record != nullptr && record->annotations.contains(kIncident)) {
+    alert.annotations.set(kIncident, record->annotations.at(kIncident));
+  } else if (record == nullptr && cause.is_down) {
+    alert.annotations.set(kIncident, std::string(text_in(alert.labels, "severity"))
+                                         .append(" outage of ")
+                                         .append(text_in(alert.labels, "workload"))
+                                         .append(" at " + utc_text(cause.since)));
+  }
 }
 
 // Returns the node whose failure is the cause; empty: there is none.
@@ -138,6 +170,11 @@ void explain(const ClusterState& state, const Surroundings& around, WallTime now
       alert.annotations.set("cause", kNodeSilentText);
     } else if (name == "MasterRedundancyLost" || name == "NodeFlapping") {
       failed = node;
+    } else if (name == "CoordinatorChanged") {
+      // It may fire before NodeFailed, and then stays apart: a warning must not open that incident.
+      const AlertRecord* record = record_firing(state, alert);
+      if (record == nullptr || record->annotations.contains(kIncident))
+        failed = text_in(alert.labels, "from");
     } else if (name == "GroupFailedOver") {
       failed = failed_member(state, alert);
     } else if (workload != nullptr && is_among(alert.labels, kOfWorkload) &&
@@ -145,6 +182,7 @@ void explain(const ClusterState& state, const Surroundings& around, WallTime now
       const auto [cause, is_new] = causes.try_emplace(workload);
       if (is_new) cause->second = find_cause(state, *workload, around.waits, now);
       failed = explain_workload(state, cause->second, alert);
+      name_outage(state, cause->second, alert);
     }
     if (const auto incident = incidents.find(failed); incident != incidents.end())
       alert.annotations.set(kIncident, incident->second);
@@ -171,17 +209,25 @@ void Incidents::complete(const ClusterState& state, const AvailabilityRules& ava
   records_ = state.alerts;
   std::vector<std::string> found;
   found.reserve(alerts.size());
-  for (const Alert& alert : alerts) found.push_back(fingerprint(alert.labels));
+  for (const Alert& alert : alerts) found.push_back(identity_of(alert.labels));
   std::ranges::sort(found);
   for (const std::string& id : firing_) {
-    if (std::ranges::binary_search(found, id)) continue;
     const AlertRecord& record = records_.at(id);
-    const bool stays = is_among(record.labels, kOfWorkload)
-                           ? availability.is_down(text_in(record.labels, "workload"))
+    if (std::ranges::binary_search(found, identity_of(record.labels))) continue;
+    const bool is_of_workload = is_among(record.labels, kOfWorkload);
+    const std::string workload(text_in(record.labels, "workload"));
+    const bool stays = is_of_workload
+                           ? availability.is_down(workload) || is_left_down(state, record.labels)
                            : is_unrecovered_apart_from_workloads(state, record.labels);
-    if (!stays) continue;
+    // Nobody needs to hear of trouble that was over before the first notification.
+    if (!stays || (is_of_workload && record.told.empty() && is_served_again(state, record.labels)))
+      continue;
     Alert& alert = alerts.emplace_back(alert_of(record));
     alert.annotations.set(kHeld, "no recovery has been seen yet");
+    if (is_of_workload) {  // what it said is no longer true
+      alert.annotations.set("summary", "workload " + workload + " has not recovered");
+      alert.annotations.erase("description");
+    }
     alert.muted = !muted_by(state, alert.labels).empty();
   }
   explain(state, around, now, alerts);

@@ -76,6 +76,7 @@ ClusterProblem& add_alert(const Situation::Firing& firing, ProblemList& list) {
   if (problem.title.find(problem.subject.name) == std::string::npos &&
       problem.subject.name != text_in(alert.labels, "cluster"))
     problem.impact = name + " on " + problem.subject.name;
+  problem.subject.note = problem.title;
   problem.cause = shortened(text_in(alert.annotations, "description"), 2 * kCauseBytesMax);
   problem.output = shortened(text_in(alert.annotations, "output"));
   problem.remedy = "`muster why alert " + firing.id + "` says what led to it";
@@ -104,7 +105,7 @@ ClusterProblem& ProblemList::add(ClusterProblem problem) {
 ClusterProblem& ProblemList::share(const std::string& key, ClusterProblem problem,
                                    const Several& several) {
   auto& [first, subjects] = shared_[key];
-  problem.subject.note = problem.impact;
+  if (problem.subject.note.empty()) problem.subject.note = problem.impact;
   if (++subjects == 1) return *(first = &add(std::move(problem)));
   if (subjects == 2) first->affected.insert(first->affected.begin(), first->subject);
   first->affected.insert(first->affected.begin() + static_cast<std::ptrdiff_t>(subjects - 1),

@@ -91,6 +91,7 @@ bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const Workl
   ClusterProblem* owner = nullptr;
   std::string note = cause.text;
   bool is_down = cause.is_down;
+  bool is_unknown = false;
   const bool waits = cause.kind == Kind::NotReady || cause.kind == Kind::NoActive;
   if (situation_.isolation && cause.kind == Kind::None && stops_without_quorum(record)) {
     if (!situation_.isolation->is_quorum_lost) return false;
@@ -100,7 +101,8 @@ bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const Workl
   } else if (situation_.isolation && waits &&
              (cause.instance == 0 || lease_of(spec) != Duration{0})) {
     owner = list_.explaining("quorum", "");
-    if (cause.instance == 0) note = "its nodes do not answer, and it cannot be moved";
+    is_unknown = cause.instance == 0;
+    if (is_unknown) note = "its nodes do not answer " + situation_.self + ", so it may be down";
   } else if (cause.kind == Kind::NodeLost) {
     owner = list_.explaining("node", cause.node);
     note = cause.obstacle;
@@ -108,7 +110,7 @@ bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const Workl
     owner = list_.explaining("node", cause.node);
   }
   if (owner == nullptr) return false;
-  const std::string impact = impact_of(cause);
+  const std::string impact = is_unknown ? "" : impact_of(cause);
   owner->affected.push_back(
       {"workload", spec.name, impact + (impact.empty() || note.empty() ? "" : ", ") + note});
   owner->is_outage = owner->is_outage || is_down;

@@ -55,8 +55,9 @@ std::string cause_of(const Alert& alert) {
   if (cause.empty())
     cause =
         text_in(alert.annotations, alert.source == AlertSource::Node ? "summary" : "description");
-  if (const std::string_view output = text_in(alert.annotations, "output"); !output.empty())
-    cause.append(": ").append(output.substr(output.rfind('\n') + 1));  // npos + 1 is 0
+  const std::string_view output = text_in(alert.annotations, "output");
+  const std::string_view last_line = output.substr(output.rfind('\n') + 1);  // npos + 1 is 0
+  if (cause.find(last_line) == std::string::npos) cause.append(": ").append(last_line);
   return cause;
 }
 

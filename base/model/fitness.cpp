@@ -109,25 +109,10 @@ bool is_reachable(const ClusterState& state, const WorkloadSpec& spec, const Pla
          link_trouble(node->second, spec) == nullptr;
 }
 
-WallTime uptime_known_since(const ClusterState& state, const WorkloadRecord& record) {
-  WallTime since = WallTime::max();
-  for (const Placement* one : placements_of(state, record.spec.name)) {
-    const WallTime first = one->status.first_served_at;
-    if (first != WallTime{} || one->status.phase == Phase::Ready)
-      since = std::min(since, std::max(first, one->placed_at));
-  }
-  if (since == WallTime::max()) return {};
-  // Instances that are gone have served before, and without an outage.
-  const auto revisions = state.revisions.find(record.spec.name);
-  if (revisions == state.revisions.end() || revisions->second.past.empty()) return since;
-  return std::min(since, revisions->second.past.at(0).at);
-}
-
 UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
   if (record.spec.job || record.spec.restart.when == RestartWhen::Never) return {};
   const auto log = state.outages.find(record.spec.name);
-  return log != state.outages.end() ? log->second.history(now)
-                                    : UptimeHistory{uptime_known_since(state, record)};
+  return log != state.outages.end() ? log->second.history(now) : UptimeHistory{};
 }
 
 WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& copy) {

@@ -38,8 +38,6 @@ inline constexpr std::size_t kLostWorkUntilAvoided = 2;
 // Clients can reach it, as far as the masters know.
 [[nodiscard]] bool is_reachable(const ClusterState& state, const WorkloadSpec& spec,
                                 const Placement& instance);
-// Since when its uptime is counted; 0: it has never served.
-[[nodiscard]] WallTime uptime_known_since(const ClusterState& state, const WorkloadRecord& record);
 [[nodiscard]] UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record,
                                        WallTime now);
 

@@ -135,6 +135,18 @@ void PosixHaproxy::stop() {
   }
 }
 
+void PosixHaproxy::kill_if_hung() {
+  constexpr int kUnansweredMax = 5;
+  // A reload by somebody else gives it another worker.
+  const auto answers = [this](const Workers& now) { return worker_answers(now.present); };
+  unanswered_ =
+      worker_answers(worker_) || workers().map(answers).value_or(false) ? 0 : unanswered_ + 1;
+  if (unanswered_ < kUnansweredMax || !runs()) return;
+  unanswered_ = 0;
+  // If that fails, it has just ended by itself.
+  std::ignore = workloads::signal_group(master_->pid, master_->start_time, SIGKILL);
+}
+
 Status PosixHaproxy::await_worker(const Workers& before) {
   const auto until = std::chrono::steady_clock::now() + kLoadPatience;
   for (; runs(); std::this_thread::sleep_for(kLookEvery)) {

@@ -29,7 +29,10 @@ class PosixHaproxy {
   // the error has its own words; after a reload that failed, the worker before serves on.
   [[nodiscard]] Status start();
   [[nodiscard]] Status reload();
-  void stop();                               // and its connections
+  void stop();  // and its connections
+  // Kills it if its worker has not answered several times in a row. Pre: it was started or
+  // reloaded.
+  void kill_if_hung();
   [[nodiscard]] Status rotate_access_log();  // to be called about every second
 
   // What the worker of the last start or reload answers to these commands of the runtime API.
@@ -53,6 +56,7 @@ class PosixHaproxy {
   std::string program_;
   std::optional<workloads::Process> master_;
   std::int64_t worker_ = 0;
+  int unanswered_ = 0;                  // questions of kill_if_hung()
   std::uint64_t access_log_bytes_ = 0;  // after the last rotate_access_log()
 };
 

@@ -83,6 +83,7 @@ void PosixRouter::do_chores() {
   chores_at_ = Clock::now() + kRouterChoresEvery;
   if (!follow_certificates() || has_default_certificate() != serves_default_) outdated_ = true;
   if (loaded_) delete_retired();
+  if (loaded_) haproxy_.kill_if_hung();
   rotated_ = haproxy_.rotate_access_log();
   if (const std::string before = unbound_; !before.empty()) {
     std::ignore = bindable();

@@ -249,12 +249,10 @@ Applying::Said Applying::operator()(const RecordOutages& c) {
   constexpr std::size_t kKeptAtLeast = 3;
   const ClusterState& state = state_;
   for (const FoundOutages& found : c.found) {
-    const auto record = state.workloads.find(found.workload);
-    if (record == state.workloads.end()) continue;  // deleted meanwhile
+    if (!state.workloads.contains(found.workload)) continue;  // deleted meanwhile
     OutageLog& log = state_.outages[found.workload];
     WallTime& known_since = log.older.known_since;
-    if (known_since == WallTime{}) known_since = uptime_known_since(state, record->second);
-    if (known_since == WallTime{}) known_since = record->second.applied_at;
+    if (known_since == WallTime{}) known_since = at_;
     log.merge(found.outages,
               std::clamp(kClusterOutagesMax / state.outages.size(), kKeptAtLeast, kOutagesMax));
     if (!log.outages.empty()) known_since = std::min(known_since, log.outages.front().from);

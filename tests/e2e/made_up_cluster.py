@@ -34,6 +34,17 @@ def now_ms():
     return time.time_ns() // 10 ** 6
 
 
+def problems_row(nodes):
+    """One problem for all failed nodes."""
+    failed = [{"kind": "node", "name": name, "note": ""} for name, node in nodes.items() if node["state"] == "failed"]
+    problems = [{"id": "node-failed/", "kind": "node-failed", "subject": one, "severity": "critical", "outage": False,
+                 "disables_muster": False, "title": f"{len(failed)} nodes failed", "impact": "", "since": None,
+                 "since_ms": 0, "cause": "the other nodes get no answer", "output": "", "instance": None, "node": None,
+                 "remedy": "start them", "affected": failed[:50], "affected_total": len(failed), "alerts": [],
+                 "alerts_total": 0} for one in failed[:1]]
+    return {"made-up": {"problems": problems, "notes": [], "total": len(problems), "node": "n1", "stale": False}}
+
+
 def first_rows(count):
     """Nodes n1 and so on, in three zones and in no order; two workloads of three copies for every five."""
     dice, now = random.Random(count), now_ms()
@@ -58,7 +69,7 @@ def first_rows(count):
         "cluster": {"made-up": {"coordinator": "n1", "term": 2, "quorum": True, "alerts": 0, "brake_engaged": False}},
         "masters": {f"n{i}": {"role": "follower" if i > 1 else "coordinator", "member": "alive", "lag": 0,
                               "disk_failing": False} for i in (1, 2, 3)},
-        "nodes": nodes, "workloads": workloads, "copies": copies, "silences": {},
+        "nodes": nodes, "workloads": workloads, "copies": copies, "silences": {}, "problems": problems_row(nodes),
         "alerts": {f"a{i}": {"labels": {"alertname": "DiskSlow", "severity": "warning", "node": f"n{i}"},
                              "summary": f"the disk of n{i} is slow", "state": "active",
                              "starts_ms": now - 60_000 * i, "silenced_by": None, "acknowledged": None}
@@ -150,6 +161,7 @@ class MadeUpCluster(http.server.ThreadingHTTPServer):
                      "text": f"{name} failed: suspected by n2, confirmed by n3" if failed else f"{name} joined"}
             changes = {
                 "nodes": {name: node},
+                "problems": problems_row({**self.rows["nodes"], name: node}),
                 "workloads": {workload: {**self.rows["workloads"][workload], "ready": 3 - failed}},
                 "events": {str(self.sequence - EVENTS): None, str(self.sequence): event},
             }

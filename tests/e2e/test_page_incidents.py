@@ -53,7 +53,7 @@ class Incidents(PageCase):
         self.apply("billing", "echo starting; echo 'FATAL: connect to db.internal: refused' >&2; sleep 0.3; exit 3",
                    constraints=["node == n4"])
         browser = self.open()
-        assert_first_screen(self, "crash-loop", "billing keeps crashing", "exit status 3", "FATAL: connect to db")
+        assert_first_screen(self, "crash-loop", "billing keeps crashing", "exit 3", "FATAL: connect to db")
         browser.shows("Acknowledge", "#wrong")  # its alert is part of the same entry
         browser.wait(lambda: [(one.count("FATAL"), "Restart" in one) for one in entries(browser, "billing")] ==
                      [(1, True)], "one entry that has the message once")
@@ -75,7 +75,7 @@ class Incidents(PageCase):
     def test_dead_master(self):
         browser = self.open()
         self.cluster.kill_node("n3")
-        browser.shows("n3 is a master. Masters alive: 2 of 3, and a quorum is 2.", "#wrong", 60)
+        browser.shows("2 of 3 masters alive, and a quorum is 2", "#wrong", 60)
         self.assertNotIn("forget", browser.text("#wrong"))
 
     def test_a_program_that_is_missing_or_given_up_is_not_called_crashing(self):
@@ -83,7 +83,7 @@ class Incidents(PageCase):
         self.apply("spent", "exit 1", restart={"initialDelay": "100ms", "attempts": 1})
         browser = self.open()
         browser.shows("absent cannot start", "#wrong h2", 60)
-        browser.shows("on n4 cannot start: there is no command /opt/none", "#wrong", 60)
+        browser.shows("there is no command /opt/none", "#wrong", 60)
         browser.shows("spent failed and is not restarted", "#wrong h2", 60)
 
     def test_a_group_that_cannot_promote_has_no_active_instance(self):
@@ -95,7 +95,7 @@ class Incidents(PageCase):
     def test_a_check_on_every_node_says_how_many_fail_and_leads_to_their_alerts(self):
         self.check("mounts", exec={"command": ["/bin/sh", "-c", "exit 2"]}, on="every node", periodSeconds=5)
         browser = self.open()
-        browser.shows("On 5 of 5 nodes.", "#wrong", 60)
+        browser.shows("On 5 nodes", "#wrong", 60)
         browser.shows("Show 5 alerts", "#wrong", 60)
         browser.click('#wrong a[href="#/alerts?q=CheckFailed+mounts"]')
         browser.wait(lambda: browser.texts("#alerts button").count("Silence") == 5, "a button for each")
@@ -156,7 +156,7 @@ class Incidents(PageCase):
         self.cluster.apply("{name: backup, command: [/bin/sh, -c, 'echo tar - no space left; exit 2'], "
                            "job: {retries: 0}}")
         self.open()
-        assert_first_screen(self, "failed-job", "Job backup failed", "exit status 2", "tar - no space left")
+        assert_first_screen(self, "failed-job", "Job backup failed", "exit 2", "tar - no space left")
 
     def test_dead_receiver(self):
         pager = Receiver()

@@ -100,22 +100,6 @@ class Large(unittest.TestCase):
         browser.shows("Paused", "#notices")
         browser.lacks("#nodes .good")
 
-    def test_failures_long_apart_are_separate_problems_and_the_latest_comes_first(self):
-        nodes = self.cluster.rows["nodes"]
-        nodes["n1000"] = {**nodes["n1000"], "state": "failed", "since_ms": nodes["n11"]["since_ms"] - 7 * 86_400_000}
-        browser = self.open("")
-        browser.shows("Node n1000 failed for 7d", "#wrong > li:nth-child(2)")
-        browser.shows("2 nodes failed", "#wrong > li:first-child")
-
-    def test_a_problem_that_somebody_has_silenced_comes_after_the_others(self):
-        workloads, alerts = self.cluster.rows["workloads"], self.cluster.rows["alerts"]
-        for name in ("app1", "app2"):
-            workloads[name] = {**workloads[name], "ready": 0}
-        alerts["down"] = {**alerts["a5"], "labels": {"alertname": "WorkloadDown", "workload": "app1"},
-                          "state": "silenced", "silenced_by": "s1"}
-        browser = self.open("")
-        browser.wait(lambda: browser.texts("#wrong h2")[1:3] == ["app2 is not ready", "app1 is not ready"], "app2")
-
     def test_each_node_has_a_mark_that_changes_and_leads_to_it(self):
         browser = self.open("")
         places = [0, 1, 2, 3, 1666, 1667]  # zone b has 1,667

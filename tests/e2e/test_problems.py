@@ -1,4 +1,7 @@
 """Is there one list of problems, empty while all goes to plan, and is every outage on record?"""
+import json
+import pathlib
+import re
 import signal
 import unittest
 
@@ -34,6 +37,58 @@ class Problems(stage.IncidentCase):
         self.assertIn("critical: check shop is failing", self.muster("why", "check", "shop"))
         (self.certificates / "shop.pem").write_text(stage.make_certificate(self.here / "ca", 15))
         self.wait(lambda: self.receiver.alerts("ComponentFailing", "resolved", component="router.expiry"), "its end")
+
+    def test_a_power_cut_is_an_outage_and_a_hung_load_balancer_is_replaced(self):
+        self.place("web", constraints=["node == n4"])
+        self.wait(lambda: self.cluster.get("/v1/workloads/web")["uptime_24h"] == 1, "its uptime")
+        cut = self.cluster.kill_node(*self.cluster.nodes)[1]
+        self.cluster.start().wait_whole()
+        outage, = self.wait(lambda: [one for one in self.cluster.get("/v1/workloads/web")["outages"] if one["end"]],
+                            "its record")
+        self.assertTrue(cut - 12 < outage["start_ms"] / 1000 <= cut, (cut, outage))
+
+        def haproxies():
+            return {pid for pid in self.cluster.hosts["n5"].pids()
+                    if pathlib.Path(f"/proc/{pid}/comm").read_text() == "haproxy\n"}
+        (self.certificates / "shop.pem").write_text(stage.make_certificate(self.here / "ca", 60))
+        hung = self.wait(lambda: len(both := haproxies()) == 2 and both, "its master and its worker")
+        for pid in hung:
+            harness.send(pid, signal.SIGSTOP)
+        self.wait(lambda: len(haproxies() - hung) == 2, "another one", 60)
+
+    def test_no_secret_is_quoted_from_the_output_not_even_an_earlier_one(self):
+        self.secret("db", "hunter2-first")
+        self.script("app", 'echo "run $$ with `cat $MUSTER_FILES/pw`: denied"; exit 1', onFileChange="none",
+                    files={"pw": {"secret": "db"}}, restart={"initialDelay": "200ms", "maxDelay": "1s"},
+                    constraints=["node == n4"])
+        seen = set()
+
+        def three_more_runs():
+            before = len(seen)
+            self.wait(lambda: seen.update(line for one in self.problems() for line in one["output"].splitlines())
+                      or len(seen) >= before + 3, "three runs", 30)
+        three_more_runs()
+        self.secret("db", "tulip-second")
+        three_more_runs()
+        self.assertEqual({re.sub(r"\d+", "N", line) for line in seen}, {"run N with <secret>: denied"})
+
+    def test_an_outage_opens_an_incident_beside_an_open_one_and_unmanage_resolves_neither(self):
+        self.document["receivers"][0]["pagerduty_configs"] = [{"routing_key": "k", "url": f"{self.receiver.root}/pd"}]
+        self.apply_alerts()
+
+        def events():
+            return [(one["event_action"], one["dedup_key"]) for one in
+                    (json.loads(request.body) for request in self.receiver.at("/pd"))]
+        ok = self.write("ok", "")
+        self.script("web", "exec sleep 1h", replicas=2, port=8080, constraints=["node == n4"], readiness={
+            "exec": {"command": ["/bin/ls", str(ok)]}, "periodSeconds": 1, "failureThreshold": 1})
+        self.wait(lambda: self.cluster.workload("web")["ready"] == 1 and events(), "a page for the missing instance")
+        ok.unlink()
+        self.wait(lambda: self.receiver.alerts("WorkloadDown") and len(set(events())) == 2, "a second incident", 60)
+        self.muster("unmanage", "web")
+        self.wait(lambda: any("held" in one["annotations"] for one in self.cluster.get("/v1/alerts")["alerts"]
+                              if one["labels"]["alertname"] == "WorkloadDown"), "the alert to be held")
+        self.assertEqual({action for action, _ in events()}, {"trigger"})
 
     def test_protection_that_is_switched_off_is_listed_and_pages_nobody(self):
         self.place("left-alone")

@@ -98,7 +98,14 @@ class OutageRun {
     if (!world_.alive(node)) return [] {};
     story_ += " " + node + " is off,";
     world_.power_off(node);
-    return [this, node] { world_.start(node); };
+    return [this, node] {
+      if (!world_.alive(node)) world_.start(node);
+    };
+  }
+  void start_all() {
+    for (const NodeName& node : world_.names()) {
+      if (!world_.alive(node)) world_.start(node);
+    }
   }
   std::function<void()> lose_a_worker() { return lose(world_.names()[3 + rng_.below(kNodes - 3)]); }
 
@@ -106,7 +113,7 @@ class OutageRun {
   std::function<void()> break_something() {
     const std::string name = kNames.at(rng_.below(kNames.size()));
     const NodeName leader = world_.coordinator();
-    switch (rng_.below(std::uint64_t{7})) {
+    switch (rng_.below(std::uint64_t{9})) {
       case 0: return lose_a_worker();
       case 1: return lose(leader);
       case 2:
@@ -126,6 +133,14 @@ class OutageRun {
         story_ += " " + name + " is killed,";
         kill_all(name);
         return [] {};
+      case 6:
+        for (const NodeName& node : world_.names()) lose(node);
+        return [this] { start_all(); };
+      case 7:
+        for (const char* master : {"n1", "n2"}) lose(master);
+        world_.run_for(8s);
+        lose_a_worker();
+        return [this] { start_all(); };
       default:
         story_ += " " + name + " is changed,";
         world_.write(leader, PutWorkload{spec_of(name)});

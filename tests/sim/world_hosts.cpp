@@ -73,6 +73,7 @@ agent::Recovered World::recover(const Host& host) const {
   recovered.trial = host.trial;
   recovered.checks = host.checks;
   recovered.leaderless = agent::leaderless_before(host.leaderless, wall(host));
+  if (host.leaderless) recovered.last_ran = host.leaderless->at;
   for (const auto& [instance, stored] : host.instances.durable) {
     workloads::StoredInstance found = stored;
     bool running = host.processes.contains(found.pid);

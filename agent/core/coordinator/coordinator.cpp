@@ -416,7 +416,7 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
   sessions_.add_partings(batch);
   batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
   if (written_for_ >= kConditionsSince)
-    batch.add_all(term_->fitness.take_changes(batch.scratch(), wall));
+    batch.add_all(term_->fitness.take_changes(batch.scratch(), written_for_, wall));
   sessions_.add_reports(batch);
   if (written_for_ >= kOutagesSince) {
     batch.add_all(

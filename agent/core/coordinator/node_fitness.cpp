@@ -66,7 +66,9 @@ void NodeFitness::on_batch_failed() {
   for (const auto& [stream, agent] : sessions_.all()) changed_.insert(agent.node);
 }
 
-std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, WallTime now) {
+std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, std::uint32_t version,
+                                                   WallTime now) {
+  if (std::exchange(version_, version) != version) on_batch_failed();
   std::vector<CommandBody> changes;
   for (const NodeName& name : std::exchange(changed_, {})) {
     const AgentSession* agent = sessions_.of_node(name);
@@ -84,7 +86,7 @@ std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, Wa
       conditions.push_back(
           before != known.end() ? *before : NodeCondition{ConditionKind::Clock, judged->second});
     std::string downloads = state.version >= kHealingSince ? agent->beat.health.downloads : "";
-    ComponentFaults faults = state.version >= kOutagesSince
+    ComponentFaults faults = version >= kOutagesSince
                                  ? faults_of(node->second.faults, agent->beat.health, now)
                                  : ComponentFaults();
     if (conditions != known || downloads != node->second.downloads || faults != node->second.faults)

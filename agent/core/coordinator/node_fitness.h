@@ -28,7 +28,9 @@ class NodeFitness {
                     std::optional<WallTime> time);
   void on_admitting(const NodeName& node) { changed_.insert(node); }
   void on_batch_failed();
-  [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state, WallTime now);
+  // `version`: the state version that all masters can read.
+  [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state,
+                                                      std::uint32_t version, WallTime now);
   // As failover::Circumstances::start_check.
   [[nodiscard]] std::optional<rpc::StartChecked> start_check(const NodeName& node,
                                                              const WorkloadRecord& record) const;
@@ -47,6 +49,7 @@ class NodeFitness {
   const Sightings& sightings_;
   std::map<NodeName, std::string> wrong_clocks_;  // of every node that was judged; empty: right
   std::set<NodeName> changed_;
+  std::uint32_t version_ = 0;  // of the last take_changes()
   UnreachableNodes unreachable_;
   std::set<NodeName> told_;  // of those, to the journal
   Instant next_look_{};

@@ -16,12 +16,15 @@ void OutageEvidence::on_silent_since(const NodeName& node, Instant since) {
 
 OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock,
                                           const AgentSessions& sessions) const {
-  const auto silent_since = [this, clock, &sessions](const NodeName& node) {
-    const AgentSession* agent = sessions.of_node(node);
-    if (agent != nullptr && agent->admitted) return clock.wall_at(agent->last_heard);
+  const auto absent_since = [this, clock](const NodeName& node) {
     const auto known = silent_since_.find(node);
     return clock.wall_at(known == silent_since_.end() ? watched_until_
                                                       : std::max(watched_until_, known->second));
+  };
+  const auto silent_since = [absent_since, clock, &sessions](const NodeName& node) {
+    const AgentSession* agent = sessions.of_node(node);
+    return agent != nullptr && agent->admitted ? clock.wall_at(agent->last_heard)
+                                               : absent_since(node);
   };
   const auto clock_ahead = [clock, &sessions](const NodeName& node) {
     const AgentSession* agent = sessions.of_node(node);
@@ -29,7 +32,7 @@ OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock,
     const WallTime::duration ahead = agent->beat.clock - clock.wall_at(agent->beat_at);
     return std::chrono::abs(ahead) < kClockDifferenceMin ? WallTime::duration{0} : ahead;
   };
-  return {clock.wall, silent_since, clock_ahead};
+  return {clock.wall, silent_since, absent_since, clock_ahead};
 }
 
 }  // namespace muster::agent

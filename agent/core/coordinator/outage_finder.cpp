@@ -30,6 +30,31 @@ std::string cause_on(const Placement& instance, const std::string& why) {
                    why);
 }
 
+bool is_failing(const Placement& instance) {
+  const InstanceStatus& status = instance.status;
+  return status.phase == Phase::Backoff || status.failed || cannot_start(status) ||
+         (status.phase != Phase::Ready && !status.probe.empty());
+}
+
+bool is_served_now(const ClusterState& state, const WorkloadSpec& spec) {
+  return std::ranges::any_of(placements_of(state, spec.name), [&](const Placement* one) {
+    return is_serving(spec, one->status) && is_reachable(state, spec, *one);
+  });
+}
+
+// Of a workload that was down when it was scaled to 0 or unmanaged, and is wanted again.
+std::optional<Outage> resumed_outage(const ClusterState& state, const WorkloadRecord& record,
+                                     WallTime now) {
+  const std::string& name = record.spec.name;
+  if (!state.outages.contains(name) || is_served_now(state, record.spec)) return std::nullopt;
+  for (const Placement* one : placements_of(state, name)) {
+    const InstanceStatus& status = one->status;
+    if (is_failing(*one))
+      return Outage{now, {}, cause_on(*one, status.probe.empty() ? status.why : status.probe)};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 // When one instance has served, by the coordinator's clock.
@@ -121,7 +146,9 @@ void OutageFinder::follow_instance(const ClusterState& state, const Placement* w
     return one != nullptr && is_serving(spec, one->status) && is_reachable(in, spec, *one);
   };
   const auto note = [&](WallTime at) { pending_[name].from = std::min(pending_[name].from, at); };
-  if (open_outage(state, name) != nullptr) note(kOngoing);
+  const bool is_first = serves(state, is) && !state.outages.contains(name);
+  if (is_first || open_outage(state, name) != nullptr || (is != nullptr && is_failing(*is)))
+    note(kOngoing);
   const bool has_stopped = serves(*before_, was) && !serves(state, is);
   if (is != nullptr && (has_stopped || is->status.failures)) {
     Timeline timeline(spec, *is, evidence);
@@ -145,8 +172,9 @@ void OutageFinder::follow_instance(const ClusterState& state, const Placement* w
       end = former.end_ongoing(evidence.now, cause_on(*is, is->status.why));
   }
   if (end == kOngoing) {
-    end = former.end_ongoing(evidence.silent_since(was->node),
-                             cause_on(*was, "it ended while its agent or its node was down"));
+    end =
+        former.end_ongoing((is_replaced ? evidence.absent_since : evidence.silent_since)(was->node),
+                           cause_on(*was, "it ended while its agent or its node was down"));
   }
   note(serves(*before_, was) ? end : kOngoing);
   former.add_to(pending_[name].former);
@@ -171,7 +199,7 @@ void OutageFinder::follow(const ClusterState& state, const Evidence& evidence) {
   });
   state.workloads.changes_since(before_->workloads, [&](const auto* was, const auto* is) {
     if (is == nullptr) covered_until_.erase(was->first);
-    if (is != nullptr && open_outage(state, is->first) != nullptr) pending_[is->first];
+    if (is != nullptr && state.outages.contains(is->first)) pending_[is->first];
   });
   before_->nodes = state.nodes;
   before_->workloads = state.workloads;
@@ -189,6 +217,7 @@ std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
   for (const Period& one : pending.former)
     covered_until_[name] = std::max(covered_until_[name], one.until);
   Outage next{std::min(pending.from, open_from), {}, open != nullptr ? open->cause : ""};
+  if (next.from == kOngoing) next = resumed_outage(state, record, evidence.now).value_or(next);
   if (next.from == kOngoing) return {};
   if (!alerting::is_wanted(state, record)) {
     if (open == nullptr) return {};
@@ -223,8 +252,9 @@ std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
     before_->nodes = applied.nodes;
     before_->workloads = applied.workloads;
     before_->placements = applied.placements;
-    for (const auto& [name, log] : applied.outages) {
-      if (log.open() != nullptr) pending_[name];
+    for (const auto& [name, record] : applied.workloads) {
+      if (record.spec.job) continue;
+      if (!applied.outages.contains(name) || open_outage(applied, name) != nullptr) pending_[name];
     }
   }
   follow(next, evidence);
@@ -241,7 +271,10 @@ std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
     const OutageLog before = known != next.outages.end() ? known->second : OutageLog{};
     OutageLog after = before;
     after.merge(found, kOutagesMax);
-    if (after != before) command.found.push_back({std::move(entry.key()), std::move(found)});
+    // The first record of a workload starts the count of its uptime.
+    const bool is_first = known == next.outages.end() && is_served_now(next, record->second.spec);
+    if (after != before || is_first)
+      command.found.push_back({std::move(entry.key()), std::move(found)});
     if (command.found.size() == kOutageLogsAtOnceMax)
       commands.emplace_back(std::exchange(command, {}));
   }

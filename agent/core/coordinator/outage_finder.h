@@ -20,8 +20,8 @@ class OutageFinder {
  public:
   struct Evidence {
     WallTime now{};
-    // The last sign of life of a node that has failed, is cut off, or has just come back.
-    std::function<WallTime(const NodeName&)> silent_since;
+    std::function<WallTime(const NodeName&)> silent_since;  // its last sign of life
+    std::function<WallTime(const NodeName&)> absent_since;  // the last before its present session
     std::function<WallTime::duration(const NodeName&)> clock_ahead;  // 0: not known
   };
 

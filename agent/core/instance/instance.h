@@ -157,6 +157,7 @@ class Instance {
   void carry_out(std::vector<InstanceProbes::Action> actions, Instant now);
   void on_verdict(const InstanceProbes::Verdict& verdict, Instant now);
   void report_probes(Instant now);
+  [[nodiscard]] std::string quotable(const std::string& output);  // without secrets
   void report_failures();
   void begin_hook(Hook hook, Instant by, Instant now) {
     hooks_.begin(hook, environment(), by, now);

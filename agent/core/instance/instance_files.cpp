@@ -47,17 +47,22 @@ std::string InstanceFiles::directory() const {
 }
 
 void InstanceFiles::begin(Instant now) {
-  assignment_.files_seen = 0;
+  const bool has_run = std::exchange(assignment_.files_seen, 0) != 0 || status_.restarts != 0;
+  log_may_hold_unknown_secret_ = has_run && has_changed_secret();
   gathering_.on_change(now);
   stamp_ = configuration::stamp_of(context_.stock, pins());
 }
 
+bool InstanceFiles::has_changed_secret() const {
+  return std::ranges::any_of(
+      pins(), [](const Pin& pin) { return pin.source == FileSource::Secret && pin.version > 1; });
+}
+
 void InstanceFiles::adopt(Instant started_at) {
   remember_secrets();
-  may_hold_unknown_secret_ = failover::reaction_of(spec()) != Reaction::Restart &&
-                             std::ranges::any_of(pins(), [](const Pin& pin) {
-                               return pin.source == FileSource::Secret && pin.version > 1;
-                             });
+  log_may_hold_unknown_secret_ = has_changed_secret();
+  may_hold_unknown_secret_ =
+      failover::reaction_of(spec()) != Reaction::Restart && has_changed_secret();
   complete_ = true;
   touched_ = true;
   digest_ = assignment_.files_seen;
@@ -98,14 +103,20 @@ void InstanceFiles::add_variables(std::map<std::string, std::string>& env) const
 
 void InstanceFiles::remember_secrets() {
   constexpr std::size_t kValuesMax = 3;
+  constexpr std::size_t kEarlierValuesMax = 8;
   for (const Pin& pin : pins()) {
     if (pin.source != FileSource::Secret) continue;
     const Supply* supply = configuration::supply_of(context_.stock, pins(), pin.source, pin.name);
     if (supply == nullptr) continue;
     std::vector<Blob>& values = secrets_[pin.name];
-    if (values.empty() || (values.back() != supply->bytes && *values.back() != *supply->bytes))
+    if (values.empty() || (values.back() != supply->bytes && *values.back() != *supply->bytes)) {
+      if (!values.empty()) earlier_secrets_.push_back(values.back());
       values.push_back(supply->bytes);
+    }
     if (values.size() > kValuesMax) values.erase(values.begin() + 1);
+    if (earlier_secrets_.size() <= kEarlierValuesMax) continue;
+    earlier_secrets_.erase(earlier_secrets_.begin());
+    log_may_hold_unknown_secret_ = true;
   }
 }
 
@@ -118,7 +129,16 @@ std::string InstanceFiles::filter(const std::string& output) {
   for (const auto& [name, values] : secrets_) {
     for (const Blob& value : values) all.emplace_back(*value);
   }
+  for (const Blob& value : earlier_secrets_) all.emplace_back(*value);
   return hide_secrets(output, all);
+}
+
+std::string InstanceFiles::quotable(const std::string& output) {
+  remember_secrets();
+  const bool lacks_one = std::ranges::any_of(pins(), [&](const Pin& pin) {
+    return pin.source == FileSource::Secret && pin.version != 0 && !secrets_.contains(pin.name);
+  });
+  return lacks_one || log_may_hold_unknown_secret_ ? "" : filter(output);
 }
 
 void InstanceFiles::on_stock(WallTime at, Instant now) {
@@ -175,6 +195,7 @@ bool InstanceFiles::has_come(Instant moment, Instant now) {
 // Else an agent that dies as it starts the process would have the next one restart it again.
 bool InstanceFiles::on_start(Instant now) {
   const bool other = std::exchange(assignment_.files_seen, digest_) != digest_;
+  remember_secrets();
   secrets_.clear();
   may_hold_unknown_secret_ = false;
   remember_secrets();

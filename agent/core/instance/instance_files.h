@@ -53,6 +53,9 @@ class InstanceFiles {
   void add_variables(std::map<std::string, std::string>& env) const;
   // What its programs have printed, without the secrets that they were given.
   [[nodiscard]] std::string filter(const std::string& output);
+  // The same for the end of its log, or the answer to a probe. Empty if that may contain a secret
+  // that this agent does not know.
+  [[nodiscard]] std::string quotable(const std::string& output);
   // validateFiles has refused the newest files, and there are no earlier ones to start with.
   [[nodiscard]] bool is_rejected() const { return status_.files.rejected != 0 && !complete_; }
   // The process is about to start with these files. True: the instance is to be stored first.
@@ -73,6 +76,7 @@ class InstanceFiles {
   [[nodiscard]] const Pins& pins() const { return assignment_.pins; }
   [[nodiscard]] std::string directory() const;
   void remember_secrets();
+  [[nodiscard]] bool has_changed_secret() const;
   void write(Instant now);
   [[nodiscard]] Action react(const Process& process, Instant now);
   [[nodiscard]] bool has_come(Instant moment, Instant now);  // else it looks again then
@@ -83,13 +87,15 @@ class InstanceFiles {
   configuration::Gathering gathering_{};
   std::optional<std::uint64_t> stamp_;  // configuration::stamp_of() what is, or will be, written
   bool writing_ = false;
-  bool written_ = false;                  // by this agent
-  bool complete_ = false;                 // all are there
-  bool touched_ = false;                  // a process has had them, and may have changed them
-  bool storing_ = false;                  // a start waits for the saves that are not answered
-  bool restarted_ = false;                // in this turn
-  bool renewed_ = false;                  // it has other pins than at its last start
-  bool may_hold_unknown_secret_ = false;  // its process is older than this agent
+  bool written_ = false;                      // by this agent
+  bool complete_ = false;                     // all are there
+  bool touched_ = false;                      // a process has had them, and may have changed them
+  bool storing_ = false;                      // a start waits for the saves that are not answered
+  bool restarted_ = false;                    // in this turn
+  bool renewed_ = false;                      // it has other pins than at its last start
+  bool may_hold_unknown_secret_ = false;      // its process is older than this agent
+  bool log_may_hold_unknown_secret_ = false;  // from an earlier process of this instance
+  std::vector<Blob> earlier_secrets_;         // of those processes
   Code failure_ = Code::Internal;
   std::uint64_t digest_ = 0;
   std::uint64_t writing_pins_ = 0;  // digest_of() those of the last WriteFiles

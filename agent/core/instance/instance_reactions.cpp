@@ -26,13 +26,17 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
   report_probes(now);
   if (event.result != health::CheckResult::Failed) return;
   record_failures(now);
-  std::string body = event.body;
-  filter(body);
-  if (failures_.on_failed_probe(body, now)) report_failures();
+  if (failures_.on_failed_probe(quotable(event.body), now)) report_failures();
 }
 
 void Instance::on(const OutputRead& event, Instant /*now*/) {
-  if (failures_.on_output(event.text)) report_failures();
+  if (failures_.on_output(quotable(event.text))) report_failures();
+}
+
+// An instance that ended while no agent ran has no `files_`, and so nothing to hide secrets with.
+std::string Instance::quotable(const std::string& output) {
+  if (files_) return files_->quotable(output);
+  return is_configured(spec()) ? "" : output;
 }
 
 void Instance::record_failures(Instant now) {

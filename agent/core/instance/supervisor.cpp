@@ -232,7 +232,7 @@ void Supervisor::on(const ProcessKilled& event, Instant now) { tell(event, now);
 void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
 void Supervisor::on(const CheckEnded& event, Instant now) { tell(filtered(event), now, late(now)); }
 void Supervisor::on(const HookEnded& event, Instant now) { tell(filtered(event), now); }
-void Supervisor::on(const OutputRead& event, Instant now) { tell(filtered(event), now); }
+void Supervisor::on(const OutputRead& event, Instant now) { tell(event, now); }
 void Supervisor::on(const FilesWritten& event, Instant now) { tell(event, now); }
 void Supervisor::on(const AddressChanged& event, Instant now) { tell(event, now); }
 

@@ -83,7 +83,9 @@ std::string PosixSelfCheck::file_trouble() {
     return {};
   }
   const std::string& text = config.error().text;
-  return without_secrets(text.substr(0, text.find('\n')));
+  // Every viewer reads this, and a value that the message quotes may be a secret.
+  const std::size_t end = text.find_first_of("\"'\n");
+  return without_secrets(text.substr(0, end)) + (end == std::string::npos ? "" : "...");
 }
 
 // A node renews its certificate when a third of its lifetime is left.

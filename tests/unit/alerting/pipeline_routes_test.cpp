@@ -95,6 +95,7 @@ TEST_F(Escalating, AnotherTimeForAStepPagesNobodyAgain) {
 
 TEST_F(Escalating, APagersIncidentIsResolvedByTheLastWayOnWhichSomethingFires) {
   document.receivers[0].integrations[0].channel = Channel::PagerDuty;
+  document.route.groups_by_default = false;
   document.route.escalate = {{minutes(15), 0}};
   begin_anew();
   begun();

@@ -52,6 +52,7 @@ class Examples {
     add(ResizeDecisionLog{kDecisionLogSizeMin}, {}, {}, 0, kLimitsSince);
     promisers();
     healing();
+    outages();
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -322,6 +323,20 @@ class Examples {
     status.paused = true;
     status.address_conflict = "another host answers";
     now(ReportInstances{{status}});
+  }
+
+  void outages() {
+    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kOutagesSince); };
+    const WallTime from = at_;
+    const WallTime until = from + std::chrono::seconds(9);
+    now(SetConditions{"n20", {}, "", {{"router", "port 80 is in use", from}}});
+    InstanceStatus status{.instance = 21, .phase = Phase::Ready, .why = ""};
+    status.first_served_at = from;
+    status.failures = RecentFailures{"exit 1", "FATAL", "no schema", {{from, until, "exit 1"}}};
+    now(ReportInstances{{status}});
+    now(RecordOutages{
+        {{"healed", {{from, {}, "exit 1"}}}, {"no-such-workload", {{from, {}, ""}}}}});
+    now(RecordOutages{{{"healed", {{from, until, "exit 1: FATAL"}}}}});
   }
 
   void healing() {

@@ -102,10 +102,9 @@ bool is_served(const ClusterState& state, const WorkloadRecord& record) {
   });
 }
 
-bool stops_without_quorum(const WorkloadRecord& record) {
-  const WorkloadSpec& spec = record.spec;
+bool stops_without_quorum(const WorkloadSpec& spec) {
   const bool releases = has_active(spec) && spec.without_quorum == WithoutQuorum::Release;
-  return (spec.exclusive || releases) && !spec.job && record.replicas() != 0;
+  return (spec.exclusive || releases) && !spec.job;
 }
 
 bool is_in_maintenance(const ClusterState& state, const CheckSpec& spec) {

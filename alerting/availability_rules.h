@@ -44,7 +44,7 @@ struct Surroundings {  // what only the coordinator knows; the pointers may be n
 [[nodiscard]] bool is_served(const ClusterState& state, const WorkloadRecord& record);
 
 // Its leases run out without a coordinator, and it then serves nobody.
-[[nodiscard]] bool stops_without_quorum(const WorkloadRecord& record);
+[[nodiscard]] bool stops_without_quorum(const WorkloadSpec& spec);
 // It is registered, and its service or its node is in Consul's maintenance mode.
 [[nodiscard]] bool is_in_maintenance(const ClusterState& state, const CheckSpec& spec);
 

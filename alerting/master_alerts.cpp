@@ -46,7 +46,7 @@ Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime s
 std::vector<std::string> workloads_needing_quorum(const ClusterState& state) {
   std::vector<std::string> names;
   for (const auto& [name, record] : state.workloads) {
-    if (stops_without_quorum(record)) names.push_back(name);
+    if (stops_without_quorum(record.spec) && record.replicas() != 0) names.push_back(name);
   }
   return names;
 }

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <sstream>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
@@ -57,7 +58,10 @@ std::string event_text(const json& event) {
 }
 
 std::string why_text(const Target& target, const json& body) {
-  std::string out = present_text(body) + problems_text(target, "node/" + text(body, "name"));
+  std::string out = present_text(body);
+  std::istringstream problems(problems_text(target, "node/" + text(body, "name")));
+  for (std::string line; std::getline(problems, line);)
+    out += line.empty() ? "\n" : wrapped(line, line.starts_with(' ') ? 4 : 0);
   const auto events = objects(body, "events");
   if (!events.empty()) out += "\nSeen by " + word(body, "agent") + ":\n";
   for (const json& event : events) out += event_text(event);

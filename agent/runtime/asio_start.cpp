@@ -12,6 +12,7 @@
 #include "agent/runtime/host/posix_held_signals.h"
 #include "agent/runtime/host/posix_lock.h"
 #include "agent/runtime/host/posix_masters.h"
+#include "agent/runtime/host/posix_self_check.h"
 #include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
@@ -137,10 +138,9 @@ std::vector<std::string> ask_launcher(Surroundings& around, const Config& config
 }
 
 // What a master goes on with. A history that cannot be read says so when it is to be written.
-void recover_from_history(collector::SqliteHistory& history, Recovered& recovered) {
-  const auto newest = history.newest(kLeaderlessSeries).value_or(std::nullopt);
-  recovered.leaderless = leaderless_before(newest, wall_now());
-  if (newest) recovered.last_ran = newest->at;
+std::optional<Leaderless> leaderless_of(collector::SqliteHistory& history) {
+  const auto newest = history.newest(kLeaderlessSeries);
+  return leaderless_before(newest ? *newest : std::nullopt, wall_now());
 }
 
 // Longer than most networks need, and no longer than people wait for a service or a boot.
@@ -331,7 +331,8 @@ Result<Prepared> prepare(const Config& config) {
   if (!consensus) return tl::unexpected(consensus.error());
   renew_from_log(config, *consensus, prepared);
   prepared.recovered.consensus = std::move(*consensus);
-  if (prepared.history) recover_from_history(*prepared.history, prepared.recovered);
+  if (prepared.history) prepared.recovered.leaderless = leaderless_of(*prepared.history);
+  prepared.recovered.last_ran = last_sign_of_life(config.data_dir);
   return made;
 }
 

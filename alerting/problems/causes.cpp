@@ -233,7 +233,8 @@ WorkloadCause Diagnosis::of_service() && {
     return as(given_up(state_, *worst_) == GivenUp::There ? Kind::Crashing : Kind::GivenUp,
               instance);
   if (trouble_ == Trouble::CannotStart) return as(Kind::CannotStart, instance);
-  if (trouble_ == Trouble::Crashes) return as(Kind::Crashing, instance);
+  if (trouble_ == Trouble::Crashes)  // a member is also restarted if its promotion fails
+    return as(spec.group && cause_.is_down ? Kind::NoActive : Kind::Crashing, instance);
   if (cause_.ready + done_ >= cause_.wanted && !cause_.is_down && !is_unplaceable_) return {};
   if (is_explained_by_loss()) {
     const std::string next = obstacle_.empty() ? instance : obstacle_;

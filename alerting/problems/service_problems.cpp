@@ -93,7 +93,8 @@ bool WorkloadProblems::add_as_affected(const WorkloadRecord& record, const Workl
   bool is_down = cause.is_down;
   bool is_unknown = false;
   const bool waits = cause.kind == Kind::NotReady || cause.kind == Kind::NoActive;
-  if (situation_.isolation && cause.kind == Kind::None && stops_without_quorum(record)) {
+  if (situation_.isolation && cause.kind == Kind::None && stops_without_quorum(spec) &&
+      record.replicas() != 0) {
     if (!situation_.isolation->is_quorum_lost) return false;
     owner = list_.explaining("quorum", "");
     note = "it stops without a quorum";

@@ -13,8 +13,7 @@ namespace {
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-constexpr Duration kMargin = seconds(8);         // beyond twice the time that a start has needed
-constexpr Duration kFirstStartMin = seconds(4);  // a probe or two say nothing about a node
+constexpr Duration kMargin = seconds(8);  // beyond twice the time that a start has needed
 constexpr Duration kAfterCrash = seconds(1);
 constexpr Duration kRecoveryAfterCrash = seconds(40);
 constexpr Duration kFirstDelay = seconds(30);
@@ -68,7 +67,7 @@ Duration bound_of(const WorkloadSpec& spec, const Placement& copy, const StartHi
   if (!copy.was_ready && going_nowhere(copy)) return kAfterCrash + delay;
   Duration bound = 2 * history.took + kMargin + (going_nowhere(copy) ? delay : Duration{0});
   if (!history.proven && !has_failed_at_once(copy))
-    bound = std::max({2 * history.took, update_of(spec).deadline / 2, kFirstStartMin});
+    bound = std::max(2 * history.took, update_of(spec).deadline / 2);
   const bool starts = !going_nowhere(copy) && !copy.status.was_ready;
   // A turn would end a program that is repairing what its crash has left.
   if (starts && copy.exclusive && copy.was_ready && copy.status.pid != 0)

@@ -87,7 +87,7 @@ class IncidentCase(Configuring, unittest.TestCase):
 
     def shows(self, place, read, causes, timeout=30):
         def has_all():
-            text = read()
+            text = " ".join(read().split())
             if not all(words.lower() in text.lower() for one in causes for words in (one.subject, *one.words)):
                 raise harness.Failure(text)
             return True

@@ -106,16 +106,16 @@ class Cluster(Examining, unittest.TestCase):
     def test_a_master_that_is_down_and_a_lost_quorum(self):
         self.addCleanup(self.cluster.start)
         self.cluster.kill_node("n3")
-        self.names(r"quorum: the loss of one more master .*down: n3", "node: node n3 has the state failed")
+        self.names(r"node: node n3 failed \(2 of 3 masters alive, and a quorum is 2\)")
         self.cluster.kill_node("n2")
-        self.wait(lambda: any("quorum: no coordinator" in one for one in self.findings()), "the lost quorum", 30)
+        self.wait(lambda: any("quorum: no quorum" in one for one in self.findings()), "the lost quorum", 30)
         self.cluster.start()
 
     def test_a_workload_that_has_no_other_node_and_one_that_has_none(self):
         for name, node in (("bound", "n4"), ("homeless", "n9")):
             self.cluster.apply(json.dumps({"name": name, "command": ["sleep", "1000"],
                                            "constraints": [f"node == {node}"]}))
-        self.names("workload homeless has 0 of 1", "workload bound would not survive the loss of n4")
+        self.names("no node can run homeless .0 of 1", "workload bound would not survive the loss of n4")
         for name in ("bound", "homeless"):
             self.cluster.remove(name)
 
@@ -143,7 +143,7 @@ class Cluster(Examining, unittest.TestCase):
 class Alone(Examining, OwnCase):
     def test_no_receiver_and_no_snapshots(self):
         self.begin(1, 0, lambda _: "snapshots: {interval: 0s}\n")
-        self.names("receiver: no alert reaches anybody", "snapshot: no master has a recent snapshot")
+        self.names("snapshot: no master has a recent snapshot", "receiver: no alert reaches anybody")
 
     def test_a_bundle_has_nothing_that_a_probe_prints_or_asks_for(self):
         self.begin(1, 0)

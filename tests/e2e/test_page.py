@@ -136,7 +136,7 @@ class Views(PageCase):
     def test_what_is_wrong_comes_first_and_a_filter_is_in_the_address(self):
         self.eventful()
         browser = self.open()
-        self.assertEqual(browser.texts("#wrong .state")[:2], ["Node n5 failed", "No node can run huge"])
+        self.assertEqual(browser.texts("#wrong .state")[:2], ["No node can run huge", "Node n5 failed"])
         self.assertIn("n5 failed", browser.texts(".chip"))
         browser.click('nav a[href="#/nodes"]')
         browser.shows("Memory used / reserved")
@@ -410,7 +410,7 @@ class Actions(PageCase):
 
     def test_the_coordinator_hands_over(self):
         heir = next(node.name for node in self.cluster.masters() if node.name != self.cluster.coordinator())
-        browser = self.open()
+        browser = self.open("nodes")
         self.assertEqual(self.do(f"Hand over to {heir}"), ["masters", "transfer", heir])
         browser.shows(f"Coordinator {heir}")
 

@@ -133,7 +133,7 @@ class Incidents(PageCase):
             browser.go(f"#/{view}")
             browser.shows("No quorum", "#notices .loud")
             browser.shows("was ")
-            self.assertEqual(browser.texts("main .state.good"), [])
+            self.assertEqual(browser.texts("main .state.good"), browser.texts("#masters .state.good"))
         browser.picture(self.cluster.binary, "stale-390")
 
     def test_failing_check(self):

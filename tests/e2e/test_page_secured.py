@@ -46,7 +46,7 @@ class SecuredPage(SecuredCase):
 
     def offered(self):
         browser = self.browser
-        browser.go("#/")
+        browser.go("#/nodes")
         browser.shows("follower")
         found = set(browser.texts("main button"))
         browser.go("#/workloads/web")

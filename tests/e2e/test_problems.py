@@ -7,6 +7,7 @@ import unittest
 
 import cluster as harness
 import incidents as stage
+from configured import OwnCase
 
 
 class Problems(stage.IncidentCase):
@@ -26,7 +27,8 @@ class Problems(stage.IncidentCase):
         line = rf"down for {outage['seconds']:.0f}|down for {int(outage['seconds'])}\."
         self.assertRegex(self.muster("why", "workload", "billing"), line)
         self.assertRegex(self.muster("workloads", "billing"), r"uptime: \d\d?\.\d\d% in 24 hours")
-        metrics = harness.request(self.cluster.nodes[self.cluster.coordinator()].address, "GET", "/metrics").body.decode()
+        coordinator = self.cluster.nodes[self.cluster.coordinator()]
+        metrics = harness.request(coordinator.address, "GET", "/metrics").body.decode()
         self.assertRegex(metrics, r'muster_workload_uptime_ratio\{window="24h",workload="billing"\} 0\.')
 
     def test_two_causes_at_once(self):
@@ -45,7 +47,7 @@ class Problems(stage.IncidentCase):
         self.cluster.start().wait_whole()
         outage, = self.wait(lambda: [one for one in self.cluster.get("/v1/workloads/web")["outages"] if one["end"]],
                             "its record")
-        self.assertTrue(cut - 12 < outage["start_ms"] / 1000 <= cut, (cut, outage))
+        self.assertTrue(cut - 3 < outage["start_ms"] / 1000 <= cut, (cut, outage))
 
         def haproxies():
             return {pid for pid in self.cluster.hosts["n5"].pids()
@@ -55,22 +57,6 @@ class Problems(stage.IncidentCase):
         for pid in hung:
             harness.send(pid, signal.SIGSTOP)
         self.wait(lambda: len(haproxies() - hung) == 2, "another one", 60)
-
-    def test_no_secret_is_quoted_from_the_output_not_even_an_earlier_one(self):
-        self.secret("db", "hunter2-first")
-        self.script("app", 'echo "run $$ with `cat $MUSTER_FILES/pw`: denied"; exit 1', onFileChange="none",
-                    files={"pw": {"secret": "db"}}, restart={"initialDelay": "200ms", "maxDelay": "1s"},
-                    constraints=["node == n4"])
-        seen = set()
-
-        def three_more_runs():
-            before = len(seen)
-            self.wait(lambda: seen.update(line for one in self.problems() for line in one["output"].splitlines())
-                      or len(seen) >= before + 3, "three runs", 30)
-        three_more_runs()
-        self.secret("db", "tulip-second")
-        three_more_runs()
-        self.assertEqual({re.sub(r"\d+", "N", line) for line in seen}, {"run N with <secret>: denied"})
 
     def test_an_outage_opens_an_incident_beside_an_open_one_and_unmanage_resolves_neither(self):
         self.document["receivers"][0]["pagerduty_configs"] = [{"routing_key": "k", "url": f"{self.receiver.root}/pd"}]
@@ -89,6 +75,14 @@ class Problems(stage.IncidentCase):
         self.wait(lambda: any("held" in one["annotations"] for one in self.cluster.get("/v1/alerts")["alerts"]
                               if one["labels"]["alertname"] == "WorkloadDown"), "the alert to be held")
         self.assertEqual({action for action, _ in events()}, {"trigger"})
+
+    def test_an_instance_that_moves_during_a_failed_rollout_is_a_failover(self):
+        stage.failed_rollout(self)
+        self.wait(lambda: self.kinds() == ["workload-rollout-failed"], "the rollout to fail", 30)
+        canary, = [one["node"] for one in self.cluster.instances("search") if one["revision"] == 2][:1]
+        self.cluster.kill_node("n4" if canary == "n5" else "n5")
+        self.wait(lambda: [one["ready"] for one in self.cluster.get("/v1/failovers")["failovers"] if one["copies"]],
+                  "the move to be counted", 30)
 
     def test_protection_that_is_switched_off_is_listed_and_pages_nobody(self):
         self.place("left-alone")
@@ -136,6 +130,26 @@ class Problems(stage.IncidentCase):
                     node.agent.wait(60)
                     self.cluster.start(node.name).wait_whole(60)
         self.assertEqual({(one["title"], one["cause"]) for one in seen}, set())
+
+
+class Secrets(OwnCase):
+    def test_no_secret_is_quoted_from_the_output_not_even_an_earlier_one(self):
+        self.begin(1, 0)
+        self.secret("db", "hunter2-first")
+        self.cluster.apply(json.dumps({
+            "name": "app", "command": ["/bin/sh", "-c", 'echo "run $$ with `cat $MUSTER_FILES/pw`: denied"; exit 1'],
+            "onFileChange": "none", "files": {"pw": {"secret": "db"}},
+            "restart": {"initialDelay": "200ms", "maxDelay": "1s"}}))
+        seen = set()
+
+        def has_seen(count):
+            for one in self.cluster.get("/v1/problems")["problems"]:
+                seen.update(one["output"].splitlines())
+            return len(seen) >= count
+        self.wait(lambda: has_seen(3), "three runs", 30)
+        self.secret("db", "tulip-second")
+        self.wait(lambda count=len(seen) + 4: has_seen(count), "four more", 30)
+        self.assertEqual({re.sub(r"\d+", "N", line) for line in seen}, {"run N with <secret>: denied"})
 
 
 if __name__ == "__main__":

@@ -172,6 +172,7 @@ void Everything::calm() {
 void Everything::look() {
   world_.at(world_.now() + kEverythingLooks, [this] { look(); });
   checker_.look(calm_);
+  outages_.look();
   if (++looks_ % 20 == 0) {
     for (const NodeName& node : world_.names()) {
       if (world_.alive(node)) world_.check_state_directory(node);

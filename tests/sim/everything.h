@@ -11,6 +11,7 @@
 
 #include "availability_checker.h"
 #include "base/rng.h"
+#include "outage_checker.h"
 #include "world.h"
 
 namespace muster::sim {
@@ -42,6 +43,7 @@ class Everything {
   std::set<NodeName> without_programs_;
   bool has_wrong_clock_ = false;
   AvailabilityChecker checker_{world_, sick_};
+  OutageChecker outages_{world_};  // only its rule about alerts
   std::uint64_t looks_ = 0;
   std::uint64_t applied_ = 0;
   bool calm_ = false;

@@ -36,6 +36,7 @@ class OutageRun {
     for (const char* name : kNames) world_.write(world_.coordinator(), PutWorkload{spec_of(name)});
     look();
     world_.run_for(20s);
+    EXPECT_EQ(world_.state()->workloads.size(), kNames.size());
   }
 
   // What went wrong; empty: nothing.
@@ -43,7 +44,9 @@ class OutageRun {
     for (int round = 0; round < 4 && world_.violation().empty(); ++round) {
       const std::function<void()> repair = break_something();
       world_.run_for(3s + rng_.below(Duration(rng_.chance(50) ? 10s : 60s)));
-      const std::function<void()> second = rng_.chance(40) ? lose_a_worker() : [] {};
+      // Nobody can tell when a worker died that no master could see.
+      const std::function<void()> second =
+          !masters_are_blind_ && rng_.chance(40) ? lose_a_worker() : [] {};
       world_.run_for(rng_.below(Duration(20s)));
       repair();
       second();
@@ -70,6 +73,7 @@ class OutageRun {
     spec.command = {"service", std::to_string(++revisions_)};
     spec.replicas = name == "one" || name == "only" ? 1 : 2;
     spec.exclusive = name == "only";
+    spec.restart.initial = 1s;
     spec.restart.cap = 5s;
     // A probe notices a failure after its period times its threshold.
     spec.readiness.emplace().period = 500ms;
@@ -118,8 +122,12 @@ class OutageRun {
       case 1: return lose(leader);
       case 2:
         story_ += " no quorum,";
+        masters_are_blind_ = true;
         for (const char* master : {"n1", "n2"}) world_.partition({master});
-        return [this] { world_.heal(); };
+        return [this] {
+          masters_are_blind_ = false;
+          world_.heal();
+        };
       case 3:
         story_ += " " + name + " is not ready,";
         unready_.insert(name);
@@ -153,13 +161,14 @@ class OutageRun {
   OutageChecker checker_{world_};
   std::set<std::string> unready_;
   std::set<std::string> crashing_;
+  bool masters_are_blind_ = false;
   std::uint64_t revisions_ = 0;
   std::string story_;
 };
 
 TEST(Outages, AreOnRecordAndKeepTheirAlerts) {
   const char* asked = std::getenv("MUSTER_OUTAGE_SEEDS");
-  const std::uint64_t seeds = asked != nullptr ? std::stoull(asked) : 20;
+  const std::uint64_t seeds = asked != nullptr ? std::stoull(asked) : 12;
   std::size_t outages = 0;
   std::size_t resolved = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {

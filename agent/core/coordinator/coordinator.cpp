@@ -419,8 +419,8 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
     batch.add_all(term_->fitness.take_changes(batch.scratch(), written_for_, wall));
   sessions_.add_reports(batch);
   if (written_for_ >= kOutagesSince) {
-    batch.add_all(
-        term_->outages.take_changes(state, batch.scratch(), evidence_.at({now, wall}, sessions_)));
+    batch.add_all(term_->outages.take_changes(state, batch.scratch(),
+                                              evidence_.at({now, wall}, term_->began, sessions_)));
   }
   batch.add_all(notes_);
   if (written_for_ >= kLimitsSince && state.decision_log_size != options_.decision_log_size)

@@ -14,7 +14,7 @@ void OutageEvidence::on_silent_since(const NodeName& node, Instant since) {
   known = std::max(known, since);
 }
 
-OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock,
+OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock, Instant term_began,
                                           const AgentSessions& sessions) const {
   const auto absent_since = [this, clock](const NodeName& node) {
     const auto known = silent_since_.find(node);
@@ -26,13 +26,17 @@ OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock,
     return agent != nullptr && agent->admitted ? clock.wall_at(agent->last_heard)
                                                : absent_since(node);
   };
+  const auto unattended_since = [this, absent_since, clock, term_began](const NodeName& node) {
+    return absent_since(node) < clock.wall_at(term_began) ? clock.wall_at(watched_until_)
+                                                          : WallTime::max();
+  };
   const auto clock_ahead = [clock, &sessions](const NodeName& node) {
     const AgentSession* agent = sessions.of_node(node);
     if (agent == nullptr || agent->beat.clock == WallTime{}) return WallTime::duration{0};
     const WallTime::duration ahead = agent->beat.clock - clock.wall_at(agent->beat_at);
     return std::chrono::abs(ahead) < kClockDifferenceMin ? WallTime::duration{0} : ahead;
   };
-  return {clock.wall, silent_since, absent_since, clock_ahead};
+  return {clock.wall, silent_since, absent_since, unattended_since, clock_ahead};
 }
 
 }  // namespace muster::agent

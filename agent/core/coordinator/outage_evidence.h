@@ -16,7 +16,7 @@ class OutageEvidence {
   // Until then the last coordinator would have noticed a node that failed.
   void set_watched_until(Instant until) { watched_until_ = until; }
   // Valid for as long as this object and `sessions` are.
-  [[nodiscard]] OutageFinder::Evidence at(const WallAnchor& clock,
+  [[nodiscard]] OutageFinder::Evidence at(const WallAnchor& clock, Instant term_began,
                                           const AgentSessions& sessions) const;
 
  private:

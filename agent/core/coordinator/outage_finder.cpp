@@ -92,7 +92,18 @@ class OutageFinder::Timeline {
     return last.until;
   }
 
-  // Likewise. `not_after`: what is known of the end already.
+  // The same for an agent that has forgotten the past. Without a coordinator, the instance may have
+  // been paused long before its node went down.
+  WallTime end_with_node(WallTime at, std::string cause) {
+    const WallTime unattended = evidence_.unattended_since(instance_.node);
+    if (!alerting::stops_without_quorum(spec_) || unattended == kOngoing ||
+        at <= unattended + lease_time())
+      return end_ongoing(at, std::move(cause));
+    return end_ongoing(unattended + lease_time(),
+                       "no coordinator renewed its lease; then " + cause);
+  }
+
+  // Like end_ongoing(). `not_after`: what is known of the end already.
   WallTime end_if_unreachable(const ClusterState& state, WallTime not_after) {
     if (is_reachable(state, spec_, instance_)) return kOngoing;
     const NodeName& name = instance_.node;
@@ -101,13 +112,12 @@ class OutageFinder::Timeline {
     if (found == state.nodes.end() || instance_.lost) {
       const bool has_left = found != state.nodes.end() && found->second.state == NodeState::Left;
       if (found != state.nodes.end()) not_after = std::min(not_after, found->second.since);
-      return end_ongoing(std::min(silent, not_after),
-                         "node " + name + (has_left ? " was shut down" : " failed"));
+      return end_with_node(std::min(silent, not_after),
+                           "node " + name + (has_left ? " was shut down" : " failed"));
     }
     if (const NodeCondition* link = link_trouble(found->second, spec_))
       return end_ongoing(not_after, shortened("node " + name + ": " + link->text));
-    const auto lease = failover::LeaseTimes{instance_.lease}.terminate();
-    return end_ongoing(std::min(silent + std::chrono::floor<WallTime::duration>(lease), not_after),
+    return end_ongoing(std::min(silent + lease_time(), not_after),
                        "node " + name + " was cut off from the coordinator");
   }
 
@@ -129,6 +139,11 @@ class OutageFinder::Timeline {
   }
 
  private:
+  [[nodiscard]] WallTime::duration lease_time() const {
+    return std::chrono::floor<WallTime::duration>(
+        failover::LeaseTimes{instance_.lease}.terminate());
+  }
+
   const WorkloadSpec& spec_;
   const Placement& instance_;
   const Evidence& evidence_;
@@ -172,9 +187,9 @@ void OutageFinder::follow_instance(const ClusterState& state, const Placement* w
       end = former.end_ongoing(evidence.now, cause_on(*is, is->status.why));
   }
   if (end == kOngoing) {
-    end =
-        former.end_ongoing((is_replaced ? evidence.absent_since : evidence.silent_since)(was->node),
-                           cause_on(*was, "it ended while its agent or its node was down"));
+    std::string cause = cause_on(*was, "it ended while its agent or its node was down");
+    end = is_replaced ? former.end_with_node(evidence.absent_since(was->node), std::move(cause))
+                      : former.end_ongoing(evidence.silent_since(was->node), std::move(cause));
   }
   note(serves(*before_, was) ? end : kOngoing);
   former.add_to(pending_[name].former);

@@ -22,6 +22,9 @@ class OutageFinder {
     WallTime now{};
     std::function<WallTime(const NodeName&)> silent_since;  // its last sign of life
     std::function<WallTime(const NodeName&)> absent_since;  // the last before its present session
+    // If it fell silent while there was no coordinator: since when there was none. Else the
+    // maximum.
+    std::function<WallTime(const NodeName&)> unattended_since;
     std::function<WallTime::duration(const NodeName&)> clock_ahead;  // 0: not known
   };
 

@@ -1,7 +1,11 @@
 #include "agent/runtime/host/posix_self_check.h"
 
 #include <filesystem>
+#include <tuple>
 #include <utility>
+
+#include <fcntl.h>
+#include <sys/stat.h>
 
 #include "agent/api/secrets.h"
 #include "agent/net/posix_clock.h"
@@ -17,6 +21,15 @@ namespace {
 
 constexpr std::chrono::days kCaWarning{90};
 constexpr std::chrono::days kSnapshotAgeMax{1};
+
+constexpr const char* kAliveFile = "/alive";  // empty; only its time counts
+
+// If that fails, an outage is counted from an earlier time. A failing disk is reported elsewhere.
+void leave_sign_of_life(const std::string& data_dir) {
+  const Descriptor file(
+      ::open((data_dir + kAliveFile).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  std::ignore = ::futimens(file.get(), nullptr);
+}
 
 bool runs_as_system_service() {
   std::string groups;
@@ -39,6 +52,12 @@ bool is_unit_enabled() {
 
 }  // namespace
 
+WallTime last_sign_of_life(const std::string& data_dir) {
+  const std::chrono::nanoseconds at(
+      stamp_of(data_dir + kAliveFile).value_or(FileStamp{}).written_ns);
+  return WallTime(std::chrono::floor<WallTime::duration>(at));
+}
+
 WallTime authority_ends(const ClusterState& state) {
   for (const auto& [id, authority] : state.authorities) {
     if (!authority.active) continue;
@@ -56,6 +75,7 @@ PosixSelfCheck::PosixSelfCheck(const Config& config, std::string file,
       is_system_service_(runs_as_system_service()) {}
 
 std::vector<PartChanged> PosixSelfCheck::run(const View& view, Duration snapshot_interval) {
+  if (view.master) leave_sign_of_life(config_.data_dir);
   std::vector<PartChanged> found;
   if (read_) found.push_back({"configuration", file_trouble()});
   if (is_system_service_)

@@ -21,7 +21,8 @@ class PosixSelfCheck {
   // `read` loads `file`; empty: the agent has none. Pre: `config` outlives this object.
   PosixSelfCheck(const Config& config, std::string file, std::function<Result<Config>()> read);
 
-  // The state of each component. `snapshot_interval`: the one in force.
+  // The state of each component. `snapshot_interval`: the one in force. On a master it also leaves
+  // a sign of life, from which the outage after a power cut is counted.
   [[nodiscard]] std::vector<PartChanged> run(const View& view, Duration snapshot_interval);
 
  private:
@@ -35,6 +36,9 @@ class PosixSelfCheck {
   std::optional<FileStamp> loaded_;  // of the file, when it was last known to load
   bool is_system_service_;
 };
+
+// When a master's agent last ran in this data directory; 0: that is not known.
+[[nodiscard]] WallTime last_sign_of_life(const std::string& data_dir);
 
 // When the certificate of the active CA expires; 0: there is none.
 [[nodiscard]] WallTime authority_ends(const ClusterState& state);

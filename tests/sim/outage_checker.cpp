@@ -103,25 +103,29 @@ void OutageChecker::look_at_alerts(const ClusterState& state) {
   }
 }
 
-void OutageChecker::compare_records() {
+void OutageChecker::compare_records(bool masters_saw_all) {
   const auto state = world_.state();
   for (const auto& [name, client] : clients_) {
     const auto log = state->outages.find(name);
     const std::vector<Outage> recorded =
         joined(log == state->outages.end() ? std::vector<Outage>() : log->second.outages);
     const std::vector<Outage> seen = joined(client.outages);
-    const auto covers = [](const std::vector<Outage>& all, const std::vector<Outage>& others) {
-      return std::ranges::all_of(others, [&](const Outage& one) {
-        return is_near(one.from, one.until) || std::ranges::any_of(all, [&](const Outage& other) {
-                 return is_near(one.from, other.from) &&
-                        is_near(one.from + (other.until - other.from), one.until);
-               });
-      });
+    const auto fits = [&](const Outage& record, const Outage& outage) {
+      if (!masters_saw_all)
+        return record.from <= outage.from + kTolerance && record.until >= outage.until - kTolerance;
+      return is_near(record.from, outage.from) &&
+             is_near(outage.from + (record.until - record.from), outage.until);
     };
-    const auto has_cause = [](const Outage& one) { return !one.cause.empty(); };
-    if (covers(recorded, seen) && covers(seen, recorded) &&
-        std::ranges::all_of(recorded, has_cause))
-      continue;
+    const auto is_on_record = [&](const Outage& outage) {
+      return is_near(outage.from, outage.until) ||
+             std::ranges::any_of(recorded, [&](const Outage& one) { return fits(one, outage); });
+    };
+    const auto is_true = [&](const Outage& record) {
+      return !record.cause.empty() &&
+             (!masters_saw_all || is_near(record.from, record.until) ||
+              std::ranges::any_of(seen, [&](const Outage& one) { return fits(record, one); }));
+    };
+    if (std::ranges::all_of(seen, is_on_record) && std::ranges::all_of(recorded, is_true)) continue;
     world_.report({world_.now(),
                    "every outage of a client is on record",
                    name + " was down" + outages_text(seen) + "; on record" + outages_text(recorded),

@@ -44,14 +44,12 @@ class OutageRun {
     for (int round = 0; round < 4 && world_.violation().empty(); ++round) {
       const std::function<void()> repair = break_something();
       world_.run_for(3s + rng_.below(Duration(rng_.chance(50) ? 10s : 60s)));
-      // Nobody can tell when a worker died that no master could see.
-      const std::function<void()> second =
-          !masters_are_blind_ && rng_.chance(40) ? lose_a_worker() : [] {};
+      const std::function<void()> second = rng_.chance(40) ? lose_a_worker() : [] {};
       world_.run_for(rng_.below(Duration(20s)));
       repair();
       second();
       world_.run_for(90s);
-      if (world_.state()) checker_.compare_records();
+      if (world_.state()) checker_.compare_records(masters_saw_all_);
     }
     return world_.violation().empty() ? "" : world_.violation() + "; after" + story_;
   }
@@ -107,11 +105,15 @@ class OutageRun {
     };
   }
   void start_all() {
+    masters_are_blind_ = false;
     for (const NodeName& node : world_.names()) {
       if (!world_.alive(node)) world_.start(node);
     }
   }
-  std::function<void()> lose_a_worker() { return lose(world_.names()[3 + rng_.below(kNodes - 3)]); }
+  std::function<void()> lose_a_worker() {
+    masters_saw_all_ = masters_saw_all_ && !masters_are_blind_;
+    return lose(world_.names()[3 + rng_.below(kNodes - 3)]);
+  }
 
   // Returns its repair.
   std::function<void()> break_something() {
@@ -145,6 +147,7 @@ class OutageRun {
         for (const NodeName& node : world_.names()) lose(node);
         return [this] { start_all(); };
       case 7:
+        masters_are_blind_ = true;
         for (const char* master : {"n1", "n2"}) lose(master);
         world_.run_for(8s);
         lose_a_worker();
@@ -162,6 +165,7 @@ class OutageRun {
   std::set<std::string> unready_;
   std::set<std::string> crashing_;
   bool masters_are_blind_ = false;
+  bool masters_saw_all_ = true;
   std::uint64_t revisions_ = 0;
   std::string story_;
 };

@@ -132,10 +132,13 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   const std::uint64_t whose = member.meta().cluster_id;
   const bool ours = whose == 0 || whose == gossip::cluster_number(cluster_id());
   if (master_ && ours) {
-    // In a large cluster it may not have spoken to this node for minutes.
+    // In a large cluster it may not have spoken to this node for minutes. If it never has, the
+    // news of its failure may be old.
+    const Instant heard = change.evidence.last_heard;
     const Instant silent_since =
-        std::max(change.evidence.last_heard,
-                 change.evidence.suspected_at - 2 * options_.swim.probe_interval);
+        heard == Instant{}
+            ? heard
+            : std::max(heard, change.evidence.suspected_at - 2 * options_.swim.probe_interval);
     master_->on_sighting(member.name(),
                          {member.state, change.evidence.text, member.meta().rpc, silent_since});
   }

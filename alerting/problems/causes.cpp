@@ -122,7 +122,7 @@ class Diagnosis {
  private:
   void count(const Placement& instance);
   void quote_worst();
-  WorkloadCause as(Kind kind, std::string text);
+  WorkloadCause as(Kind kind, const std::string& text);
   [[nodiscard]] bool has_own_fault() const;
   [[nodiscard]] bool is_explained_by_loss() const;
 
@@ -141,7 +141,7 @@ class Diagnosis {
   WallTime changed_at_{};
 };
 
-WorkloadCause Diagnosis::as(Kind kind, std::string text) {
+WorkloadCause Diagnosis::as(Kind kind, const std::string& text) {
   cause_.kind = kind;
   cause_.text = shortened(text, 2 * kCauseBytesMax);
   return std::move(cause_);

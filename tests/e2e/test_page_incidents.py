@@ -60,7 +60,9 @@ class Incidents(PageCase):
         browser.click("#wrong h2 a")
         browser.shows("FATAL", "#log")
         browser.shows("times since", "#steps")
-        self.assertEqual(browser.texts("#steps td:nth-child(2)").count("instance-backoff"), 1)
+        # From the sixth crash on, the masters keep only the latest one. That has a row of its own.
+        self.assertEqual(len([row for row in browser.texts("#steps tr")
+                              if "instance-backoff" in row and "the latest of" not in row]), 1)
 
     def test_dead_node(self):
         self.place("on-n4", replicas=1, constraints=["node == n4"])  # both workers take instances

@@ -132,13 +132,12 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   const std::uint64_t whose = member.meta().cluster_id;
   const bool ours = whose == 0 || whose == gossip::cluster_number(cluster_id());
   if (master_ && ours) {
-    // In a large cluster it may not have spoken to this node for minutes. If it never has, the
-    // news of its failure may be old.
-    const Instant heard = change.evidence.last_heard;
-    const Instant silent_since =
-        heard == Instant{}
-            ? heard
-            : std::max(heard, change.evidence.suspected_at - 2 * options_.swim.probe_interval);
+    // In a large cluster it may not have spoken to this node for minutes.
+    const Instant suspected = change.evidence.suspected_at;
+    Instant silent_since = change.evidence.last_heard;
+    if (silent_since < suspected - std::chrono::seconds(10))
+      silent_since = suspected - 2 * options_.swim.probe_interval;
+    if (begun_ && now < *begun_ + std::chrono::seconds(3)) silent_since = {};  // it is old news
     master_->on_sighting(member.name(),
                          {member.state, change.evidence.text, member.meta().rpc, silent_since});
   }

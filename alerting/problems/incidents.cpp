@@ -137,6 +137,17 @@ void name_outage(const ClusterState& state, const WorkloadCause& cause, Alert& a
   }
 }
 
+// False: it does not fire yet.
+bool keep_explanation(const ClusterState& state, Alert& alert) {
+  const AlertRecord* record = record_firing(state, alert);
+  for (const std::string_view name :
+       std::array<std::string_view, 3>{"cause", "output", kIncident}) {
+    if (record != nullptr && record->annotations.contains(name))
+      alert.annotations.set(name, record->annotations.at(name));
+  }
+  return record != nullptr;
+}
+
 // Returns the node whose failure is the cause; empty: there is none.
 NodeName explain_workload(const ClusterState& state, const WorkloadCause& cause, Alert& alert) {
   if (cause.kind != WorkloadCause::Kind::None) {
@@ -145,19 +156,28 @@ NodeName explain_workload(const ClusterState& state, const WorkloadCause& cause,
     if (!cause.output.empty()) alert.annotations.set("output", cause.output);
     return cause.kind == WorkloadCause::Kind::NodeLost ? cause.node : NodeName();
   }
-  // Between two crashes nothing is wrong.
-  const AlertRecord* record = record_firing(state, alert);
-  for (const char* name : {"cause", "output"}) {
-    if (record != nullptr && record->annotations.contains(name))
-      alert.annotations.set(name, record->annotations.at(name));
-  }
+  keep_explanation(state, alert);  // between two crashes nothing is wrong
   return {};
+}
+
+// Finding a cause reads all instances of the workload. In a large cluster each evaluation does that
+// only for some of the alerts that fire already, and all get their turn within this many seconds.
+std::size_t seconds_between_refreshes(const ClusterState& state, const std::vector<Alert>& alerts) {
+  constexpr std::size_t kInstancesReadAtOnce = 5000;
+  std::size_t instances = 0;
+  for (const Alert& alert : alerts) {
+    if (const WorkloadRecord* workload = subject_in(state.workloads, alert.labels, "workload"))
+      instances += workload->spec.on_every_node ? state.nodes.size() : workload->replicas();
+  }
+  return 1 + instances / kInstancesReadAtOnce;
 }
 
 void explain(const ClusterState& state, const Surroundings& around, WallTime now,
              std::vector<Alert>& alerts) {
   const std::map<std::string, std::string> incidents = name_failures(state, alerts);
   std::map<const WorkloadRecord*, WorkloadCause> causes;
+  const std::size_t period = seconds_between_refreshes(state, alerts);
+  const auto second = static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::seconds(1));
   for (Alert& alert : alerts) {
     const std::string name(text_in(alert.labels, "alertname"));
     const WorkloadRecord* workload = subject_in(state.workloads, alert.labels, "workload");
@@ -179,6 +199,8 @@ void explain(const ClusterState& state, const Surroundings& around, WallTime now
       failed = failed_member(state, alert);
     } else if (workload != nullptr && is_among(alert.labels, kOfWorkload) &&
                name != "AddressConflict" && name != "ProbeBlind") {
+      const bool is_due = (fnv1a64(workload->spec.name) + second) % period == 0;
+      if (!is_due && keep_explanation(state, alert)) continue;
       const auto [cause, is_new] = causes.try_emplace(workload);
       if (is_new) cause->second = find_cause(state, *workload, around.waits, now);
       failed = explain_workload(state, cause->second, alert);

@@ -18,9 +18,10 @@ constexpr std::string_view kHeld = "held";  // an annotation
 constexpr std::array<std::string_view, 9> kOfWorkload{
     "AddressConflict", "JobFailed",       "NoActiveCopy",    "ProbeBlind",         "RolloutFailed",
     "WorkloadDown",    "WorkloadFailing", "WorkloadGivenUp", "WorkloadUnplaceable"};
-// Each stays for as long as its node is down.
-constexpr std::array<std::string_view, 4> kOfNode{"NodeFailed", "NodeRenewalOverdue",
-                                                  "NodeUnhealthy", "NodeUnreachable"};
+// Each stays for as long as its node is down. NodeFailed does so by its own rule, unless
+// BrakeEngaged replaces it before anybody was notified.
+constexpr std::array<std::string_view, 3> kOfNode{"NodeRenewalOverdue", "NodeUnhealthy",
+                                                  "NodeUnreachable"};
 constexpr std::array<std::string_view, 2> kOfCheck{"CheckFailed", "CheckWarning"};
 
 template <std::size_t N>

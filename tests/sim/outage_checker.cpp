@@ -72,7 +72,8 @@ bool OutageChecker::has_recovered(const ClusterState& state, const Firing& firin
   const std::string_view name = text_in(firing.alert.labels, "alertname");
   if (name == "NodeFailed") {
     const NodeName node(text_in(firing.alert.labels, "node"));
-    return !state.nodes.contains(node) || last_alive_.at(node) >= firing.since;
+    const bool is_replaced = state.brake && firing.alert.told.empty();  // by BrakeEngaged
+    return is_replaced || !state.nodes.contains(node) || last_alive_.at(node) >= firing.since;
   }
   if (name != "WorkloadDown" && name != "WorkloadFailing" && name != "NoActiveCopy") return true;
   const std::string workload(text_in(firing.alert.labels, "workload"));
@@ -99,7 +100,8 @@ void OutageChecker::look_at_alerts(const ClusterState& state) {
     return true;
   });
   for (const auto& [id, record] : state.alerts) {
-    if (!record.over) firing_.try_emplace(id, Firing{record, world_.now()});
+    if (record.over) continue;
+    firing_.try_emplace(id, Firing{record, world_.now()}).first->second.alert.told = record.told;
   }
 }
 

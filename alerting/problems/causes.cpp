@@ -16,7 +16,7 @@ namespace {
 using Kind = WorkloadCause::Kind;
 
 constexpr std::size_t kReasonsShown = 3;
-// For so long after a node's failure, a lack of instances is put down to it.
+// Within this time after a node's failure, missing instances are attributed to that failure.
 constexpr std::chrono::minutes kMovesWithin{5};
 
 // From the least to the most telling.

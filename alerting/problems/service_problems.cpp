@@ -13,7 +13,7 @@ namespace {
 
 using Kind = WorkloadCause::Kind;
 
-// For so long a planned step may leave a workload short of instances, or without any.
+// How long a planned step may leave a workload with too few instances, or with none.
 constexpr std::chrono::seconds kPlannedShortageMax{30};
 constexpr std::chrono::seconds kPlannedOutageMax{15};
 

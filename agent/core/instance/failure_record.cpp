@@ -10,7 +10,7 @@
 namespace muster::agent {
 namespace {
 
-// With a coordinator for so long, all instances of the workload have reported the same period.
+// After this time with a coordinator, all instances of the workload have reported the same period.
 constexpr Duration kGapsKept = std::chrono::minutes(1);
 constexpr Duration kFirstReadAfter = std::chrono::seconds(2);
 constexpr Duration kReadAfterMax = std::chrono::minutes(10);

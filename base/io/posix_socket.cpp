@@ -1,5 +1,6 @@
 #include "base/io/posix_socket.h"
 
+#include <cerrno>
 #include <cstddef>
 
 #include <netinet/in.h>
@@ -26,6 +27,16 @@ Duration round_trip_of(int socket) {
   socklen_t size = sizeof info;
   if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
   return std::chrono::microseconds(info.tcpi_rtt);
+}
+
+bool send_all(int socket, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t sent = ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (sent < 0 && errno == EINTR) continue;
+    if (sent <= 0) return false;
+    bytes.remove_prefix(static_cast<std::size_t>(sent));
+  }
+  return true;
 }
 
 void offer_datagram(std::string_view name, std::string_view bytes) {

@@ -16,6 +16,7 @@
 #include <sys/un.h>
 
 #include "base/io/posix_file.h"
+#include "base/io/posix_socket.h"
 #include "base/model/service.h"
 #include "workloads/logs/last_line.h"
 #include "workloads/logs/posix_logs.h"
@@ -196,7 +197,7 @@ Result<std::string> PosixHaproxy::ask(const std::string& line) const {
   }
   std::string answer;
   if (::connect(socket.get(), reinterpret_cast<sockaddr*>(&to), sizeof to) == 0 &&
-      write_all(socket.get(), line + "\n") && ::shutdown(socket.get(), SHUT_WR) == 0 &&
+      send_all(socket.get(), line + "\n") && ::shutdown(socket.get(), SHUT_WR) == 0 &&
       read_up_to(socket.get(), kRouterLogBytesMax, answer)) {
     return answer;
   }

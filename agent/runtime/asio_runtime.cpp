@@ -33,7 +33,6 @@ constexpr auto kPublishRest = std::chrono::seconds(1);
 // A view with other members costs some microseconds for each of them.
 constexpr auto kPublishForMember = std::chrono::milliseconds(1);
 constexpr auto kChores = std::chrono::seconds(5);
-constexpr auto kSelfCheckEvery = std::chrono::seconds(2);
 constexpr auto kLastWordsWithin = std::chrono::seconds(2);
 constexpr auto kLongTurn = std::chrono::milliseconds(40);
 constexpr auto kLeapMin = std::chrono::milliseconds(250);

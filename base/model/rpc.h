@@ -76,6 +76,13 @@ struct HelloReply {
   std::uint32_t state_version = kStateVersionUnsaid;
   bool operator==(const HelloReply&) const = default;
 };
+// When an agent last had a sign of life of a node. Outages without a quorum are dated by it.
+struct LastSeen {
+  NodeName node;
+  std::uint64_t ago_ms = 0;
+  bool operator==(const LastSeen&) const = default;
+};
+inline constexpr std::size_t kLastSeenMax = 32;
 struct Register {
   NodeInfo info;
   std::vector<InstanceStatus> instances;  // everything that runs there
@@ -85,6 +92,8 @@ struct Register {
   AgentsReport config{};
   // discovery::digest_of() the nodes that it has; 0: it wants no NodeUpdate. Since kCatalogSince.
   std::uint64_t nodes = 0;
+  // The nodes that fell silent most recently, and its own node before this agent started.
+  std::vector<LastSeen> last_seen{};
   bool operator==(const Register&) const = default;
 };
 // A copy wants its workload's lease, or to keep it. One that an agent's next heartbeat does not

@@ -53,6 +53,10 @@ MESSAGE(rpc::HelloReply,
         field(10, "blank", &T::blank),
         field(11, "state_version", &T::state_version, Unsaid{kStateVersionUnsaid}));
 
+MESSAGE(rpc::LastSeen,
+        "last_seen",
+        field(1, "node", &T::node, Name{}),
+        field(2, "ago_ms", &T::ago_ms));
 MESSAGE(rpc::Register,
         "register",
         field(1, "info", &T::info, Required{}),
@@ -61,7 +65,8 @@ MESSAGE(rpc::Register,
         field(4, "services", &T::services, Fixed{}),
         list(5, "supplies", &T::supplies, 10 * kTextsMax),
         field(6, "config", &T::config, Optional{}),
-        field(7, "nodes", &T::nodes, Fixed{}));
+        field(7, "nodes", &T::nodes, Fixed{}),
+        list(8, "last_seen", &T::last_seen, rpc::kLastSeenMax));
 
 MESSAGE(rpc::LeaseAsk,
         "lease_ask",

@@ -114,6 +114,7 @@ struct Host {
   std::optional<discovery::StoredServices> services;  // likewise
   // Of its history, when its agent died: for how long it had known no leader.
   std::optional<collector::HistoryPoint> leaderless;
+  WallTime last_ran{};  // Recovered::last_ran
   LogDisk log;
   bool log_failing = false;
   InstanceDisk instances;

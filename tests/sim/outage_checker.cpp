@@ -105,7 +105,7 @@ void OutageChecker::look_at_alerts(const ClusterState& state) {
   }
 }
 
-void OutageChecker::compare_records(bool masters_saw_all) {
+void OutageChecker::compare_records() {
   const auto state = world_.state();
   for (const auto& [name, client] : clients_) {
     const auto log = state->outages.find(name);
@@ -113,8 +113,6 @@ void OutageChecker::compare_records(bool masters_saw_all) {
         joined(log == state->outages.end() ? std::vector<Outage>() : log->second.outages);
     const std::vector<Outage> seen = joined(client.outages);
     const auto fits = [&](const Outage& record, const Outage& outage) {
-      if (!masters_saw_all)
-        return record.from <= outage.from + kTolerance && record.until >= outage.until - kTolerance;
       return is_near(record.from, outage.from) &&
              is_near(outage.from + (record.until - record.from), outage.until);
     };
@@ -124,7 +122,7 @@ void OutageChecker::compare_records(bool masters_saw_all) {
     };
     const auto is_true = [&](const Outage& record) {
       return !record.cause.empty() &&
-             (!masters_saw_all || is_near(record.from, record.until) ||
+             (is_near(record.from, record.until) ||
               std::ranges::any_of(seen, [&](const Outage& one) { return fits(record, one); }));
     };
     if (std::ranges::all_of(seen, is_on_record) && std::ranges::all_of(recorded, is_true)) continue;

@@ -20,9 +20,8 @@ class OutageChecker {
 
   // Several times a second, with or without a coordinator.
   void look();
-  // When all workloads have been served for a while. `masters_saw_all`: false if a node died while
-  // a master was off or cut off. Its record must then cover the outage, but may begin earlier.
-  void compare_records(bool masters_saw_all);
+  // When all workloads have been served for a while.
+  void compare_records();
   [[nodiscard]] std::size_t outages_seen() const;
   [[nodiscard]] std::size_t alerts_resolved() const { return resolved_; }
 

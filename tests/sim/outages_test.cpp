@@ -49,7 +49,7 @@ class OutageRun {
       repair();
       second();
       world_.run_for(90s);
-      if (world_.state()) checker_.compare_records(masters_saw_all_);
+      if (world_.state()) checker_.compare_records();
     }
     return world_.violation().empty() ? "" : world_.violation() + "; after" + story_;
   }
@@ -105,15 +105,11 @@ class OutageRun {
     };
   }
   void start_all() {
-    masters_are_blind_ = false;
     for (const NodeName& node : world_.names()) {
       if (!world_.alive(node)) world_.start(node);
     }
   }
-  std::function<void()> lose_a_worker() {
-    masters_saw_all_ = masters_saw_all_ && !masters_are_blind_;
-    return lose(world_.names()[3 + rng_.below(kNodes - 3)]);
-  }
+  std::function<void()> lose_a_worker() { return lose(world_.names()[3 + rng_.below(kNodes - 3)]); }
 
   // Returns its repair.
   std::function<void()> break_something() {
@@ -124,12 +120,8 @@ class OutageRun {
       case 1: return lose(leader);
       case 2:
         story_ += " no quorum,";
-        masters_are_blind_ = true;
         for (const char* master : {"n1", "n2"}) world_.partition({master});
-        return [this] {
-          masters_are_blind_ = false;
-          world_.heal();
-        };
+        return [this] { world_.heal(); };
       case 3:
         story_ += " " + name + " is not ready,";
         unready_.insert(name);
@@ -147,7 +139,6 @@ class OutageRun {
         for (const NodeName& node : world_.names()) lose(node);
         return [this] { start_all(); };
       case 7:
-        masters_are_blind_ = true;
         for (const char* master : {"n1", "n2"}) lose(master);
         world_.run_for(8s);
         lose_a_worker();
@@ -164,8 +155,6 @@ class OutageRun {
   OutageChecker checker_{world_};
   std::set<std::string> unready_;
   std::set<std::string> crashing_;
-  bool masters_are_blind_ = false;
-  bool masters_saw_all_ = true;
   std::uint64_t revisions_ = 0;
   std::string story_;
 };

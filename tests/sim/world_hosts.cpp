@@ -73,7 +73,7 @@ agent::Recovered World::recover(const Host& host) const {
   recovered.trial = host.trial;
   recovered.checks = host.checks;
   recovered.leaderless = agent::leaderless_before(host.leaderless, wall(host));
-  if (host.leaderless) recovered.last_ran = host.leaderless->at;
+  recovered.last_ran = host.last_ran;
   for (const auto& [instance, stored] : host.instances.durable) {
     workloads::StoredInstance found = stored;
     bool running = host.processes.contains(found.pid);
@@ -153,6 +153,10 @@ void World::end_agent(HostId id) {
       collector::SeriesReader().read(agent::history_families(*last, wall(host)), now());
   const auto leaderless = measured.find(agent::kLeaderlessSeries);
   host.leaderless.reset();
+  // As precise as the real agent's sign of life.
+  host.last_ran =
+      std::chrono::floor<std::chrono::duration<std::int64_t, std::ratio<2>>>(wall(host)) +
+      std::chrono::seconds(1);
   if (last->services.known()) host.services = {last->services.services, wall(host)};
   for (const auto& [node, state] : last->services.down) {
     if (host.services) host.services->down.push_back(node);

@@ -42,6 +42,9 @@ Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
                             const rpc::Register& registration, Instant now) {
                        if (term_->granting) term_->granting->on_heard(node, now);
                        term_->updates.on_registered(stream, registration);
+                       for (const rpc::LastSeen& seen : registration.last_seen) {
+                         if (sightings_.contains(seen.node)) evidence_.on_last_seen(seen, now);
+                       }
                        term_->checks.on_registered();
                        term_->witnesses.on_alive(node);
                        dirty_ = true;

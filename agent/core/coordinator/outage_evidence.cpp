@@ -6,12 +6,18 @@ namespace muster::agent {
 namespace {
 
 constexpr std::chrono::seconds kClockDifferenceMin{2};  // less may be the delay of a heartbeat
+constexpr std::uint64_t kAgoMillisecondsMax = std::uint64_t{365} * 86'400'000;
 
 }  // namespace
 
 void OutageEvidence::on_silent_since(const NodeName& node, Instant since) {
   Instant& known = silent_since_[node];
   known = std::max(known, since);
+}
+
+void OutageEvidence::on_last_seen(const rpc::LastSeen& seen, Instant now) {
+  if (seen.ago_ms <= kAgoMillisecondsMax)
+    on_silent_since(seen.node, now - std::chrono::milliseconds(seen.ago_ms));
 }
 
 OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock, Instant term_began,

@@ -13,6 +13,7 @@ namespace muster::agent {
 class OutageEvidence {
  public:
   void on_silent_since(const NodeName& node, Instant since);
+  void on_last_seen(const rpc::LastSeen& seen, Instant now);
   // Until then the last coordinator would have noticed a node that failed.
   void set_watched_until(Instant until) { watched_until_ = until; }
   // Valid for as long as this object and `sessions` are.

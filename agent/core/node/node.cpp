@@ -67,10 +67,10 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
       directory_(recovered.services, wall),
       trial_(std::move(recovered.trial)),
       begun_(now) {
+  options_.master.last_ran = recovered.last_ran;
   if (options_.info.master) {
     options_.master.masters = options_.masters;
     options_.master.leaderless = recovered.leaderless;
-    options_.master.last_ran = recovered.last_ran;
     options_.master.lease_min = options_.swim.probe_interval * (1 + options_.swim.suspicion_mult);
     options_.master.coordinator.probe_interval = options_.swim.probe_interval;
     options_.master.coordinator.witness_rounds = 1 + options_.swim.suspicion_mult;
@@ -192,18 +192,18 @@ void Node::on(const SettingsChanged& event, Instant now) {
   options_.info.history_keep = event.history_keep.value_or(before.history_keep);
   if (options_.info == before) return;
   if (options_.info.history_keep == Duration{0}) alerts_.on_evaluated({});  // no rule runs
-  register_anew();
+  register_anew(now);
 }
 
-void Node::on(const DriverChanged& event, Instant /*now*/) {
+void Node::on(const DriverChanged& event, Instant now) {
   std::vector<std::string>& drivers = options_.info.drivers;
   std::erase(drivers, event.driver);
   if (event.there) drivers.push_back(event.driver);
-  register_anew();
+  register_anew(now);
 }
 
-void Node::on(const FencersChanged& event, Instant /*now*/) {
-  if (std::exchange(options_.info.fencers, event.fencers) != event.fencers) register_anew();
+void Node::on(const FencersChanged& event, Instant now) {
+  if (std::exchange(options_.info.fencers, event.fencers) != event.fencers) register_anew(now);
 }
 
 void Node::on(const AddressChanged& event, Instant now) {
@@ -229,10 +229,10 @@ void Node::on(const RulesEvaluated& event, Instant now) {
   if (master_) master_->on_own_rules_evaluated(now);
 }
 
-void Node::register_anew() {
+void Node::register_anew(Instant now) {
   if (!session_.registered()) return;  // the next registration says it
   reports_.clear();                    // the registration says everything
-  send_register();
+  send_register(now);
   if (going_) say_parting();
 }
 

@@ -254,8 +254,8 @@ class Node {
   void say_outsider(const health::Outsider& outsider);
   [[nodiscard]] std::vector<rpc::MasterAddress> masters_heard() const;
   void rejoin_gossip(const NodeName& coordinator, Instant now);
-  void send_register();
-  void register_anew();  // NodeInfo has changed
+  void send_register(Instant now);
+  void register_anew(Instant now);  // NodeInfo has changed
   void send_reports(Instant now);
   void send_alerts();
   [[nodiscard]] std::shared_ptr<const MemberViews> member_views() const;

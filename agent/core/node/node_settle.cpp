@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "agent/core/node/last_seen.h"
 #include "agent/core/node/node.h"
 #include "agent/core/node/status_notice.h"
 #include "base/overloaded.h"
@@ -27,8 +28,8 @@ void Node::settle(Instant now) {
     busy = part(now) || busy;
   }
   if (session_.registered() && master_ && !master_->forming() && registered_id_ != master_->id()) {
-    reports_.clear();  // the registration says everything
-    send_register();   // it has a log now, or another one
+    reports_.clear();    // the registration says everything
+    send_register(now);  // it has a log now, or another one
   }
   send_reports(now);
   for (rpc::WitnessReport& report : witness_.take_reports()) session_.send(std::move(report));
@@ -160,7 +161,7 @@ bool Node::drain_session(Instant now) {
                   directory_.on_nodes(NodeUpdate{.restart = true}, wall_.wall_at(now));
                 drain_supervisor(now);
                 reports_.clear();  // the registration says everything
-                send_register();
+                send_register(now);
                 begun_.reset();
                 trial_.on_coordinator(true, now);
                 if (std::exchange(tried_announced_, false)) join_masters(now);
@@ -212,17 +213,22 @@ void Node::rejoin_gossip(const NodeName& coordinator, Instant now) {
   if (!swim_.joined() || member == nullptr || !is_live(*member)) swim_.join({}, now);
 }
 
-void Node::send_register() {
+void Node::send_register(Instant now) {
   // One that does not know yet whether to found or to join has no log to be added with.
   registered_id_ = master_ && !master_->forming() ? master_->id() : MasterId{0};
   const discovery::ServiceList& list = directory_.list();
   std::vector<HeldSupply> held;
   for (const auto& [name, supply] : supervisor_.stock().supplies)
     held.push_back({name, supply.stamp});
-  session_.send(rpc::Register{options_.info, supervisor_.statuses(), registered_id_,
-                              list.known() ? discovery::digest_of(list.services) : 0,
-                              std::move(held), trial_.report(),
-                              options_.wants_nodes ? discovery::digest_of(list.nodes) : 0});
+  std::vector<rpc::LastSeen> last_seen = last_seen_of(swim_.members(), now);
+  if (const WallTime last_ran = options_.master.last_ran; last_ran != WallTime{}) {
+    const auto ago = std::max(wall_.wall_at(now) - last_ran, WallTime::duration{0});
+    last_seen.push_back({options_.info.name, static_cast<std::uint64_t>(ago.count())});
+  }
+  session_.send(rpc::Register{
+      options_.info, supervisor_.statuses(), registered_id_,
+      list.known() ? discovery::digest_of(list.services) : 0, std::move(held), trial_.report(),
+      options_.wants_nodes ? discovery::digest_of(list.nodes) : 0, std::move(last_seen)});
   alerts_.on_registered();
   idle_rules_sent_ = false;
   send_alerts();

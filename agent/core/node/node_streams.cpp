@@ -294,7 +294,7 @@ void Node::heed_masters(const rpc::Facts& facts, Instant now) {
   // Who is no candidate any more is forgotten as a master, and added again only when restarted.
   if (session_.registered()) {
     reports_.clear();  // the registration says everything
-    send_register();
+    send_register(now);
   }
   emit(RetireMaster{why});
 }

@@ -53,9 +53,11 @@ bool is_unit_enabled() {
 }  // namespace
 
 WallTime last_sign_of_life(const std::string& data_dir) {
-  const std::chrono::nanoseconds at(
-      stamp_of(data_dir + kAliveFile).value_or(FileStamp{}).written_ns);
-  return WallTime(std::chrono::floor<WallTime::duration>(at));
+  const std::optional<FileStamp> stamp = stamp_of(data_dir + kAliveFile);
+  if (!stamp) return {};
+  const std::chrono::nanoseconds at(stamp->written_ns);
+  // It ended at some time before the next sign was due.
+  return WallTime(std::chrono::floor<WallTime::duration>(at + kSelfCheckEvery / 2));
 }
 
 WallTime authority_ends(const ClusterState& state) {
@@ -75,7 +77,7 @@ PosixSelfCheck::PosixSelfCheck(const Config& config, std::string file,
       is_system_service_(runs_as_system_service()) {}
 
 std::vector<PartChanged> PosixSelfCheck::run(const View& view, Duration snapshot_interval) {
-  if (view.master) leave_sign_of_life(config_.data_dir);
+  leave_sign_of_life(config_.data_dir);
   std::vector<PartChanged> found;
   if (read_) found.push_back({"configuration", file_trouble()});
   if (is_system_service_)

@@ -16,12 +16,14 @@
 
 namespace muster::agent {
 
+inline constexpr std::chrono::seconds kSelfCheckEvery{2};
+
 class PosixSelfCheck {
  public:
   // `read` loads `file`; empty: the agent has none. Pre: `config` outlives this object.
   PosixSelfCheck(const Config& config, std::string file, std::function<Result<Config>()> read);
 
-  // The state of each component. `snapshot_interval`: the one in force. On a master it also leaves
+  // The state of each component. `snapshot_interval`: the one in force. It also leaves
   // a sign of life, from which the outage after a power cut is counted.
   [[nodiscard]] std::vector<PartChanged> run(const View& view, Duration snapshot_interval);
 
@@ -37,7 +39,7 @@ class PosixSelfCheck {
   bool is_system_service_;
 };
 
-// When a master's agent last ran in this data directory; 0: that is not known.
+// When an agent last ran in this data directory; 0: that is not known.
 [[nodiscard]] WallTime last_sign_of_life(const std::string& data_dir);
 
 // When the certificate of the active CA expires; 0: there is none.

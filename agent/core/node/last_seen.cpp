@@ -1,0 +1,21 @@
+#include "agent/core/node/last_seen.h"
+
+#include <algorithm>
+
+namespace muster::agent {
+
+std::vector<rpc::LastSeen> last_seen_of(const health::MemberTable& members, Instant now) {
+  std::vector<rpc::LastSeen> silent;
+  for (const health::Member& member : members) {
+    const bool is_silent =
+        member.state == gossip::MemberState::Suspect || member.state == gossip::MemberState::Failed;
+    if (!is_silent || member.last_heard == Instant{}) continue;
+    const auto ago = std::chrono::floor<std::chrono::milliseconds>(now - member.last_heard);
+    silent.push_back({member.name(), static_cast<std::uint64_t>(ago.count())});
+  }
+  std::ranges::stable_sort(silent, {}, &rpc::LastSeen::ago_ms);
+  silent.resize(std::min(silent.size(), rpc::kLastSeenMax - 1));
+  return silent;
+}
+
+}  // namespace muster::agent

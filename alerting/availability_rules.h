@@ -20,11 +20,13 @@
 namespace muster::alerting {
 
 // Rules of users may have these names too: they were free in earlier releases.
-inline constexpr std::array<std::string_view, 13> kAvailabilityAlertNames{
-    "CheckFailed",          "CheckUnknown", "CheckWarning",       "ComponentFailing",
-    "MasterRedundancyLost", "NodeLeft",     "NodeRenewalOverdue", "NodeUnhealthy",
-    "NodeUnreachable",      "ProbeBlind",   "ReceiverFailing",    "RolloutReverted",
-    "WorkloadDown"};
+inline constexpr std::array<std::string_view, 16> kAvailabilityAlertNames{
+    "CheckFailed",        "CheckUnknown",         "CheckWarning",
+    "ComponentFailing",   "MasterRedundancyLost", "NodeLeft",
+    "NodeRenewalOverdue", "NodeUnhealthy",        "NodeUnreachable",
+    "ProbeBlind",         "ReceiverFailing",      "RolloutReverted",
+    "WorkloadDown",       "EndpointUnreachable",  "InstanceTakenOut",
+    "ServiceErrors"};
 
 inline constexpr std::chrono::seconds kDownFor{30};
 inline constexpr std::chrono::minutes kLeftFor{10};

@@ -169,11 +169,12 @@ struct Document {
   std::vector<Integration> alertmanagers;
   Duration resolve_timeout = std::chrono::minutes(5);
   NodeRules nodes;
-  std::string for_nodes = "{}";       // `nodes` as a document of its own, without a secret
-  std::string shown = "{}";           // all as it was written, as JSON, without a secret
-  std::vector<std::string> warnings;  // what this machine lacks for it
-  std::vector<std::string> secrets;   // every Secret::name, sorted
-  std::vector<std::string> advice;    // with Reading::advises: likely mistakes, with their places
+  std::vector<NodeRule> workload_rules;  // the coordinator evaluates them
+  std::string for_nodes = "{}";          // `nodes` as a document of its own, without a secret
+  std::string shown = "{}";              // all as it was written, as JSON, without a secret
+  std::vector<std::string> warnings;     // what this machine lacks for it
+  std::vector<std::string> secrets;      // every Secret::name, sorted
+  std::vector<std::string> advice;  // with Reading::advises: likely mistakes, with their places
   std::string novelty;  // the first thing that no master before kGoTemplatesSince reads, if any
 };
 

@@ -10,6 +10,7 @@
 
 #include "alerting/alert.h"
 #include "alerting/matchers.h"
+#include "base/model/workload_rules.h"
 #include "base/time.h"
 
 namespace muster::alerting {
@@ -34,6 +35,8 @@ struct Measure {
   Take take = Take::Last;
   Duration over{0};  // not 0 unless Last or Count
   Duration ahead{0};
+  // In a rule on a workload: what is read of its instances. `metric` then only tells it apart.
+  std::optional<muster::Measure> sampled{};
 };
 
 // Measures of one rule go together by the labels that both have.
@@ -41,8 +44,8 @@ struct Condition {
   Measure of;
   std::optional<double> above{};  // one of these two
   std::optional<double> below{};
-  std::optional<Measure> per{};   // `of` is divided by it; this and the next for built-in rules
-  std::optional<Measure> less{};  // it is taken from `of`
+  std::optional<Measure> per{};   // `of` is divided by it
+  std::optional<Measure> less{};  // it is taken from `of`; for built-in rules
 };
 
 enum class Missing { Keep, End, Fire };  // what an alert does without a value
@@ -59,7 +62,8 @@ struct NodeRule {
   Missing missing = Missing::Keep;
   // Then what had a value counts as gone for good, such as a disk that was taken out.
   Duration missing_max = std::chrono::hours(24);
-  Matchers nodes{};  // of a node's labels, with `node` and `zone`
+  Matchers nodes{};        // of a node's labels, with `node` and `zone`
+  std::string workload{};  // that it is about; empty: each node evaluates it for itself
 };
 
 struct NodeRules {  // what agents get of the document

@@ -286,6 +286,9 @@ void Listing::restate(const std::string& service, const ClusterState& state) {
     terms.balance = std::max(terms.balance, own.balance);
     terms.protocol = std::max(terms.protocol, own.protocol);
     terms.slow_start = std::max(terms.slow_start, own.slow_start);
+    terms.outlier_threshold = {
+        std::max(terms.outlier_threshold.percent, own.outlier_threshold.percent),
+        terms.outlier_threshold.is_off || own.outlier_threshold.is_off};
     terms.sticky = std::max(terms.sticky, own.sticky);
     if (own.tls) terms.tls = own.tls;
     terms.listen = std::max(terms.listen, own.listen);

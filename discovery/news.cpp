@@ -92,7 +92,7 @@ std::uint64_t digest_of(const Services& services) {
   Digest digest;
   for (const auto& [name, service] : services) {
     const auto& [port, number, address_port, balance, protocol, slow_start, routes, sticky, tls,
-                 listen, publish_not_ready, ports, tagged] = service.terms;
+                 listen, publish_not_ready, ports, tagged, outlier_threshold] = service.terms;
     digest.add(name, port, number, address_port, balance, protocol, slow_start.count());
     digest.add(routes.size(), service.endpoints.size());
     // What older agents do not know counts only where it is set.
@@ -102,6 +102,8 @@ std::uint64_t digest_of(const Services& services) {
     }
     if (sticky != Sticky::None || listen != 0 || publish_not_ready)
       digest.add(sticky, listen, publish_not_ready);
+    if (outlier_threshold != Threshold{})
+      digest.add(outlier_threshold.percent, outlier_threshold.is_off);
     if (tls) digest.add(tls->server_name, tls->ca, tls->verify);
     for (const NamedPort& one : ports) digest.add(one.name, one.port);
     for (const auto& [workload, tags, meta] : tagged) digest.add(workload, tags, meta);

@@ -158,6 +158,7 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
       status.address_conflict.clear();
     }
     if (state.version < kHealingSince) status.start_ms = 0;
+    if (state.version < kTrafficSince) status.excluded = Excluded::No;
     if (state.version < kOutagesSince) {
       status.first_served_at = {};
       status.failures.reset();

@@ -112,8 +112,7 @@ std::vector<ShownAlert> alerts_now(const View& view) {
     const std::string_view name = text_in(record.labels, "alertname");
     const bool by_record =  // it does not follow from the state
         record.source == AlertSource::Cluster &&
-        (name == "PlannerSuspended" ||
-         std::ranges::count(alerting::kAvailabilityAlertNames, name) != 0 ||
+        (name == "PlannerSuspended" || std::ranges::count(alerting::kAlertNames, name) == 0 ||
          (!record.over && !found.contains(&record) && alerting::awaits_recovery(state, record)));
     const bool fires = by_record || record.source == AlertSource::Node ||
                        (record.source == AlertSource::Outside && view.now < record.ends_at);

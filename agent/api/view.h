@@ -24,6 +24,7 @@
 #include "base/time.h"
 #include "discovery/service_list.h"
 #include "failover/autoscale/autoscaler.h"
+#include "failover/traffic/traffic_summary.h"
 #include "health/checks/check_runner.h"
 #include "health/membership/member_history.h"
 #include "health/membership/swim_types.h"
@@ -97,6 +98,7 @@ struct MasterView {  // only on masters
   std::shared_ptr<const Waits> waits;                  // null: only the coordinator knows
   std::shared_ptr<const failover::Scalings> scalings;  // likewise
   std::map<NodeName, std::string> unreachable;         // and why; only the coordinator knows
+  failover::TrafficSummaries traffic;                  // likewise
   CheckObservations checks;                            // likewise
   RuleWarnings rule_warnings;                          // likewise
   alerting::WholeMatch whole_match{};                  // for silences; any thread

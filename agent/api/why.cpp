@@ -246,6 +246,7 @@ ApiResponse why_alert(const ViewRead& read) {
   names.insert(alerting::kAvailabilityAlertNames.begin(), alerting::kAvailabilityAlertNames.end());
   for (const alerting::NodeRule& rule : alerting::all_rules(master.document->nodes))
     names.insert(rule.alert);
+  for (const alerting::NodeRule& rule : master.document->workload_rules) names.insert(rule.alert);
   // By its id, also when it is over; or all of a name.
   constexpr std::size_t kIdDigitsMin = 4;
   const json alert = names.contains(read.name) ? json() : alert_details(read.view, read.name);

@@ -9,6 +9,7 @@
 #include "agent/api/json.h"
 #include "agent/api/rollouts.h"
 #include "agent/api/steps.h"
+#include "agent/api/traffic.h"
 #include "agent/api/uptime.h"
 #include "base/json_text.h"
 #include "base/model/instance_index.h"
@@ -158,6 +159,7 @@ ApiResponse why(const ViewRead& read, const std::string& workload, const std::st
   }
   json shown = any_json(master, workload);
   add_availability(*master.state, workload, read.view.now, shown);
+  add_traffic(read.view, workload, shown);
   const json body{{"workload", std::move(shown)},
                   {"instance", instance.empty() ? json() : json(std::stoull(instance))},
                   {"events", std::move(steps)},
@@ -234,6 +236,7 @@ ApiResponse one_workload(const ViewRead& read) {
   out["spec"] =
       record == master.state->workloads.end() ? json() : workloads::to_json(record->second.spec);
   add_availability(*master.state, name, read.view.now, out);
+  add_traffic(read.view, name, out);
   out["stale"] = !master.has_leader;
   out["index"] = master.state->index;
   return indexed(ok_json(out), *master.state);

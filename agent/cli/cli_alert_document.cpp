@@ -65,11 +65,17 @@ Exit show_difference(const Target& target, const json& there, const alerting::Do
   return Exit::Done;
 }
 
+std::size_t count_rules(const alerting::Document& document) {
+  return document.nodes.rules.size() + document.workload_rules.size();
+}
+
 std::set<std::string> impossible_rules(const alerting::Document& document) {
   std::set<std::string> warnings;
-  for (const alerting::NodeRule& rule : document.nodes.rules) {
-    if (const std::string why = alerting::why_impossible(rule); !why.empty())
-      warnings.insert(alerting::cannot_fire_text(rule, why));
+  for (const auto* rules : {&document.nodes.rules, &document.workload_rules}) {
+    for (const alerting::NodeRule& rule : *rules) {
+      if (const std::string why = alerting::why_impossible(rule); !why.empty())
+        warnings.insert(alerting::cannot_fire_text(rule, why));
+    }
   }
   return warnings;
 }
@@ -116,7 +122,7 @@ Exit apply(const Target& target, const DocumentArguments& from) {
   if (from.dry) print_warnings(warnings);
   if (from.dry) return show_difference(target, field(there, "document"), *file->document);
   const auto put = AgentClient(target).put(kDocumentPath, std::move(file->text), {});
-  if (put && !file->document->nodes.rules.empty()) warnings.merge(idle_rules(target));
+  if (put && count_rules(*file->document) != 0) warnings.merge(idle_rules(target));
   print_warnings(warnings);
   const bool in_file = !put && put.error().code == Code::InvalidArgument;  // as a master reads it
   return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
@@ -126,7 +132,7 @@ Exit check(const Target& target, const DocumentArguments& from) {
   const auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
   const std::size_t receivers = file->document->receivers.size();
-  const std::size_t rules = file->document->nodes.rules.size();
+  const std::size_t rules = count_rules(*file->document);
   std::vector<std::string> warnings = file->advice;
   for (const std::string& one : impossible_rules(*file->document)) warnings.push_back(one);
   print_warnings(warnings);

@@ -167,6 +167,7 @@ Exit preview(const Target& target, const PreviewArguments& from) {
       rules.push_back(rule);
     }
   }
+  for (const NodeRule& rule : file->document->workload_rules) left_out.insert(rule.alert);
   const auto past = agent_of(target, from.node).and_then([&](const Meant& node) {
     return past_of(node, rules, *since);
   });

@@ -113,14 +113,29 @@ std::string measured_text(const json& usage, const char* key, std::string_view u
   return value.is_number() ? value_text(value.get<double>(), unit) : "-";
 }
 
+std::string traffic_text(const json& traffic) {
+  std::string out;
+  for (const json& one : objects(traffic, "taken_out")) {
+    out += text(one, "endpoint") + (yes(one, "on_trial") ? " is on trial at" : " is taken out by") +
+           " the load balancer on " + text(one, "load_balancer") + ": " + text(one, "why") + "\n";
+  }
+  return out;
+}
+
 std::string workload_text(const Target& target, const json& body) {
   std::map<std::int64_t, json> usage = usage_of(target, body);
   const std::string progress = progress_of(body);
-  std::vector<std::string> head{"INSTANCE", "NODE",   "PHASE",    "FOR",     "PID", "RESTARTS",
-                                "CPU",      "MEMORY", "STANDING", "ADDRESS", "WHY"};
+  std::vector<std::string> head{"INSTANCE", "NODE",     "PHASE",   "FOR",      "PID",
+                                "RESTARTS", "CPU",      "MEMORY",  "REQUESTS", "FAILED",
+                                "TIME",     "STANDING", "ADDRESS", "WHY"};
   if (!progress.empty()) head.insert(head.end() - 1, "REVISION");
+  std::map<std::int64_t, json> requests;
+  for (json& one : objects(field(body, "traffic"), "instances")) {
+    if (!target.watch) requests[number(one, "instance")] = one;  // every line would change
+  }
   TextTable table(head);
   for (const json& one : field(body, "instances")) {
+    const json& counted = requests[number(one, "instance")];
     std::vector<std::string> row{
         digits(one, "instance"),
         text(one, "node"),
@@ -130,16 +145,19 @@ std::string workload_text(const Target& target, const json& body) {
         digits(one, "restarts"),
         measured_text(usage[number(one, "instance")], "cpu", "ratio"),
         measured_text(usage[number(one, "instance")], "memory_bytes", "bytes"),
+        measured_text(counted, "requests_per_second", "1/s"),
+        measured_text(counted, "failed_ratio", "ratio"),
+        measured_text(counted, "response_seconds", "s"),
         standing_text(body, one),
         or_dash(text(one, "floating_address")),
         why_of(one)};
     if (!progress.empty()) row.insert(row.end() - 1, digits(one, "revision"));
     table.add(std::move(row));
   }
-  table.drop_unused({"STANDING", "ADDRESS"});
+  table.drop_unused({"REQUESTS", "FAILED", "TIME", "STANDING", "ADDRESS"});
   if (target.watch) table.drop_unused({"CPU", "MEMORY"});  // every line would change
   std::string out = stale_line(body) + standing_of(body) + "\n" + table.text() +
-                    unmanaged_line(body) + reasons_of(body);
+                    traffic_text(field(body, "traffic")) + unmanaged_line(body) + reasons_of(body);
   for (const json& one : objects(body, "setbacks")) {
     out += "not acknowledged: " + moment(one, "at") + " " + text(one, "what") + "\n";
   }

@@ -1,4 +1,4 @@
-// The part of the document for alerts that nodes run.
+// The rules of the alerting configuration: those that nodes run, and those on workloads.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -8,6 +8,7 @@
 #include "alerting/receivers/mustache_templates.h"
 #include "alerting/rules.h"
 #include "base/quantity.h"
+#include "base/query/selector.h"
 #include "collector/history/history_series.h"
 
 namespace muster::agent {
@@ -24,6 +25,8 @@ constexpr std::size_t kConditionsMax = 4;
 constexpr std::size_t kTextsMax = 8;  // labels, and annotations, of one rule
 constexpr std::size_t kLabelBytesMax = 256;
 constexpr std::size_t kPathsMax = 64;
+constexpr std::size_t kSelectorBytesMax = 2048;
+constexpr std::array<std::string_view, 4> kCounterSuffixes{"_total", "_count", "_sum", "_bucket"};
 constexpr std::array<std::string_view, 4> kOwnLabels{"alertname", "cluster", "node", "zone"};
 constexpr std::array<std::string_view, 6> kTakes{"last", "mean", "min",
                                                  "max",  "rate", "trend"};  // as Take
@@ -152,9 +155,71 @@ void read_metric(const YamlNode& from, const alerting::WholeMatch& whole_match, 
   if (!matchers) from.wrong(matchers.error().text);
 }
 
+// The sampler makes a rate of a counter by itself, so `take: rate` is the mean of those rates.
+void read_sampled_metric(const YamlNode& from, const YamlNode& condition,
+                         const alerting::WholeMatch& whole_match, Measure& out) {
+  muster::Measure& sampled =
+      out.sampled.emplace(muster::Measure{MeasureKind::Metric, "", "/metrics"});
+  condition.key("port").read_number<std::uint16_t>(sampled.port, 1, 65535);
+  if (condition.key("path").read(sampled.place) &&
+      (!sampled.place.starts_with('/') || sampled.place.size() > kLabelBytesMax ||
+       !one_line_text(sampled.place) || sampled.place.find_first_of(" #") != std::string::npos))
+    condition.key("path").wrong("is not a path: begin it with /, without blanks");
+  if (!from.read(sampled.query)) return;
+  const Result<Selector> selector = parse_selector(sampled.query, true);
+  if (!selector || sampled.query.size() > kSelectorBytesMax) {
+    return from.wrong(R"(expected NAME or NAME{LABEL="VALUE"}, with =, !=, =~ or !~, found )" +
+                      in_quotes(sampled.query));
+  }
+  for (const Constraint& pattern : selector->patterns) {
+    if (const auto tried = whole_match("", pattern.value); !tried) from.wrong(tried.error().text);
+  }
+  out.metric = selector->name;
+  const auto has_suffix = [&](std::string_view suffix) { return out.metric.ends_with(suffix); };
+  if (out.take == Take::Rate && std::ranges::none_of(kCounterSuffixes, has_suffix))
+    from.wrong("take: rate needs a counter, whose name ends in _total, _count, _sum or _bucket");
+}
+
+void read_traffic(const YamlNode& from, Measure& out) {
+  muster::Measure& sampled = out.sampled.emplace(muster::Measure{MeasureKind::Traffic});
+  if (from.read(sampled.query) && !is_traffic_query(sampled.query))
+    from.wrong("expected requests, errors or responseTime, found " + in_quotes(sampled.query));
+  if (out.take == Take::Rate) from.wrong("is a rate or a mean already: write take: mean");
+  out.metric = sampled.query == kTrafficErrors         ? "errors_ratio"
+               : sampled.query == kTrafficResponseTime ? "response_seconds"
+                                                       : "requests";
+}
+
+// The unit of a condition of a rule on a workload.
+std::string sampled_unit(const Condition& condition) {
+  const Measure& of = condition.of;
+  if (condition.per) return of.metric.ends_with("_seconds_sum") ? "s" : "ratio";
+  if (of.metric.ends_with("_total") || of.metric.ends_with("_count") || of.metric == "requests")
+    return unit_of({.metric = of.metric, .take = Take::Rate});
+  return unit_of({.metric = of.metric});
+}
+
+// Gives each of its measures a name of its own, under which the evaluator finds the value.
+void complete_workload_rule(NodeRule& rule) {
+  rule.unit = sampled_unit(rule.conditions.front());
+  rule.labels.set("workload", rule.workload);
+  const auto complete = [&](Measure& measure) {
+    if (!measure.sampled) return;
+    const muster::Measure& sampled = *measure.sampled;
+    measure.metric =
+        rule.workload + " " + std::to_string(sampled.port) + sampled.place + " " + sampled.query;
+    if (measure.take == Take::Rate) measure.take = Take::Mean;
+  };
+  for (Condition& condition : rule.conditions) {
+    complete(condition.of);
+    if (condition.per) complete(*condition.per);
+  }
+}
+
 struct RuleReader {
   const alerting::Reading& reading;
   const alerting::WholeMatch& whole_match;
+  bool is_on_workload;
 
   void window(const YamlNode& from, Measure& out) const {
     const YamlNode over = from.key("over");
@@ -172,16 +237,46 @@ struct RuleReader {
     if (out.take != Take::Trend && ahead.present()) ahead.wrong("needs take: trend");
   }
 
+  void node_measure(const YamlNode& from, Measure& out) const {
+    for (const char* key : {"traffic", "per", "path", "port"}) {
+      if (from.key(key).present()) from.key(key).wrong("needs `workload` in the rule");
+    }
+    read_series(from.key("series"), whole_match, reading.stored, out);
+    read_metric(from.key("metric"), whole_match, out);
+    if (from.key("series").present() == from.key("metric").present())
+      from.wrong("expected either series or metric");
+    window(from, out);
+  }
+
+  void workload_measures(const YamlNode& from, Condition& out) const {
+    const YamlNode per = from.key("per");
+    if (from.key("series").present())
+      from.key("series").wrong("is of a node: beside `workload`, write metric or traffic");
+    if (from.key("metric").present() == from.key("traffic").present())
+      from.wrong("expected either metric or traffic");
+    window(from, out.of);
+    if (from.key("traffic").present()) {
+      if (per.present()) per.wrong("needs metric");
+      return read_traffic(from.key("traffic"), out.of);
+    }
+    if (per.present()) read_sampled_metric(per, from, whole_match, out.per.emplace(out.of));
+    read_sampled_metric(from.key("metric"), from, whole_match, out.of);
+  }
+
+  // A measure in whose unit the thresholds of the condition are written.
+  [[nodiscard]] Measure scale_of(const Condition& condition) const {
+    if (!is_on_workload) return condition.of;
+    if (condition.per) return {.metric = "quotient"};  // any unit
+    const bool is_counter = condition.of.metric.ends_with("_total");
+    return {.metric = condition.of.metric, .take = is_counter ? Take::Rate : Take::Last};
+  }
+
   [[nodiscard]] Condition condition(const YamlNode& from) const {
     Condition out;
     from.foreign(kForeign);
-    read_series(from.key("series"), whole_match, reading.stored, out.of);
-    read_metric(from.key("metric"), whole_match, out.of);
-    if (from.key("series").present() == from.key("metric").present())
-      from.wrong("expected either series or metric");
-    window(from, out.of);
-    out.above = read_threshold(from.key("above"), out.of);
-    out.below = read_threshold(from.key("below"), out.of);
+    is_on_workload ? workload_measures(from, out) : node_measure(from, out.of);
+    out.above = read_threshold(from.key("above"), scale_of(out));
+    out.below = read_threshold(from.key("below"), scale_of(out));
     if (from.key("above").present() == from.key("below").present())
       from.wrong("expected either above or below");
     return out;
@@ -191,7 +286,8 @@ struct RuleReader {
     for (const auto& [name, node] : from.key("labels").entries(kTextsMax)) {
       std::string value;
       node.read(value);
-      const bool own = std::find(kOwnLabels.begin(), kOwnLabels.end(), name) != kOwnLabels.end();
+      const bool own = std::find(kOwnLabels.begin(), kOwnLabels.end(), name) != kOwnLabels.end() ||
+                       (name == "workload" && !out.workload.empty());
       if (own || !valid_label_name(name))
         node.wrong(own ? "muster sets this label itself" : "is no name of a label");
       if (value.find("{{") != value.npos)
@@ -218,6 +314,12 @@ struct RuleReader {
     if (out.annotations.contains("summary")) return;
     const bool each = first.series.find(':') != std::string::npos;
     const std::string what = first.metric + first.series.substr(0, first.series.find(':'));
+    if (const std::optional<Measure>& per = out.conditions.front().per; !out.workload.empty()) {
+      const bool is_traffic = first.sampled && first.sampled->kind == MeasureKind::Traffic;
+      return out.annotations.set("summary", (is_traffic ? first.sampled->query : what) +
+                                                (per ? " per " + per->metric : "") +
+                                                " of {{workload}}: {{value}}");
+    }
     out.annotations.set("summary",
                         what + (each ? " of {{device}}" : "") + " on {{node}}: {{value}}");
   }
@@ -232,6 +334,10 @@ struct RuleReader {
         alerting::kAlertNames.end()) {
       name.wrong("the cluster itself has an alert of this name");
     }
+    if (from.key("workload").read(out.workload) && !valid_name(out.workload))
+      from.key("workload").wrong(in_quotes(out.workload) + " is not the name of a workload");
+    if (is_on_workload && from.key("nodes").present())
+      from.key("nodes").wrong("has no meaning beside `workload`: the rule sums over all instances");
     out.conditions.push_back(condition(from));
     const YamlNode more = from.key("and");
     if (more.present() && !more.is_list()) out.conditions.push_back(condition(more));
@@ -241,7 +347,7 @@ struct RuleReader {
     }
     const Condition& first = out.conditions.front();
     out.unit = unit_of(first.of);
-    out.clear = read_threshold(from.key("clear"), first.of);
+    out.clear = read_threshold(from.key("clear"), scale_of(first));
     if (out.clear &&
         ((first.above && out.clear > first.above) || (first.below && out.clear < first.below))) {
       from.key("clear").wrong(
@@ -253,6 +359,7 @@ struct RuleReader {
     out.missing_max = std::max(out.missing_max, 2 * out.pending_for);
     out.nodes = read_matcher_list(from.key("nodes"), whole_match);
     texts(from, out);
+    if (is_on_workload) complete_workload_rule(out);
     return out;
   }
 };
@@ -263,8 +370,12 @@ void read_node_rules(const YamlNode& root, const alerting::Reading& reading,
                      const alerting::WholeMatch& whole_match, alerting::Document& out) {
   const YamlNode rules = root.key("rules");
   const YamlNode certificates = root.key("certificates");
+  std::string of_nodes;  // as JSON
   for (const YamlNode& item : rules.items(kRulesMax, "a list of rules")) {
-    out.nodes.rules.push_back(RuleReader{reading, whole_match}.rule(item));
+    const bool is_on_workload = item.key("workload").present();
+    (is_on_workload ? out.workload_rules : out.nodes.rules)
+        .push_back(RuleReader{reading, whole_match, is_on_workload}.rule(item));
+    if (!is_on_workload) of_nodes += (of_nodes.empty() ? "" : ", ") + item.json();
   }
   root.key("builtin_rules").read(out.nodes.builtin);
   if (reading.stored && root.key("node_labels").present()) {
@@ -280,8 +391,8 @@ void read_node_rules(const YamlNode& root, const alerting::Reading& reading,
       item.wrong("expected an absolute path");
   }
   out.for_nodes = R"({"builtin_rules": )" + std::string(out.nodes.builtin ? "true" : "false") +
-                  R"(, "certificates": )" + certificates.json() + R"(, "rules": )" + rules.json() +
-                  "}";
+                  R"(, "certificates": )" + certificates.json() + R"(, "rules": )" +
+                  (out.workload_rules.empty() ? rules.json() : "[" + of_nodes + "]") + "}";
 }
 
 }  // namespace muster::agent

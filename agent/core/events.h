@@ -276,6 +276,9 @@ struct AgentsConfigUsed {  // of a UseAgentsConfig
 struct SamplesTaken {
   Readings readings;
 };
+struct RequestsCounted {  // by the load balancer of this node
+  TrafficReport report;
+};
 struct StateDirectoryChecked {  // whenever the answer changes
   std::string trouble;          // for people; empty: it can be written, and has room
 };
@@ -306,7 +309,7 @@ using Event =
             MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
             PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded, health::ProbeEnded,
             health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled, StreamProgress,
-            InputDelayed, LongTurn, OutputRead>;
+            InputDelayed, LongTurn, OutputRead, RequestsCounted>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

@@ -21,6 +21,7 @@
 #include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/service_status.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "alerting/receivers/mustache_templates.h"
 #include "base/io/absl_zones.h"
 #include "base/wire/protobuf_codec.h"
 #include "configuration/posix_kept_trial.h"
@@ -366,6 +367,7 @@ int start_and_run(const Config& own, ConfigSource source) {
     return exit_code(sealer.error());
   }
   prepared->options.master.whole_match = make_whole_match();
+  prepared->options.master.render_annotation = alerting::render_annotation;
   prepared->options.master.read_document = read_alert_document;
   prepared->options.master.coordinator.read_layers = read_layers;
   prepared->options.master.coordinator.zones = load_zone;

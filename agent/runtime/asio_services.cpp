@@ -122,8 +122,12 @@ void AsioServices::follow_traffic() {
           return PosixFollower::Next{{}, every};
         }));
   };
+  const auto report_traffic = [this](TrafficReport report) {
+    asio::post(io_, [this, event = RequestsCounted{std::move(report)}] { happened_(event); });
+  };
   follow("muster-traffic",
-         std::make_shared<PosixDirectTraffic>(config_, host_, instruments_, reporter()),
+         std::make_shared<PosixDirectTraffic>(config_, host_, instruments_, reporter(),
+                                              report_traffic),
          config_.services.router.on() ? kRouterLookEvery : Duration(std::chrono::hours(1)));
   if (!config_.services.range) return;
   follow("muster-nat", std::make_shared<PosixVirtualTraffic>(config_, instruments_, reporter()),

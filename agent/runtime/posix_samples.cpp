@@ -9,6 +9,7 @@
 #include <pthread.h>
 
 #include "agent/api/query.h"
+#include "agent/config/re2_whole_match.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "base/io/curl_transfers.h"
@@ -33,14 +34,16 @@ std::string url_of(const SampleAsk& ask) {
          "api/v1/query?query=" + percent_encoded(measure.query);
 }
 
-Result<Sampled> sampled_of(const muster::Measure& measure, const HttpOutcome& answer) {
+Result<Sampled> sampled_of(const muster::Measure& measure, const HttpOutcome& answer,
+                           const Selector::WholeMatch& whole_match) {
   if (!answer.reached) return fail(Code::Unavailable, answer.error);
   if (answer.truncated) return fail(Code::Exhausted, "the answer has more than 8 MiB");
   const bool own = measure.kind == MeasureKind::Metric;
   // With these two Prometheus says what is wrong with a query.
   if (answer.status != 200 && (own || (answer.status != 400 && answer.status != 422)))
     return fail(Code::Unavailable, measure.place + " answers " + std::to_string(answer.status));
-  return own ? collector::metric_in(answer.body, measure.query) : collector::number_in(answer.body);
+  return own ? collector::metric_in(answer.body, measure.query, whole_match)
+             : collector::number_in(answer.body);
 }
 
 Result<Sampled> use_of(const SampleAsk& ask, const Families& families) {
@@ -109,13 +112,14 @@ class PosixSamples::Round {
     for (auto& [future, asks] : open) {
       const auto [answer, at] = future.get();
       for (const SampleAsk* ask : asks)
-        sampler_.on_sample(*ask, sampled_of(ask->measure, answer), at);
+        sampler_.on_sample(*ask, sampled_of(ask->measure, answer, whole_match_), at);
     }
   }
 
   collector::PosixHostFs fs_;
   collector::Workloads workloads_;
   collector::Sampler sampler_;
+  Selector::WholeMatch whole_match_ = make_whole_match();
   CurlTransfers transfers_;
 };
 

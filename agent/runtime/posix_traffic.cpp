@@ -6,6 +6,7 @@
 
 #include <sys/stat.h>
 
+#include "agent/net/posix_clock.h"
 #include "agent/runtime/host/posix_address.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
@@ -130,10 +131,12 @@ Status remove_traffic(const Config& config, const TrafficHost& host) {
 }
 
 PosixDirectTraffic::PosixDirectTraffic(const Config& config, const TrafficHost& host,
-                                       collector::Instruments& instruments, ReportPart report)
+                                       collector::Instruments& instruments, ReportPart report,
+                                       ReportTraffic report_traffic)
     : config_(config),
       instruments_(instruments),
       report_(std::move(report)),
+      report_traffic_(std::move(report_traffic)),
       endings_(config.node.name, naming_of(config)) {
   if (config.services.router.on()) {
     router_.emplace(config.services.router, router_directory(config), host.agent_id, host.launcher);
@@ -149,8 +152,17 @@ void PosixDirectTraffic::follow(const View& view) {
     report_("ending connections", end_counted(ending.dead, {}, instruments_));
 }
 
+void PosixDirectTraffic::count_requests(const discovery::ServiceList& list) {
+  std::optional<TrafficReport> report = router_->count_requests(list, control_now());
+  if (!report) return;
+  metrics_.add(*report, control_now());
+  const bool had_outliers = std::exchange(had_outliers_, !report->outliers.empty());
+  if (had_outliers || *report != TrafficReport{}) report_traffic_(std::move(*report));
+}
+
 void PosixDirectTraffic::follow_routes(const discovery::ServiceList& list) {
   report_("router", router_->follow(list));
+  count_requests(list);  // afterwards: a change of the list must not wait for it
   const std::uint64_t reloads = router_->take_reloads();
   if (reloads != 0)
     instruments_.count("muster_router_reloads_total", {}, static_cast<double>(reloads));

@@ -14,6 +14,7 @@
 
 #include "agent/api/view.h"
 #include "agent/config/config.h"
+#include "agent/runtime/host/prometheus_request_metrics.h"
 #include "collector/exposition/prometheus_exposition.h"
 #include "discovery/traffic/endings.h"
 #include "discovery/traffic/posix_nat.h"
@@ -23,6 +24,8 @@ namespace muster::agent {
 
 // How a part is, by its key in muster.yaml; repeats do no harm. Any thread.
 using ReportPart = std::function<void(const char* part, const Status& works)>;
+
+using ReportTraffic = std::function<void(TrafficReport)>;  // any thread
 
 struct TrafficHost {
   std::string agent_id;
@@ -38,15 +41,20 @@ struct TrafficHost {
 class PosixDirectTraffic {
  public:
   PosixDirectTraffic(const Config& config, const TrafficHost& host,
-                     collector::Instruments& instruments, ReportPart report);
+                     collector::Instruments& instruments, ReportPart report,
+                     ReportTraffic report_traffic);
   void follow(const View& view);
 
  private:
   void follow_routes(const discovery::ServiceList& list);
+  void count_requests(const discovery::ServiceList& list);
 
   const Config& config_;
   collector::Instruments& instruments_;
   ReportPart report_;
+  ReportTraffic report_traffic_;
+  bool had_outliers_ = false;  // in the last report
+  RequestMetrics metrics_{instruments_};
   std::optional<discovery::PosixRouter> router_;
   discovery::Endings endings_;
 };

@@ -71,6 +71,17 @@ void Evaluator::configure(const std::vector<NodeRule>& rules, std::size_t own) {
   }
 }
 
+void Evaluator::resume(const AlertRecord& alert) {
+  for (const Keyed& keyed : rules_) {
+    if (labels_of(keyed.rule, {}) != alert.labels) continue;
+    remembered_.progress[keyed.key][digest_of(Point{})] = {.labels = alert.labels,
+                                                           .holds = true,
+                                                           .firing = true,
+                                                           .starts_at = alert.starts_at,
+                                                           .annotations = alert.annotations};
+  }
+}
+
 Labels Evaluator::labels_of(const NodeRule& rule, const Point& point) const {
   Labels labels;
   for (const auto& [name, value] : point.labels) {

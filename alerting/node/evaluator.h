@@ -70,7 +70,11 @@ class Evaluator {
   // goes on where it was.
   // The last `own` of them are the user's, which idle() is about.
   void configure(const std::vector<NodeRule>& rules, std::size_t own = 0);
-  void set_node_labels(Labels labels) { options_.node_labels = std::move(labels); }  // before that
+  // After that: an alert that another evaluator has fired, without labels of a device, goes on.
+  void resume(const AlertRecord& alert);
+  void set_node_labels(Labels labels) {
+    options_.node_labels = std::move(labels);
+  }  // before configure()
   // `series`: as the history has them, but of every device. True: something has begun to hold, to
   // fire, or has ceased to.
   bool evaluate(WallTime at, const std::map<std::string, float>& series, const Families& families);

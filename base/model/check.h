@@ -146,6 +146,43 @@ struct CheckOrders {  // coordinator to agent: what changes; after a registratio
   bool operator==(const CheckOrders&) const = default;
 };
 
+// Other nodes repeat the readiness probe of an instance, to see whether clients can connect to it.
+// All of this: since kTrafficSince.
+struct ReachId {
+  InstanceId instance = 0;
+  bool is_floating = false;  // at its floating IP; else at its endpoint
+  auto operator<=>(const ReachId&) const = default;
+};
+struct ReachTarget {
+  ReachId id;
+  ProbeSpec probe;  // with host, port and period
+  bool operator==(const ReachTarget&) const = default;
+};
+struct ReachOrders {  // coordinator to agent: all its targets on one node, when they change
+  NodeName node;
+  std::vector<ReachTarget> targets{};
+  bool operator==(const ReachOrders&) const = default;
+};
+inline constexpr std::uint32_t kProbesInSeries = 30;
+inline constexpr Duration kSeriesProbeEvery = std::chrono::milliseconds(150);
+inline constexpr Duration kReachTimeout = std::chrono::milliseconds(900);  // before a second SYN
+struct ReachSeries {  // coordinator to agent: measure the loss of these targets now
+  std::uint64_t series = 0;
+  std::vector<ReachId> targets{};
+  bool operator==(const ReachSeries&) const = default;
+};
+struct ReachResult {
+  ReachId id;
+  std::uint64_t series = 0;  // 0: one regular probe, whose outcome differs from the one before
+  std::uint32_t probes = 0;
+  std::uint32_t missed = 0;  // they got no connection
+  bool operator==(const ReachResult&) const = default;
+};
+struct ReachResults {  // agent to coordinator
+  std::vector<ReachResult> items{};
+  bool operator==(const ReachResults&) const = default;
+};
+
 struct ActionAttempt {
   WallTime at{};
   bool operator==(const ActionAttempt&) const = default;

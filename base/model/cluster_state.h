@@ -39,7 +39,8 @@ namespace muster {
 // before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
 // kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
 // before kLimitsSince, kTypedEventsSince, kPausesSince, kConditionsSince, kChecksSince,
-// kSitesSince and kSessionsSince; 11: before kPromisersSince, kHealingSince and kOutagesSince.
+// kSitesSince and kSessionsSince; 11: before kPromisersSince, kHealingSince, kOutagesSince and
+// kTrafficSince.
 inline constexpr std::uint32_t kStateVersion = 12;
 // kStateVersion: Promisers, conflicts and moves of floating IPs, and holders after a restore.
 inline constexpr std::uint32_t kPromisersSince = 12;
@@ -239,6 +240,7 @@ struct InstanceStatus {
   // These two: since kOutagesSince.
   WallTime first_served_at{};  // by the agent's clock; 0: never. It serves except in its gaps
   BoxedOptional<RecentFailures> failures{};
+  Excluded excluded = Excluded::No;  // with Phase::Running; `probe` says why. Since kTrafficSince
   bool operator==(const InstanceStatus&) const = default;
 };
 

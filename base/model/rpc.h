@@ -406,7 +406,8 @@ using Frame = Variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, Stat
                       Facts, FactsInstalled, Join, Renew, Rotate, CertifyUser, Parting, AlertRules,
                       NodeAlerts, ServiceUpdate, ConfigUpdate, AgentsConfig, AgentsReport,
                       SamplesWanted, Readings, Dismissal, StartChecks, CheckOrders, CheckReports,
-                      IdleRules, NodeUpdate, WitnessRequest, WitnessReport, AddressHolders>;
+                      IdleRules, NodeUpdate, WitnessRequest, WitnessReport, AddressHolders,
+                      TrafficReport, Exclusions, ReachOrders, ReachSeries, ReachResults>;
 
 }  // namespace muster::rpc
 

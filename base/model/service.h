@@ -16,6 +16,7 @@
 #include "base/model/registration.h"
 #include "base/shared_optional.h"
 #include "base/time.h"
+#include "base/traffic.h"
 
 namespace muster {
 
@@ -92,6 +93,9 @@ struct ServiceSpec {
   bool publish_not_ready = false;   // in DNS and templates
   NamedPorts ports{};               // of the service IP, where they differ from the workload's
   std::vector<std::string> tags{};  // since kCatalogSince
+  // These two: since kTrafficSince.
+  Threshold outlier_threshold{};  // failed requests, above the share of its siblings
+  Threshold loss_threshold{};     // failed connections of other nodes
   bool operator==(const ServiceSpec&) const = default;
 };
 
@@ -146,6 +150,7 @@ struct ServiceTerms {
   bool publish_not_ready = false;
   NamedPorts ports{};  // all but the main port, each with its number at the service IP
   std::vector<WorkloadTags> tagged{};  // by workload; only those that have tags or labels
+  Threshold outlier_threshold{};
   bool operator==(const ServiceTerms&) const = default;
 };
 

@@ -44,6 +44,18 @@ bool mentions(const WorkloadSpec& spec, std::string_view text) {
          std::ranges::any_of(spec.env, [&](const auto& one) { return has_it(one.second); });
 }
 
+bool needs_traffic_version(const WorkloadSpec& spec) {
+  const auto reads_traffic = [](const auto& one) {
+    return one.measure.kind == MeasureKind::Traffic;
+  };
+  const UpdateSpec& update = update_of(spec);
+  return update.error_threshold != Threshold{} ||
+         std::ranges::any_of(update.gates, reads_traffic) ||
+         (spec.scale && std::ranges::any_of(spec.scale->metrics, reads_traffic)) ||
+         (spec.service && (spec.service->outlier_threshold != Threshold{} ||
+                           spec.service->loss_threshold != Threshold{}));
+}
+
 bool needs_sites_version(const WorkloadSpec& spec) {
   const auto is_directory = [](const auto& file) { return !file.second.directory().empty(); };
   return !spec.named_ports.empty() || !spec.validate_files.empty() || needs_new_routers(spec) ||
@@ -252,6 +264,7 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
   const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
   // An older agent never restarts at once.
   if (immediate == Switch::On || !elsewhere) return kHealingSince;
+  if (needs_traffic_version(spec)) return kTrafficSince;
   if (service && !service->tags.empty()) return kCatalogSince;
   if (needs_sites_version(spec)) return kSitesSince;
   if (!artifacts.empty() || !image_pull_secret.empty()) return kArtifactsSince;

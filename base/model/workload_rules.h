@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "base/traffic.h"
 
 namespace muster {
 
@@ -40,11 +41,19 @@ inline constexpr double kMeasuredMax = 1e12;
 [[nodiscard]] std::string decimal_text(double value);  // "0.25", "100"
 
 enum class MeasureKind {
-  Cpu,        // in percent of what a copy reserves
-  Memory,     // likewise
-  Metric,     // that a copy shows; of a counter its rate per second
-  Prometheus  // one number for all copies
+  Cpu,         // in percent of what a copy reserves
+  Memory,      // likewise
+  Metric,      // that a copy shows; of a counter its rate per second
+  Prometheus,  // one number for all copies
+  Traffic      // what load balancers count; since kTrafficSince
 };
+// The queries of MeasureKind::Traffic.
+inline constexpr std::string_view kTrafficRequests = "requests";          // per second
+inline constexpr std::string_view kTrafficErrors = "errors";              // their share
+inline constexpr std::string_view kTrafficResponseTime = "responseTime";  // the mean, in seconds
+[[nodiscard]] inline bool is_traffic_query(std::string_view query) {
+  return query == kTrafficRequests || query == kTrafficErrors || query == kTrafficResponseTime;
+}
 struct Measure {
   MeasureKind kind = MeasureKind::Cpu;
   std::string query{};     // Metric: a name, perhaps with labels; Prometheus: PromQL
@@ -78,6 +87,8 @@ struct UpdateSpec {
   OnFailure on_failure = OnFailure::Revert;
   std::vector<Gate> gates{};
   bool make_room = true;
+  Threshold
+      error_threshold{};  // failed requests, above the old revision's share; since kTrafficSince
   bool operator==(const UpdateSpec&) const = default;
 };
 

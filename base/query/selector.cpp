@@ -33,29 +33,38 @@ std::string take_name(std::string_view& text) {
 
 }  // namespace
 
-bool Selector::takes(const Sample& sample) const {
-  return std::all_of(labels.begin(), labels.end(), [&](const Constraint& one) {
+bool Selector::takes(const Sample& sample, const WholeMatch& whole_match) const {
+  const auto value_of = [&](const Constraint& one) {
     const auto found = std::find_if(sample.labels.begin(), sample.labels.end(),
                                     [&](const auto& label) { return label.first == one.label; });
-    return (found == sample.labels.end() ? one.value.empty() : found->second == one.value) ==
-           one.equal;
-  });
+    return found == sample.labels.end() ? std::string_view() : found->second;
+  };
+  const auto compares = [&](const Constraint& one) {
+    return (value_of(one) == one.value) == one.equal;
+  };
+  const auto matches = [&](const Constraint& one) {
+    return whole_match && whole_match(value_of(one), one.value).value_or(!one.equal) == one.equal;
+  };
+  return std::ranges::all_of(labels, compares) && std::ranges::all_of(patterns, matches);
 }
 
-Result<Selector> parse_selector(std::string_view text) {
+Result<Selector> parse_selector(std::string_view text, bool with_patterns) {
   const auto wrong = fail(Code::InvalidArgument,
                           in_quotes(text) +
                               " is no metric: write its name, perhaps with {label=\"value\", "
                               "other!=\"value\"}; for more there is `prometheus`");
   Selector selector{take_name(text)};
   for (bool open = take_mark(text, "{"); open && !take_mark(text, "}");) {
-    if (!selector.labels.empty() && !take_mark(text, ",")) return wrong;
+    if (selector.labels.size() + selector.patterns.size() != 0 && !take_mark(text, ","))
+      return wrong;
     Constraint label{take_name(text), !take_mark(text, "!"), ""};
-    if (label.label.empty() || !take_mark(text, "=") || !take_mark(text, "\"")) return wrong;
+    const bool is_pattern = with_patterns && take_mark(text, label.equal ? "=~" : "~");
+    if (label.label.empty() || !(is_pattern || take_mark(text, "=")) || !take_mark(text, "\""))
+      return wrong;
     label.value = text.substr(0, text.find_first_of("\"\\"));
     text.remove_prefix(label.value.size());
     if (!take_mark(text, "\"")) return wrong;
-    selector.labels.push_back(std::move(label));
+    (is_pattern ? selector.patterns : selector.labels).push_back(std::move(label));
   }
   skip_blanks(text);
   if (selector.name.empty() || !text.empty()) return wrong;

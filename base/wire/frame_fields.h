@@ -7,6 +7,7 @@
 #include "base/wire/consensus_fields.h"
 #include "base/wire/fields.h"
 #include "base/wire/state_fields.h"
+#include "base/wire/traffic_fields.h"
 
 namespace muster::protobuf {
 
@@ -358,7 +359,8 @@ MESSAGE(ServiceTerms,
         field(10, "listen", &T::listen),
         field(11, "publish_not_ready", &T::publish_not_ready),
         list(12, "ports", &T::ports, kTextsMax),
-        list(13, "tagged", &T::tagged, kClusterWorkloadsMax));
+        list(13, "tagged", &T::tagged, kClusterWorkloadsMax),
+        field(14, "outlier_threshold", &T::outlier_threshold, Optional{}));
 
 MESSAGE(Service,
         "service",
@@ -425,7 +427,12 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<NodeUpdate>(40),
                                                  as<rpc::WitnessRequest>(41),
                                                  as<rpc::WitnessReport>(42),
-                                                 as<rpc::AddressHolders>(43));
+                                                 as<rpc::AddressHolders>(43),
+                                                 as<TrafficReport>(44),
+                                                 as<Exclusions>(45),
+                                                 as<ReachOrders>(46),
+                                                 as<ReachSeries>(47),
+                                                 as<ReachResults>(48));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

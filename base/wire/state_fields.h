@@ -26,6 +26,7 @@ ENUMERATORS(Phase, Pending, Starting, Running, Ready, Backoff, Done, Stopping, S
 ENUMERATORS(ConditionKind, StateDirectory, Interface, Clock, Starts);
 ENUMERATORS(Wanted, Run, Stop);
 ENUMERATORS(Maintenance, None, Cordoned, Draining);
+ENUMERATORS(Excluded, No, Outlier, Unreachable);
 ENUMERATORS(Standing, Standby, Promoting, Active, Demoting, Unfit);
 ENUMERATORS(AlertSource, Unsaid, Cluster, Node, Outside);
 ENUMERATORS(MatchKind, Equal, NotEqual, Like, NotLike, Regex, NotRegex);
@@ -188,7 +189,8 @@ MESSAGE(InstanceStatus,
         field(20, "address_conflict", &T::address_conflict, Text{kLabelBytesMax}),
         field(21, "start_ms", &T::start_ms),
         field(22, "first_served_at_ms", &T::first_served_at),
-        field(23, "failures", &T::failures));
+        field(23, "failures", &T::failures),
+        field(24, "excluded", &T::excluded, Later{}));
 
 ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,

@@ -139,6 +139,7 @@ MESSAGE(HttpRoute,
         field(2, "path", &T::path, Text{kLabelBytesMax}),
         field(3, "options", &T::options, Optional{}));
 
+MESSAGE(Threshold, "threshold", field(1, "percent", &T::percent), field(2, "is_off", &T::is_off));
 MESSAGE(ServiceSpec,
         "service_spec",
         field(1, "name", &T::name, NameOrNone{}),
@@ -155,7 +156,9 @@ MESSAGE(ServiceSpec,
         field(12, "listen", &T::listen),
         field(13, "publish_not_ready", &T::publish_not_ready),
         list(14, "ports", &T::ports, kTextsMax),
-        list(15, "tags", &T::tags, kTextsMax, Text{kTextBytesMax}));
+        list(15, "tags", &T::tags, kTextsMax, Text{kTextBytesMax}),
+        field(16, "outlier_threshold", &T::outlier_threshold, Optional{}),
+        field(17, "loss_threshold", &T::loss_threshold, Optional{}));
 
 MESSAGE(FileSpec,
         "file_spec",
@@ -169,7 +172,7 @@ MESSAGE(OnFileChange,
         field(1, "reaction", &T::reaction, Later{}),
         field(2, "signal", &T::signal, Text{kLabelBytesMax}));
 
-ENUMERATORS(MeasureKind, Cpu, Memory, Metric, Prometheus);
+ENUMERATORS(MeasureKind, Cpu, Memory, Metric, Prometheus, Traffic);
 ENUMERATORS(Promotion, Auto, Manual);
 ENUMERATORS(OnFailure, Revert, Pause);
 ENUMERATORS(Overlap, Forbid, Allow, Replace);
@@ -195,7 +198,8 @@ MESSAGE(UpdateSpec,
         field(6, "deadline_ns", &T::deadline),
         field(7, "on_failure", &T::on_failure, Later{}),
         list(8, "gates", &T::gates, kTextsMax),
-        field(9, "make_room", &T::make_room));
+        field(9, "make_room", &T::make_room),
+        field(10, "error_threshold", &T::error_threshold, Optional{}));
 MESSAGE(ScaleTarget,
         "scale_target",
         field(1, "measure", &T::measure, Required{}),

@@ -200,6 +200,15 @@ void Instruments::count(std::string_view name, const Labels& labels, double by) 
   }
 }
 
+void Instruments::remove_counter(std::string_view name, const Labels& labels) {
+  const std::lock_guard lock(state_->mutex);
+  auto& known = state_->series_of<prometheus::Counter>(name);
+  const auto series = known.by_labels.extract(labels);
+  if (!series) return;
+  known.family->Remove(series.mapped());
+  ++state_->changes;
+}
+
 void Instruments::set(std::string_view name, const Labels& labels, double value) {
   const std::lock_guard lock(state_->mutex);
   if (auto* const gauge = state_->find<prometheus::Gauge>(name, labels)) gauge->Set(value);

@@ -60,6 +60,8 @@ class Instruments {
 
   // Counter += by. Pre: by >= 0 and finite.
   void count(std::string_view name, const Labels& labels = {}, double by = 1);
+  // Its series disappears. Pre: counter() was never called for it.
+  void remove_counter(std::string_view name, const Labels& labels);
   // Gauge = value.
   void set(std::string_view name, const Labels& labels, double value);
   // The gauge family becomes exactly `series`: what is not in it disappears. Atomic for read().

@@ -8,7 +8,6 @@
 
 #include "base/json_text.h"
 #include "base/problem.h"
-#include "base/query/selector.h"
 #include "collector/exposition/exposition_parse.h"
 
 namespace muster::collector {
@@ -45,8 +44,9 @@ std::string_view type_in(std::string_view line, const std::string& name) {
 }  // namespace
 
 // The rest of the text is not parsed: it may be large, and need not be in order.
-Result<Sampled> metric_in(std::string_view exposition, std::string_view selector) {
-  const Result<Selector> meant = parse_selector(selector);
+Result<Sampled> metric_in(std::string_view exposition, std::string_view selector,
+                          const Selector::WholeMatch& whole_match) {
+  const Result<Selector> meant = parse_selector(selector, true);
   if (!meant) return tl::unexpected(meant.error());
   const std::string& name = meant->name;
   Sampled out{0, name.ends_with("_total") || name.ends_with("_count") || name.ends_with("_sum") ||
@@ -70,7 +70,7 @@ Result<Sampled> metric_in(std::string_view exposition, std::string_view selector
   return parse_exposition(lines, kSeriesOfNameMax).map([&](const Families& families) {
     for (const Family& family : families) {
       for (const Sample& sample : family.samples)
-        out.value += meant->takes(sample) ? sample.value : 0;
+        out.value += meant->takes(sample, whole_match) ? sample.value : 0;
     }
     return out;
   });

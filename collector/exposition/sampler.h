@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "base/model/readings.h"
+#include "base/query/selector.h"
 
 namespace muster::collector {
 
@@ -22,7 +23,8 @@ struct Sampled {
 
 // The sum of the series that a selector (base/query/selector.h) means, in the text format; 0 where
 // its name is there and none has such labels. NotFound, or InvalidArgument.
-[[nodiscard]] Result<Sampled> metric_in(std::string_view exposition, std::string_view selector);
+[[nodiscard]] Result<Sampled> metric_in(std::string_view exposition, std::string_view selector,
+                                        const Selector::WholeMatch& whole_match = {});
 // Of the answer to /api/v1/query, which is to be one number.
 [[nodiscard]] Result<Sampled> number_in(std::string_view answer);
 

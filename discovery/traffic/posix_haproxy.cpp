@@ -33,6 +33,7 @@ constexpr std::size_t kAccessLogBytesMax = std::size_t{16} << 20;
 constexpr int kAccessLogsKept = 3;
 constexpr std::size_t kRouterLogBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kCommandBytesMax = 8192;  // of one line: half of HAProxy's buffer
+constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20;  // statistics of 100,000 servers
 constexpr timeval kAnswerPatience{2, 0};
 constexpr auto kLoadPatience = std::chrono::seconds(30);
 constexpr auto kEndPatience = std::chrono::seconds(2);
@@ -198,7 +199,7 @@ Result<std::string> PosixHaproxy::ask(const std::string& line) const {
   std::string answer;
   if (::connect(socket.get(), reinterpret_cast<sockaddr*>(&to), sizeof to) == 0 &&
       send_all(socket.get(), line + "\n") && ::shutdown(socket.get(), SHUT_WR) == 0 &&
-      read_up_to(socket.get(), kRouterLogBytesMax, answer)) {
+      read_up_to(socket.get(), kAnswerBytesMax, answer)) {
     return answer;
   }
   return fail(Code::Unavailable,

@@ -22,6 +22,10 @@ namespace muster::discovery {
 namespace {
 
 constexpr auto kRouterChoresEvery = std::chrono::seconds(1);
+// It is called every 250 ms, so this makes every second call.
+constexpr Duration kCountPauseMin = std::chrono::milliseconds(450);
+constexpr Duration kCountPauseMax = std::chrono::seconds(5);
+constexpr Duration kCountPausePerRow = std::chrono::milliseconds(1);
 constexpr auto kLoadAgain = std::chrono::seconds(2);
 constexpr auto kReloadPauseMax = std::chrono::seconds(60);
 constexpr std::uint32_t kNoGroup = 65534;
@@ -59,7 +63,8 @@ PosixRouter::PosixRouter(RouterOptions options, const std::string& directory,
 }
 
 // One that was adopted is reloaded: nobody knows what it was told last.
-Status PosixRouter::follow(const ServiceList& list) {
+Status PosixRouter::follow(const ServiceList& listed) {
+  const ServiceList list = outliers_.applied_to(listed);
   const bool runs = haproxy_.runs();
   if (loaded_ && !runs) load_at_ = {};
   loaded_ = loaded_ && runs;
@@ -77,6 +82,34 @@ Status PosixRouter::follow(const ServiceList& list) {
   if (!unbound_.empty()) return fail(Code::Unavailable, unbound_);
   if (last_load_ && !service_trouble_.empty()) return fail(Code::InvalidArgument, service_trouble_);
   return last_load_ ? rotated_ : last_load_;
+}
+
+std::optional<TrafficReport> PosixRouter::count_requests(const ServiceList& list, Instant now) {
+  if (!loaded_ || now < count_at_) return std::nullopt;
+  const Clock::time_point began = Clock::now();
+  const auto servers =
+      haproxy_.tell({HaproxyCounters::kBackendsCommand}).and_then([&](const std::string& backends) {
+        return haproxy_.tell(counters_.commands_after(backends, [&](std::string_view backend) {
+          return routing_.service_of(backend) != nullptr;
+        }));
+      });
+  std::optional<TrafficReport> report;
+  if (servers) {
+    CountsByService counts;
+    for (const auto& [backend, of_servers] : counters_.take(*servers)) {
+      const auto endpoints = routing_.endpoints_of(backend, list);
+      for (const auto& [server, some] : of_servers) {
+        if (const auto endpoint = endpoints.find(server); endpoint != endpoints.end())
+          counts[*routing_.service_of(backend)][endpoint->second] += some;
+      }
+    }
+    report = outliers_.on_counts(list, std::move(counts), now);
+  }
+  // With many servers it is done less often, for this node's sake and for the coordinator's.
+  const Duration for_rows = kCountPausePerRow * (report ? std::ssize(report->counts) : 0);
+  count_at_ = now + std::clamp<Duration>(std::max<Duration>(20 * (Clock::now() - began), for_rows),
+                                         kCountPauseMin, kCountPauseMax);
+  return report;
 }
 
 void PosixRouter::do_chores() {
@@ -155,6 +188,7 @@ Status PosixRouter::load(const ServiceList& list) {
   if (Status done = runs ? haproxy_.reload() : haproxy_.start(); !done) return done;
   reloads_ += runs ? 1 : 0;
   routing_ = std::move(next);
+  counters_ = {};
   serves_default_ = with_default;
   retired_at_.clear();
   loaded_ = true;
@@ -202,7 +236,10 @@ void PosixRouter::delete_retired() {
     const Duration all_tries = 2 * (kRouterRetries + 1) * one_try;
     if (now - retired_at_.try_emplace(server, now).first->second < all_tries) continue;
     const std::string answer = haproxy_.tell({"del server " + server}).value_or("");
-    if (answer.find("Server deleted.") != std::string::npos) routing_.deleted(server);
+    if (answer.find("Server deleted.") != std::string::npos) {
+      routing_.deleted(server);
+      counters_.on_deleted(server);
+    }
     if (--left == 0) return;
   }
 }

@@ -13,7 +13,9 @@
 
 #include "base/error.h"
 #include "discovery/options.h"
+#include "discovery/traffic/haproxy_counters.h"
 #include "discovery/traffic/openssl_certificates.h"
+#include "discovery/traffic/outliers.h"
 #include "discovery/traffic/posix_haproxy.h"
 #include "discovery/traffic/routing.h"
 
@@ -27,7 +29,11 @@ class PosixRouter {
 
   // To be called with every change, and several times a second: starts HAProxy when it does not
   // run.
-  [[nodiscard]] Status follow(const ServiceList& list);
+  [[nodiscard]] Status follow(const ServiceList& listed);
+
+  // Reads HAProxy's counters if that is due; the next follow() acts on them. Nothing: it is not
+  // due, or HAProxy does not answer.
+  [[nodiscard]] std::optional<TrafficReport> count_requests(const ServiceList& list, Instant now);
 
   [[nodiscard]] bool up() { return haproxy_.runs(); }
   [[nodiscard]] std::uint64_t take_reloads();             // since the last call
@@ -57,6 +63,9 @@ class PosixRouter {
   PosixHaproxy haproxy_;
   std::optional<OpensslCertificates> certificates_;
   Routing routing_;
+  HaproxyCounters counters_;  // of the present worker
+  Outliers outliers_;
+  Instant count_at_{};
   std::map<std::uint16_t, std::string> listeners_;       // Routing::Files::listeners
   std::map<std::string, Clock::time_point> retired_at_;  // of its retired(), or a little later
   bool loaded_ = false;    // its worker has what routing_ takes it to have, and can be told more

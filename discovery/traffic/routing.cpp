@@ -60,6 +60,7 @@ Routing::Files Routing::load(const ServiceList& list,
     if (layout.pools.empty()) continue;
     for (const Pool& pool : layout.pools) {
       files.backends += pool.text;
+      services_[pool.name] = name;
       if (pool.tls) tls_pools_.insert(pool.name);
       std::set<std::uint64_t> numbers;  // one that is taken is refused at runtime, which leads here
       for (const Backend& one : servers_of(list, name, pool)) {
@@ -112,6 +113,28 @@ Routing::Orders Routing::follow(const ServiceList& list) {
   for (const std::string& key : going) orders.commands.push_back(("del" + map).append(key));
   told_ = list;
   return orders;
+}
+
+const std::string* Routing::service_of(std::string_view backend) const {
+  const auto found = services_.find(backend);
+  return found == services_.end() ? nullptr : &found->second;
+}
+
+std::map<std::string, EndpointId> Routing::endpoints_of(const std::string& backend,
+                                                        const ServiceList& list) const {
+  const std::string* name = service_of(backend);
+  const Service* service = name != nullptr ? list.find(*name) : nullptr;
+  if (service == nullptr) return {};
+  const Pool& pool = *std::ranges::find(loaded_.at(*name).pools, backend, &Pool::name);
+  std::map<std::string, EndpointId> endpoints;
+  for (const auto& [id, endpoint] : service->endpoints) {
+    const std::optional<IpAddress> ip = parse_ip(endpoint.address.host);
+    if (!ip) continue;
+    // An instance that has ended may still be listed at the address of its successor.
+    EndpointId& owner = endpoints[pool.server_name({*ip, endpoint.port_named(pool.port)})];
+    if (owner == 0 || endpoint.state == EndpointState::Ready) owner = id;
+  }
+  return endpoints;
 }
 
 // The new ones first: a service is not without servers in between.

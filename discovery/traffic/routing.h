@@ -37,6 +37,12 @@ class Routing {
   // From now on HAProxy is taken to have obeyed.
   [[nodiscard]] Orders follow(const ServiceList& list);
 
+  // The service of a backend; null: it belongs to none.
+  [[nodiscard]] const std::string* service_of(std::string_view backend) const;
+  // The endpoints of `list` behind the servers of a backend, by the names of these servers.
+  [[nodiscard]] std::map<std::string, EndpointId> endpoints_of(const std::string& backend,
+                                                               const ServiceList& list) const;
+
   // Servers that get nothing new, "BACKEND/SERVER". HAProxy deletes one only without connections.
   [[nodiscard]] const std::set<std::string>& retired() const { return retired_; }
   void deleted(const std::string& server) { retired_.erase(server); }
@@ -52,6 +58,7 @@ class Routing {
   ServiceList told_;                             // its backends are the servers that are enabled
   std::map<std::string, ServiceLayout> loaded_;  // by service
   std::set<std::string> unreadable_;             // CAs
+  std::map<std::string, std::string, std::less<>> services_;  // by backend
   std::set<std::string> retired_;
   std::set<std::string> tls_pools_;
 };

@@ -39,14 +39,45 @@ void Sampling::on_readings(const NodeName& node, const Readings& readings, Insta
 }
 
 Instant Sampling::deadline() const {
-  if (watched_.empty()) return kNever;
+  if (is_idle()) return kNever;
   return looked_ + (changed_ ? kLookEvery : kSampleEvery);
 }
 
+void Sampling::set_rule_measures(RuleMeasures measures) {
+  if (measures == rule_measures_) return;
+  rule_measures_ = std::move(measures);
+  changed_ = true;
+}
+
+Result<double> Sampling::sum_of(const std::string& workload, const Measure& measure) const {
+  Result<double> sum = fail(Code::Unavailable, "no instance has been read yet");
+  for (const Placement* instance : placements_of(state_, workload)) {
+    const Reading* read = is_measured(*instance) ? readings_.of(*instance, measure) : nullptr;
+    if (read == nullptr) continue;
+    if (read->problem.empty()) sum = sum.value_or(0) + from_millionths(read->value);
+    if (!sum) sum = fail(Code::NotFound, instance_text(*instance) + ": " + read->problem);
+  }
+  return sum;
+}
+
+void Sampling::read_traffic(const Placement& instance, const Measure& measure,
+                            const MeasureTraffic& traffic) {
+  if (!traffic) return;
+  const Result<double> value = traffic(instance, measure);
+  if (!value && value.error().code == Code::Unavailable) return;  // not yet
+  readings_.put({instance.instance, measure, millionths_of(value.value_or(0)).value_or(0),
+                 value ? "" : value.error().text},
+                looked_);
+}
+
 void Sampling::ask(const ClusterState& state, const WorkloadRecord& record, const Measure& measure,
-                   bool only_new) {
+                   bool only_new, const MeasureTraffic& traffic) {
   for (const Placement* copy : placements_of(state_, record.spec.name)) {
     if (!is_measured(*copy) || (only_new && !is_new(record, *copy))) continue;
+    if (measure.kind == MeasureKind::Traffic) {
+      read_traffic(*copy, measure, traffic);
+      continue;
+    }
     const auto node = state.nodes.find(copy->node);
     if (node == state.nodes.end() || node->second.cut_off ||
         node->second.info.state_version < kRolloutsSince)
@@ -109,10 +140,11 @@ Scaling Sampling::scale(const WorkloadRecord& record, bool no_room, Instant now,
   return scaling;
 }
 
-std::optional<Sampling::Look> Sampling::look(const ClusterState& state, Instant now) {
-  if (watched_.empty() ? !changed_ : now < deadline()) return std::nullopt;
+std::optional<Sampling::Look> Sampling::look(const ClusterState& state, Instant now,
+                                             const MeasureTraffic& traffic) {
+  if (is_idle() ? !changed_ : now < deadline()) return std::nullopt;
   changed_ = false;
-  const bool was_idle = watched_.empty();
+  const bool was_idle = watched_.empty() && wanted_.empty();
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr) watched_.erase(was->first);
     if (is != nullptr && (is->second.spec.scale || is_gated(is->second)))
@@ -120,7 +152,7 @@ std::optional<Sampling::Look> Sampling::look(const ClusterState& state, Instant 
     if (was != nullptr && (is == nullptr || !is->second.spec.scale)) scaled_.erase(was->first);
   });
   state_.workloads = state.workloads;
-  if (was_idle && watched_.empty()) return std::nullopt;
+  if (was_idle && is_idle()) return std::nullopt;
   looked_ = now;
   state_.instance_index = state.instance_index;
   state_.placements = state.placements;
@@ -132,12 +164,18 @@ std::optional<Sampling::Look> Sampling::look(const ClusterState& state, Instant 
     const WorkloadRecord& record = state.workloads.at(name);
     if (is_gated(record)) {
       out.gated = true;
-      for (const Gate& gate : record.spec.update->gates) ask(state, record, gate.measure, true);
+      for (const Gate& gate : record.spec.update->gates)
+        ask(state, record, gate.measure, true, traffic);
     }
     if (!record.spec.scale) continue;
     for (const ScaleTarget& one : record.spec.scale->metrics)
-      ask(state, record, one.measure, false);
+      ask(state, record, one.measure, false, traffic);
     (*scalings)[name] = scale(record, state.unplaceable.contains(name), now, out);
+  }
+  for (const auto& [name, measures] : rule_measures_) {
+    const auto record = state.workloads.find(name);
+    if (record == state.workloads.end()) continue;
+    for (const Measure& measure : measures) ask(state, record->second, measure, false, traffic);
   }
   for (auto& [node, wanted] : wanted_) {
     std::sort(wanted.asks.begin(), wanted.asks.end());

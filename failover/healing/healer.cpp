@@ -256,7 +256,9 @@ Choice Healer::choose(const Placement& first) const {
   }
   Choice choice = draft_.occupancy().choose_for(spec, request);
   // A process that hangs may be the only fault. One that crashes is restarted there anyway.
-  if (!choice.node.empty() || !first.status.was_ready) return choice;
+  if (!choice.node.empty() || !first.status.was_ready ||
+      first.status.excluded == Excluded::Unreachable)
+    return choice;
   request.gone.clear();
   return draft_.occupancy().choose_for(spec, request);
 }

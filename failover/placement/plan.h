@@ -68,6 +68,8 @@ struct Circumstances {
   // every node can start everything.
   std::function<std::optional<rpc::StartChecked>(const NodeName&, const WorkloadRecord&)>
       start_check{};
+  // Why its new revision fails more requests than the old one; empty, or none: it does not.
+  std::function<std::string(const WorkloadRecord&)> why_canary_failed{};
   // How many of the workloads without an instance a plan looks at: Agenda::take().
   std::size_t idle_max = SIZE_MAX;
   // Once a plan has so many commands, or was as much work, new instances wait for the next plan.

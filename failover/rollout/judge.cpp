@@ -66,8 +66,8 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
     if (is_new(record, *copy) && copy->wanted == Wanted::Run && !draft_.nodes().has_lost(*copy))
       fresh.push_back(copy);
   }
-  if (roll.pause == Pause::No &&
-      (judge_copies(record, fresh) || judge_members(record, fresh) || judge_gates(record, fresh)))
+  if (roll.pause == Pause::No && (judge_requests(record) || judge_copies(record, fresh) ||
+                                  judge_members(record, fresh) || judge_gates(record, fresh)))
     return true;
   const bool progress = note_healthy(record, fresh);
   if (roll.pause != Pause::No) return false;
@@ -198,6 +198,12 @@ bool RolloutJudge::judge_copies(const WorkloadRecord& record, const Placements& 
     }
   }
   return false;
+}
+
+bool RolloutJudge::judge_requests(const WorkloadRecord& record) {
+  const auto& why_failed = draft_.circumstances().why_canary_failed;
+  std::string why = why_failed ? why_failed(record) : "";
+  return !why.empty() && step(record, RollStep::Fail, std::move(why));
 }
 
 // A member that is ready may still be unable to take over.

@@ -27,6 +27,7 @@ class RolloutJudge {
   bool blame(const WorkloadRecord& record, const Placement& copy, std::string why);
   [[nodiscard]] bool has_another_node(const WorkloadRecord& record, const NodeName& node) const;
   [[nodiscard]] bool is_without_instances(const WorkloadRecord& record);
+  [[nodiscard]] bool judge_requests(const WorkloadRecord& record);
   [[nodiscard]] bool judge_copies(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] bool judge_members(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] bool judge_gates(const WorkloadRecord& record, const Placements& fresh);

@@ -123,6 +123,7 @@ ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
                            ? judge_http(order, outcome)
                            : ProbeResult{CheckState::Passing, "connected"};
   result.took = outcome.times.total();
+  result.has_no_connection = !outcome.reached && outcome.times.connect == Duration{0};
   if (!order.for_check && probe.kind == ProbeKind::Http && result.state == CheckState::Failing)
     result.body = outcome.body.substr(0, kUnusedBodyBytesMax);
   if (order.for_check && probe.kind == ProbeKind::Http) add_http_figures(outcome, result);

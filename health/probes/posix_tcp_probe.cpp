@@ -130,7 +130,11 @@ ProbeResult probe_tcp(const ProbeOrder& order, const Opener& open, const ProbeDe
               lookup = deadline.elapsed();
               return connect_to(addresses, probe.port, Transport::Tcp, deadline);
             });
-  if (!socket) return result_of(order, socket.error());
+  if (!socket) {
+    ProbeResult result = result_of(order, socket.error());
+    result.has_no_connection = true;
+    return result;
+  }
   ProbeResult result = probe_socket(socket->get(), order, deadline);
   result.figures.emplace_back(Figure::LookupSeconds, seconds(lookup));
   judge_response_time(probe, deadline.elapsed(), result);

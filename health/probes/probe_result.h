@@ -65,6 +65,7 @@ struct ProbeResult {
   std::vector<std::pair<Figure, double>> figures{};
   std::vector<PerformanceValue> performance{};
   std::string body{};  // of a failing HTTP answer to a workload's probe; it may hold secrets
+  bool has_no_connection = false;  // a probe over TCP has failed before one was established
 
   // Takes the state and the message if the state is worse than the present one.
   void worsen(CheckState to, std::string why);

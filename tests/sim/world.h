@@ -145,6 +145,8 @@ class World {
   std::function<Duration(const WorkloadSpec&)> listens_after;
   std::function<bool(const NodeName&, const std::string& workload)> is_unready_on;  // for now
   std::function<bool(const NodeName&, const WorkloadSpec&)> crashes_on;             // at its start
+  // Whether a probe from this node gets no connection to that host.
+  std::function<bool(const NodeName& from, const std::string& host)> misses;
   void report(Violation violation) { violations_.add(std::move(violation)); }
 
   // For measuring: is given each event of an agent to handle, and calls that. May be left out.

@@ -73,10 +73,10 @@ void World::act(HostId id, Host& host, agent::ReadOutput& effect) {
 
 // The targets of checks are outside the world, and well.
 void World::act(HostId id, Host& host, health::RunProbe& effect) {
-  post(id, host.life, options_.exec,
-       health::ProbeEnded{effect.order->spec.name,
-                          effect.run,
-                          {host.link_up ? CheckState::Passing : CheckState::Failing}});
+  const CheckSpec& spec = effect.order->spec;
+  health::ProbeResult result{host.link_up ? CheckState::Passing : CheckState::Failing};
+  result.has_no_connection = misses && misses(names_[id], spec.probe.host);
+  post(id, host.life, options_.exec, health::ProbeEnded{spec.name, effect.run, std::move(result)});
 }
 
 void World::act(HostId id, Host& host, health::RunAction& effect) {

@@ -15,7 +15,7 @@ from typing import Any
 
 import cluster as harness
 from sick_bed import KINDS, SICK, WORKLOADS, run
-from sick_faults import CELLS, CLIENT_ONLY, Cell
+from sick_faults import CELLS, Cell
 
 CELL_PROGRAM = pathlib.Path(__file__).resolve().with_name("sick_cell.py")
 CELL_TIMEOUT = 480.0  # seconds; a cell's own deadlines come first
@@ -113,7 +113,6 @@ def table(results: dict[str, Result]) -> str:
     lines = [f"{'':22}{' runs ':-^42}  {' arrives ':-^42}",
              f"{'cell':20}{''.join(f'{kind:>11}' for kind in KINDS * 2)}",
              *(row(name, result) for name, result in results.items()), LEGEND]
-    lines += [f"{name}: only a client can see it: {why}" for name, why in CLIENT_ONLY.items() if name in results]
     return "\n".join(lines)
 
 

@@ -160,6 +160,7 @@ class Bed(contextlib.ExitStack):
     """Runs processes. `part` is the part of the sick node that will get a fault. Pre: this process has its own mount
     namespace, and `work` is an empty directory."""
     keeps_data = False  # all its workloads do, whatever the fault
+    has_network_probes = False  # its groups too; else they have a check
 
     def __init__(self, work: pathlib.Path, part: str) -> None:
         super().__init__()
@@ -255,7 +256,10 @@ class Bed(contextlib.ExitStack):
             keys["floatingAddress"] = {"ip": f"{workload.floating_ip}/24", "interface": "eth0"}
         if workload.kind == "group":
             hooks = {hook: [self.program(), *self.arguments(hook, workload)] for hook in ("promote", "demote")}
-            hooks["check"] = ["/usr/bin/timeout", "1", "/bin/bash", "-ec", CHECK.format(port=workload.port)]
+            if self.has_network_probes:
+                keys["readiness"] = {"httpGet": {"path": "/"}, "periodSeconds": 1}
+            else:
+                hooks["check"] = ["/usr/bin/timeout", "1", "/bin/bash", "-ec", CHECK.format(port=workload.port)]
             keys["group"] = {"standbys": 1, "prefer": workload.first_node, **hooks}
         else:
             keys.update(replicas=replicas, exclusive=workload.kind == "exclusive", readiness={"httpGet": {"path": "/"}})

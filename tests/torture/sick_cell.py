@@ -15,7 +15,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / name) for n
 import cluster as harness  # noqa: E402
 from sick_bed import BALANCER, DYING, SICK, WORKLOADS, Bed  # noqa: E402
 from sick_clients import Client, Watcher, overlaps  # noqa: E402
-from sick_faults import CELLS, CLIENT_ONLY, FLAP, NEED_A_RESTART, UNPROBED, Cell  # noqa: E402
+from sick_faults import CELLS, FLAP, NEED_A_RESTART, SEEN_FROM_OUTSIDE, UNPROBED, Cell  # noqa: E402
 from sick_systemd import PodmanBed, UnitBed  # noqa: E402
 
 BEDS = {"process": Bed, "unit": UnitBed, "podman": PodmanBed}
@@ -115,7 +115,7 @@ class Trial:
     def problems(self, outcomes: dict[str, Outcome]) -> list[str]:
         found = [f"{name} answered from {one} and {other} at once"
                  for name, watchers in self.watchers.items() for one, other in overlaps(watchers)]
-        for client in self.clients if self.cell.name not in CLIENT_ONLY else ():
+        for client in self.clients:
             name = client.workload.name
             if outcomes[name].state == "down" and self.may_stay(client):
                 found.append(f"{name} stays on {SICK}, and no alert named it within {PAGED_WITHIN:g} s")
@@ -127,6 +127,7 @@ class Trial:
 def run_cell(cell: Cell, work: pathlib.Path, logs: pathlib.Path) -> dict[str, object]:
     logs.mkdir(parents=True, exist_ok=True)
     with BEDS[cell.driver](work, cell.part) as bed:
+        bed.has_network_probes = cell.name in SEEN_FROM_OUTSIDE
         bed.build(logs)
         bed.place_workloads()
         trial = Trial(cell, bed)

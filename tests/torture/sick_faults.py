@@ -17,8 +17,8 @@ PARTS = ("volume", "data_dir", "program", "artifact", "port", "link", "dns", "pi
 MODES = ("fails", "hangs", "slow", "flaps")
 # These faults do not touch a running program, so the programs on the sick node are also killed once.
 NEED_A_RESTART = ("data_dir", "artifact", "link")
-# The node's own probes pass, so only a client can see these faults. They do not fail the run.
-CLIENT_ONLY = {"port-hangs": "a firewall drops the ports for other hosts"}
+# The node's own probes pass, so only other nodes can see these faults. They repeat no probe that runs a command.
+SEEN_FROM_OUTSIDE = ("port-hangs",)
 # The node cannot run the workload's only check, so only a client can see the fault. It must page.
 UNPROBED = {("pids-hangs", "group-runs")}
 FLAP = (20.0, 5.0)  # seconds with the fault, and without it

@@ -44,12 +44,22 @@ class RuleCheck {
     at_most(path, value.value, std::size_t{5} * kCopiesMax);
   }
 
+  void traffic(const std::string& path, const std::string& query) {
+    if (!is_traffic_query(query))
+      return add(path, "expected requests, errors or responseTime, found " + in_quotes(query));
+    // Another workload of a shared service may have the routes.
+    const BoxedOptional<ServiceSpec>& service = spec_.service;
+    if (!service || (service->routes.empty() && service->listen == 0 && service->name.empty()))
+      add(path, "only load balancers count requests: add service.routes or service.listen");
+  }
+
   void measure(const std::string& path, const Measure& one) {
     if (one.kind == MeasureKind::Cpu && spec_.resources.cpu_millis == 0)
       add(path + ".cpu", "is a percentage of resources.cpu, which is missing");
     if (one.kind == MeasureKind::Memory && spec_.resources.memory_bytes == 0)
       add(path + ".memory", "is a percentage of resources.memory, which is missing");
     if (one.kind <= MeasureKind::Memory) return;
+    if (one.kind == MeasureKind::Traffic) return traffic(path + ".traffic", one.query);
     const bool own = one.kind == MeasureKind::Metric;
     const bool sendable = one.place.size() <= kQueryBytesMax && one_line_text(one.place) &&
                           one.place.find_first_of(" #") == std::string::npos;

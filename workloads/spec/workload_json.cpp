@@ -24,6 +24,8 @@ json measure_json(const Measure& measure, const char* key, std::optional<Million
     return {{to_text(measure), measured_text(measure, value)}};
   json out = measure.kind == MeasureKind::Metric
                  ? json{{"metric", measure.query}, {"path", measure.place}}
+             : measure.kind == MeasureKind::Traffic
+                 ? json{{"traffic", measure.query}}
                  : json{{"prometheus", {{"url", measure.place}, {"query", measure.query}}}};
   if (measure.port != 0) out["port"] = measure.port;
   if (amount) out[key] = value;
@@ -149,6 +151,9 @@ struct JsonKeys {
   }
   void immediate(const char* key, Switch value, Duration delay) {
     flag(key, is_on(value, delay == kDefaultRestartDelay));
+  }
+  void threshold(const char* key, const Threshold& value) {
+    if (value != Threshold{}) out[key] = value.is_off ? "off" : std::to_string(value.percent) + "%";
   }
   void portion(const char* key, const std::optional<Portion>& value) {
     if (value) out[key] = value->percent ? json(to_text(*value)) : json(value->value);

@@ -26,7 +26,7 @@ void route_option_keys(Part& part, Keys& keys) {
 template <class Part, class Keys>
 void service_keys(Part& part, Keys& keys) {
   auto& [name, weight, balance, address, port, routes, protocol, slow_start, drain, sticky, tls,
-         listen, publish_not_ready, ports, tags] = part;
+         listen, publish_not_ready, ports, tags, outlier_threshold, loss_threshold] = part;
   keys.text("name", name);
   keys.weight("weight", weight);
   keys.choice("balance", balance, Balance::IpHash);
@@ -47,12 +47,14 @@ void service_keys(Part& part, Keys& keys) {
   keys.flag("publishNotReadyAddresses", publish_not_ready);
   keys.port_numbers("ports", ports);
   keys.texts("tags", tags);
+  keys.threshold("outlierThreshold", outlier_threshold);
+  keys.threshold("lossThreshold", loss_threshold);
 }
 
 template <class Part, class Keys>
 void update_keys(Part& part, Keys& keys) {
   auto& [canary, promote, max_surge, max_unavailable, min_ready, deadline, on_failure, gates,
-         make_room] = part;
+         make_room, error_threshold] = part;
   keys.number("canary", canary);
   keys.choice("promote", promote, Promotion::Manual);
   keys.portion("maxSurge", max_surge);
@@ -62,6 +64,7 @@ void update_keys(Part& part, Keys& keys) {
   keys.choice("onFailure", on_failure, OnFailure::Pause);
   keys.gates("gates", gates);
   keys.usual_flag("makeRoom", make_room);
+  keys.threshold("errorThreshold", error_threshold);
 }
 
 template <class Part, class Keys>

@@ -64,9 +64,15 @@ std::optional<Millionths> read_measure(const YamlNode& item, Measure& out) {
   const YamlNode memory = item.key("memory");
   const YamlNode metric = item.key("metric");
   const YamlNode prometheus = item.key("prometheus");
-  if (cpu.present() + memory.present() + metric.present() + prometheus.present() != 1)
-    item.wrong("write one of cpu, memory, metric and prometheus");
-  if (metric.present()) {
+  const YamlNode traffic = item.key("traffic");
+  if (cpu.present() + memory.present() + metric.present() + prometheus.present() +
+          traffic.present() !=
+      1)
+    item.wrong("write one of cpu, memory, metric, traffic and prometheus");
+  if (traffic.present()) {
+    out.kind = MeasureKind::Traffic;
+    traffic.read(out.query);
+  } else if (metric.present()) {
     out = {MeasureKind::Metric, "", "/metrics"};
     metric.read(out.query);
     item.key("path").read(out.place);
@@ -92,6 +98,18 @@ void read_portion(const YamlNode& from, Portion& out) {
   out.percent = std::string_view(end, last) == "%";
   if (error != std::errc() || (end != last && !out.percent))
     from.wrong("expected a whole number, or a percentage such as 25%, found " + in_quotes(text));
+}
+
+void read_threshold(const YamlNode& from, Threshold& out) {
+  std::string text;
+  if (!from.read(text)) return;
+  out.is_off = text == "off" || text == "false";  // YAML 1.1 programs write off as false
+  if (out.is_off) return;
+  const char* const last = text.data() + text.size();
+  const auto [end, error] = std::from_chars(text.data(), last, out.percent);
+  if (error != std::errc() || std::string_view(end, last) != "%" || out.percent < 1 ||
+      out.percent > 99)
+    from.wrong("expected a percentage from 1% to 99%, or off, found " + in_quotes(text));
 }
 
 void read_gates(const YamlNode& from, std::vector<Gate>& out) {

@@ -11,7 +11,8 @@
 
 namespace muster::workloads {
 
-void read_portion(const YamlNode& from, Portion& out);  // 3 or 25%
+void read_threshold(const YamlNode& from, Threshold& out);  // 20% or off
+void read_portion(const YamlNode& from, Portion& out);      // 3 or 25%
 void read_gates(const YamlNode& from, std::vector<Gate>& out);
 void read_targets(const YamlNode& from, std::vector<ScaleTarget>& out);
 // "gpu=yes:NoSchedule", or {key, operator, value, effect} as Kubernetes has it.

@@ -318,6 +318,7 @@ class YamlKeys {
     flag(key, wanted);
     if (wanted != (delay == kDefaultRestartDelay)) out = wanted ? Switch::On : Switch::Off;
   }
+  void threshold(const char* key, Threshold& out) { read_threshold(from_.key(key), out); }
   void portion(const char* key, Portion& out) { read_portion(from_.key(key), out); }
   void portion(const char* key, std::optional<Portion>& out) {
     if (from_.key(key).present()) portion(key, out.emplace());

@@ -27,8 +27,7 @@ constexpr std::size_t kIdlePairsMax = 500'000;
 constexpr std::size_t kInstancesPerPause = 1000;  // likewise, that a plan has read
 constexpr std::size_t kPlannedCommandsMax = 500;
 constexpr Duration kCrowdPauseMax = std::chrono::milliseconds(400);
-constexpr Duration kProgressWithin = std::chrono::milliseconds(600);  // of a large frame
-constexpr Duration kClocksHeardWithin = std::chrono::seconds(2);      // of the other masters
+constexpr Duration kClocksHeardWithin = std::chrono::seconds(2);  // of the other masters
 constexpr std::chrono::seconds kClockSetMin{2};  // less is what time services do, or a busy machine
 
 }  // namespace
@@ -46,113 +45,13 @@ Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
                          if (sightings_.contains(seen.node)) evidence_.on_last_seen(seen, now);
                        }
                        term_->checks.on_registered();
+                       term_->clients.on_registered(node, registration);
                        term_->witnesses.on_alive(node);
                        dirty_ = true;
                      },
                  .on_closed = [this](StreamId stream,
                                      const NodeName& node) { on_stream_closed(stream, node); }}),
       verdicts_(options_, self_, sightings_, sessions_) {}
-
-// --- what agents say ---
-
-void Coordinator::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Instant now,
-                               WallTime wall) {
-  const auto found = sessions_.all().find(stream);
-  if (found == sessions_.all().end() || !term_) return;
-  const AgentSession& agent = found->second;
-  if (!agent.registered && !agent.contends) return;
-  rpc::HeartbeatAck ack{beat.sequence, beat.sent_at_ns, sessions_.term(), 0, wall};
-  if (agent.registered) {
-    const ClusterClock& clock = term_->clock;
-    dirty_ = term_->fitness.on_heartbeat(
-                 agent, beat, clock.is_confirmed() ? std::optional(clock.at(now)) : std::nullopt) ||
-             dirty_;
-    dirty_ = sessions_.on_heartbeat(stream, beat, now) || dirty_;
-    dirty_ = term_->silent.erase(agent.node) != 0 || dirty_;
-    if (now >= agent.receives_until) term_->updates.on_heartbeat(stream);
-    term_->witnesses.on_heartbeat(stream, agent.node, beat, now);
-    set_pace(agent, ack, now);
-    if (term_->granting &&
-        term_->granting->on_heartbeat(stream, {agent.node, agent.info.boot}, beat, now)) {
-      dirty_ = true;  // an instance that has ended may be forgotten now
-    }
-  }
-  effects_.emplace_back(SendFrame{stream, std::move(ack)});
-}
-
-void Coordinator::set_pace(const AgentSession& agent, rpc::HeartbeatAck& ack, Instant now) const {
-  ack.lease_ms = rpc::slack_ms_of(failover::kLease + agent.slack());
-  if (agent.info.master || !term_->granting || term_->granting->needs_leases(agent.node)) return;
-  ack.slack_ms =
-      rpc::slack_ms_of(heartbeat_slack(nodes_) + sessions_.input_delay().slack(nodes_, now));
-  ack.reconnect_ms = rpc::slack_ms_of(reconnect_wait(nodes_));
-}
-
-void Coordinator::on_stream_closed(StreamId stream, const NodeName& node) {
-  dirty_ = true;  // somebody else may have its name now, or it is cut off
-  if (!term_) return;
-  if (term_->granting) term_->granting->on_closed(stream);
-  term_->updates.on_closed(stream);
-  if (node.empty()) return;
-  evidence_.on_silent_since(node, sessions_.all().at(stream).last_heard);
-  verdicts_.on_closed(node);
-  term_->witnesses.on_closed(stream, node);
-}
-
-void Coordinator::on_witness_report(StreamId stream, const rpc::WitnessReport& report,
-                                    Instant now) {
-  if (const AgentSession* agent = sessions_.registered(stream))
-    term_->witnesses.on_report(agent->node, report, now);
-}
-
-void Coordinator::on_status(StreamId stream, const rpc::StatusReport& report, Instant now) {
-  if (sessions_.registered(stream) == nullptr) return;
-  sessions_.on_status(stream, report, now);
-  dirty_ = true;
-}
-
-void Coordinator::on_progress(StreamId stream, bool sending, Instant now) {
-  AgentSession* agent = sessions_.registered(stream);
-  if (agent == nullptr) return;
-  agent->progress_at = now;
-  agent->receives_until = sending ? now + kProgressWithin : now;
-}
-
-void Coordinator::on_config(StreamId stream, const AgentsReport& report) {
-  AgentSession* agent = sessions_.registered(stream);
-  if (agent == nullptr) return;
-  agent->config = report;
-  dirty_ = true;
-}
-
-void Coordinator::on_readings(StreamId stream, const Readings& readings, Instant now) {
-  const AgentSession* agent = sessions_.registered(stream);
-  if (agent == nullptr) return;
-  term_->sampling.on_readings(agent->node, readings, now);
-  term_->updates.on_readings(stream);
-}
-
-void Coordinator::on_check_reports(StreamId stream, const CheckReports& reports) {
-  const AgentSession* agent = sessions_.registered(stream);
-  if (agent != nullptr) term_->checks.on_reports(stream, agent->node, reports);
-}
-
-void Coordinator::on_idle_rules(StreamId stream, const rpc::IdleRules& idle) {
-  if (AgentSession* agent = sessions_.registered(stream)) agent->idle_rules = idle;
-}
-
-void Coordinator::on_parting(StreamId stream, const Parting& parting) {
-  if (sessions_.registered(stream) == nullptr) return;
-  sessions_.on_parting(stream, parting);
-  dirty_ = true;
-}
-
-bool Coordinator::on_facts_installed(StreamId stream, const rpc::FactsInstalled& installed) {
-  AgentSession* agent = sessions_.registered(stream);
-  if (agent == nullptr) return false;
-  agent->installed = installed;
-  return agent->info.master;
-}
 
 // --- the role ---
 
@@ -220,6 +119,7 @@ void Coordinator::on_state(const ClusterState& state) {
   if (!term_) return;
   dirty_ = true;
   term_->sampling.on_change();
+  term_->clients.on_state();
   sessions_.follow_labels(state);
   push_assignments(state);
   sessions_.confirm_partings(state);
@@ -312,7 +212,10 @@ bool Coordinator::is_clock_believed(const ClusterState& state, WallTime wall, In
 }
 
 void Coordinator::sample(const ClusterState& state, Instant now) {
-  std::optional<failover::Sampling::Look> look = term_->sampling.look(state, now);
+  const auto traffic = [&](const Placement& instance, const Measure& measure) {
+    return term_->clients.measure(instance.workload, instance.instance, measure, now);
+  };
+  std::optional<failover::Sampling::Look> look = term_->sampling.look(state, now, traffic);
   if (!look) return;
   for (CommandBody& command : look->commands) note(std::move(command));
   dirty_ = dirty_ || look->gated;
@@ -370,6 +273,13 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
       .start_check =
           [&](const NodeName& node, const WorkloadRecord& record) {
             return term_->fitness.start_check(node, record);
+          },
+      .why_canary_failed =
+          [&failed = term_->clients.traffic().failed_canaries()](const WorkloadRecord& record) {
+            const auto found = failed.find(record.spec.name);
+            const bool has_failed =
+                found != failed.end() && found->second.revision == record.revision;
+            return has_failed ? found->second.why : "";
           },
       .idle_max = std::min(kIdleWorkloadsMax, kIdlePairsMax / (nodes_ + 1)),
       .commands_max = kPlannedCommandsMax,
@@ -451,6 +361,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   term.checks.step(state, wall, now);
   dirty_ = dirty_ || has_check_changes();
   heed_clock(wall, now);
+  dirty_ = term.clients.step(state, now) || dirty_;
   sample(state, now);
   if (term.commit && term.commit->last == 0)
     term.commit = NoteCommit{term.commit->first, state.next_event - 1, wall};
@@ -489,7 +400,8 @@ Instant Coordinator::deadline() const {
   const Instant checks =
       std::min({sessions_.deadline(), verdicts_.deadline(), plan_check_,
                 term_->granting ? term_->granting->deadline() : kNever, term_->updates.deadline(),
-                term_->sampling.deadline(), term_->checks.deadline(), term_->witnesses.deadline()});
+                term_->sampling.deadline(), term_->checks.deadline(), term_->witnesses.deadline(),
+                term_->clients.deadline()});
   return dirty_ && !term_->proposed ? std::min(std::max(not_before_, pacer_.deadline()), checks)
                                     : checks;
 }

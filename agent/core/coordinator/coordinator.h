@@ -20,6 +20,7 @@
 #include "agent/core/coordinator/agent_sessions.h"
 #include "agent/core/coordinator/agent_updates.h"
 #include "agent/core/coordinator/check_dispatch.h"
+#include "agent/core/coordinator/client_observations.h"
 #include "agent/core/coordinator/cluster_clock.h"
 #include "agent/core/coordinator/coordinator_options.h"
 #include "agent/core/coordinator/failure_verdicts.h"
@@ -115,6 +116,12 @@ class Coordinator {
   [[nodiscard]] bool awaits_clocks(const ClusterState& state, Instant now) const;
   [[nodiscard]] NodeFitness* fitness() { return term_ ? &term_->fitness : nullptr; }
   [[nodiscard]] const NodeFitness* fitness() const { return term_ ? &term_->fitness : nullptr; }
+  // These two are null while this is not the coordinator.
+  [[nodiscard]] ClientObservations* clients() { return term_ ? &term_->clients : nullptr; }
+  [[nodiscard]] failover::Sampling* sampling() { return term_ ? &term_->sampling : nullptr; }
+  [[nodiscard]] failover::TrafficSummaries traffic() const {
+    return term_ ? term_->clients.traffic().summaries() : failover::TrafficSummaries();
+  }
   void rest_until(Instant until) { not_before_ = std::max(not_before_, until); }  // with batches
   // Proposes what is due. Pre: `state` is the applied state.
   void step(const ClusterState& state, WallTime wall, Instant now);
@@ -154,6 +161,7 @@ class Coordinator {
           fitness(sessions, sightings),
           witnesses(options, self, sightings, sessions, effects),
           checks(options, sessions, effects),
+          clients(sessions, effects, now),
           began(now) {}
     failover::Planner planner;
     failover::Sampling sampling;
@@ -161,6 +169,7 @@ class Coordinator {
     NodeFitness fitness;
     Witnesses witnesses;
     CheckDispatch checks;
+    ClientObservations clients;
     OutageFinder outages;
     ClusterClock clock;
     Instant began;

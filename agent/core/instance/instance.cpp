@@ -102,6 +102,11 @@ std::map<std::string, std::string> Instance::environment() const {
 
 void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
   stage_ = std::move(stage);
+  status_.excluded = phase == Phase::Ready ? probes_.exclusion().kind : Excluded::No;
+  if (status_.excluded != Excluded::No) {
+    phase = Phase::Running;
+    why = "not ready: " + probes_.exclusion().why;
+  }
   status_.was_ready = is_up() && phase == Phase::Running && progress_ == Progress::Up &&
                       (status_.was_ready || status_.phase == Phase::Ready);
   status_.cannot_start = false;

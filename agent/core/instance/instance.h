@@ -69,6 +69,8 @@ class Instance {
   }
 
   void retry_refused(Instant now);
+  // It is not ready for as long as `exclusion` has a kind. False: that was so already.
+  bool exclude(const Exclusion& exclusion, Instant now);
 
   void on(const InstanceSaved& event, Instant now);
   void on(const ProcessStarted& event, Instant now);

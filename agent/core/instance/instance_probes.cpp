@@ -123,8 +123,9 @@ std::optional<Probed> InstanceProbes::probed() const {
   return worst;
 }
 
-std::string InstanceProbes::unready(Phase phase, bool up) const {
-  if (phase != Phase::Running) return "";
+std::string InstanceProbes::unready(const InstanceStatus& status, bool up) const {
+  if (status.phase != Phase::Running) return "";
+  if (status.excluded != Excluded::No) return exclusion_.why;
   if (starting()) {
     const bool said = !startup_->answer.empty() && up;
     return said ? "startup probe: " + startup_->answer : "";
@@ -158,7 +159,7 @@ std::string InstanceProbes::blind() const {
 
 void InstanceProbes::on_phase(InstanceStatus& status, bool up) {
   status.blind = blind();
-  status.probe = unready(status.phase, up);
+  status.probe = unready(status, up);
   unasked_.clear();
   tell_at_ = kNever;
 }
@@ -168,14 +169,14 @@ bool InstanceProbes::update(InstanceStatus& status, bool up, Instant now) {
   tell_at_ = kNever;
   const bool sight_changed = status.blind != blind();
   status.blind = blind();
-  if (unready(status.phase, up) == status.probe && dark == unasked_) return sight_changed;
+  if (unready(status, up) == status.probe && dark == unasked_) return sight_changed;
   if (now < tell_not_before_) {
     tell_at_ = tell_not_before_;
     return sight_changed;
   }
   tell_gap_ = std::min(2 * tell_gap_, kTellGapMax);
   tell_not_before_ = now + tell_gap_;
-  status.probe = unready(status.phase, up);
+  status.probe = unready(status, up);
   if (status.why == unasked_) status.why = dark;
   unasked_ = dark;
   return true;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -37,6 +38,9 @@ class InstanceProbes {
   void assume_ready();  // until the readiness probe says otherwise
   void drop_fatal();    // startup and liveness
   void drop();
+  // What clients see, by the coordinator's verdict. It outlasts the process.
+  void set_exclusion(Exclusion exclusion) { exclusion_ = std::move(exclusion); }
+  [[nodiscard]] const Exclusion& exclusion() const { return exclusion_; }
 
   // False: it is the answer to an older check. `late`: this agent was stalled.
   [[nodiscard]] bool on(const CheckEnded& event, bool late, Instant now);
@@ -76,7 +80,8 @@ class InstanceProbes {
   [[nodiscard]] std::optional<Check>& check_of(health::ProbeRole role);
   void make_check(const ProbeSpec& spec, health::ProbeRole role, Instant since,
                   bool spread = false);
-  [[nodiscard]] std::string unready(Phase phase, bool up) const;  // what keeps it from being ready
+  [[nodiscard]] std::string unready(const InstanceStatus& status,
+                                    bool up) const;  // what keeps it from being ready
   // Why nobody knows whether it is alive, or why its failures do not count.
   [[nodiscard]] std::string unasked() const;
   [[nodiscard]] std::string blind() const;  // InstanceStatus::blind
@@ -86,6 +91,7 @@ class InstanceProbes {
   std::optional<Check> startup_;
   std::optional<Check> liveness_;
   std::optional<Check> readiness_;
+  Exclusion exclusion_;
   std::uint64_t last_check_ = 0;  // over all its processes: an answer about an old one is known
   std::string unasked_;           // as the status says it
   Instant tell_at_ = kNever;      // something has changed and waits to be reported

@@ -29,6 +29,14 @@ void Instance::on(const CheckEnded& event, bool late, Instant now) {
   if (failures_.on_failed_probe(quotable(event.body), now)) report_failures();
 }
 
+bool Instance::exclude(const Exclusion& exclusion, Instant now) {
+  if (exclusion == probes_.exclusion()) return false;
+  probes_.set_exclusion(exclusion);
+  if (is_up() && (status_.phase == Phase::Ready || status_.excluded != Excluded::No))
+    enter(Up{}, Phase::Ready, "", now);
+  return true;
+}
+
 void Instance::on(const OutputRead& event, Instant /*now*/) {
   if (failures_.on_output(quotable(event.text))) report_failures();
 }
@@ -85,7 +93,7 @@ void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
   if (role == health::ProbeRole::Readiness) {
     if (!is_up()) return;
     if (status_.phase == Phase::Running && passing) enter(Up{}, Phase::Ready, "", now);
-    if (status_.phase == Phase::Ready && !passing)
+    if ((status_.phase == Phase::Ready || status_.excluded != Excluded::No) && !passing)
       enter(Up{}, Phase::Running, "not ready: " + answer, now);
     return;
   }

@@ -115,6 +115,14 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
   sweep(now);
 }
 
+void Supervisor::on_exclusions(const Exclusions& exclusions, Instant now) {
+  for (auto& [id, instance] : instances_) {
+    const auto own = std::ranges::find(exclusions.items, id, &Exclusion::instance);
+    if (instance.exclude(own == exclusions.items.end() ? Exclusion{} : *own, now))
+      changed(instance, now);
+  }
+}
+
 void Supervisor::begin(configuration::Stock stock, const discovery::Naming& naming, Instant now) {
   context_.stock = std::move(stock);
   context_.naming = naming;
@@ -251,6 +259,8 @@ void Supervisor::on_registering(Instant now) {
   context_.registered_at = now;
   start_alone_at_ = kNever;
   for (auto& [id, instance] : instances_) {
+    // The coordinator learns of an exclusion from the status, and cannot lift any other.
+    if (instance.status().excluded == Excluded::No) instance.exclude({}, now);
     if (lease_of(instance.spec()) == Duration{0}) continue;
     instance.end_lease_extension(now);
     changed(instance, now);

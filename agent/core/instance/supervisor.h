@@ -38,6 +38,7 @@ class Supervisor {
 
   // Ignored when an older epoch says it: a coordinator that was replaced and does not know it yet.
   void on_assignments(const rpc::Assignments& assignments, Instant now);
+  void on_exclusions(const Exclusions& exclusions, Instant now);
   // What its agent has found; before all else.
   void begin(configuration::Stock stock, const discovery::Naming& naming, Instant now);
   // What copies are told of those that they use, and wait for.

@@ -84,6 +84,11 @@ Result<SharedDocument> readable_by_all(const ClusterState& state, SharedDocument
   }
   NodeName old;
   for (const auto& [name, node] : state.nodes) {
+    if (!document->workload_rules.empty() && node.state != NodeState::Left &&
+        node.info.state_version < kTrafficSince) {
+      return fail(Code::Conflict,
+                  "node " + name + " is too old for rules with `workload`: upgrade it first");
+    }
     if (node.info.state_version < kChecksSince) old = name;
   }
   const auto has_series_matchers = [](const alerting::Condition& condition) {

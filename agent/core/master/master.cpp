@@ -99,6 +99,10 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     coordinator_.on_readings(stream, *readings, now);
   } else if (const auto* checks = get_if<CheckReports>(&frame)) {
     coordinator_.on_check_reports(stream, *checks);
+  } else if (const auto* traffic = get_if<TrafficReport>(&frame)) {
+    if (auto* clients = coordinator_.clients()) clients->on_traffic(state(), stream, *traffic, now);
+  } else if (const auto* reach = get_if<ReachResults>(&frame)) {
+    if (auto* clients = coordinator_.clients()) clients->on_reach(state(), stream, *reach, now);
   } else if (const auto* idle = get_if<rpc::IdleRules>(&frame)) {
     coordinator_.on_idle_rules(stream, *idle);
     look_for_idle_rules();
@@ -288,6 +292,7 @@ MasterView Master::view() const {
   view.waits = coordinator_.waits();
   if (const NodeFitness* fitness = coordinator_.fitness()) view.unreachable = fitness->lasting();
   view.scalings = coordinator_.scalings();
+  view.traffic = coordinator_.traffic();
   view.checks = coordinator_.check_observations();
   if (active()) view.rule_warnings = rule_warnings_;
   view.brakes = coordinator_.brakes();

@@ -62,6 +62,7 @@ bool MasterAlerts::follow_configuration(const ClusterState& state) {
   }
   quorum_lost_.configure(in_force_);
   if (role_) role_->dispatcher->configure(in_force_);
+  if (role_) role_->workload_rules->on_rules_changed();
   return true;
 }
 
@@ -106,20 +107,44 @@ void MasterAlerts::begin(raft::Term term, const ClusterState& state, std::uint32
                          WallTime wall, Instant now) {
   role_.emplace(Role{nullptr, term, version, wall});
   role_->dispatcher = std::make_unique<alerting::Dispatcher>(in_force_, self_, state, version, now);
+  role_->clients.emplace(options_.rules.cluster);
+  role_->workload_rules.emplace(
+      alerting::EvaluatorOptions{.own = {{"cluster", options_.rules.cluster}},
+                                 .node_labels = {},
+                                 .render = options_.render_annotation});
   if (is_large_with_alerts(state)) role_->evaluates_from = now + kEvaluateEvery;
 }
 
-void MasterAlerts::evaluate_cluster(const ClusterState& state, const Brakes& brakes,
+void MasterAlerts::evaluate_workloads(const ClusterState& state, Coordinator& coordinator,
+                                      WallTime wall, Instant now,
+                                      std::vector<alerting::Alert>& alerts) {
+  const ClientObservations& clients = *coordinator.clients();
+  failover::Sampling& sampling = *coordinator.sampling();
+  role_->clients->evaluate(state, clients, wall, now, alerts);
+  const auto read = [&](const std::string& workload, const Measure& measure) {
+    return measure.kind == MeasureKind::Traffic ? clients.measure(workload, 0, measure, now)
+                                                : sampling.sum_of(workload, measure);
+  };
+  role_->workload_rules->evaluate(in_force_.document->workload_rules, state, read, wall, alerts);
+  sampling.set_rule_measures(role_->workload_rules->wanted());
+}
+
+std::vector<std::string> MasterAlerts::workload_rule_warnings() const {
+  return role_ ? role_->workload_rules->warnings() : std::vector<std::string>();
+}
+
+void MasterAlerts::evaluate_cluster(const ClusterState& state, Coordinator& coordinator,
                                     const alerting::Surroundings& around,
                                     const AbortHistory* aborts, WallTime wall, Instant now) {
   if (now < role_->evaluates_from) return;
   alerting::RuleOptions rules = options_.rules;
-  rules.brakes = brakes;
+  rules.brakes = coordinator.brakes();
   std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);
   role_->availability.evaluate(state, wall, rules.cluster, around, alerts);
   role_->checks.evaluate(state, rules.cluster, wall, alerts);
   role_->components.evaluate(state, rules.cluster, *in_force_.document, in_force_.whole_match, wall,
                              alerts);
+  evaluate_workloads(state, coordinator, wall, now, alerts);
   role_->incidents.complete(state, role_->availability, around, wall, alerts);
   not_before_ = now + std::chrono::milliseconds(alerts.size() / kAlertsPerPause +
                                                 state.nodes.size() / kNodesPerAlertPause);

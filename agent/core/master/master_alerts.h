@@ -11,12 +11,15 @@
 #include <utility>
 #include <vector>
 
+#include "agent/core/coordinator/coordinator.h"
 #include "agent/core/events.h"
+#include "agent/core/master/client_alerts.h"
 #include "agent/core/master/master_options.h"
 #include "alerting/availability_rules.h"
 #include "alerting/check_alerts.h"
 #include "alerting/dispatcher.h"
 #include "alerting/lone_alert.h"
+#include "alerting/node/workload_rules.h"
 #include "alerting/problems/component_alerts.h"
 #include "alerting/problems/incidents.h"
 #include "alerting/rules.h"
@@ -56,9 +59,11 @@ class MasterAlerts {
              Instant now);
   void end() { role_.reset(); }
   // `aborts`: why the planner is suspended; null: it is not. Pre: begin().
-  void evaluate_cluster(const ClusterState& state, const Brakes& brakes,
+  void evaluate_cluster(const ClusterState& state, Coordinator& coordinator,
                         const alerting::Surroundings& around, const AbortHistory* aborts,
                         WallTime wall, Instant now);
+  // About rules on workloads that have nothing to evaluate.
+  [[nodiscard]] std::vector<std::string> workload_rule_warnings() const;
   void on_node_alerts(const NodeName& node, const rpc::NodeAlerts& alerts);
   void on_own_rules_evaluated();
 
@@ -90,7 +95,11 @@ class MasterAlerts {
     alerting::CheckAlerts checks{};
     alerting::ComponentAlerts components{};
     alerting::Incidents incidents{};
+    std::optional<ClientAlerts> clients{};  // these two are always there
+    std::optional<alerting::WorkloadRules> workload_rules{};
   };
+  void evaluate_workloads(const ClusterState& state, Coordinator& coordinator, WallTime wall,
+                          Instant now, std::vector<alerting::Alert>& alerts);
 
   const MasterOptions& options_;
   NodeName self_;

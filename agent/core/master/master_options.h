@@ -32,6 +32,9 @@ struct MasterOptions {
   Sha256 sha256;
   alerting::WholeMatch
       whole_match{};  // for silences and routes; none: no regular expression matches
+  // As alerting::EvaluatorOptions::render, for rules on workloads.
+  std::function<std::string(const std::string& text, const alerting::Labels& names)>
+      render_annotation{};
   // Writes that come at the same moment are proposed together, by the tick that deadline() then
   // asks for: one entry's cost of messages and of disk for all of them.
   bool gather = false;

@@ -86,6 +86,8 @@ void Master::follow_alerting() {
 void Master::look_for_idle_rules() {
   rule_warnings_ =
       find_idle_rules(coordinator_.sessions(), alerts_.in_force().document->nodes.rules);
+  for (const std::string& text : alerts_.workload_rule_warnings())
+    rule_warnings_.texts.push_back(text);
 }
 
 // Once a second at least, which also paces whatever else is looked at again.
@@ -116,8 +118,7 @@ void Master::evaluate_alerts(Instant now) {
   for (const ServerView& server : servers_view()) {
     if (server.voter) around.voters.push_back(server.name);
   }
-  alerts_.evaluate_cluster(state(), coordinator_.brakes(), around, breaker_.suspension(), wall,
-                           now);
+  alerts_.evaluate_cluster(state(), coordinator_, around, breaker_.suspension(), wall, now);
   const Instant until = rests_.after_work(now);
   coordinator_.rest_until(until);
   alerts_.rest_until(until + kPlanningTurnWithin);

@@ -268,7 +268,7 @@ Instant Node::deadline() const {
   // Asked for after every event: it must not cost more where more agents are connected.
   next = std::min({next, questions_.deadline(), hand_overs_.deadline(), conditions_.deadline(),
                    start_checks_.deadline(), checks_.deadline(can_report_checks()),
-                   reports_.deadline()});
+                   reports_.deadline(), reach_.deadline()});
   if (going_) next = std::min({next, going_->by, going_->alone_by, going_->lead_by});
   if (own_address_) next = std::min(next, own_address_->deadline());
   if (!strangers_.empty()) next = std::min(next, strangers_.begin()->first);

@@ -39,6 +39,7 @@
 #include "base/time.h"
 #include "base/wire/codec.h"
 #include "discovery/directory.h"
+#include "health/checks/reach_prober.h"
 #include "health/membership/member_history.h"
 #include "health/membership/swim.h"
 
@@ -208,7 +209,10 @@ class Node {
   void on(const PartChanged& event, Instant now);
   void on(const OutputRead& event, Instant now);
   void report_health(Instant now);
-  void on(const health::ProbeEnded& event, Instant now) { checks_.on(event, now); }
+  void on(const RequestsCounted& event, Instant now);
+  void on(const health::ProbeEnded& event, Instant now) {
+    if (!reach_.on(event, now)) checks_.on(event, now);
+  }
   void on(const health::ActionEnded& event, Instant now) { checks_.on(event, now); }
   void on(const health::TtlUpdated& event, Instant now) { checks_.on(event, now); }
   void drain_checks(Instant now);
@@ -284,6 +288,7 @@ class Node {
   OwnComponents components_{wall_};
   StartChecks start_checks_;
   health::CheckRunner checks_{wall_};
+  health::ReachProber reach_{options_.seed};
   BlockedPorts blocked_;
   discovery::Directory directory_;
   std::map<IpAddress, NodeName> address_holders_;  // of floating IPs, as last heard

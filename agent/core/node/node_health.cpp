@@ -33,6 +33,11 @@ void Node::on(const OutputRead& event, Instant now) {
   supervisor_.on(event, now);
 }
 
+// An older coordinator would cut the stream.
+void Node::on(const RequestsCounted& event, Instant /*now*/) {
+  if (session_.registered() && session_.peer_reads() >= kTrafficSince) session_.send(event.report);
+}
+
 void Node::report_health(Instant now) {
   conditions_.tick(now);
   if (std::optional<WatchLinks> watch = conditions_.take_watch()) emit(std::move(*watch));
@@ -58,6 +63,9 @@ void Node::report_health(Instant now) {
 void Node::drain_checks(Instant now) {
   for (health::CheckEffect& effect : checks_.take_effects())
     std::visit([&](auto& order) { emit(std::move(order)); }, effect);
+  for (health::RunProbe& probe : reach_.take_due(now)) emit(std::move(probe));
+  if (std::optional<ReachResults> results = reach_.take_results(now))
+    session_.send(std::move(*results));
   if (!can_report_checks()) return;
   for (CheckReports& reports : checks_.take_reports(now)) session_.send(std::move(reports));
 }

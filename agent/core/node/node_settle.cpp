@@ -156,6 +156,7 @@ bool Node::drain_session(Instant now) {
                 conditions_.on_registered(now);
                 start_checks_.on_asked({}, now);
                 checks_.on_registered(now);
+                reach_.drop_all();
                 // An older coordinator would not keep the list of nodes up to date.
                 if (session_.peer_reads() < kCatalogSince)
                   directory_.on_nodes(NodeUpdate{.restart = true}, wall_.wall_at(now));
@@ -187,6 +188,7 @@ bool Node::drain_session(Instant now) {
                 witness_.on_coordinator_lost();
                 renewing_.on_disconnected(now);
                 checks_.on_coordinator_lost(now);
+                reach_.drop_all();
                 trial_.on_coordinator(false, now);
                 directory_.on_coordinator_lost(wall_.wall_at(now));
               },

@@ -330,6 +330,12 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     start_checks_.on_asked(*checks, now);
   } else if (const auto* orders = get_if<CheckOrders>(&frame)) {
     checks_.on_orders(*orders, now);
+  } else if (const auto* targets = get_if<ReachOrders>(&frame)) {
+    reach_.on_orders(*targets, now);
+  } else if (const auto* series = get_if<ReachSeries>(&frame)) {
+    reach_.on_series(*series, now);
+  } else if (const auto* exclusions = get_if<Exclusions>(&frame)) {
+    supervisor_.on_exclusions(*exclusions, now);
   } else if (const auto* parting = get_if<Parting>(&frame)) {
     on_parting_known(*parting, now);
   } else if (const auto* facts = get_if<rpc::Facts>(&frame)) {

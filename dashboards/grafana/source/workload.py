@@ -15,6 +15,7 @@ def board():
                      every=True)
     now(b)
     copies(b)
+    requests(b)
     changes(b)
     jobs(b)
     health(b)
@@ -60,6 +61,19 @@ def copies(b):
 
 def replicated(metric):
     return f"max by (workload) ({metric}{{{W}}} {LEADS})"
+
+
+def requests(b):
+    b.row("Requests through the load balancers")
+
+    def rate(what):
+        return f"sum by (workload, copy) (rate(muster_router_{what}_total{{{W}}}{RATE}))"
+
+    each = "{{workload}} {{copy}}"
+    b.graph("Requests", (rate("requests"), each), unit="reqps")
+    b.graph("Failed requests", (f"({rate('errors')} + {rate('failed_connections')}) / {rate('requests')}", each),
+            unit="percentunit", about="5xx statuses, broken responses and failed connections.")
+    b.graph("Response time", (f"{rate('response_seconds')} / {rate('responses')}", each), unit="s")
 
 
 def changes(b):

@@ -16,6 +16,7 @@ import { age, copyAge, copyState, mark, prose, quantity, status, time, Tone, wor
 import { problemOfSubject } from "./problems";
 import { routesOf, serviceLink } from "./services";
 import { canRollBack, Revision, revisions, specLines } from "./spec";
+import { requests, Traffic } from "./traffic";
 import { uptimeDetails } from "./uptime";
 
 const REASONS_MAX = 100;
@@ -44,7 +45,7 @@ interface Rollout {
   like: number | null; // the revision that a rollback returns to
 }
 interface Why {
-  workload: { instances: Instance[]; unplaceable: string[]; rollout: Rollout | null } & Availability;
+  workload: { instances: Instance[]; unplaceable: string[]; rollout: Rollout | null; traffic?: Traffic | null } & Availability;
   events: Step[];
 }
 interface Spec {
@@ -219,6 +220,7 @@ function existing(one: Workload, read: Detail<Why>, when: string): Child {
     one.job && section("Runs", runs(name, when, read.value?.events ?? [])),
     (!one.job || instances.length > 0) && section("Instances", loaded(read, () => instanceTable(instances))),
     !first && printed,
+    requests(read.value?.workload.traffic),
     availability(read.value?.workload ?? {}),
     resourceUse(instances),
     !rollout?.under_way && changes,

@@ -75,6 +75,10 @@ void fill(Instruments& instruments) {
   instruments.count("muster_dns_queries_total", {{"type", "A"}, {"rcode", "NOERROR"}});
   instruments.set("muster_router_up", {}, 1);
   instruments.count("muster_router_reloads_total", {});
+  for (const std::string what :
+       {"requests", "responses", "errors", "failed_connections", "response_seconds"})
+    instruments.count("muster_router_" + what + "_total", {{"workload", "web"}, {"copy", "1"}});
+  instruments.set("muster_router_taken_out", {{"workload", "web"}, {"copy", "1"}}, 1);
   instruments.count("muster_connections_ended_total", {});
   instruments.count("muster_commands_total", {{"kind", "node-failed"}});
   for (const char* name : {"muster_detection_seconds", "muster_election_seconds",

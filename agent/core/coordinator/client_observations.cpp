@@ -1,0 +1,143 @@
+#include "agent/core/coordinator/client_observations.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/model/instance_index.h"
+
+namespace muster::agent {
+namespace {
+
+constexpr Duration kStepEvery = std::chrono::milliseconds(250);  // at most
+constexpr Duration kTrafficLookEvery = std::chrono::seconds(1);
+constexpr Duration kInformedAfter = std::chrono::seconds(10);
+
+bool is_being_replaced(const ClusterState& state, const Placement& instance) {
+  return std::ranges::any_of(placements_of(state, instance.workload), [&](const Placement* other) {
+    return other->is_second && other->replaces == instance.instance && other->wanted == Wanted::Run;
+  });
+}
+
+}  // namespace
+
+bool ClientObservations::is_informed(Instant now) const { return now >= began_ + kInformedAfter; }
+
+void ClientObservations::on_registered(const NodeName& node, const rpc::Register& registration) {
+  targets_.on_registered(node);
+  balancers_.erase(node);
+  if (registration.info.has_router && registration.info.state_version >= kTrafficSince)
+    balancers_.insert(node);
+  sent_.erase(node);
+  for (const InstanceStatus& status : registration.instances) {
+    if (status.excluded != Excluded::No)
+      sent_[node].items.push_back({status.instance, status.excluded, shortened(status.probe)});
+  }
+  is_due_ = true;
+}
+
+void ClientObservations::on_traffic(const ClusterState& state, StreamId stream,
+                                    const TrafficReport& report, Instant now) {
+  const NodeName node = sessions_.registered_on(stream);
+  if (!node.empty()) traffic_.on_report(state, node, report, now);
+}
+
+void ClientObservations::on_reach(const ClusterState& state, StreamId stream,
+                                  const ReachResults& results, Instant now) {
+  const NodeName node = sessions_.registered_on(stream);
+  for (const ReachResult& result : results.items) judge_.on_result(state, node, result, now);
+}
+
+Result<double> ClientObservations::measure(const std::string& workload, InstanceId instance,
+                                           const Measure& measure, Instant now) const {
+  if (!is_informed(now)) return fail(Code::Unavailable, "the load balancers have not reported yet");
+  const auto is_registered = [&](const NodeName& node) {
+    return sessions_.of_node(node) != nullptr;
+  };
+  if (std::ranges::none_of(balancers_, is_registered))
+    return fail(Code::NotFound, "no load balancer counts requests");
+  return traffic_.measure(workload, instance, measure.query);
+}
+
+void ClientObservations::send(const NodeName& node, rpc::Frame frame) {
+  const AgentSession* agent = sessions_.of_node(node);
+  if (agent != nullptr && agent->info.state_version >= kTrafficSince)
+    effects_.emplace_back(SendFrame{sessions_.stream_of(node), std::move(frame)});
+}
+
+void ClientObservations::follow_reach(const ClusterState& state, Instant now) {
+  failover::ReachTargets::News news = targets_.follow(state);
+  for (auto& [observer, orders] : news.orders) send(observer, std::move(orders));
+  for (const std::string& workload : news.workloads) judge_.follow_workload(state, workload, now);
+  const auto is_answering = [&](const Placement& instance) {
+    return traffic_.answers_other_nodes(instance, now);
+  };
+  for (auto& [observer, series] : judge_.step(state, is_answering, now))
+    send(observer, std::move(series));
+}
+
+std::map<InstanceId, Exclusion> ClientObservations::wanted_exclusions(const ClusterState& state,
+                                                                      Instant now) const {
+  std::map<InstanceId, Exclusion> wanted;
+  for (const auto& [id, why] : traffic_.lasting_outliers())
+    wanted[id] = {id, Excluded::Outlier, why};
+  for (const auto& [id, verdict] : judge_.unreachable()) {
+    if (verdict.is_excluded) wanted[id] = {id, Excluded::Unreachable, shortened(verdict.why)};
+  }
+  for (const auto& [node, sent] : sent_) {
+    for (const Exclusion& one : sent.items) {
+      const auto instance = state.placements.find(one.instance);
+      if (instance == state.placements.end() || instance->second.node != node) continue;
+      const auto again = wanted.find(one.instance);
+      // Another text would be a write of the masters. A trial would end a slow replacement.
+      const bool stays = again != wanted.end()
+                             ? again->second.kind == one.kind
+                             : !is_informed(now) || (one.kind == Excluded::Outlier &&
+                                                     is_being_replaced(state, instance->second));
+      if (stays) wanted[one.instance] = one;
+    }
+  }
+  return wanted;
+}
+
+void ClientObservations::send_exclusions(const ClusterState& state, Instant now) {
+  std::map<NodeName, Exclusions> by_node;
+  for (const auto& [node, sent] : sent_) by_node[node];
+  for (auto& [id, exclusion] : wanted_exclusions(state, now)) {
+    const auto instance = state.placements.find(id);
+    if (instance == state.placements.end()) continue;
+    const auto record = state.workloads.find(instance->second.workload);
+    if (record != state.workloads.end() && !record->second.unmanaged)
+      by_node[instance->second.node].items.push_back(std::move(exclusion));
+  }
+  for (auto& [node, exclusions] : by_node) {
+    if (exclusions != sent_[node]) send(node, exclusions);
+    if (exclusions.items.empty()) sent_.erase(node);
+    if (!exclusions.items.empty()) sent_[node] = std::move(exclusions);
+  }
+}
+
+bool ClientObservations::step(const ClusterState& state, Instant now) {
+  if (now < deadline()) return false;
+  stepped_at_ = now;
+  is_due_ = false;
+  bool has_failed_canary = false;
+  if (now >= traffic_due_) {
+    traffic_due_ = now + kTrafficLookEvery;
+    traffic_.look(state, now);
+    has_failed_canary = !traffic_.failed_canaries().empty();
+  }
+  // An older master would not keep InstanceStatus::excluded.
+  if (state.version < kTrafficSince) return has_failed_canary;
+  follow_reach(state, now);
+  send_exclusions(state, now);
+  is_due_ = targets_.has_more();
+  return has_failed_canary;
+}
+
+Instant ClientObservations::deadline() const {
+  const Instant soon = stepped_at_ + kStepEvery;
+  if (is_due_ || !judge_.is_idle()) return std::max(soon, began_);
+  return traffic_.is_empty() && sent_.empty() ? kNever : std::max(soon, traffic_due_);
+}
+
+}  // namespace muster::agent

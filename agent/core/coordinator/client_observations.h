@@ -1,0 +1,62 @@
+// Collects what clients see of instances, and tells agents which instances count as not ready.
+//
+// A core; owned by Coordinator for one term. The sources are the counters of load balancers and the
+// probes of other nodes (failover/traffic/).
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "agent/core/coordinator/agent_sessions.h"
+#include "failover/traffic/reach_judge.h"
+#include "failover/traffic/traffic_table.h"
+
+namespace muster::agent {
+
+class ClientObservations {
+ public:
+  // Pre: the references outlive it.
+  ClientObservations(const AgentSessions& sessions, CoordinatorEffects& effects, Instant now)
+      : sessions_(sessions), effects_(effects), began_(now) {}
+
+  void on_registered(const NodeName& node, const rpc::Register& registration);
+  // These two ignore a stream that is not registered.
+  void on_traffic(const ClusterState& state, StreamId stream, const TrafficReport& report,
+                  Instant now);
+  void on_reach(const ClusterState& state, StreamId stream, const ReachResults& results,
+                Instant now);
+  void on_state() { is_due_ = true; }
+
+  [[nodiscard]] bool step(const ClusterState& state, Instant now);  // true: a rollout has failed
+  [[nodiscard]] Instant deadline() const;
+
+  [[nodiscard]] const failover::TrafficTable& traffic() const { return traffic_; }
+  [[nodiscard]] const failover::Unreachables& unreachable() const { return judge_.unreachable(); }
+  // A measure of MeasureKind::Traffic. `instance`: 0 for all together.
+  [[nodiscard]] Result<double> measure(const std::string& workload, InstanceId instance,
+                                       const Measure& measure, Instant now) const;
+
+ private:
+  // All agents have had time to report to this coordinator.
+  [[nodiscard]] bool is_informed(Instant now) const;
+  void send(const NodeName& node, rpc::Frame frame);
+  void follow_reach(const ClusterState& state, Instant now);
+  [[nodiscard]] std::map<InstanceId, Exclusion> wanted_exclusions(const ClusterState& state,
+                                                                  Instant now) const;
+  void send_exclusions(const ClusterState& state, Instant now);
+
+  const AgentSessions& sessions_;
+  CoordinatorEffects& effects_;
+  Instant began_;
+  failover::TrafficTable traffic_;
+  failover::ReachTargets targets_;
+  failover::ReachJudge judge_{targets_};
+  std::map<NodeName, Exclusions> sent_;  // what agents have; no entry is empty
+  std::set<NodeName> balancers_;         // that have registered
+  bool is_due_ = true;
+  Instant stepped_at_ = Instant::min();
+  Instant traffic_due_{};
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,157 @@
+#include "agent/core/master/client_alerts.h"
+
+#include <algorithm>
+
+#include "alerting/rules.h"
+
+namespace muster::agent {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr const char* kTakenOut = "InstanceTakenOut";
+constexpr const char* kUnreachable = "EndpointUnreachable";
+constexpr const char* kErrors = "ServiceErrors";
+
+constexpr std::size_t kNamedMax = 3;
+constexpr Duration kKeptAfterElection = 40s;  // more than it takes to find each of them again
+// An instance that was replaced has not recovered, and its node may still have the fault.
+constexpr Duration kKeptAfterReplacement = 1min;
+constexpr std::uint32_t kFailedConnectionsTold = 3;  // times; a node's death is known by then
+constexpr double kErrorShare = 0.1;
+constexpr double kErrorsPerSecondMin = 0.2;
+constexpr Duration kErrorsFor = 15s;
+constexpr double kRewordedAt = 0.2;  // each new text is a write of the masters
+
+}  // namespace
+
+void ClientAlerts::resume(const ClusterState& state, Instant now) {
+  for (const auto& [id, record] : state.alerts) {
+    const std::string name(text_in(record.labels, "alertname"));
+    if (record.over || record.source != AlertSource::Cluster ||
+        (name != kTakenOut && name != kUnreachable && name != kErrors))
+      continue;
+    firing_[{name, std::string(text_in(record.labels, "workload"))}] = {
+        alerting::alert_of(record), 0, now + kKeptAfterElection};
+  }
+}
+
+ClientAlerts::Firing& ClientAlerts::fire(const char* name, const char* severity,
+                                         const std::string& workload, WallTime wall, Instant now) {
+  const auto [entry, is_new] = firing_.try_emplace({name, workload});
+  Firing& firing = entry->second;
+  firing.until = now;
+  if (!is_new) return firing;
+  firing.alert.labels = {
+      {"alertname", name}, {"severity", severity}, {"cluster", cluster_}, {"workload", workload}};
+  firing.alert.starts_at = wall;
+  return firing;
+}
+
+void ClientAlerts::find_outliers(const std::string& workload,
+                                 const failover::TrafficSummary& summary, WallTime wall,
+                                 Instant now) {
+  std::map<std::uint64_t, std::pair<const Outlier*, std::vector<std::string>>> by_endpoint;
+  for (const auto& [balancer, outlier] : summary.outliers) {
+    if (outlier.cannot_connect && outlier.times < kFailedConnectionsTold) continue;
+    by_endpoint.try_emplace(outlier.endpoint, &outlier, std::vector<std::string>())
+        .first->second.second.push_back(balancer);
+  }
+  if (by_endpoint.empty()) return;
+  std::vector<std::string> named;
+  std::vector<std::string> causes;
+  for (const auto& [id, entry] : by_endpoint) {
+    const auto& [outlier, balancers] = entry;
+    named.push_back(outlier->which);
+    causes.push_back(outlier->which + ": " + outlier->why + " (load balancer on " +
+                     alerting::first_of(balancers, kNamedMax, ", ") + ")");
+  }
+  Firing& firing = fire(kTakenOut, "warning", workload, wall, now);
+  const std::uint64_t first = by_endpoint.begin()->first;
+  firing.instance = (first & kNoCopy) == 0 ? first : 0;
+  firing.alert.annotations = {
+      {"summary", "workload " + workload + ": " + alerting::first_of(named, kNamedMax, ", ") +
+                      (named.size() == 1 ? " is" : " are") + " taken out"},
+      {"description", alerting::first_of(causes, kNamedMax)}};
+}
+
+void ClientAlerts::find_errors(const std::string& workload, const failover::TrafficSummary& summary,
+                               WallTime wall, Instant now) {
+  RequestTally total = summary.total;
+  // Clients of a service with long polls give up requests all the time.
+  if (total.overdue < total.answers) total.overdue = 0;
+  const double share = total.failure_share();
+  const double ease = firing_.contains({kErrors, workload}) ? 0.5 : 1;
+  if (share < ease * kErrorShare || total.failures() < ease * kErrorsPerSecondMin)
+    return void(failing_since_.erase(workload));
+  const Instant since = failing_since_.try_emplace(workload, now).first->second;
+  if (ease == 1 && now < since + kErrorsFor) return;
+  Firing& firing = fire(kErrors, "critical", workload, wall, now);
+  // While it recovers, the text stays.
+  if (firing.failure_share != 0 && share < firing.failure_share + kRewordedAt) return;
+  firing.failure_share = share;
+  const double most = std::max({total.errors, total.failed_connections, total.overdue});
+  firing.alert.annotations = {
+      {"summary", "workload " + workload + " fails " + percent_text(share) + " of its requests"},
+      {"description",
+       std::string(most == total.errors ? "its instances answer with 5xx statuses, or not in full"
+                   : most == total.overdue ? "its instances do not answer"
+                                           : "the load balancers cannot connect to its instances") +
+           "; `muster workloads " + workload + "` has the figures of each"}};
+}
+
+void ClientAlerts::find_unreachable(const ClusterState& state,
+                                    const failover::Unreachables& unreachable, WallTime wall,
+                                    Instant now) {
+  std::map<std::string, std::vector<std::string>> causes;  // by workload
+  std::map<std::string, InstanceId> excluded;
+  for (const auto& [id, verdict] : unreachable) {
+    const auto instance = state.placements.find(id);
+    if (instance == state.placements.end()) continue;
+    causes[instance->second.workload].push_back(verdict.why);
+    if (verdict.is_excluded) excluded.emplace(instance->second.workload, id);
+  }
+  for (const auto& [workload, all] : causes) {
+    Firing& firing = fire(kUnreachable, "critical", workload, wall, now);
+    firing.instance = excluded[workload];
+    firing.alert.annotations = {
+        {"summary", "workload " + workload + ": " + all.front()},
+        {"description",
+         alerting::first_of(all, kNamedMax) +
+             (firing.instance != 0 ? "; such an instance gets no traffic"
+                                   : "; no instance is better, so none is taken out") +
+             "; check the firewall and the link of the node"}};
+  }
+}
+
+void ClientAlerts::evaluate(const ClusterState& state, const ClientObservations& seen,
+                            WallTime wall, Instant now, std::vector<alerting::Alert>& alerts) {
+  if (!std::exchange(has_resumed_, true)) resume(state, now);
+  const failover::TrafficSummaries& summaries = seen.traffic().summaries();
+  for (const auto& [workload, summary] : summaries) {
+    find_outliers(workload, summary, wall, now);
+    find_errors(workload, summary, wall, now);
+  }
+  std::erase_if(failing_since_, [&](const auto& one) { return !summaries.contains(one.first); });
+  find_unreachable(state, seen.unreachable(), wall, now);
+  std::size_t count = 0;
+  for (auto entry = firing_.begin(); entry != firing_.end();) {
+    Firing& firing = entry->second;
+    if (now > firing.until && firing.instance != 0) {
+      const auto instance = state.placements.find(std::exchange(firing.instance, 0));
+      const bool was_replaced =
+          instance == state.placements.end() || instance->second.wanted == Wanted::Stop;
+      if (was_replaced) firing.until = now + kKeptAfterReplacement;
+    }
+    const std::string& workload = entry->first.second;
+    if (now > firing.until ||
+        !(state.workloads.contains(workload) || summaries.contains(workload))) {
+      entry = firing_.erase(entry);
+      continue;
+    }
+    if (count++ < alerting::kAlertsOfRuleMax) alerts.push_back(firing.alert);
+    ++entry;
+  }
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,28 @@
+// Shows the requests that this node's load balancer counts on /metrics.
+//
+// A driver (Instruments). One thread.
+#pragma once
+
+#include <map>
+
+#include "base/time.h"
+#include "base/traffic.h"
+#include "collector/exposition/prometheus_exposition.h"
+
+namespace muster::agent {
+
+class RequestMetrics {
+ public:
+  // Pre: `instruments` outlives this object.
+  explicit RequestMetrics(collector::Instruments& instruments) : instruments_(instruments) {}
+
+  // The series of an endpoint end when it has had no requests for an hour.
+  void add(const TrafficReport& report, Instant now);
+
+ private:
+  collector::Instruments& instruments_;
+  std::map<collector::Labels, Instant> counted_at_;
+  Instant sweep_at_{};
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,82 @@
+#include "base/request_tally.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace muster {
+namespace {
+
+constexpr double kNothing = 1e-6;  // rounding leaves so much of a difference
+
+// The log-likelihood of so many failures if their share is the true one.
+double likelihood(const RequestTally& tally) {
+  const double share = tally.failure_share();
+  if (share <= 0 || share >= 1) return 0;
+  return tally.requests() * (share * std::log(share) + (1 - share) * std::log(1 - share));
+}
+
+}  // namespace
+
+RequestTally RequestTally::of(const RequestCounts& counts) {
+  return {static_cast<double>(counts.answers),
+          static_cast<double>(std::min(counts.errors, counts.answers)),
+          static_cast<double>(counts.failed_connections), static_cast<double>(counts.overdue),
+          static_cast<double>(counts.response_ms) / 1000};
+}
+
+double RequestTally::failure_share() const {
+  return requests() > kNothing ? failures() / requests() : 0;
+}
+
+double RequestTally::mean_seconds() const { return answers > kNothing ? seconds / answers : 0; }
+
+RequestTally RequestTally::operator+(const RequestTally& other) const {
+  return {answers + other.answers, errors + other.errors,
+          failed_connections + other.failed_connections, overdue + other.overdue,
+          seconds + other.seconds};
+}
+
+RequestTally RequestTally::operator-(const RequestTally& part) const {
+  const auto less = [](double whole, double some) { return std::max(whole - some, 0.0); };
+  return {less(answers, part.answers), less(errors, part.errors),
+          less(failed_connections, part.failed_connections), less(overdue, part.overdue),
+          less(seconds, part.seconds)};
+}
+
+RequestTally RequestTally::operator*(double factor) const {
+  return {answers * factor, errors * factor, failed_connections * factor, overdue * factor,
+          seconds * factor};
+}
+
+double faded(Duration age, Duration memory) { return std::exp(-seconds(age) / seconds(memory)); }
+
+void FadingTally::add(const RequestTally& more, Instant now) {
+  sum_ = at(now) + more;
+  first_ = std::min(first_, now);
+  last_ = now;
+}
+
+RequestTally FadingTally::at(Instant now) const {
+  return first_ == kNever ? sum_ : sum_ * faded(now - last_, memory_);
+}
+
+RequestTally FadingTally::per_second(Instant now) const {
+  if (first_ == kNever) return {};
+  // The first counts stand for up to a second before they came.
+  const Duration age = now - first_ + std::chrono::seconds(1);
+  return at(now) * (1 / (seconds(memory_) * (1 - faded(age, memory_))));
+}
+
+bool fails_more(const RequestTally& one, const RequestTally& others, double margin,
+                double evidence) {
+  return one.failure_share() >= others.failure_share() + margin &&
+         2 * (likelihood(one) + likelihood(others) - likelihood(one + others)) >= evidence;
+}
+
+std::string percent_text(double share) {
+  const long tenths = std::lround(share * 1000);
+  if (tenths == 0 || tenths >= 10) return std::to_string(std::lround(share * 100)) + "%";
+  return "0." + std::to_string(tenths) + "%";
+}
+
+}  // namespace muster

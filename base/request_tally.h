@@ -1,0 +1,60 @@
+// Sums of requests in which old ones fade, and the test that compares two of them.
+//
+// Plain values and pure functions.
+#pragma once
+
+#include <string>
+
+#include "base/time.h"
+#include "base/traffic.h"
+
+namespace muster {
+
+struct RequestTally {
+  double answers = 0;
+  double errors = 0;
+  double failed_connections = 0;
+  double overdue = 0;
+  double seconds = 0;  // of the answers
+
+  [[nodiscard]] static RequestTally of(const RequestCounts& counts);
+  [[nodiscard]] double requests() const { return answers + failed_connections + overdue; }
+  [[nodiscard]] double failures() const { return errors + failed_connections + overdue; }
+  // These two are 0 without requests.
+  [[nodiscard]] double failure_share() const;
+  [[nodiscard]] double mean_seconds() const;
+
+  [[nodiscard]] RequestTally operator+(const RequestTally& other) const;
+  [[nodiscard]] RequestTally operator-(const RequestTally& part) const;
+  [[nodiscard]] RequestTally operator*(double factor) const;
+  RequestTally& operator+=(const RequestTally& other) { return *this = *this + other; }
+};
+
+// What is left of a weight of 1 after `age`. After `memory` that is 1/e.
+[[nodiscard]] double faded(Duration age, Duration memory);
+
+class FadingTally {
+ public:
+  explicit FadingTally(Duration memory) : memory_(memory) {}
+
+  void add(const RequestTally& more, Instant now);
+  [[nodiscard]] RequestTally at(Instant now) const;
+  [[nodiscard]] const RequestTally& last() const { return sum_; }  // as of the last add()
+  [[nodiscard]] RequestTally per_second(Instant now) const;
+
+ private:
+  Duration memory_;
+  RequestTally sum_;
+  Instant first_ = kNever;
+  Instant last_{};
+};
+
+// Whether `one` fails a share of its requests that is at least `margin` above that of `others`, and
+// chance is an unlikely cause. `evidence` is the least G statistic: chance alone exceeds 8 once in
+// 400 times, and 16 once in 30,000.
+[[nodiscard]] bool fails_more(const RequestTally& one, const RequestTally& others, double margin,
+                              double evidence);
+
+[[nodiscard]] std::string percent_text(double share);  // "20%", "0.4%"
+
+}  // namespace muster

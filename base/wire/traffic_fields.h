@@ -1,0 +1,71 @@
+// The fields of the frames about what clients see: base/traffic.h, and the probes of other nodes.
+//
+// Tables for base/wire/fields.h.
+#pragma once
+
+#include "base/model/check.h"
+#include "base/traffic.h"
+#include "base/wire/fields.h"
+#include "base/wire/state_fields.h"
+
+namespace muster::protobuf {
+
+MESSAGE(RequestCounts,
+        "request_counts",
+        field(1, "requests", &T::requests),
+        field(2, "answers", &T::answers),
+        field(3, "errors", &T::errors),
+        field(4, "failed_connections", &T::failed_connections),
+        field(5, "overdue", &T::overdue),
+        field(6, "response_ms", &T::response_ms));
+MESSAGE(EndpointCounts,
+        "endpoint_counts",
+        field(1, "workload", &T::workload, Text{kLabelBytesMax}),
+        field(2, "endpoint", &T::endpoint),
+        field(3, "counts", &T::counts, Optional{}));
+MESSAGE(Outlier,
+        "outlier",
+        field(1, "workload", &T::workload, Text{kLabelBytesMax}),
+        field(2, "endpoint", &T::endpoint),
+        field(3, "which", &T::which, Text{kCauseBytesMax}),
+        field(4, "why", &T::why, Text{kCauseBytesMax}),
+        field(5, "times", &T::times),
+        field(6, "cannot_connect", &T::cannot_connect),
+        field(7, "is_on_trial", &T::is_on_trial));
+MESSAGE(TrafficReport,
+        "traffic_report",
+        list(1, "counts", &T::counts, kTrafficRowsMax),
+        list(2, "outliers", &T::outliers, kTrafficRowsMax));
+
+MESSAGE(Exclusion,
+        "exclusion",
+        field(1, "instance", &T::instance),
+        field(2, "kind", &T::kind, Later{}),
+        field(3, "why", &T::why, Text{kCauseBytesMax}));
+MESSAGE(Exclusions, "exclusions", list(1, "items", &T::items, kTrafficRowsMax));
+
+MESSAGE(ReachId,
+        "reach_id",
+        field(1, "instance", &T::instance),
+        field(2, "is_floating", &T::is_floating));
+MESSAGE(ReachTarget,
+        "reach_target",
+        field(1, "id", &T::id, Required{}),
+        field(2, "probe", &T::probe, Required{}));
+MESSAGE(ReachOrders,
+        "reach_orders",
+        field(1, "node", &T::node, Name{}),
+        list(2, "targets", &T::targets, kTrafficRowsMax));
+MESSAGE(ReachSeries,
+        "reach_series",
+        field(1, "series", &T::series),
+        list(2, "targets", &T::targets, kTrafficRowsMax));
+MESSAGE(ReachResult,
+        "reach_result",
+        field(1, "id", &T::id, Required{}),
+        field(2, "series", &T::series),
+        field(3, "probes", &T::probes),
+        field(4, "missed", &T::missed));
+MESSAGE(ReachResults, "reach_results", list(1, "items", &T::items, kTrafficRowsMax));
+
+}  // namespace muster::protobuf

@@ -1,0 +1,141 @@
+#include "discovery/traffic/haproxy_counters.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <utility>
+
+namespace muster::discovery {
+namespace {
+
+// HAProxy's `rtime` is the plain mean of a server's first so many responses. From then on each
+// response has this part in it.
+constexpr double kTimedResponses = 512;
+
+// The columns of `show stat`. HAProxy only ever appends new ones.
+enum Column : std::size_t {
+  kBackend = 0,
+  kServer = 1,
+  kOpenSessions = 4,
+  kSessions = 7,
+  kConnectErrors = 13,
+  kResponseErrors = 14,
+  kRetries = 15,
+  kRedispatches = 16,
+  kBackendId = 27,
+  kFirstStatusClass = 39,  // 1xx; empty in TCP mode
+  kStatus5xx = 43,
+  kOtherStatus = 44,
+  kResponseTime = 60,
+  kColumnsRead
+};
+
+class Row {
+ public:
+  explicit Row(std::string_view line) {
+    for (std::size_t comma = 0; cells_.size() < kColumnsRead && comma != std::string_view::npos;) {
+      comma = line.find(',');
+      cells_.push_back(line.substr(0, comma));
+      line.remove_prefix(comma + 1);
+    }
+  }
+  [[nodiscard]] bool is_whole() const { return cells_.size() == kColumnsRead; }
+  [[nodiscard]] std::string_view text(std::size_t column) const { return cells_[column]; }
+  [[nodiscard]] std::uint64_t number(std::size_t column) const {  // 0: it has none
+    std::uint64_t value = 0;
+    std::from_chars(cells_[column].data(), cells_[column].data() + cells_[column].size(), value);
+    return value;
+  }
+
+ private:
+  std::vector<std::string_view> cells_;
+};
+
+template <class Visit>
+void for_each_row(std::string_view table, const Visit& visit) {
+  while (!table.empty()) {
+    const std::string_view line = table.substr(0, table.find('\n'));
+    table.remove_prefix(std::min(line.size() + 1, table.size()));
+    if (line.starts_with('#')) continue;
+    if (const Row row(line); row.is_whole()) visit(row);
+  }
+}
+
+std::uint64_t responses_in(const Row& row) {
+  std::uint64_t responses = 0;
+  for (std::size_t column = kFirstStatusClass; column <= kOtherStatus; ++column)
+    responses += row.number(column);
+  return responses;
+}
+
+RequestCounts totals_in(const Row& row) {
+  RequestCounts totals{.requests = row.number(kSessions)};
+  totals.failed_connections =
+      row.number(kConnectErrors) + row.number(kRetries) + row.number(kRedispatches);
+  if (row.text(kFirstStatusClass).empty()) return totals;
+  totals.answers = responses_in(row) + row.number(kResponseErrors);
+  totals.errors = row.number(kStatus5xx) + row.number(kResponseErrors);
+  return totals;
+}
+
+// The time of the responses between two readings of the mean. The mean has whole milliseconds, so
+// the result may be off by kTimedResponses ms. Such errors do not add up.
+double time_between(double mean_before, double before, double mean, double responses) {
+  if (responses <= kTimedResponses) return mean * responses - mean_before * before;
+  const double added = responses - before;
+  if (added == 0) return (mean - mean_before) * kTimedResponses;
+  const double weight = 1 - std::pow(1 - 1 / kTimedResponses, added);
+  return added * (mean_before + (mean - mean_before) / weight);
+}
+
+}  // namespace
+
+std::vector<std::string> HaproxyCounters::commands_after(
+    std::string_view backends, const std::function<bool(std::string_view)>& wanted) {
+  std::vector<std::string> commands;
+  for_each_row(backends, [&](const Row& row) {
+    if (row.number(kSessions) == 0 || !wanted(row.text(kBackend))) return;
+    const Backend now{row.number(kSessions), row.number(kOpenSessions) != 0};
+    const Backend before = std::exchange(backends_[std::string(row.text(kBackend))], now);
+    if (before.was_busy || before.sessions != now.sessions)
+      commands.push_back("show stat " + std::to_string(row.number(kBackendId)) + " 4 -1");
+  });
+  return commands;
+}
+
+std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::string_view servers) {
+  std::map<std::string, OfServers> news;
+  for_each_row(servers, [&](const Row& row) {
+    const RequestCounts totals = totals_in(row);
+    if (totals == RequestCounts{}) return;
+    const std::string backend(row.text(kBackend));
+    const std::string name(row.text(kServer));
+    Server& server = servers_[backend + "/" + name];
+    const RequestCounts& before = server.totals;
+    if (totals.requests < before.requests || totals.answers < before.answers ||
+        totals.errors < before.errors || totals.failed_connections < before.failed_connections)
+      server = {};  // somebody has cleared the counters
+    RequestCounts counts{totals.requests - before.requests, totals.answers - before.answers,
+                         totals.errors - before.errors,
+                         totals.failed_connections - before.failed_connections};
+    if (row.text(kFirstStatusClass).empty()) {
+      counts.answers = counts.requests - std::min(counts.requests, counts.failed_connections);
+    } else {
+      const auto mean = static_cast<double>(row.number(kResponseTime));
+      const std::uint64_t responses = std::max(responses_in(row), server.responses);
+      server.unreported_ms += time_between(server.mean_ms, static_cast<double>(server.responses),
+                                           mean, static_cast<double>(responses));
+      server.mean_ms = mean;
+      server.responses = responses;
+      const double reported =
+          counts.answers == 0 ? 0 : std::max(std::floor(server.unreported_ms), 0.0);
+      server.unreported_ms -= reported;
+      counts.response_ms = static_cast<std::uint64_t>(reported);
+    }
+    server.totals = totals;
+    if (counts != RequestCounts{}) news[backend][name] = counts;
+  });
+  return news;
+}
+
+}  // namespace muster::discovery

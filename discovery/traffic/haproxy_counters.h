@@ -1,0 +1,45 @@
+// Turns the statistics of HAProxy's servers into the requests of an interval.
+//
+// A core. It remembers the last figures of one worker.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/traffic.h"
+
+namespace muster::discovery {
+
+class HaproxyCounters {
+ public:
+  // One short line for each backend. Its answer says whose servers are worth reading.
+  static constexpr const char* kBackendsCommand = "show stat -1 2 -1";
+  // The commands for the servers of the backends that are `wanted`, and in use.
+  [[nodiscard]] std::vector<std::string> commands_after(
+      std::string_view backends, const std::function<bool(std::string_view backend)>& wanted);
+
+  using OfServers = std::map<std::string, RequestCounts>;  // by server; only those with news
+  // By backend: what has happened since the last call. `servers`: the answers to the commands.
+  [[nodiscard]] std::map<std::string, OfServers> take(std::string_view servers);
+  void on_deleted(const std::string& server) { servers_.erase(server); }  // "BACKEND/SERVER"
+
+ private:
+  struct Backend {
+    std::uint64_t sessions = 0;
+    bool was_busy = false;
+  };
+  struct Server {
+    RequestCounts totals;
+    std::uint64_t responses = 0;  // that HAProxy has timed
+    double mean_ms = 0;           // HAProxy's
+    double unreported_ms = 0;     // negative after its rounding has led to too much
+  };
+  std::map<std::string, Backend, std::less<>> backends_;
+  std::map<std::string, Server> servers_;
+};
+
+}  // namespace muster::discovery

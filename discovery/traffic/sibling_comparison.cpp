@@ -1,0 +1,314 @@
+#include "discovery/traffic/sibling_comparison.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "base/value_text.h"
+
+namespace muster::discovery {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kRecentMemory = 3s;
+constexpr Duration kUsualMemory = 30s;
+constexpr Duration kForgottenAfter = 10min;
+
+// The least evidence, as fails_more() takes it.
+constexpr double kToSuspect = 8;
+constexpr double kToConfirm = 16;
+constexpr double kToFailTrial = 6;
+constexpr double kToPutBack = 10;
+constexpr Duration kSuspectAtLeast = 1500ms;
+constexpr Duration kSuspectAtMost = 5min;
+constexpr double kRequestsToClear = 10;
+
+// A few slow requests raise a mean a lot, so only a run of slow intervals counts.
+constexpr double kSlowFactor = 4;
+constexpr double kTypicalSecondsMin = 0.005;  // HAProxy measures less too coarsely
+constexpr int kSlowToSuspect = 9;
+constexpr int kSlowToConfirm = 13;
+constexpr int kSlowToFailTrial = 4;
+constexpr Duration kWarmUp = 1min;  // a newcomer may be slow for so long
+constexpr Duration kSameAge = 10s;
+constexpr Duration kPatienceMin = 1s;  // with a request
+
+constexpr double kTrialRequests = 20;
+constexpr double kTrialFailuresMin = 3;
+constexpr Duration kTrialAtMost = 1min;
+constexpr Duration kAftermath = 10s;
+
+Duration doubled(Duration first, std::uint32_t times, Duration most) {
+  return std::min(first * (1U << std::min(times - 1, 10U)), most);
+}
+
+// The lower one of two.
+double median(std::vector<double>& values) {
+  const auto middle = values.begin() + (std::ssize(values) - 1) / 2;
+  std::nth_element(values.begin(), middle, values.end());
+  return *middle;
+}
+
+bool mostly_fails_to_connect(const RequestTally& own) {
+  return own.failed_connections > own.errors && 2 * own.failed_connections >= own.overdue;
+}
+
+std::string failures_text(const RequestTally& own, const RequestTally& siblings) {
+  const std::string share = percent_text(own.failure_share());
+  return (mostly_fails_to_connect(own) ? share + " of the connections to it fail"
+          : own.overdue > own.errors   ? "it does not answer " + share + " of its requests"
+                                       : "it answers " + share + " of its requests with errors") +
+         "; its siblings fail " + percent_text(siblings.failure_share());
+}
+
+}  // namespace
+
+void SiblingComparison::enter(Member& member, Stage stage, Instant now) {
+  member.stage = stage;
+  member.since = now;
+  if (stage != Stage::Suspect) member.evidence = {};
+  member.evidence.own = member.evidence.of_siblings = {};
+}
+
+std::ptrdiff_t SiblingComparison::room() const {
+  std::ptrdiff_t serving = 0;
+  std::ptrdiff_t out = 0;
+  for (const auto& [id, member] : members_) {
+    const bool is_out = member.stage == Stage::Out || member.stage == Stage::OnTrial;
+    out += is_out;
+    serving += !is_out && member.is_ready;
+  }
+  return (serving + out) / 2 - out;
+}
+
+void SiblingComparison::follow(const ServiceList& list, const Service& service) {
+  for (auto entry = members_.begin(); entry != members_.end();) {
+    Member& member = entry->second;
+    const auto endpoint = service.endpoints.find(entry->first);
+    const EndpointState state = endpoint == service.endpoints.end()
+                                    ? EndpointState::Stopping
+                                    : list.state_of(endpoint->second);
+    member.is_ready = state == EndpointState::Ready;
+    // The coordinator makes an outlier not ready if it stays bad.
+    const bool stays = member.is_ready || (state == EndpointState::NotReady && member.times != 0);
+    entry = stays ? std::next(entry) : members_.erase(entry);
+  }
+  const bool is_off = service.terms.outlier_threshold.is_off;
+  std::ptrdiff_t surplus = -room();
+  is_undisturbed_ = true;
+  for (auto& [id, member] : members_) {
+    if (member.stage == Stage::Serving) continue;
+    if (is_off || (member.stage != Stage::Suspect && surplus-- > 0))
+      enter(member, Stage::Serving, counted_at_);
+    is_undisturbed_ = is_undisturbed_ && member.stage == Stage::Serving;
+  }
+}
+
+void SiblingComparison::count(CountsByEndpoint& counts, Duration interval, Instant now) {
+  RequestTally usual;
+  for (const auto& [id, member] : members_) usual += member.evidence.usual;
+  for (const auto& [id, some] : counts) usual += RequestTally::of(some);
+  if (usual.answers >= 1) {
+    const std::chrono::duration<double> slow(kSlowFactor * usual.mean_seconds());
+    patience_ = std::max(kPatienceMin, std::chrono::ceil<Duration>(slow));
+  }
+  for (auto& [id, member] : members_) {
+    const auto found = counts.find(id);
+    RequestCounts own = found == counts.end() ? RequestCounts{} : found->second;
+    const auto requests = static_cast<double>(own.requests);
+    if (own.requests != 0) last_request_ = now;
+    member.young = member.young * faded(interval, patience_.value_or(kPatienceMin)) + requests;
+    member.unanswered = std::max(
+        member.unanswered + requests - static_cast<double>(own.answers + own.failed_connections),
+        0.0);
+    const double overdue = patience_ ? member.unanswered - std::round(member.young) : 0;
+    if (overdue >= 1) {
+      member.unanswered -= overdue;
+      own.overdue = counts[id].overdue = static_cast<std::uint64_t>(overdue);
+    }
+    Evidence& evidence = member.evidence;
+    evidence.recent = evidence.recent * faded(interval, kRecentMemory) + RequestTally::of(own);
+    evidence.usual = evidence.usual * faded(interval, kUsualMemory) + RequestTally::of(own);
+  }
+}
+
+SiblingComparison::Totals SiblingComparison::totals(const CountsByEndpoint& counts) const {
+  Totals all;
+  std::vector<double> times;
+  for (const auto& [id, member] : members_) {
+    if (!member.gets_requests()) continue;
+    const Evidence& evidence = member.evidence;
+    if (const auto own = counts.find(id); own != counts.end())
+      all.interval += RequestTally::of(own->second);
+    all.recent += evidence.recent;
+    all.usual += evidence.usual;
+    all.first_seen = std::min(all.first_seen, member.first_seen);
+    // An instance that only answers with errors is often the fastest.
+    if (evidence.usual.answers >= 1 && evidence.recent.failure_share() < 0.5)
+      times.push_back(std::max(evidence.usual.mean_seconds(), evidence.recent.mean_seconds()));
+  }
+  if (times.size() >= 2) all.typical_seconds = std::max(median(times), kTypicalSecondsMin);
+  return all;
+}
+
+void SiblingComparison::weigh(Member& member, const RequestTally& own, const Totals& all,
+                              Instant now) {
+  Evidence& evidence = member.evidence;
+  evidence.own += own;
+  evidence.of_siblings += all.interval - own;
+  if (own.answers == 0) return;
+  // Two intervals together, because HAProxy's mean moves in steps.
+  const double mean = (own + std::exchange(evidence.last_answered, own)).mean_seconds();
+  const bool warms_up =
+      now < member.first_seen + kWarmUp && member.first_seen > all.first_seen + kSameAge;
+  const bool is_slow =
+      !warms_up && all.typical_seconds > 0 && mean >= kSlowFactor * all.typical_seconds;
+  evidence.slow_intervals = is_slow ? evidence.slow_intervals + 1 : 0;
+}
+
+void SiblingComparison::take_out(Member& member, bool is_slow, const Totals& all, Instant now) {
+  const Evidence& evidence = member.evidence;
+  const bool cannot_connect = !is_slow && mostly_fails_to_connect(evidence.own);
+  if (std::exchange(member.cannot_connect, cannot_connect) != cannot_connect) member.times = 0;
+  member.why = is_slow
+                   ? "it answers in " + value_text(evidence.own.mean_seconds(), "s", 2) +
+                         "; its siblings need at most " + value_text(all.typical_seconds, "s", 2)
+                   : failures_text(evidence.own, evidence.of_siblings);
+  ++member.times;
+  // A failed connection is repeated at a sibling, so such a trial costs clients little.
+  member.trial_at =
+      now + (cannot_connect ? doubled(2s, member.times, 30s) : doubled(30s, member.times, 5min));
+  enter(member, Stage::Out, now);
+}
+
+void SiblingComparison::judge_suspect(EndpointId id, Member& member, const Totals& all,
+                                      double margin, Instant now) {
+  const Evidence& evidence = member.evidence;
+  if (now < member.since + kSuspectAtLeast) return;
+  const bool fails = fails_more(evidence.own, evidence.of_siblings, margin, kToConfirm);
+  if (fails || evidence.slow_intervals >= kSlowToConfirm) {
+    if (room() <= 0 || now < calm_until_) return enter(member, Stage::Serving, now);
+    const double share = (evidence.own + evidence.of_siblings).failure_share();
+    if (fails) {
+      aftermath_ = {id, now + kAftermath, evidence.of_siblings,
+                    (share - evidence.of_siblings.failure_share()) / 2};
+    }
+    return take_out(member, !fails, all, now);
+  }
+  const bool is_cleared = evidence.slow_intervals < kSlowToSuspect &&
+                          evidence.own.requests() >= kRequestsToClear &&
+                          !fails_more(evidence.own, evidence.of_siblings, margin, 0);
+  if (is_cleared || now >= member.since + kSuspectAtMost) enter(member, Stage::Serving, now);
+}
+
+void SiblingComparison::judge_trial(Member& member, const Totals& all, double margin, Instant now) {
+  const Evidence& evidence = member.evidence;
+  if (!member.is_ready) return enter(member, Stage::OnTrial, now);  // it has not begun yet
+  const bool fails = evidence.own.failures() >= kTrialFailuresMin &&
+                     fails_more(evidence.own, evidence.of_siblings, margin, kToFailTrial);
+  if (fails || evidence.slow_intervals >= kSlowToFailTrial)
+    return take_out(member, !fails, all, now);
+  // One connection shows that its port is open.
+  const double needed = member.cannot_connect && evidence.own.failures() == 0 ? 1 : kTrialRequests;
+  if ((evidence.own.requests() >= needed && evidence.slow_intervals == 0) ||
+      now >= member.since + kTrialAtMost)
+    enter(member, Stage::Serving, now);
+}
+
+void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, double margin,
+                              Instant now) {
+  const Evidence& evidence = member.evidence;
+  switch (member.stage) {
+    case Stage::Suspect: return judge_suspect(id, member, all, margin, now);
+    case Stage::OnTrial: return judge_trial(member, all, margin, now);
+    case Stage::Out:
+      if (now >= member.trial_at) enter(member, Stage::OnTrial, now);
+      return;
+    case Stage::Serving: break;
+  }
+  if (now >= member.since + kForgottenAfter) member.times = 0;
+  if (!member.is_ready || now < calm_until_) return;
+  if (evidence.slow_intervals >= kSlowToSuspect ||
+      fails_more(evidence.recent, all.recent - evidence.recent, margin, kToSuspect) ||
+      fails_more(evidence.usual, all.usual - evidence.usual, margin, kToSuspect))
+    enter(member, Stage::Suspect, now);
+}
+
+// If the siblings fail in its place, the cause is a client that was bound to it, or something that
+// all instances share.
+void SiblingComparison::judge_aftermath(const Totals& all, Instant now) {
+  if (!aftermath_) return;
+  const auto member = members_.find(aftermath_->endpoint);
+  if (now >= aftermath_->until || member == members_.end() || member->second.stage != Stage::Out)
+    return aftermath_.reset();
+  aftermath_->siblings_after += all.interval;
+  if (!fails_more(aftermath_->siblings_after, aftermath_->siblings_before, aftermath_->margin,
+                  kToPutBack))
+    return;
+  aftermath_.reset();
+  member->second.times = 0;
+  enter(member->second, Stage::Serving, now);
+  if (now >= calm_until_ + kForgottenAfter) vain_attempts_ = 0;
+  calm_until_ = now + doubled(1min, ++vain_attempts_, 30min);
+}
+
+void SiblingComparison::on_counts(const ServiceList& list, const Service& service,
+                                  CountsByEndpoint& counts, Instant now) {
+  const Duration interval = counted_at_ == kNever ? Duration{0} : now - counted_at_;
+  counted_at_ = now;
+  ++intervals_;
+  for (const auto& [id, endpoint] : service.endpoints) {
+    if (endpoint.state == EndpointState::Ready && !members_.contains(id))
+      members_.emplace(id, Member{.first_seen = now, .since = now});
+  }
+  follow(list, service);
+  count(counts, interval, now);
+  const std::optional<double> margin =
+      service.terms.outlier_threshold.share(kDefaultOutlierPercent);
+  if (!margin) return;
+  const Totals all = totals(counts);
+  judge_aftermath(all, now);
+  for (auto& [id, member] : members_) {
+    if (member.gets_requests()) {
+      const auto own = counts.find(id);
+      weigh(member, own == counts.end() ? RequestTally{} : RequestTally::of(own->second), all, now);
+    }
+    judge(id, member, all, *margin, now);
+    is_undisturbed_ = is_undisturbed_ && member.stage == Stage::Serving;
+  }
+}
+
+std::map<EndpointId, std::uint32_t> SiblingComparison::weights(const Service& service) const {
+  std::map<EndpointId, std::uint32_t> weights;
+  for (const auto& [id, member] : members_) {
+    if (member.stage == Stage::Serving) continue;
+    const std::uint32_t usual = service.endpoints.at(id).weight;
+    if (member.stage != Stage::Suspect) {
+      weights[id] = member.stage == Stage::Out ? 0 : std::max(usual / 10, 1U);
+    } else if (service.terms.balance == Balance::RoundRobin) {
+      // If every third request is a bad one, round robin gives them all to one of three instances.
+      // A weight that keeps changing spreads them.
+      weights[id] = std::max(usual * static_cast<std::uint32_t>(7 + intervals_ % 2) / 10, 1U);
+    }
+  }
+  return weights;
+}
+
+void SiblingComparison::add_outliers(const Service& service, std::vector<Outlier>& all) const {
+  for (const auto& [id, member] : members_) {
+    if (member.stage != Stage::Out && member.stage != Stage::OnTrial) continue;
+    const Endpoint& endpoint = service.endpoints.at(id);
+    const std::string which = (id & kNoCopy) != 0
+                                  ? "endpoint " + endpoint.address.text()
+                                  : "instance " + std::to_string(id) + " on " + endpoint.node;
+    all.push_back({endpoint.workload, id, which, member.why, member.times, member.cannot_connect,
+                   member.stage == Stage::OnTrial});
+  }
+}
+
+bool SiblingComparison::can_be_forgotten(Instant now) const {
+  return is_undisturbed_ && now >= std::max(last_request_ + kForgottenAfter, calm_until_);
+}
+
+}  // namespace muster::discovery

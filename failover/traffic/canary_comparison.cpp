@@ -1,0 +1,68 @@
+#include "failover/traffic/canary_comparison.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "failover/state/revisions.h"
+
+namespace muster::failover {
+namespace {
+
+constexpr double kEvidence = 16;  // as fails_more() takes it
+constexpr double kFailuresMin = 5;
+constexpr double kOldRequestsMin = 10;
+constexpr Duration kWatchedAtLeast = std::chrono::seconds(3);  // its first requests may fail
+constexpr Duration kOldCountsFor = std::chrono::seconds(30);
+
+// A rollback returns to what was good.
+bool is_compared(const WorkloadRecord& record) {
+  return record.roll.open() && record.roll.pause == Pause::No && record.roll.like == 0;
+}
+
+std::string figure(const RequestTally& tally) {
+  return percent_text(tally.failure_share()) + " of " +
+         std::to_string(std::lround(tally.requests()));
+}
+
+}  // namespace
+
+void CanaryComparison::add(const WorkloadRecord& record, const Placement& instance,
+                           RequestTally requests, Instant now) {
+  // Without a probe an instance is listed before it listens. One that ends stops to listen.
+  if (!spec_of(record, instance.revision).readiness || instance.wanted == Wanted::Stop)
+    requests.failed_connections = 0;
+  const bool is_canary = record.roll.open() && is_new(record, instance);
+  if (!is_canary) before_.add(requests, now);
+  const std::uint64_t revision = is_compared(record) ? record.revision : 0;
+  if (rollout_.revision != revision) rollout_ = {.revision = revision};
+  if (revision == 0) return;
+  if (is_canary) {
+    rollout_.of_new += requests;
+    rollout_.new_since = std::min(rollout_.new_since, now);
+    return;
+  }
+  rollout_.of_old += requests;
+  rollout_.of_old_lately.add(requests, now);
+  rollout_.old_until = now;
+}
+
+std::string CanaryComparison::verdict(const WorkloadRecord& record, Instant now) const {
+  const auto margin = update_of(record.spec).error_threshold.share(kDefaultCanaryPercent);
+  const RequestTally& of_new = rollout_.of_new;
+  if (!margin || !is_compared(record) || rollout_.revision != record.revision ||
+      of_new.failures() < kFailuresMin || now < rollout_.new_since + kWatchedAtLeast)
+    return "";
+  const bool runs_beside = rollout_.of_old.requests() >= kOldRequestsMin &&
+                           rollout_.old_until > rollout_.new_since + kWatchedAtLeast / 2 &&
+                           now < rollout_.old_until + kOldCountsFor;
+  const RequestTally& of_old = runs_beside ? rollout_.of_old : before_.last();
+  if (!fails_more(of_new, of_old, *margin, kEvidence)) return "";
+  // Something that both revisions need may have failed a moment ago.
+  const RequestTally lately = rollout_.of_old_lately.at(now);
+  if (lately.requests() >= 1 && !fails_more(of_new, lately, *margin, 0)) return "";
+  return "it failed " + figure(of_new) + " requests; " +
+         (runs_beside ? "the old revision failed " : "before the change, the workload failed ") +
+         figure(of_old);
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,288 @@
+#include "failover/traffic/reach_judge.h"
+
+#include <algorithm>
+
+#include "base/model/instance_index.h"
+#include "base/request_tally.h"
+
+namespace muster::failover {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t kMeasurementsMax = 32;  // at once
+constexpr std::size_t kSuspectsAtOnce = 16;   // of one workload
+constexpr std::size_t kSiblingsMeasured = 2;
+constexpr std::size_t kRevisionsKept = 8;
+constexpr Duration kMeasuredWithin = kProbesInSeries * kSeriesProbeEvery + kReachTimeout + 3s;
+constexpr Duration kFirstPause = 5s;
+constexpr Duration kPauseMax = 1min;
+constexpr Duration kDoubtedFor = 5min;
+// If the instances on so many nodes in a row cannot be reached, moving does not help.
+constexpr std::uint32_t kUnaidedExclusionsMax = 2;
+
+}  // namespace
+
+// What one measurement says about the instances of its workload.
+class ReachJudge::Conclusion {
+ public:
+  Conclusion(const ClusterState& state, const WorkloadRecord& record,
+             const Measurement& measurement)
+      : state_(state),
+        record_(record),
+        measurement_(measurement),
+        threshold_((record.spec.service ? record.spec.service->loss_threshold : Threshold{})
+                       .share(kDefaultLossPercent)
+                       .value_or(1)) {}
+
+  [[nodiscard]] std::vector<const Vote*> lossy_votes(ReachId id) const {
+    std::vector<const Vote*> lossy;
+    for (const Vote& vote : measurement_.votes.at(id)) {
+      if (vote.missed > threshold_ * vote.probes) lossy.push_back(&vote);
+    }
+    return lossy;
+  }
+  [[nodiscard]] bool is_down(ReachId id) const { return lossy_votes(id).size() >= kObserversMin; }
+  [[nodiscard]] bool is_reached(ReachId id) const {
+    return !is_down(id) && measurement_.votes.at(id).size() >= kObserversMin;
+  }
+  [[nodiscard]] bool is_blocked(ReachId id) const {
+    return std::ranges::all_of(lossy_votes(id),
+                               [](const Vote* vote) { return vote->missed == vote->probes; });
+  }
+
+  [[nodiscard]] bool has_reached_sibling(const Placement& instance) const {
+    return std::ranges::any_of(measurement_.votes, [&](const auto& entry) {
+      const ReachId id = entry.first;
+      return id.instance != instance.instance && !id.is_floating && is_reached(id);
+    });
+  }
+  [[nodiscard]] bool is_alone(const Placement& instance) const {
+    return std::ranges::none_of(
+        placements_of(state_, record_.spec.name), [&](const Placement* one) {
+          return one != &instance && reach_target(state_, {one->instance}).has_value();
+        });
+  }
+
+  [[nodiscard]] std::string text(const Placement& instance, const ReachTarget& target) const {
+    std::string observers;
+    double probes = 0;
+    double missed = 0;
+    std::vector<const Vote*> votes = lossy_votes(target.id);
+    std::ranges::sort(votes, {}, &Vote::observer);
+    for (const Vote* vote : votes) {
+      observers += (observers.empty()      ? ""
+                    : vote == votes.back() ? " and "
+                                           : ", ") +
+                   vote->observer;
+      probes += vote->probes;
+      missed += vote->missed;
+    }
+    const std::string port = "port " + std::to_string(target.probe.port) +
+                             (target.id.is_floating ? " of " + target.probe.host : "") + " on " +
+                             instance.node;
+    return is_blocked(target.id) ? port + " cannot be reached from " + observers
+                                 : port + " loses " + percent_text(missed / probes) +
+                                       " of the connections from " + observers;
+  }
+
+ private:
+  const ClusterState& state_;
+  const WorkloadRecord& record_;
+  const Measurement& measurement_;
+  double threshold_;
+};
+
+void ReachJudge::schedule(const std::string& name, Workload& workload, Instant due) {
+  agenda_.erase({std::exchange(workload.due, due), name});
+  if (due != kNever) agenda_.emplace(due, name);
+}
+
+void ReachJudge::measure_soon(const std::string& name, Workload& workload, Instant now) {
+  if (workload.measurement || workload.suspects.empty()) return;
+  schedule(name, workload, std::min(workload.due, std::max(now, workload.concluded_at + 1s)));
+}
+
+void ReachJudge::on_reached(const Placement& instance, ReachId id, Instant now) {
+  Workload& workload = workloads_[instance.workload];
+  workload.unaided_exclusions.erase(id.is_floating);
+  const bool is_first = workload.reached.emplace(instance.revision, id.is_floating).second;
+  if (workload.reached.size() > kRevisionsKept) workload.reached.erase(workload.reached.begin());
+  if (is_first || (workload.suspects.contains(id) && now >= workload.concluded_at + kFirstPause))
+    measure_soon(instance.workload, workload, now);
+}
+
+void ReachJudge::on_result(const ClusterState& state, const NodeName& observer,
+                           const ReachResult& result, Instant now) {
+  const auto found = state.placements.find(result.id.instance);
+  if (found == state.placements.end() || result.missed > result.probes ||
+      std::ranges::count(targets_.observers_of(found->second.node), observer) == 0)
+    return;
+  const std::string& name = found->second.workload;
+  if (result.series == 0 && result.missed == 0) return on_reached(found->second, result.id, now);
+  Workload& workload = workloads_[name];
+  if (result.series == 0) {
+    const auto doubted = doubted_until_.find(observer);
+    if (doubted != doubted_until_.end() && now < doubted->second) return;
+    if (reach_target(state, result.id) && workload.suspects.insert(result.id).second)
+      measure_soon(name, workload, now);
+    return;
+  }
+  if (!workload.measurement || workload.measurement->series != result.series) return;
+  const auto votes = workload.measurement->votes.find(result.id);
+  if (votes == workload.measurement->votes.end() ||
+      std::ranges::count(votes->second, observer, &Vote::observer) != 0)
+    return;
+  // With fewer probes, the observer was not able to make them.
+  if (2 * result.probes >= kProbesInSeries)
+    votes->second.push_back({observer, result.probes, result.missed});
+  if (--workload.measurement->awaited == 0) schedule(name, workload, now);
+}
+
+void ReachJudge::follow_workload(const ClusterState& state, const std::string& name, Instant now) {
+  const bool is_known = workloads_.contains(name);
+  for (const Placement* instance : is_known ? Placements() : placements_of(state, name)) {
+    if (instance->status.excluded != Excluded::Unreachable) continue;
+    Workload& workload = workloads_[name];
+    workload.reached.emplace(instance->revision, false);
+    workload.suspects.insert({instance->instance});
+    unreachable_[instance->instance] = {instance->status.probe, true};
+    measure_soon(name, workload, now);
+  }
+  const auto found = workloads_.find(name);
+  if (found == workloads_.end()) return;
+  Workload& workload = found->second;
+  std::erase_if(workload.suspects, [&](ReachId id) {
+    if (reach_target(state, id)) return false;
+    const ReachId other{id.instance, !id.is_floating};
+    if (!workload.suspects.contains(other) || !reach_target(state, other))
+      unreachable_.erase(id.instance);
+    return true;
+  });
+  // A sibling may have come or gone.
+  if (now >= workload.concluded_at + kFirstPause) measure_soon(name, workload, now);
+  if (state.workloads.contains(name) || workload.measurement) return;
+  schedule(name, workload, kNever);
+  workloads_.erase(found);
+}
+
+// What has never been reached may listen on loopback, or be behind a firewall on purpose.
+std::set<ReachId> ReachJudge::choose(const ClusterState& state, const std::string& name,
+                                     Workload& workload) {
+  std::set<ReachId> chosen;
+  auto next = workload.suspects.upper_bound(workload.measured_last);
+  for (auto left = workload.suspects.size(); left != 0 && chosen.size() < kSuspectsAtOnce; --left) {
+    if (next == workload.suspects.end()) next = workload.suspects.begin();
+    const ReachId id = *next++;
+    if (!reach_target(state, id) ||
+        !workload.reached.contains({state.placements.at(id.instance).revision, id.is_floating}))
+      continue;
+    chosen.insert({id, ReachId{id.instance}});
+    workload.measured_last = id;
+  }
+  const std::size_t most = chosen.size() + kSiblingsMeasured;
+  for (const Placement* sibling : chosen.empty() ? Placements() : placements_of(state, name)) {
+    const ReachId id{sibling->instance};
+    if (chosen.size() < most && !workload.suspects.contains(id) && reach_target(state, id))
+      chosen.insert(id);
+  }
+  return chosen;
+}
+
+void ReachJudge::begin(const ClusterState& state, const std::string& name, Workload& workload,
+                       std::vector<std::pair<NodeName, ReachSeries>>& orders, Instant now) {
+  const std::set<ReachId> chosen = choose(state, name, workload);
+  if (chosen.empty()) return schedule(name, workload, kNever);
+  Measurement& measurement = workload.measurement.emplace(Measurement{++last_series_});
+  std::map<NodeName, std::vector<ReachId>> by_observer;
+  for (const ReachId id : chosen) {
+    measurement.votes[id];
+    for (const NodeName& observer : targets_.observers_of(state.placements.at(id.instance).node)) {
+      by_observer[observer].push_back(id);
+      ++measurement.awaited;
+    }
+  }
+  for (auto& [observer, ids] : by_observer)
+    orders.emplace_back(observer, ReachSeries{measurement.series, std::move(ids)});
+  ++measurements_;
+  schedule(name, workload, now + kMeasuredWithin);
+}
+
+void ReachJudge::conclude(const ClusterState& state, const std::string& name, Workload& workload,
+                          const IsAnswering& is_answering, Instant now) {
+  Measurement measurement = *std::exchange(workload.measurement, std::nullopt);
+  --measurements_;
+  workload.concluded_at = now;
+  schedule(name, workload, kNever);
+  std::erase_if(measurement.votes,
+                [&](const auto& one) { return !reach_target(state, one.first); });
+  if (measurement.votes.empty()) {
+    measure_soon(name, workload, now);
+    return follow_workload(state, name, now);
+  }
+  const Conclusion found(state, state.workloads.at(name), measurement);
+  Unreachables verdicts;  // an endpoint comes before its floating IP
+  for (const auto& [id, votes] : measurement.votes) {
+    const Placement& instance = state.placements.at(id.instance);
+    const bool has_too_few_observers = targets_.observers_of(instance.node).empty();
+    if (found.is_reached(id) || has_too_few_observers) {
+      workload.suspects.erase(id);
+      for (const Vote* vote : found.lossy_votes(id))
+        doubted_until_[vote->observer] = now + kDoubtedFor;
+    }
+    if (!found.is_down(id)) continue;
+    workload.suspects.insert(id);
+    if (!workload.reached.contains({instance.revision, id.is_floating}) ||
+        verdicts.contains(id.instance) ||
+        (!id.is_floating && found.is_blocked(id) && is_answering(instance)))
+      continue;
+    const auto before = unreachable_.find(id.instance);
+    const bool was_excluded = before != unreachable_.end() && before->second.is_excluded;
+    const bool has_sibling = found.has_reached_sibling(instance);
+    // A sibling's endpoint does not show that the floating IP would work there.
+    const bool is_aided = has_sibling && !id.is_floating;
+    const bool excludes =
+        is_aided ||
+        ((has_sibling || found.is_alone(instance)) &&
+         (was_excluded || workload.unaided_exclusions[id.is_floating]++ < kUnaidedExclusionsMax));
+    verdicts[id.instance] = {before != unreachable_.end()
+                                 ? before->second.why
+                                 : found.text(instance, *reach_target(state, id)),
+                             excludes};
+  }
+  for (const auto& [id, votes] : measurement.votes) {
+    if (votes.size() >= kObserversMin || !workload.suspects.contains(id))
+      unreachable_.erase(id.instance);
+  }
+  for (auto& [instance, verdict] : verdicts) unreachable_[instance] = std::move(verdict);
+  const bool is_unmeasured = std::ranges::any_of(workload.suspects, [&](ReachId id) {
+    return !measurement.votes.contains(id) && !unreachable_.contains(id.instance);
+  });
+  workload.pause = workload.suspects.empty()
+                       ? Duration{0}
+                       : std::clamp(2 * workload.pause, kFirstPause, kPauseMax);
+  if (!workload.suspects.empty())
+    schedule(name, workload,
+             now + (is_unmeasured ? std::min(workload.pause, kFirstPause) : workload.pause));
+}
+
+std::vector<std::pair<NodeName, ReachSeries>> ReachJudge::step(const ClusterState& state,
+                                                               const IsAnswering& is_answering,
+                                                               Instant now) {
+  std::vector<std::string> due;
+  for (auto entry = agenda_.begin(); entry != agenda_.end() && entry->first <= now; ++entry)
+    due.push_back(entry->second);
+  std::vector<std::pair<NodeName, ReachSeries>> orders;
+  for (const std::string& name : due) {
+    Workload& workload = workloads_.at(name);
+    if (workload.measurement) {
+      conclude(state, name, workload, is_answering, now);
+    } else if (measurements_ < kMeasurementsMax) {
+      begin(state, name, workload, orders, now);
+    }
+  }
+  std::erase_if(doubted_until_, [&](const auto& one) { return now >= one.second; });
+  return orders;
+}
+
+}  // namespace muster::failover

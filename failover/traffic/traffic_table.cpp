@@ -1,0 +1,135 @@
+#include "failover/traffic/traffic_table.h"
+
+#include <utility>
+
+namespace muster::failover {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kReportLasts = 15s;     // a load balancer with outliers repeats them every 5 s
+constexpr Duration kEndpointKept = 2min;   // without requests
+constexpr Duration kBalancerMemory = 30s;  // of its share of the requests
+constexpr Duration kAnsweredWithin = 2s;
+
+}  // namespace
+
+TrafficTable::OfWorkload& TrafficTable::entry_of(const std::string& workload, Instant now) {
+  OfWorkload& entry = workloads_[workload];
+  if (!entry.history) entry.history = std::make_shared<const TrafficHistory>(TrafficHistory{now});
+  entry.counted_at = now;
+  return entry;
+}
+
+void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer,
+                             const TrafficReport& report, Instant now) {
+  for (const EndpointCounts& row : report.counts) {
+    // A service that was registered through the Consul API has no workload.
+    const auto record = state.workloads.find(row.workload);
+    if (record == state.workloads.end() && !workloads_.contains(row.workload) &&
+        workloads_.size() >= state.workloads.size() + state.registrations.size())
+      continue;
+    const RequestTally requests = RequestTally::of(row.counts);
+    OfWorkload& workload = entry_of(row.workload, now);
+    workload.total.add(requests, now);
+    workload.step += requests;
+    workload.balancers.try_emplace(balancer, kBalancerMemory).first->second.add(requests, now);
+    const auto instance = state.placements.find(row.endpoint);
+    if (instance == state.placements.end() || instance->second.workload != row.workload ||
+        record == state.workloads.end())
+      continue;
+    OfEndpoint& endpoint = workload.endpoints[row.endpoint];
+    endpoint.tally.add(requests, now);
+    endpoint.counted_at = now;
+    if (row.counts.answers > row.counts.errors && instance->second.node != balancer)
+      endpoint.answered_other_node = now;
+    workload.canary.add(record->second, instance->second, requests, now);
+  }
+  if (report.outliers.empty()) balancers_.erase(balancer);
+  if (!report.outliers.empty()) balancers_[balancer] = {report.outliers, now};
+}
+
+void TrafficTable::extend_history(OfWorkload& workload, Instant now) {
+  if (now < workload.history->until + kTrafficStep) return;
+  TrafficHistory history = *workload.history;
+  for (; history.until + kTrafficStep <= now; history.until += kTrafficStep) {
+    const RequestTally step = std::exchange(workload.step, {});
+    history.steps.push_back({static_cast<float>(step.requests() / seconds(kTrafficStep)),
+                             static_cast<float>(step.failure_share()),
+                             static_cast<float>(step.mean_seconds())});
+    if (history.steps.size() > kTrafficStepsKept) history.steps.erase(history.steps.begin());
+  }
+  workload.history = std::make_shared<const TrafficHistory>(std::move(history));
+}
+
+void TrafficTable::find_lasting(const OfWorkload& workload, const TrafficSummary& summary,
+                                Instant now) {
+  if (summary.outliers.empty()) return;
+  double all = 0;
+  for (const auto& [name, tally] : workload.balancers) all += tally.at(now).requests();
+  std::map<std::uint64_t, double> against;  // by endpoint
+  for (const auto& [balancer, outlier] : summary.outliers) {
+    // Whether other nodes can connect is for their probes to say.
+    if (outlier.times < 2 || outlier.is_on_trial || outlier.cannot_connect) continue;
+    const auto own = workload.balancers.find(balancer);
+    if (own != workload.balancers.end())
+      against[outlier.endpoint] += own->second.at(now).requests();
+    if (2 * against[outlier.endpoint] > all)
+      lasting_outliers_.emplace(outlier.endpoint, outlier.why);
+  }
+}
+
+void TrafficTable::look(const ClusterState& state, Instant now) {
+  std::erase_if(balancers_,
+                [&](const auto& one) { return now > one.second.heard_at + kReportLasts; });
+  std::map<std::string_view, std::vector<std::pair<NodeName, Outlier>>> outliers;
+  for (const auto& [name, balancer] : balancers_) {
+    for (const Outlier& one : balancer.outliers) outliers[one.workload].emplace_back(name, one);
+  }
+  std::erase_if(workloads_, [&](const auto& one) {
+    const auto& [name, workload] = one;
+    const bool is_deleted = !workload.endpoints.empty() && !state.workloads.contains(name);
+    return is_deleted || now > workload.counted_at + kTrafficStepsKept * kTrafficStep;
+  });
+  summaries_ = {};
+  failed_canaries_.clear();
+  lasting_outliers_.clear();
+  for (auto& [name, workload] : workloads_) {
+    std::erase_if(workload.endpoints,
+                  [&](const auto& one) { return now > one.second.counted_at + kEndpointKept; });
+    extend_history(workload, now);
+    TrafficSummary summary{.total = workload.total.per_second(now), .history = workload.history};
+    for (const auto& [id, endpoint] : workload.endpoints)
+      summary.endpoints.emplace_hint(summary.endpoints.end(), id, endpoint.tally.per_second(now));
+    if (const auto own = outliers.find(name); own != outliers.end())
+      summary.outliers = std::move(own->second);
+    find_lasting(workload, summary, now);
+    summaries_.put(name, std::move(summary));
+    const auto record = state.workloads.find(name);
+    if (record == state.workloads.end()) continue;
+    if (std::string why = workload.canary.verdict(record->second, now); !why.empty())
+      failed_canaries_[name] = {record->second.revision, std::move(why)};
+  }
+}
+
+bool TrafficTable::answers_other_nodes(const Placement& instance, Instant now) const {
+  const auto workload = workloads_.find(instance.workload);
+  if (workload == workloads_.end()) return false;
+  const auto endpoint = workload->second.endpoints.find(instance.instance);
+  return endpoint != workload->second.endpoints.end() &&
+         endpoint->second.answered_other_node >= now - kAnsweredWithin;
+}
+
+double TrafficTable::measure(const std::string& workload, InstanceId instance,
+                             std::string_view query) const {
+  const auto summary = summaries_.find(workload);
+  if (summary == summaries_.end()) return 0;
+  const auto own = summary->second.endpoints.find(instance);
+  if (instance != 0 && own == summary->second.endpoints.end()) return 0;
+  const RequestTally& tally = instance == 0 ? summary->second.total : own->second;
+  return query == kTrafficRequests ? tally.requests()
+         : query == kTrafficErrors ? tally.failure_share()
+                                   : tally.mean_seconds();
+}
+
+}  // namespace muster::failover

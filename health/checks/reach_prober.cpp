@@ -1,0 +1,127 @@
+#include "health/checks/reach_prober.h"
+
+#include <algorithm>
+
+namespace muster::health {
+namespace {
+
+constexpr const char* kCheckName = "(reach)";  // no check can have it
+constexpr Duration kFirstProbeWithin = std::chrono::seconds(1);
+constexpr Duration kFirstProbeSpacing = std::chrono::milliseconds(10);  // on average
+constexpr Duration kGoodNewsWithin = std::chrono::milliseconds(500);
+
+SharedOrder order_for(const ProbeSpec& probe) {
+  CheckOrder order;
+  order.spec.name = order.spec.workload =
+      kCheckName;  // so it has the defaults of a workload's probe
+  order.spec.probe = probe;
+  return std::make_shared<const CheckOrder>(std::move(order));
+}
+
+}  // namespace
+
+void ReachProber::schedule(ReachId id, Target& target, Instant due) {
+  agenda_.erase({std::exchange(target.due, due), id});
+  if (due != kNever) agenda_.emplace(due, id);
+}
+
+void ReachProber::on_orders(const ReachOrders& orders, Instant now) {
+  std::set<ReachId> gone = std::exchange(by_node_[orders.node], {});
+  const Duration spread = kFirstProbeWithin + std::ssize(orders.targets) * kFirstProbeSpacing;
+  for (const ReachTarget& one : orders.targets) {
+    if (is_local(one.probe.kind) || one.probe.period < kSeriesProbeEvery) continue;
+    by_node_[orders.node].insert(one.id);
+    gone.erase(one.id);
+    Target& target = targets_[one.id];
+    if (target.order && target.order->spec.probe == one.probe) continue;
+    target.order = order_for(one.probe);
+    schedule(one.id, target, now + rng_.below(spread));
+  }
+  for (const ReachId id : gone) {
+    const auto target = targets_.find(id);
+    if (target == targets_.end()) continue;
+    if (target->second.unended != 0) report({id, target->second.series.series}, now);
+    schedule(id, target->second, kNever);
+    targets_.erase(target);
+  }
+  if (orders.targets.empty()) by_node_.erase(orders.node);
+}
+
+void ReachProber::on_series(const ReachSeries& series, Instant now) {
+  for (const ReachId id : series.targets) {
+    const auto found = targets_.find(id);
+    if (found == targets_.end()) {
+      report({id, series.series}, now);
+      continue;
+    }
+    Target& target = found->second;
+    target.series = {id, series.series};
+    target.unstarted = target.unended = kProbesInSeries;
+    schedule(id, target, now + rng_.below(kSeriesProbeEvery));
+  }
+}
+
+void ReachProber::drop_all() {
+  by_node_.clear();
+  targets_.clear();
+  agenda_.clear();
+  runs_.clear();
+  results_ = {};
+  report_at_ = kNever;
+}
+
+void ReachProber::report(ReachResult result, Instant by) {
+  results_.items.push_back(result);
+  report_at_ = std::min(report_at_, by);
+}
+
+bool ReachProber::on(const ProbeEnded& event, Instant now) {
+  if (event.check != kCheckName) return false;
+  const auto run = runs_.extract(event.run);
+  const auto found = run ? targets_.find(run.mapped().id) : targets_.end();
+  if (found == targets_.end()) return true;
+  auto& [id, target] = *found;
+  const bool was_made = event.result.state != CheckState::Unknown;
+  const bool is_missed = was_made && event.result.has_no_connection;
+  if (run.mapped().series == 0) {
+    if (was_made && std::exchange(target.was_missed, is_missed) != is_missed)
+      report({id, 0, 1, is_missed ? 1U : 0U}, is_missed ? now : now + kGoodNewsWithin);
+  } else if (run.mapped().series == target.series.series) {
+    target.series.probes += was_made ? 1 : 0;
+    target.series.missed += is_missed ? 1 : 0;
+    if (--target.unended != 0) return true;
+    report(target.series, now);
+    // The coordinator must hear of the next miss, or of the first success.
+    target.was_missed = target.series.missed == target.series.probes;
+  }
+  return true;
+}
+
+Instant ReachProber::deadline() const {
+  return std::min(report_at_, agenda_.empty() ? kNever : agenda_.begin()->first);
+}
+
+std::vector<RunProbe> ReachProber::take_due(Instant now) {
+  std::vector<RunProbe> due;
+  while (!agenda_.empty() && agenda_.begin()->first <= now) {
+    const ReachId id = agenda_.begin()->second;
+    Target& target = targets_.at(id);
+    runs_[++last_run_] = {id, target.unstarted != 0 ? target.series.series : 0};
+    due.push_back({target.order, last_run_});
+    if (target.unstarted != 0) --target.unstarted;
+    // The observers of a target would otherwise stay in step after a series.
+    const Duration period = target.order->spec.probe.period;
+    schedule(id, target,
+             now + (target.unstarted != 0 ? kSeriesProbeEvery
+                                          : period * 3 / 4 + rng_.below(period / 2)));
+  }
+  return due;
+}
+
+std::optional<ReachResults> ReachProber::take_results(Instant now) {
+  if (now < report_at_) return std::nullopt;
+  report_at_ = kNever;
+  return std::exchange(results_, {});
+}
+
+}  // namespace muster::health

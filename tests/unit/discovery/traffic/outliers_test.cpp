@@ -1,0 +1,189 @@
+#include "discovery/traffic/outliers.h"
+
+#include <array>
+#include <functional>
+
+#include <gtest/gtest.h>
+
+#include "base/rng.h"
+#include "discovery/traffic/haproxy_counters.h"
+
+namespace muster::discovery {
+namespace {
+
+using namespace std::chrono_literals;
+
+// A load balancer with weighted round robin, at 50 requests a second.
+struct Balancing : testing::Test {
+  struct Answer {
+    bool fails = false;
+    std::uint64_t ms = 10;  // 0: none comes
+  };
+
+  void serve(EndpointId count) {
+    for (EndpointId id = 1; id <= count; ++id) {
+      list.services["web"].endpoints.put(
+          id, {"web", "n" + std::to_string(id), {"10.0.0." + std::to_string(id), 80}});
+    }
+    list.changed.put("web", list.index = 1'000'000'000);
+  }
+
+  EndpointId choose(const Service& service) {
+    EndpointId best = 0;
+    int total = 0;
+    for (const auto& [id, endpoint] : service.endpoints) {
+      if (endpoint.state != EndpointState::Ready) continue;
+      total += static_cast<int>(endpoint.weight);
+      credit[id] += static_cast<int>(endpoint.weight);
+      if (best == 0 || credit[id] > credit[best]) best = id;
+    }
+    credit[best] -= total;
+    return best;
+  }
+
+  // Returns the most endpoints that were out at once.
+  std::size_t run(Duration time) {
+    std::size_t most = 0;
+    for (const Instant until = now + time; now < until; now += 500ms) {
+      const ServiceList applied = outliers.applied_to(list);
+      CountsByService counts;
+      for (int request = 0; request < 25; ++request, ++sent) {
+        const EndpointId id = choose(*applied.find("web"));
+        const Answer answer = answers(id);
+        counts["web"][id] += {1, answer.ms != 0, answer.fails, 0, 0, answer.ms};
+      }
+      report = outliers.on_counts(list, std::move(counts), now);
+      most = std::max(most, report.outliers.size());
+    }
+    return most;
+  }
+
+  Rng rng{1};
+  ServiceList list;
+  Outliers outliers;
+  TrafficReport report;
+  std::function<Answer(EndpointId)> answers = [](EndpointId) { return Answer{}; };
+  std::map<EndpointId, int> credit;
+  std::uint64_t sent = 0;
+  Instant now{1h};
+};
+
+TEST_F(Balancing, AnEndpointThatFailsHangsOrIsSlowIsOutWithinEightSeconds) {
+  for (const Answer bad : {Answer{true}, Answer{false, 0}, Answer{false, 100}}) {
+    outliers = {};
+    serve(3);
+    answers = [](EndpointId) { return Answer{}; };
+    ASSERT_EQ(run(10s), 0U);
+    answers = [bad](EndpointId id) { return id == 2 ? bad : Answer{}; };
+    run(8s);
+    ASSERT_EQ(report.outliers.size(), 1U) << bad.ms;
+    EXPECT_EQ(report.outliers.front().which, "instance 2 on n2");
+    EXPECT_EQ(outliers.applied_to(list).find("web")->endpoints.at(2).state,
+              EndpointState::NotReady);
+  }
+}
+
+TEST_F(Balancing, TheDelayDoublesAndARecoveredEndpointIsBack) {
+  serve(3);
+  answers = [](EndpointId id) { return Answer{id == 2}; };
+  run(40s);
+  EXPECT_EQ(report.outliers.at(0).times, 2U);
+  run(50s);
+  EXPECT_EQ(report.outliers.at(0).times, 2U);
+  answers = [](EndpointId) { return Answer{}; };
+  run(20s);
+  EXPECT_TRUE(report.outliers.empty());
+}
+
+TEST_F(Balancing, NeverMoreThanHalfAreOut) {
+  serve(5);
+  answers = [](EndpointId id) { return Answer{id <= 3}; };
+  EXPECT_EQ(run(5min), 2U);
+  const EndpointId out = report.outliers.at(0).endpoint;
+  for (EndpointId id = 1; id <= 5; ++id) {
+    if (id != out) list.services["web"].endpoints.erase(id);
+  }
+  EXPECT_EQ(outliers.applied_to(list).find("web")->endpoints.at(out).state, EndpointState::Ready);
+}
+
+TEST_F(Balancing, ChanceTakesNothingOutInADay) {
+  serve(3);
+  // Errors, requests that are never answered, and a few very slow ones.
+  answers = [this](EndpointId) {
+    return Answer{rng.chance(5), rng.below(std::uint64_t{500}) == 0 ? 0U
+                                 : rng.chance(2)                    ? 2000U
+                                                                    : 10U};
+  };
+  EXPECT_EQ(run(24h), 0U);
+}
+
+TEST_F(Balancing, BadRequestsInStepWithTheRoundTakeNothingOut) {
+  serve(3);
+  answers = [this](EndpointId) { return Answer{sent % 3 == 0}; };
+  EXPECT_EQ(run(1h), 0U);
+}
+
+TEST_F(Balancing, AnEndpointIsPutBackIfItsFailuresFollowAClient) {
+  serve(3);
+  answers = [this](EndpointId id) {
+    const bool has_moved = !report.outliers.empty();
+    return Answer{id == (has_moved ? 1 : 2) && rng.chance(has_moved ? 60 : 90)};
+  };
+  EXPECT_EQ(run(8s), 1U);
+  EXPECT_EQ(run(50s), 0U);
+}
+
+TEST_F(Balancing, WithTheThresholdOffNothingIsOut) {
+  serve(3);
+  list.services["web"].terms.outlier_threshold.is_off = true;
+  answers = [](EndpointId id) { return Answer{id == 2}; };
+  EXPECT_EQ(run(1min), 0U);
+  EXPECT_EQ(report.counts.size(), 3U);
+}
+
+std::string stat_line(const std::map<std::size_t, std::uint64_t>& figures) {
+  std::string line = "service_web,a";
+  for (std::size_t column = 2; column < 70; ++column)
+    line += "," + (figures.contains(column) ? std::to_string(figures.at(column)) : "");
+  return line + "\n";
+}
+
+TEST(HaproxyCountersTest, CountsAreDifferencesAlsoAfterAReset) {
+  HaproxyCounters counters;
+  const auto take = [&](std::uint64_t good, std::uint64_t bad, std::uint64_t mean_ms) {
+    return counters.take("# pxname\n" + stat_line({{7, good + bad + 1},
+                                                   {16, 1},
+                                                   {39, 0},
+                                                   {40, good},
+                                                   {43, bad},
+                                                   {60, mean_ms}}))["service_web"]["a"];
+  };
+  EXPECT_EQ(take(10, 0, 20), (RequestCounts{11, 10, 0, 1, 0, 200}));
+  EXPECT_EQ(take(15, 5, 30), (RequestCounts{10, 10, 5, 0, 0, 400}));
+  EXPECT_EQ(take(2, 0, 5), (RequestCounts{3, 2, 0, 1, 0, 10}));
+}
+
+TEST(HaproxyCountersTest, TheResponseTimeIsRecoveredFromTheSlidingMean) {
+  HaproxyCounters counters;
+  std::uint64_t sum = 0;
+  std::uint64_t responses = 0;
+  const auto mean_of = [&](int intervals, std::uint64_t ms) {
+    RequestCounts all;
+    for (int interval = 0; interval < intervals; ++interval) {
+      for (int request = 0; request < 8; ++request)
+        sum += ms - (++responses > 512 ? (sum + 511) / 512 : 0);
+      const std::uint64_t window = std::min<std::uint64_t>(responses, 512);
+      all += counters.take(stat_line({{7, responses},
+                                      {39, 0},
+                                      {40, responses},
+                                      {60, (sum + window - 1) / window}}))["service_web"]["a"];
+    }
+    return static_cast<double>(all.response_ms) / static_cast<double>(all.answers);
+  };
+  EXPECT_NEAR(mean_of(200, 10), 10, 1);
+  EXPECT_NEAR(mean_of(8, 100), 100, 10);
+  EXPECT_NEAR(mean_of(100, 10), 10, 2);
+}
+
+}  // namespace
+}  // namespace muster::discovery

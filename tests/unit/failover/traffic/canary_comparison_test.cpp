@@ -1,0 +1,81 @@
+#include "failover/traffic/canary_comparison.h"
+
+#include <gtest/gtest.h>
+
+#include "base/rng.h"
+
+namespace muster::failover {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Canaries : testing::Test {
+  Canaries() {
+    record.revision = fresh.revision = 2;
+    record.roll.stage = Stage::Canary;
+    record.roll.stable = 1;
+  }
+
+  // Each half second the canary gets 6 requests and the others `old_requests`. Returns the first
+  // verdict.
+  std::string run(Duration time, unsigned new_percent, unsigned old_percent,
+                  int old_requests = 19) {
+    const auto tally = [&](int requests, unsigned percent) {
+      RequestTally some{.answers = static_cast<double>(requests)};
+      for (int request = 0; request < requests; ++request)
+        some.errors += rng.chance(percent) ? 1 : 0;
+      return some;
+    };
+    for (const Instant until = now + time; now < until; now += 500ms) {
+      comparison.add(record, fresh, tally(6, new_percent), now);
+      if (old_requests != 0) comparison.add(record, old, tally(old_requests, old_percent), now);
+      if (std::string why = comparison.verdict(record, now); !why.empty()) return why;
+    }
+    return "";
+  }
+
+  Rng rng{1};
+  WorkloadRecord record;
+  Placement fresh;
+  Placement old;
+  CanaryComparison comparison;
+  Instant now{1h};
+};
+
+TEST_F(Canaries, OneThatFailsAFifthIsFoundWithinTheDefaultMinReady) {
+  for (int trial = 0; trial < 1000; ++trial) {
+    comparison = {};
+    ASSERT_NE(run(9s, 20, 0), "") << trial;
+  }
+}
+
+TEST_F(Canaries, AtMostOneOfAThousandGoodReleasesFailsByChance) {
+  int failed = 0;
+  for (int trial = 0; trial < 5000; ++trial) {
+    comparison = {};
+    failed += run(30s, 5, 5).empty() ? 0 : 1;
+  }
+  EXPECT_LE(failed, 5);
+}
+
+TEST_F(Canaries, ADatabaseThatFailsDuringTheRolloutIsNotBlamedOnIt) {
+  EXPECT_EQ(run(10s, 0, 0), "");
+  EXPECT_EQ(run(30s, 100, 100, 2), "");
+}
+
+TEST_F(Canaries, WithoutOldInstancesTheTimeBeforeCounts) {
+  comparison.add(record, old, {.answers = 1000, .errors = 10}, now);
+  EXPECT_EQ(run(9s, 100, 0, 0),
+            "it failed 100% of 42 requests; before the change, the workload failed 1% of 1000");
+}
+
+TEST_F(Canaries, ARollbackAndAThresholdThatIsOffAreNotCompared) {
+  record.roll.like = 1;
+  EXPECT_EQ(run(9s, 100, 0), "");
+  record.roll.like = 0;
+  record.spec.update.emplace().error_threshold.is_off = true;
+  EXPECT_EQ(run(9s, 100, 0), "");
+}
+
+}  // namespace
+}  // namespace muster::failover

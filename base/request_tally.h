@@ -19,6 +19,7 @@ struct RequestTally {
 
   [[nodiscard]] static RequestTally of(const RequestCounts& counts);
   [[nodiscard]] double requests() const { return answers + failed_connections + overdue; }
+  [[nodiscard]] double received() const { return answers + overdue; }  // by the instances
   [[nodiscard]] double failures() const { return errors + failed_connections + overdue; }
   // These two are 0 without requests.
   [[nodiscard]] double failure_share() const;

@@ -65,6 +65,7 @@ struct Outlier {
   std::uint32_t times = 0;      // that it was taken out in a row
   bool cannot_connect = false;  // so the fault may be in the load balancer's own link
   bool is_on_trial = false;     // it gets a few requests again
+  bool stays_bad = false;       // it has failed a trial
   bool operator==(const Outlier&) const = default;
 };
 

@@ -16,7 +16,7 @@ double rounded(double value) { return std::round(value * 10'000) / 10'000; }
 json rates_json(const RequestTally& tally) {
   const bool is_used = tally.requests() >= kRequestsPerSecondMin;
   const auto if_used = [&](double value) { return is_used ? json(rounded(value)) : json(); };
-  return {{"requests_per_second", is_used ? rounded(tally.requests()) : 0},
+  return {{"requests_per_second", is_used ? rounded(tally.received()) : 0},
           {"failed_ratio", if_used(tally.failure_share())},
           {"error_ratio", if_used(tally.errors / tally.requests())},
           {"failed_connection_ratio", if_used(tally.failed_connections / tally.requests())},
@@ -29,7 +29,8 @@ json history_json(const failover::TrafficHistory& history, const WallAnchor& clo
   json times = json::array();
   for (const failover::TrafficStep& step : history.steps) {
     requests.push_back(rounded(step.requests));
-    failed.push_back(step.requests > 0 ? json(rounded(step.failure_share)) : json());
+    failed.push_back(step.requests > 0 || step.failure_share > 0 ? json(rounded(step.failure_share))
+                                                                 : json());
     times.push_back(step.requests > 0 ? json(rounded(step.mean_seconds)) : json());
   }
   const Instant from = history.until - (std::ssize(history.steps) - 1) * failover::kTrafficStep;

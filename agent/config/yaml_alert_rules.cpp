@@ -277,6 +277,10 @@ struct RuleReader {
     is_on_workload ? workload_measures(from, out) : node_measure(from, out.of);
     out.above = read_threshold(from.key("above"), scale_of(out));
     out.below = read_threshold(from.key("below"), scale_of(out));
+    const bool is_share = out.of.sampled && out.of.sampled->kind == MeasureKind::Traffic &&
+                          out.of.sampled->query == kTrafficErrors;
+    if (is_share && out.above.value_or(out.below.value_or(0)) > 1)
+      from.wrong("errors is a share from 0 to 1: write 0.05 or 5%");
     if (from.key("above").present() == from.key("below").present())
       from.wrong("expected either above or below");
     return out;

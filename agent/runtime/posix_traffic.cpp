@@ -157,6 +157,9 @@ void PosixDirectTraffic::count_requests(const discovery::ServiceList& list) {
   if (!report) return;
   metrics_.add(*report, control_now());
   const bool had_outliers = std::exchange(had_outliers_, !report->outliers.empty());
+  for (auto& rows = report->counts; rows.size() > kTrafficRowsMax;
+       rows.resize(rows.size() - kTrafficRowsMax))
+    report_traffic_({{rows.end() - kTrafficRowsMax, rows.end()}, report->outliers});
   if (had_outliers || *report != TrafficReport{}) report_traffic_(std::move(*report));
 }
 

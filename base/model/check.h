@@ -169,13 +169,16 @@ inline constexpr Duration kReachTimeout = std::chrono::milliseconds(900);  // be
 struct ReachSeries {  // coordinator to agent: measure the loss of these targets now
   std::uint64_t series = 0;
   std::vector<ReachId> targets{};
+  // The first target's port is also tried on this host, where it could move to; empty: on none.
+  std::string other_host{};
   bool operator==(const ReachSeries&) const = default;
 };
 struct ReachResult {
   ReachId id;
   std::uint64_t series = 0;  // 0: one regular probe, whose outcome differs from the one before
   std::uint32_t probes = 0;
-  std::uint32_t missed = 0;  // they got no connection
+  std::uint32_t missed = 0;           // they got no connection
+  bool is_dropped_elsewhere = false;  // nothing came back from ReachSeries::other_host either
   bool operator==(const ReachResult&) const = default;
 };
 struct ReachResults {  // agent to coordinator

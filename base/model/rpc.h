@@ -80,9 +80,10 @@ struct HelloReply {
 struct LastSeen {
   NodeName node;
   std::uint64_t ago_ms = 0;
+  InstanceId instance = 0;  // not 0: this instance of the agent's own node stopped serving then
   bool operator==(const LastSeen&) const = default;
 };
-inline constexpr std::size_t kLastSeenMax = 32;
+inline constexpr std::size_t kLastSeenMax = 256;
 struct Register {
   NodeInfo info;
   std::vector<InstanceStatus> instances;  // everything that runs there
@@ -208,6 +209,7 @@ struct Assignment {
   std::uint64_t peer_list =
       0;                  // Promisers::version, if `peers` is that list; since kPromisersSince
   std::string address{};  // only as an agent stores it: that of its node when it was started
+  WallTime stopped_serving_at{};  // likewise: if that was without a coordinator, and still holds
   bool operator==(const Assignment&) const = default;
 };
 struct RemovedAssignment {

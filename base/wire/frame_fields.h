@@ -57,7 +57,8 @@ MESSAGE(rpc::HelloReply,
 MESSAGE(rpc::LastSeen,
         "last_seen",
         field(1, "node", &T::node, Name{}),
-        field(2, "ago_ms", &T::ago_ms));
+        field(2, "ago_ms", &T::ago_ms),
+        field(3, "instance", &T::instance));
 MESSAGE(rpc::Register,
         "register",
         field(1, "info", &T::info, Required{}),
@@ -155,7 +156,8 @@ MESSAGE(rpc::Assignment,
         field(16, "released", &T::released),
         field(17, "index", &T::index),
         field(18, "peer_list", &T::peer_list),
-        field(19, "address", &T::address, Text{kHostBytesMax}));
+        field(19, "address", &T::address, Text{kHostBytesMax}),
+        field(20, "stopped_serving_at_ms", &T::stopped_serving_at));
 
 struct StoredAssignment {};  // its key is the version of its format
 MESSAGE(StoredAssignment,

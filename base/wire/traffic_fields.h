@@ -31,7 +31,8 @@ MESSAGE(Outlier,
         field(4, "why", &T::why, Text{kCauseBytesMax}),
         field(5, "times", &T::times),
         field(6, "cannot_connect", &T::cannot_connect),
-        field(7, "is_on_trial", &T::is_on_trial));
+        field(7, "is_on_trial", &T::is_on_trial),
+        field(8, "stays_bad", &T::stays_bad));
 MESSAGE(TrafficReport,
         "traffic_report",
         list(1, "counts", &T::counts, kTrafficRowsMax),
@@ -59,13 +60,15 @@ MESSAGE(ReachOrders,
 MESSAGE(ReachSeries,
         "reach_series",
         field(1, "series", &T::series),
-        list(2, "targets", &T::targets, kTrafficRowsMax));
+        list(2, "targets", &T::targets, kTrafficRowsMax),
+        field(3, "other_host", &T::other_host, Text{kHostBytesMax}));
 MESSAGE(ReachResult,
         "reach_result",
         field(1, "id", &T::id, Required{}),
         field(2, "series", &T::series),
         field(3, "probes", &T::probes),
-        field(4, "missed", &T::missed));
+        field(4, "missed", &T::missed),
+        field(5, "is_dropped_elsewhere", &T::is_dropped_elsewhere));
 MESSAGE(ReachResults, "reach_results", list(1, "items", &T::items, kTrafficRowsMax));
 
 }  // namespace muster::protobuf

@@ -11,6 +11,7 @@ namespace {
 // HAProxy's `rtime` is the plain mean of a server's first so many responses. From then on each
 // response has this part in it.
 constexpr double kTimedResponses = 512;
+constexpr int kReadingsAfterUse = 3;  // until all that was open has been counted
 
 // The columns of `show stat`. HAProxy only ever appends new ones.
 enum Column : std::size_t {
@@ -95,12 +96,37 @@ std::vector<std::string> HaproxyCounters::commands_after(
   std::vector<std::string> commands;
   for_each_row(backends, [&](const Row& row) {
     if (row.number(kSessions) == 0 || !wanted(row.text(kBackend))) return;
-    const Backend now{row.number(kSessions), row.number(kOpenSessions) != 0};
-    const Backend before = std::exchange(backends_[std::string(row.text(kBackend))], now);
-    if (before.was_busy || before.sessions != now.sessions)
-      commands.push_back("show stat " + std::to_string(row.number(kBackendId)) + " 4 -1");
+    Backend& backend = backends_[std::string(row.text(kBackend))];
+    const bool has_new =
+        std::exchange(backend.sessions, row.number(kSessions)) != row.number(kSessions);
+    if (has_new || row.number(kOpenSessions) != 0) backend.readings_due = kReadingsAfterUse;
+    if (backend.readings_due == 0) return;
+    --backend.readings_due;
+    commands.push_back("show stat " + std::to_string(row.number(kBackendId)) + " 4 -1");
   });
   return commands;
+}
+
+// An attempt to connect has succeeded if it has not failed two readings later.
+void HaproxyCounters::complete_tcp(Server& server, const RequestCounts& totals,
+                                   RequestCounts& counts) {
+  auto& [older, newer] = server.earlier_attempts;
+  const std::uint64_t decided = std::exchange(older, std::exchange(newer, totals.requests));
+  const std::uint64_t known = server.connections + totals.failed_connections;
+  counts.answers = decided - std::min(decided, known);
+  server.connections += counts.answers;
+}
+
+void HaproxyCounters::add_time(Server& server, std::uint64_t responses, double mean_ms,
+                               RequestCounts& counts) {
+  responses = std::max(responses, server.responses);
+  server.unreported_ms += time_between(server.mean_ms, static_cast<double>(server.responses),
+                                       mean_ms, static_cast<double>(responses));
+  server.mean_ms = mean_ms;
+  server.responses = responses;
+  if (counts.answers == 0 || server.unreported_ms < 1) return;
+  counts.response_ms = static_cast<std::uint64_t>(server.unreported_ms);
+  server.unreported_ms -= static_cast<double>(counts.response_ms);
 }
 
 std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::string_view servers) {
@@ -118,22 +144,18 @@ std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::str
     RequestCounts counts{totals.requests - before.requests, totals.answers - before.answers,
                          totals.errors - before.errors,
                          totals.failed_connections - before.failed_connections};
-    if (row.text(kFirstStatusClass).empty()) {
-      counts.answers = counts.requests - std::min(counts.requests, counts.failed_connections);
+    const bool is_http = !row.text(kFirstStatusClass).empty();
+    if (is_http) {
+      // HAProxy counts a response twice if it follows a 1xx one, or breaks off.
+      counts.answers = std::min(counts.answers, counts.requests + server.open);
+      counts.errors = std::min(counts.errors, counts.answers);
+      add_time(server, responses_in(row), static_cast<double>(row.number(kResponseTime)), counts);
     } else {
-      const auto mean = static_cast<double>(row.number(kResponseTime));
-      const std::uint64_t responses = std::max(responses_in(row), server.responses);
-      server.unreported_ms += time_between(server.mean_ms, static_cast<double>(server.responses),
-                                           mean, static_cast<double>(responses));
-      server.mean_ms = mean;
-      server.responses = responses;
-      const double reported =
-          counts.answers == 0 ? 0 : std::max(std::floor(server.unreported_ms), 0.0);
-      server.unreported_ms -= reported;
-      counts.response_ms = static_cast<std::uint64_t>(reported);
+      complete_tcp(server, totals, counts);
     }
     server.totals = totals;
-    if (counts != RequestCounts{}) news[backend][name] = counts;
+    server.open = is_http ? row.number(kOpenSessions) : 0;
+    if (counts != RequestCounts{} || server.open != 0) news[backend][name] = {counts, server.open};
   });
   return news;
 }

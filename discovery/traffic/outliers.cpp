@@ -14,8 +14,10 @@ TrafficReport Outliers::on_counts(const ServiceList& list, CountsByService count
     CountsByEndpoint& own = counts[name];
     comparison.on_counts(list, service, own, now);
     comparison.add_outliers(service, report.outliers);
-    for (const auto& [id, some] : own)
-      report.counts.push_back({service.endpoints.at(id).workload, id, some});
+    for (const auto& [id, some] : own) {
+      if (some.counts != RequestCounts{})
+        report.counts.push_back({service.endpoints.at(id).workload, id, some.counts});
+    }
   }
   return report;
 }

@@ -99,8 +99,11 @@ std::optional<TrafficReport> PosixRouter::count_requests(const ServiceList& list
     for (const auto& [backend, of_servers] : counters_.take(*servers)) {
       const auto endpoints = routing_.endpoints_of(backend, list);
       for (const auto& [server, some] : of_servers) {
-        if (const auto endpoint = endpoints.find(server); endpoint != endpoints.end())
-          counts[*routing_.service_of(backend)][endpoint->second] += some;
+        const auto endpoint = endpoints.find(server);
+        if (endpoint == endpoints.end()) continue;
+        ServerCounts& sum = counts[*routing_.service_of(backend)][endpoint->second];
+        sum.counts += some.counts;
+        sum.open += some.open;
       }
     }
     report = outliers_.on_counts(list, std::move(counts), now);

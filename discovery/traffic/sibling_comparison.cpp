@@ -32,12 +32,20 @@ constexpr int kSlowToConfirm = 13;
 constexpr int kSlowToFailTrial = 4;
 constexpr Duration kWarmUp = 1min;  // a newcomer may be slow for so long
 constexpr Duration kSameAge = 10s;
-constexpr Duration kPatienceMin = 1s;  // with a request
+
+// With a request. The first ones of a new process may have to wait for its caches and connections.
+constexpr Duration kPatienceMin = 1s;
+constexpr Duration kPatienceMax = 5min;
+constexpr Duration kColdPatience = 5s;
+constexpr Duration kColdFor = 15s;
+constexpr std::uint64_t kStuckToConfirm = 3;
+constexpr Duration kSilentToConfirm = 4s;
 
 constexpr double kTrialRequests = 20;
 constexpr double kTrialFailuresMin = 3;
 constexpr Duration kTrialAtMost = 1min;
-constexpr Duration kAftermath = 10s;
+constexpr Duration kAftermath = 15s;
+constexpr double kRiseMin = 0.02;  // of the siblings' failed share, in that time
 
 Duration doubled(Duration first, std::uint32_t times, Duration most) {
   return std::min(first * (1U << std::min(times - 1, 10U)), most);
@@ -63,6 +71,8 @@ std::string failures_text(const RequestTally& own, const RequestTally& siblings)
 }
 
 }  // namespace
+
+SiblingComparison::SiblingComparison() : answered_(kUsualMemory) {}
 
 void SiblingComparison::enter(Member& member, Stage stage, Instant now) {
   member.stage = stage;
@@ -106,30 +116,29 @@ void SiblingComparison::follow(const ServiceList& list, const Service& service) 
 }
 
 void SiblingComparison::count(CountsByEndpoint& counts, Duration interval, Instant now) {
-  RequestTally usual;
-  for (const auto& [id, member] : members_) usual += member.evidence.usual;
-  for (const auto& [id, some] : counts) usual += RequestTally::of(some);
-  if (usual.answers >= 1) {
+  for (const auto& [id, some] : counts) answered_.add(RequestTally::of(some.counts), now);
+  if (const RequestTally usual = answered_.at(now); usual.answers >= 1) {
     const std::chrono::duration<double> slow(kSlowFactor * usual.mean_seconds());
-    patience_ = std::max(kPatienceMin, std::chrono::ceil<Duration>(slow));
+    patience_ = std::clamp(std::chrono::ceil<Duration>(slow), kPatienceMin, kPatienceMax);
   }
+  // By Little's law.
+  const double usual_waiting = answered_.per_second(now).seconds /
+                               static_cast<double>(std::max<std::size_t>(members_.size(), 1));
   for (auto& [id, member] : members_) {
     const auto found = counts.find(id);
-    RequestCounts own = found == counts.end() ? RequestCounts{} : found->second;
-    const auto requests = static_cast<double>(own.requests);
-    if (own.requests != 0) last_request_ = now;
-    member.young = member.young * faded(interval, patience_.value_or(kPatienceMin)) + requests;
-    member.unanswered = std::max(
-        member.unanswered + requests - static_cast<double>(own.answers + own.failed_connections),
-        0.0);
-    const double overdue = patience_ ? member.unanswered - std::round(member.young) : 0;
-    if (overdue >= 1) {
-      member.unanswered -= overdue;
-      own.overdue = counts[id].overdue = static_cast<std::uint64_t>(overdue);
-    }
+    ServerCounts own = found == counts.end() ? ServerCounts{} : found->second;
+    if (own.counts.requests != 0) last_request_ = now;
+    if (own.counts.answers != 0) member.answered_at = now;
+    const bool is_cold =
+        member.first_seen > first_counted_at_ && now < member.first_seen + kColdFor;
+    const Duration patience =
+        std::max(patience_.value_or(kPatienceMax), is_cold ? kColdPatience : Duration{0});
+    const std::uint64_t overdue = member.backlog.advance(own, patience, usual_waiting, now);
+    if (overdue != 0 && patience_) own.counts.overdue = counts[id].counts.overdue = overdue;
+    const RequestTally tally = RequestTally::of(own.counts);
     Evidence& evidence = member.evidence;
-    evidence.recent = evidence.recent * faded(interval, kRecentMemory) + RequestTally::of(own);
-    evidence.usual = evidence.usual * faded(interval, kUsualMemory) + RequestTally::of(own);
+    evidence.recent = evidence.recent * faded(interval, kRecentMemory) + tally;
+    evidence.usual = evidence.usual * faded(interval, kUsualMemory) + tally;
   }
 }
 
@@ -140,7 +149,8 @@ SiblingComparison::Totals SiblingComparison::totals(const CountsByEndpoint& coun
     if (!member.gets_requests()) continue;
     const Evidence& evidence = member.evidence;
     if (const auto own = counts.find(id); own != counts.end())
-      all.interval += RequestTally::of(own->second);
+      all.interval += RequestTally::of(own->second.counts);
+    all.with_stuck_requests += member.backlog.stuck() != 0 ? 1U : 0U;
     all.recent += evidence.recent;
     all.usual += evidence.usual;
     all.first_seen = std::min(all.first_seen, member.first_seen);
@@ -170,11 +180,14 @@ void SiblingComparison::weigh(Member& member, const RequestTally& own, const Tot
 void SiblingComparison::take_out(Member& member, bool is_slow, const Totals& all, Instant now) {
   const Evidence& evidence = member.evidence;
   const bool cannot_connect = !is_slow && mostly_fails_to_connect(evidence.own);
-  if (std::exchange(member.cannot_connect, cannot_connect) != cannot_connect) member.times = 0;
-  member.why = is_slow
-                   ? "it answers in " + value_text(evidence.own.mean_seconds(), "s", 2) +
-                         "; its siblings need at most " + value_text(all.typical_seconds, "s", 2)
-                   : failures_text(evidence.own, evidence.of_siblings);
+  if (std::exchange(member.cannot_connect, cannot_connect) != cannot_connect) {
+    member.times = 0;
+    member.is_convicted = false;
+  }
+  member.stays_bad = std::exchange(member.is_convicted, true);
+  member.why = is_slow ? "it answers in " + value_text(evidence.own.mean_seconds(), "s") +
+                             "; its siblings need at most " + value_text(all.typical_seconds, "s")
+                       : failures_text(evidence.own, evidence.of_siblings);
   ++member.times;
   // A failed connection is repeated at a sibling, so such a trial costs clients little.
   member.trial_at =
@@ -187,14 +200,23 @@ void SiblingComparison::judge_suspect(EndpointId id, Member& member, const Total
   const Evidence& evidence = member.evidence;
   if (now < member.since + kSuspectAtLeast) return;
   const bool fails = fails_more(evidence.own, evidence.of_siblings, margin, kToConfirm);
-  if (fails || evidence.slow_intervals >= kSlowToConfirm) {
+  // If all clients wait for it, no further request comes that could confirm the suspicion.
+  const bool holds_all_clients = member.backlog.stuck() >= kStuckToConfirm &&
+                                 all.with_stuck_requests == 1 &&
+                                 now >= member.answered_at + kSilentToConfirm;
+  const bool is_slow = !fails && !holds_all_clients && evidence.slow_intervals >= kSlowToConfirm;
+  if (fails || holds_all_clients || is_slow) {
     if (room() <= 0 || now < calm_until_) return enter(member, Stage::Serving, now);
+    if (!fails && holds_all_clients)
+      member.evidence.own.overdue += static_cast<double>(member.backlog.stuck());
     const double share = (evidence.own + evidence.of_siblings).failure_share();
-    if (fails) {
-      aftermath_ = {id, now + kAftermath, evidence.of_siblings,
-                    (share - evidence.of_siblings.failure_share()) / 2};
-    }
-    return take_out(member, !fails, all, now);
+    aftermath_ = {id,
+                  now + kAftermath,
+                  intervals_,
+                  evidence.of_siblings,
+                  std::max((share - evidence.of_siblings.failure_share()) / 2, kRiseMin),
+                  is_slow ? evidence.own.mean_seconds() : 0};
+    return take_out(member, is_slow, all, now);
   }
   const bool is_cleared = evidence.slow_intervals < kSlowToSuspect &&
                           evidence.own.requests() >= kRequestsToClear &&
@@ -211,9 +233,9 @@ void SiblingComparison::judge_trial(Member& member, const Totals& all, double ma
     return take_out(member, !fails, all, now);
   // One connection shows that its port is open.
   const double needed = member.cannot_connect && evidence.own.failures() == 0 ? 1 : kTrialRequests;
-  if ((evidence.own.requests() >= needed && evidence.slow_intervals == 0) ||
-      now >= member.since + kTrialAtMost)
-    enter(member, Stage::Serving, now);
+  const bool has_passed = evidence.own.requests() >= needed && evidence.slow_intervals == 0;
+  if (has_passed) member.is_convicted = false;
+  if (has_passed || now >= member.since + kTrialAtMost) enter(member, Stage::Serving, now);
 }
 
 void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, double margin,
@@ -227,7 +249,10 @@ void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, 
       return;
     case Stage::Serving: break;
   }
-  if (now >= member.since + kForgottenAfter) member.times = 0;
+  if (now >= member.since + kForgottenAfter) {
+    member.times = 0;
+    member.is_convicted = false;
+  }
   if (!member.is_ready || now < calm_until_) return;
   if (evidence.slow_intervals >= kSlowToSuspect ||
       fails_more(evidence.recent, all.recent - evidence.recent, margin, kToSuspect) ||
@@ -235,19 +260,30 @@ void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, 
     enter(member, Stage::Suspect, now);
 }
 
-// If the siblings fail in its place, the cause is a client that was bound to it, or something that
-// all instances share.
+bool SiblingComparison::has_trouble_moved(const Totals& all) const {
+  const Aftermath& after = *aftermath_;
+  if (fails_more(after.siblings_after, after.siblings_before, after.margin, kToPutBack))
+    return true;
+  const auto has_become_slow = [&](const auto& entry) {
+    const auto slow = static_cast<std::uint64_t>(entry.second.evidence.slow_intervals);
+    return slow >= kSlowToFailTrial && slow <= intervals_ - after.interval;
+  };
+  return after.slow_seconds > 0 && (2 * all.typical_seconds >= after.slow_seconds ||
+                                    std::ranges::any_of(members_, has_become_slow));
+}
+
+// If the siblings fail or are slow in its place, the cause is a client that was bound to it, their
+// load, or something that all instances share.
 void SiblingComparison::judge_aftermath(const Totals& all, Instant now) {
   if (!aftermath_) return;
   const auto member = members_.find(aftermath_->endpoint);
   if (now >= aftermath_->until || member == members_.end() || member->second.stage != Stage::Out)
     return aftermath_.reset();
   aftermath_->siblings_after += all.interval;
-  if (!fails_more(aftermath_->siblings_after, aftermath_->siblings_before, aftermath_->margin,
-                  kToPutBack))
-    return;
+  if (!has_trouble_moved(all)) return;
   aftermath_.reset();
   member->second.times = 0;
+  member->second.is_convicted = false;
   enter(member->second, Stage::Serving, now);
   if (now >= calm_until_ + kForgottenAfter) vain_attempts_ = 0;
   calm_until_ = now + doubled(1min, ++vain_attempts_, 30min);
@@ -257,10 +293,11 @@ void SiblingComparison::on_counts(const ServiceList& list, const Service& servic
                                   CountsByEndpoint& counts, Instant now) {
   const Duration interval = counted_at_ == kNever ? Duration{0} : now - counted_at_;
   counted_at_ = now;
+  first_counted_at_ = std::min(first_counted_at_, now);
   ++intervals_;
   for (const auto& [id, endpoint] : service.endpoints) {
     if (endpoint.state == EndpointState::Ready && !members_.contains(id))
-      members_.emplace(id, Member{.first_seen = now, .since = now});
+      members_.emplace(id, Member{.first_seen = now, .since = now, .answered_at = now});
   }
   follow(list, service);
   count(counts, interval, now);
@@ -272,7 +309,8 @@ void SiblingComparison::on_counts(const ServiceList& list, const Service& servic
   for (auto& [id, member] : members_) {
     if (member.gets_requests()) {
       const auto own = counts.find(id);
-      weigh(member, own == counts.end() ? RequestTally{} : RequestTally::of(own->second), all, now);
+      weigh(member, own == counts.end() ? RequestTally{} : RequestTally::of(own->second.counts),
+            all, now);
     }
     judge(id, member, all, *margin, now);
     is_undisturbed_ = is_undisturbed_ && member.stage == Stage::Serving;
@@ -303,7 +341,7 @@ void SiblingComparison::add_outliers(const Service& service, std::vector<Outlier
                                   ? "endpoint " + endpoint.address.text()
                                   : "instance " + std::to_string(id) + " on " + endpoint.node;
     all.push_back({endpoint.workload, id, which, member.why, member.times, member.cannot_connect,
-                   member.stage == Stage::OnTrial});
+                   member.stage == Stage::OnTrial, member.stays_bad});
   }
 }
 

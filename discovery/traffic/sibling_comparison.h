@@ -13,13 +13,16 @@
 
 #include "base/request_tally.h"
 #include "discovery/service_list.h"
+#include "discovery/traffic/request_backlog.h"
 
 namespace muster::discovery {
 
-using CountsByEndpoint = std::map<EndpointId, RequestCounts>;
+using CountsByEndpoint = std::map<EndpointId, ServerCounts>;
 
 class SiblingComparison {
  public:
+  SiblingComparison();
+
   // With what has happened since the last call. Sets RequestCounts::overdue, and may add entries.
   void on_counts(const ServiceList& list, const Service& service, CountsByEndpoint& counts,
                  Instant now);
@@ -50,10 +53,12 @@ class SiblingComparison {
     Instant trial_at{};
     std::uint32_t times = 0;
     bool cannot_connect = false;
+    bool is_convicted = false;  // it was taken out, and has not passed a trial since
+    bool stays_bad = false;     // it was taken out again in that state
     std::string why{};
     Evidence evidence{};
-    double unanswered = 0;  // requests that are not overdue yet
-    double young = 0;       // about so many requests may still be waiting for a good reason
+    RequestBacklog backlog{};
+    Instant answered_at{};
     [[nodiscard]] bool gets_requests() const { return is_ready && stage != Stage::Out; }
   };
   struct Totals {  // of the members that get requests
@@ -62,13 +67,16 @@ class SiblingComparison {
     RequestTally usual;
     double typical_seconds = 0;  // the response time of the median member; 0: not known
     Instant first_seen = kNever;
+    std::size_t with_stuck_requests = 0;
   };
-  // Whether the failures went away with the endpoint that was taken out last.
+  // Whether the trouble went away with the endpoint that was taken out last.
   struct Aftermath {
     EndpointId endpoint = 0;
     Instant until{};
+    std::uint64_t interval = 0;  // intervals_ at that time
     RequestTally siblings_before;
-    double margin = 0;
+    double margin = 0;        // of their failures
+    double slow_seconds = 0;  // its response time, if that was the reason
     RequestTally siblings_after{};
   };
 
@@ -78,6 +86,7 @@ class SiblingComparison {
   void judge(EndpointId id, Member& member, const Totals& all, double margin, Instant now);
   void judge_suspect(EndpointId id, Member& member, const Totals& all, double margin, Instant now);
   void judge_trial(Member& member, const Totals& all, double margin, Instant now);
+  [[nodiscard]] bool has_trouble_moved(const Totals& all) const;
   void judge_aftermath(const Totals& all, Instant now);
   void take_out(Member& member, bool is_slow, const Totals& all, Instant now);
   static void enter(Member& member, Stage stage, Instant now);
@@ -85,6 +94,8 @@ class SiblingComparison {
 
   std::map<EndpointId, Member> members_;
   std::optional<Duration> patience_;  // with a request; nothing: none has been answered yet
+  FadingTally answered_;              // of all members
+  Instant first_counted_at_ = kNever;
   std::optional<Aftermath> aftermath_;
   std::uint32_t vain_attempts_ = 0;
   Instant calm_until_{};  // nothing is taken out before

@@ -4,6 +4,9 @@
 
 #include "base/model/instance_index.h"
 #include "base/request_tally.h"
+#include "failover/healing/rules.h"
+#include "failover/placement/feasibility.h"
+#include "failover/placement/instance_numbers.h"
 
 namespace muster::failover {
 namespace {
@@ -21,16 +24,35 @@ constexpr Duration kDoubtedFor = 5min;
 // If the instances on so many nodes in a row cannot be reached, moving does not help.
 constexpr std::uint32_t kUnaidedExclusionsMax = 2;
 
+bool is_alone(const ClusterState& state, const Placement& instance) {
+  return std::ranges::none_of(placements_of(state, instance.workload), [&](const Placement* one) {
+    return one != &instance && reach_target(state, {one->instance}).has_value();
+  });
+}
+
+// Of a node to which the healing rule could move the instance; empty: there is none. The nodes take
+// turns.
+std::string host_to_move_to(const ClusterState& state, const Placement& instance,
+                            std::uint64_t turn) {
+  constexpr std::size_t kCandidatesMax = 8;
+  const WorkloadRecord& record = state.workloads.at(instance.workload);
+  if (!may_heal(record.spec) || stays_with_its_data(record, instance)) return "";
+  std::vector<std::string> hosts;
+  for (const auto& [name, node] : state.nodes) {
+    if (name != instance.node && !why_closed(node) && ever_fits(node, record.spec))
+      hosts.push_back(node.info.rpc.host);
+    if (hosts.size() == kCandidatesMax) break;
+  }
+  return hosts.empty() ? "" : hosts[turn % hosts.size()];
+}
+
 }  // namespace
 
 // What one measurement says about the instances of its workload.
 class ReachJudge::Conclusion {
  public:
-  Conclusion(const ClusterState& state, const WorkloadRecord& record,
-             const Measurement& measurement)
-      : state_(state),
-        record_(record),
-        measurement_(measurement),
+  Conclusion(const WorkloadRecord& record, const Measurement& measurement)
+      : measurement_(measurement),
         threshold_((record.spec.service ? record.spec.service->loss_threshold : Threshold{})
                        .share(kDefaultLossPercent)
                        .value_or(1)) {}
@@ -57,11 +79,11 @@ class ReachJudge::Conclusion {
       return id.instance != instance.instance && !id.is_floating && is_reached(id);
     });
   }
-  [[nodiscard]] bool is_alone(const Placement& instance) const {
-    return std::ranges::none_of(
-        placements_of(state_, record_.spec.name), [&](const Placement* one) {
-          return one != &instance && reach_target(state_, {one->instance}).has_value();
-        });
+  // The other host may be one of the observers, and its firewall does not stop its own probe.
+  [[nodiscard]] bool would_move_help(ReachId id) const {
+    const std::vector<Vote>& votes = measurement_.votes.at(id);
+    const auto dropped = std::ranges::count(votes, true, &Vote::is_dropped_elsewhere);
+    return measurement_.can_move && (dropped == 0 || dropped + 1 < std::ssize(votes));
   }
 
   [[nodiscard]] std::string text(const Placement& instance, const ReachTarget& target) const {
@@ -87,8 +109,6 @@ class ReachJudge::Conclusion {
   }
 
  private:
-  const ClusterState& state_;
-  const WorkloadRecord& record_;
   const Measurement& measurement_;
   double threshold_;
 };
@@ -106,8 +126,9 @@ void ReachJudge::measure_soon(const std::string& name, Workload& workload, Insta
 void ReachJudge::on_reached(const Placement& instance, ReachId id, Instant now) {
   Workload& workload = workloads_[instance.workload];
   workload.unaided_exclusions.erase(id.is_floating);
+  workload.reached_targets.insert(id);
   const bool is_first = workload.reached.emplace(instance.revision, id.is_floating).second;
-  if (workload.reached.size() > kRevisionsKept) workload.reached.erase(workload.reached.begin());
+  while (workload.reached.size() > kRevisionsKept) workload.reached.erase(workload.reached.begin());
   if (is_first || (workload.suspects.contains(id) && now >= workload.concluded_at + kFirstPause))
     measure_soon(instance.workload, workload, now);
 }
@@ -135,7 +156,7 @@ void ReachJudge::on_result(const ClusterState& state, const NodeName& observer,
     return;
   // With fewer probes, the observer was not able to make them.
   if (2 * result.probes >= kProbesInSeries)
-    votes->second.push_back({observer, result.probes, result.missed});
+    votes->second.push_back({observer, result.probes, result.missed, result.is_dropped_elsewhere});
   if (--workload.measurement->awaited == 0) schedule(name, workload, now);
 }
 
@@ -152,6 +173,10 @@ void ReachJudge::follow_workload(const ClusterState& state, const std::string& n
   const auto found = workloads_.find(name);
   if (found == workloads_.end()) return;
   Workload& workload = found->second;
+  std::erase_if(workload.reached_targets,
+                [&](ReachId id) { return !state.placements.contains(id.instance); });
+  for (const ReachId id : workload.reached_targets)
+    workload.reached.emplace(state.placements.at(id.instance).revision, id.is_floating);
   std::erase_if(workload.suspects, [&](ReachId id) {
     if (reach_target(state, id)) return false;
     const ReachId other{id.instance, !id.is_floating};
@@ -194,6 +219,10 @@ void ReachJudge::begin(const ClusterState& state, const std::string& name, Workl
   const std::set<ReachId> chosen = choose(state, name, workload);
   if (chosen.empty()) return schedule(name, workload, kNever);
   Measurement& measurement = workload.measurement.emplace(Measurement{++last_series_});
+  const Placement& first = state.placements.at(chosen.begin()->instance);
+  const std::string other_host =
+      is_alone(state, first) ? host_to_move_to(state, first, last_series_) : "";
+  measurement.can_move = !other_host.empty();
   std::map<NodeName, std::vector<ReachId>> by_observer;
   for (const ReachId id : chosen) {
     measurement.votes[id];
@@ -203,9 +232,33 @@ void ReachJudge::begin(const ClusterState& state, const std::string& name, Workl
     }
   }
   for (auto& [observer, ids] : by_observer)
-    orders.emplace_back(observer, ReachSeries{measurement.series, std::move(ids)});
+    orders.emplace_back(observer, ReachSeries{measurement.series, std::move(ids), other_host});
   ++measurements_;
   schedule(name, workload, now + kMeasuredWithin);
+}
+
+// Nothing: it is down, but that is no fault.
+std::optional<Unreachable> ReachJudge::judge(const ClusterState& state, const Conclusion& found,
+                                             ReachId id, Workload& workload,
+                                             const IsAnswering& is_answering) const {
+  const Placement& instance = state.placements.at(id.instance);
+  const bool is_single = is_alone(state, instance);
+  if (!workload.reached.contains({instance.revision, id.is_floating}) ||
+      (!id.is_floating && found.is_blocked(id) && is_answering(instance, is_single)))
+    return std::nullopt;
+  const auto before = unreachable_.find(id.instance);
+  Unreachable verdict = before != unreachable_.end()
+                            ? before->second
+                            : Unreachable{found.text(instance, *reach_target(state, id))};
+  const bool has_sibling = found.has_reached_sibling(instance);
+  // A sibling's endpoint does not show that the floating IP would work there.
+  const bool is_aided = has_sibling && !id.is_floating;
+  const bool is_worth_a_try = has_sibling || (is_single && found.would_move_help({id.instance}));
+  verdict.is_excluded =
+      is_aided ||
+      (is_worth_a_try && (verdict.is_excluded ||
+                          workload.unaided_exclusions[id.is_floating]++ < kUnaidedExclusionsMax));
+  return verdict;
 }
 
 void ReachJudge::conclude(const ClusterState& state, const std::string& name, Workload& workload,
@@ -220,7 +273,7 @@ void ReachJudge::conclude(const ClusterState& state, const std::string& name, Wo
     measure_soon(name, workload, now);
     return follow_workload(state, name, now);
   }
-  const Conclusion found(state, state.workloads.at(name), measurement);
+  const Conclusion found(state.workloads.at(name), measurement);
   Unreachables verdicts;  // an endpoint comes before its floating IP
   for (const auto& [id, votes] : measurement.votes) {
     const Placement& instance = state.placements.at(id.instance);
@@ -232,23 +285,9 @@ void ReachJudge::conclude(const ClusterState& state, const std::string& name, Wo
     }
     if (!found.is_down(id)) continue;
     workload.suspects.insert(id);
-    if (!workload.reached.contains({instance.revision, id.is_floating}) ||
-        verdicts.contains(id.instance) ||
-        (!id.is_floating && found.is_blocked(id) && is_answering(instance)))
-      continue;
-    const auto before = unreachable_.find(id.instance);
-    const bool was_excluded = before != unreachable_.end() && before->second.is_excluded;
-    const bool has_sibling = found.has_reached_sibling(instance);
-    // A sibling's endpoint does not show that the floating IP would work there.
-    const bool is_aided = has_sibling && !id.is_floating;
-    const bool excludes =
-        is_aided ||
-        ((has_sibling || found.is_alone(instance)) &&
-         (was_excluded || workload.unaided_exclusions[id.is_floating]++ < kUnaidedExclusionsMax));
-    verdicts[id.instance] = {before != unreachable_.end()
-                                 ? before->second.why
-                                 : found.text(instance, *reach_target(state, id)),
-                             excludes};
+    if (verdicts.contains(id.instance)) continue;
+    if (auto verdict = judge(state, found, id, workload, is_answering))
+      verdicts[id.instance] = std::move(*verdict);
   }
   for (const auto& [id, votes] : measurement.votes) {
     if (votes.size() >= kObserversMin || !workload.suspects.contains(id))

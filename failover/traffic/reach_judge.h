@@ -26,8 +26,8 @@ using Unreachables = std::map<InstanceId, Unreachable>;
 
 class ReachJudge {
  public:
-  // Whether clients are known to reach the instance all the same.
-  using IsAnswering = std::function<bool(const Placement&)>;
+  // As TrafficTable::is_answering().
+  using IsAnswering = std::function<bool(const Placement&, bool anywhere)>;
 
   explicit ReachJudge(const ReachTargets& targets) : targets_(targets) {}  // which outlives it
 
@@ -47,14 +47,17 @@ class ReachJudge {
     NodeName observer;
     std::uint32_t probes = 0;
     std::uint32_t missed = 0;
+    bool is_dropped_elsewhere = false;
   };
   struct Measurement {
     std::uint64_t series = 0;
     std::map<ReachId, std::vector<Vote>> votes{};
     std::size_t awaited = 0;
+    bool can_move = false;  // it has a single instance, which another node could take
   };
   struct Workload {
     std::set<std::pair<std::uint64_t, bool>> reached;  // revisions, and ReachId::is_floating
+    std::set<ReachId> reached_targets;  // a change in place gives them another revision
     // By ReachId::is_floating: instances excluded without a sibling's evidence since one was
     // reached.
     std::map<bool, std::uint32_t> unaided_exclusions;
@@ -74,6 +77,9 @@ class ReachJudge {
                                                 Workload& workload);
   void begin(const ClusterState& state, const std::string& name, Workload& workload,
              std::vector<std::pair<NodeName, ReachSeries>>& orders, Instant now);
+  [[nodiscard]] std::optional<Unreachable> judge(const ClusterState& state, const Conclusion& found,
+                                                 ReachId id, Workload& workload,
+                                                 const IsAnswering& is_answering) const;
   void conclude(const ClusterState& state, const std::string& name, Workload& workload,
                 const IsAnswering& is_answering, Instant now);
 

@@ -30,7 +30,16 @@ ProbeSpec for_observers(const ProbeSpec& own) {
   if (!secrets_of(own).empty()) return probe;
   probe = own;
   if (own.kind == ProbeKind::Tcp && !own.options) return probe;
-  ProbeOptions options = options_of(own);
+  // libcurl 7.88 cannot tell a handshake that is late from a connection that is missing.
+  if (own.kind != ProbeKind::Tcp && (own.scheme == "https" || options_of(own).tls)) {
+    probe = {.kind = ProbeKind::Tls,
+             .host = {},
+             .port = own.port,
+             .headers = {},
+             .command = {},
+             .service = {}};
+  }
+  ProbeOptions options = options_of(probe);
   options.ca_file.clear();
   options.verify_certificate = options.follow_redirects = Switch::Off;
   probe.options = std::move(options);

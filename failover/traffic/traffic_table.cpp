@@ -41,8 +41,9 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
     OfEndpoint& endpoint = workload.endpoints[row.endpoint];
     endpoint.tally.add(requests, now);
     endpoint.counted_at = now;
-    if (row.counts.answers > row.counts.errors && instance->second.node != balancer)
-      endpoint.answered_other_node = now;
+    if (row.counts.answers > row.counts.errors)
+      (instance->second.node == balancer ? endpoint.answered_own_node
+                                         : endpoint.answered_other_node) = now;
     workload.canary.add(record->second, instance->second, requests, now);
   }
   if (report.outliers.empty()) balancers_.erase(balancer);
@@ -54,7 +55,7 @@ void TrafficTable::extend_history(OfWorkload& workload, Instant now) {
   TrafficHistory history = *workload.history;
   for (; history.until + kTrafficStep <= now; history.until += kTrafficStep) {
     const RequestTally step = std::exchange(workload.step, {});
-    history.steps.push_back({static_cast<float>(step.requests() / seconds(kTrafficStep)),
+    history.steps.push_back({static_cast<float>(step.received() / seconds(kTrafficStep)),
                              static_cast<float>(step.failure_share()),
                              static_cast<float>(step.mean_seconds())});
     if (history.steps.size() > kTrafficStepsKept) history.steps.erase(history.steps.begin());
@@ -70,7 +71,7 @@ void TrafficTable::find_lasting(const OfWorkload& workload, const TrafficSummary
   std::map<std::uint64_t, double> against;  // by endpoint
   for (const auto& [balancer, outlier] : summary.outliers) {
     // Whether other nodes can connect is for their probes to say.
-    if (outlier.times < 2 || outlier.is_on_trial || outlier.cannot_connect) continue;
+    if (!outlier.stays_bad || outlier.is_on_trial || outlier.cannot_connect) continue;
     const auto own = workload.balancers.find(balancer);
     if (own != workload.balancers.end())
       against[outlier.endpoint] += own->second.at(now).requests();
@@ -80,6 +81,7 @@ void TrafficTable::find_lasting(const OfWorkload& workload, const TrafficSummary
 }
 
 void TrafficTable::look(const ClusterState& state, Instant now) {
+  if (!std::exchange(has_looked_, true)) first_state_ = state.workloads;
   std::erase_if(balancers_,
                 [&](const auto& one) { return now > one.second.heard_at + kReportLasts; });
   std::map<std::string_view, std::vector<std::pair<NodeName, Outlier>>> outliers;
@@ -107,17 +109,21 @@ void TrafficTable::look(const ClusterState& state, Instant now) {
     summaries_.put(name, std::move(summary));
     const auto record = state.workloads.find(name);
     if (record == state.workloads.end()) continue;
-    if (std::string why = workload.canary.verdict(record->second, now); !why.empty())
+    const auto first = first_state_.find(name);
+    const bool is_inherited =
+        first != first_state_.end() && first->second.revision == record->second.revision;
+    if (std::string why = workload.canary.verdict(record->second, is_inherited, now); !why.empty())
       failed_canaries_[name] = {record->second.revision, std::move(why)};
   }
 }
 
-bool TrafficTable::answers_other_nodes(const Placement& instance, Instant now) const {
+bool TrafficTable::is_answering(const Placement& instance, bool anywhere, Instant now) const {
   const auto workload = workloads_.find(instance.workload);
   if (workload == workloads_.end()) return false;
   const auto endpoint = workload->second.endpoints.find(instance.instance);
-  return endpoint != workload->second.endpoints.end() &&
-         endpoint->second.answered_other_node >= now - kAnsweredWithin;
+  if (endpoint == workload->second.endpoints.end()) return false;
+  return endpoint->second.answered_other_node >= now - kAnsweredWithin ||
+         (anywhere && endpoint->second.answered_own_node >= now - kAnsweredWithin);
 }
 
 double TrafficTable::measure(const std::string& workload, InstanceId instance,
@@ -127,7 +133,7 @@ double TrafficTable::measure(const std::string& workload, InstanceId instance,
   const auto own = summary->second.endpoints.find(instance);
   if (instance != 0 && own == summary->second.endpoints.end()) return 0;
   const RequestTally& tally = instance == 0 ? summary->second.total : own->second;
-  return query == kTrafficRequests ? tally.requests()
+  return query == kTrafficRequests ? tally.received()
          : query == kTrafficErrors ? tally.failure_share()
                                    : tally.mean_seconds();
 }

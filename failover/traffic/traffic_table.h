@@ -37,8 +37,8 @@ class TrafficTable {
     return lasting_outliers_;
   }
 
-  // A load balancer on another node has just had an answer from it.
-  [[nodiscard]] bool answers_other_nodes(const Placement& instance, Instant now) const;
+  // A load balancer has just had an answer from it. `anywhere`: also one on its own node.
+  [[nodiscard]] bool is_answering(const Placement& instance, bool anywhere, Instant now) const;
   // One of the traffic queries of base/model/workload_rules.h. `instance`: 0 for all together.
   [[nodiscard]] double measure(const std::string& workload, InstanceId instance,
                                std::string_view query) const;
@@ -48,6 +48,7 @@ class TrafficTable {
   struct OfEndpoint {
     FadingTally tally{kMemory};
     Instant counted_at{};
+    Instant answered_own_node = Instant::min();
     Instant answered_other_node = Instant::min();
   };
   struct OfWorkload {
@@ -69,6 +70,8 @@ class TrafficTable {
 
   std::map<std::string, OfWorkload> workloads_;
   std::map<NodeName, Balancer> balancers_;  // that have outliers
+  bool has_looked_ = false;
+  decltype(ClusterState::workloads) first_state_;  // at the first look
   TrafficSummaries summaries_;
   std::map<std::string, FailedCanary> failed_canaries_;
   std::map<InstanceId, std::string> lasting_outliers_;

@@ -8,6 +8,7 @@ namespace {
 constexpr const char* kCheckName = "(reach)";  // no check can have it
 constexpr Duration kFirstProbeWithin = std::chrono::seconds(1);
 constexpr Duration kFirstProbeSpacing = std::chrono::milliseconds(10);  // on average
+constexpr std::uint32_t kProbesElsewhere = 3;
 constexpr Duration kGoodNewsWithin = std::chrono::milliseconds(500);
 
 SharedOrder order_for(const ProbeSpec& probe) {
@@ -57,6 +58,15 @@ void ReachProber::on_series(const ReachSeries& series, Instant now) {
     Target& target = found->second;
     target.series = {id, series.series};
     target.unstarted = target.unended = kProbesInSeries;
+    target.elsewhere = nullptr;
+    if (id == series.targets.front() && !series.other_host.empty()) {
+      ProbeSpec connection;
+      connection.host = series.other_host;
+      connection.port = target.order->spec.probe.port;
+      connection.timeout = kReachTimeout;
+      target.elsewhere = order_for(connection);
+      target.series.is_dropped_elsewhere = true;  // until something comes back
+    }
     schedule(id, target, now + rng_.below(kSeriesProbeEvery));
   }
 }
@@ -86,6 +96,9 @@ bool ReachProber::on(const ProbeEnded& event, Instant now) {
   if (run.mapped().series == 0) {
     if (was_made && std::exchange(target.was_missed, is_missed) != is_missed)
       report({id, 0, 1, is_missed ? 1U : 0U}, is_missed ? now : now + kGoodNewsWithin);
+  } else if (run.mapped().series == target.series.series && run.mapped().is_elsewhere) {
+    if (!is_missed || 2 * event.result.took < kReachTimeout)
+      target.series.is_dropped_elsewhere = false;
   } else if (run.mapped().series == target.series.series) {
     target.series.probes += was_made ? 1 : 0;
     target.series.missed += is_missed ? 1 : 0;
@@ -108,6 +121,10 @@ std::vector<RunProbe> ReachProber::take_due(Instant now) {
     Target& target = targets_.at(id);
     runs_[++last_run_] = {id, target.unstarted != 0 ? target.series.series : 0};
     due.push_back({target.order, last_run_});
+    if (target.elsewhere && target.unstarted + kProbesElsewhere > kProbesInSeries) {
+      runs_[++last_run_] = {id, target.series.series, true};
+      due.push_back({target.elsewhere, last_run_});
+    }
     if (target.unstarted != 0) --target.unstarted;
     // The observers of a target would otherwise stay in step after a series.
     const Duration period = target.order->spec.probe.period;

@@ -38,10 +38,12 @@ class ReachProber {
     ReachResult series{};              // the newest
     std::uint32_t unstarted = 0;       // of its probes
     std::uint32_t unended = 0;
+    SharedOrder elsewhere{};  // runs beside the first probes of the series; null: none
   };
   struct Run {
     ReachId id;
     std::uint64_t series = 0;
+    bool is_elsewhere = false;
   };
   void schedule(ReachId id, Target& target, Instant due);
   void report(ReachResult result, Instant by);

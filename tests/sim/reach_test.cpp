@@ -63,7 +63,8 @@ struct Reach : testing::Test {
   }
   bool stays_ready(Duration time) {
     const std::set<NodeName> before = ready();
-    return !world.run_until([&] { return world.state() && ready() != before; }, time);
+    for (Duration passed{}; passed < time && ready() == before; passed += 1s) world.run_for(1s);
+    return ready() == before;
   }
   bool fires() {
     return std::ranges::any_of(world.state()->alerts, [](const auto& one) {
@@ -107,13 +108,23 @@ TEST_F(Reach, SiblingsThatAreAllBlockedStayAndAlert) {
   EXPECT_TRUE(world.run_until([&] { return !fires(); }, 30s));
 }
 
-TEST_F(Reach, ASingleInstanceThatIsBlockedEverywhereMovesTwiceAtMost) {
+TEST_F(Reach, ASingleInstanceThatWouldBeBlockedEverywhereStays) {
   place(1);
   block_all();
-  world.run_for(30min);
-  EXPECT_LE(world.state()->next_instance, placed + 2);
+  world.run_for(10min);
+  EXPECT_EQ(world.state()->next_instance, placed);
   EXPECT_EQ(ready().size(), 1U);
   EXPECT_TRUE(fires());
+}
+
+TEST_F(Reach, AChangeInPlaceKeepsWhatWasReached) {
+  place(3);
+  WorkloadSpec spec = world.state()->workloads.at("web").spec;
+  spec.labels["team"] = "pay";
+  world.write(world.coordinator(), PutWorkload{spec});
+  world.run_for(20s);
+  loss_percent["n4"] = 100;
+  EXPECT_TRUE(world.run_until([&] { return !ready().contains("n4"); }, 20s));
 }
 
 TEST_F(Reach, WhatWasNeverReachedIsLeftAlone) {

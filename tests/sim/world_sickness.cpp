@@ -76,6 +76,7 @@ void World::act(HostId id, Host& host, health::RunProbe& effect) {
   const CheckSpec& spec = effect.order->spec;
   health::ProbeResult result{host.link_up ? CheckState::Passing : CheckState::Failing};
   result.has_no_connection = misses && misses(names_[id], spec.probe.host);
+  if (result.has_no_connection) result.took = spec.probe.timeout;
   post(id, host.life, options_.exec, health::ProbeEnded{spec.name, effect.run, std::move(result)});
 }
 

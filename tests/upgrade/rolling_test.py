@@ -4,8 +4,10 @@ MUSTER_PREVIOUS names the binary of 0.9, MUSTER_LAST that of 0.10, and MUSTER_BI
 (build/release).
 n1 to n3 are the masters. The workers n4 and n5 run an exclusive workload, a group and a workload with a shared address.
 """
+import contextlib
 import copy
 import itertools
+import json
 import os
 import pathlib
 import signal
@@ -247,6 +249,27 @@ class RollingUpgrade(Mixed):
         self.upgrade(*MASTERS, "n4")
         self.play("n5")
         self.play("n4")
+
+
+class FromLastRelease(Mixed):
+    variable = "MUSTER_LAST"
+
+    def test_no_agent_lists_a_problem_during_the_upgrade(self):
+        listed, answers = set(), []
+
+        def watch():
+            while not watcher.ended.wait(0.1):
+                for name in set(self.cluster.upgraded):
+                    with contextlib.suppress(OSError):  # its agent is starting
+                        answer = harness.request(self.cluster.nodes[name].address, "GET", "/v1/problems")
+                        if answer.status == 200:
+                            answers.append(name)
+                            listed.update(one["title"] for one in json.loads(answer.body)["problems"]
+                                          if one["severity"] in ("critical", "warning"))
+        with harness.Background(watch) as watcher:
+            self.upgrade("n1", "n2", "n3", "n4", "n5")
+            self.let_pass(20)
+        self.assertEqual((listed, set(answers)), (set(), set(self.cluster.nodes)))
 
 
 class InFailsafeMode(Mixed):

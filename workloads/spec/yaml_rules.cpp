@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/io/absl_zones.h"
+#include "base/quantity.h"
 #include "workloads/spec/rules_check.h"
 
 namespace muster::workloads {
@@ -56,6 +57,19 @@ std::optional<Millionths> read_amount(const YamlNode& from, bool percent) {
                                    : "expected a number from 0 to 1e12") +
                ", found " + in_quotes(text));
   return read.value_or(kMillion);
+}
+
+// A plain number; of traffic also 5% and 200ms.
+std::optional<Millionths> read_bound(const YamlNode& from, const Measure& measure) {
+  std::string text;
+  if (measure.kind != MeasureKind::Traffic || !from.read(text)) return read_amount(from, false);
+  if (const auto time = parse_duration(text); time && measure.query == kTrafficResponseTime)
+    return millionths_of(seconds(*time));
+  if (measure.query != kTrafficErrors) return read_amount(from, false);
+  const bool is_percent = text.ends_with('%');
+  const Millionths share = read_amount(from, is_percent).value_or(0) / (is_percent ? 100 : 1);
+  if (share > kMillion) from.wrong("this is a share from 0 to 1: write 0.05 or 5%");
+  return share;
 }
 
 // Returns the percentage that stands with cpu or memory.
@@ -118,8 +132,8 @@ void read_gates(const YamlNode& from, std::vector<Gate>& out) {
     Gate& gate = out.emplace_back();
     gate.max = read_measure(item, gate.measure);
     if (gate.max) continue;
-    gate.min = read_amount(item.key("min"), false);
-    gate.max = read_amount(item.key("max"), false);
+    gate.min = read_bound(item.key("min"), gate.measure);
+    gate.max = read_bound(item.key("max"), gate.measure);
   }
 }
 
@@ -127,7 +141,7 @@ void read_targets(const YamlNode& from, std::vector<ScaleTarget>& out) {
   for (const YamlNode& item : from.items(kMeasuresMax, "a list such as [{cpu: 80%}]")) {
     ScaleTarget& one = out.emplace_back();
     const std::optional<Millionths> percent = read_measure(item, one.measure);
-    one.target = percent ? *percent : read_amount(item.key("target"), false).value_or(0);
+    one.target = percent ? *percent : read_bound(item.key("target"), one.measure).value_or(0);
   }
 }
 

@@ -35,6 +35,10 @@ void ClientObservations::on_registered(const NodeName& node, const rpc::Register
   is_due_ = true;
 }
 
+void ClientObservations::on_state(const ClusterState& state) {
+  is_due_ = is_due_ || state.index != index_;
+}
+
 void ClientObservations::on_traffic(const ClusterState& state, StreamId stream,
                                     const TrafficReport& report, Instant now) {
   const NodeName node = sessions_.registered_on(stream);
@@ -68,8 +72,8 @@ void ClientObservations::follow_reach(const ClusterState& state, Instant now) {
   failover::ReachTargets::News news = targets_.follow(state);
   for (auto& [observer, orders] : news.orders) send(observer, std::move(orders));
   for (const std::string& workload : news.workloads) judge_.follow_workload(state, workload, now);
-  const auto is_answering = [&](const Placement& instance) {
-    return traffic_.answers_other_nodes(instance, now);
+  const auto is_answering = [&](const Placement& instance, bool anywhere) {
+    return traffic_.is_answering(instance, anywhere, now);
   };
   for (auto& [observer, series] : judge_.step(state, is_answering, now))
     send(observer, std::move(series));
@@ -119,6 +123,7 @@ void ClientObservations::send_exclusions(const ClusterState& state, Instant now)
 bool ClientObservations::step(const ClusterState& state, Instant now) {
   if (now < deadline()) return false;
   stepped_at_ = now;
+  index_ = state.index;
   is_due_ = false;
   bool has_failed_canary = false;
   if (now >= traffic_due_) {

@@ -26,7 +26,7 @@ class ClientObservations {
                   Instant now);
   void on_reach(const ClusterState& state, StreamId stream, const ReachResults& results,
                 Instant now);
-  void on_state() { is_due_ = true; }
+  void on_state(const ClusterState& state);
 
   [[nodiscard]] bool step(const ClusterState& state, Instant now);  // true: a rollout has failed
   [[nodiscard]] Instant deadline() const;
@@ -54,6 +54,7 @@ class ClientObservations {
   failover::ReachJudge judge_{targets_};
   std::map<NodeName, Exclusions> sent_;  // what agents have; no entry is empty
   std::set<NodeName> balancers_;         // that have registered
+  std::uint64_t index_ = 0;              // of the state at the last step
   bool is_due_ = true;
   Instant stepped_at_ = Instant::min();
   Instant traffic_due_{};

@@ -41,9 +41,7 @@ Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
                             const rpc::Register& registration, Instant now) {
                        if (term_->granting) term_->granting->on_heard(node, now);
                        term_->updates.on_registered(stream, registration);
-                       for (const rpc::LastSeen& seen : registration.last_seen) {
-                         if (sightings_.contains(seen.node)) evidence_.on_last_seen(seen, now);
-                       }
+                       evidence_.on_registered(node, registration.last_seen, sightings_, now);
                        term_->checks.on_registered();
                        term_->clients.on_registered(node, registration);
                        term_->witnesses.on_alive(node);
@@ -119,7 +117,7 @@ void Coordinator::on_state(const ClusterState& state) {
   if (!term_) return;
   dirty_ = true;
   term_->sampling.on_change();
-  term_->clients.on_state();
+  term_->clients.on_state(state);
   sessions_.follow_labels(state);
   push_assignments(state);
   sessions_.confirm_partings(state);

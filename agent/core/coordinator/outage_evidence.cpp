@@ -15,9 +15,16 @@ void OutageEvidence::on_silent_since(const NodeName& node, Instant since) {
   known = std::max(known, since);
 }
 
-void OutageEvidence::on_last_seen(const rpc::LastSeen& seen, Instant now) {
-  if (seen.ago_ms <= kAgoMillisecondsMax)
-    on_silent_since(seen.node, now - std::chrono::milliseconds(seen.ago_ms));
+void OutageEvidence::on_registered(const NodeName& node, const std::vector<rpc::LastSeen>& seen,
+                                   const Sightings& sightings, Instant now) {
+  stopped_serving_.erase(node);
+  for (const rpc::LastSeen& one : seen) {
+    if (one.ago_ms > kAgoMillisecondsMax) continue;
+    const Instant at = now - std::chrono::milliseconds(one.ago_ms);
+    if (one.instance != 0) stopped_serving_[node][one.instance] = at;
+    if (one.instance == 0 && (one.node == node || sightings.contains(one.node)))
+      on_silent_since(one.node, at);
+  }
 }
 
 OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock, Instant term_began,
@@ -42,7 +49,13 @@ OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock, Instant term_
     const WallTime::duration ahead = agent->beat.clock - clock.wall_at(agent->beat_at);
     return std::chrono::abs(ahead) < kClockDifferenceMin ? WallTime::duration{0} : ahead;
   };
-  return {clock.wall, silent_since, absent_since, unattended_since, clock_ahead};
+  const auto stopped_serving = [this, clock](const Placement& instance) {
+    const auto of_node = stopped_serving_.find(instance.node);
+    if (of_node == stopped_serving_.end()) return WallTime::max();
+    const auto at = of_node->second.find(instance.instance);
+    return at == of_node->second.end() ? WallTime::max() : clock.wall_at(at->second);
+  };
+  return {clock.wall, silent_since, absent_since, unattended_since, clock_ahead, stopped_serving};
 }
 
 }  // namespace muster::agent

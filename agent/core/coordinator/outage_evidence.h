@@ -13,7 +13,8 @@ namespace muster::agent {
 class OutageEvidence {
  public:
   void on_silent_since(const NodeName& node, Instant since);
-  void on_last_seen(const rpc::LastSeen& seen, Instant now);
+  void on_registered(const NodeName& node, const std::vector<rpc::LastSeen>& seen,
+                     const Sightings& sightings, Instant now);
   // Until then the last coordinator would have noticed a node that failed.
   void set_watched_until(Instant until) { watched_until_ = until; }
   // Valid for as long as this object and `sessions` are.
@@ -22,6 +23,7 @@ class OutageEvidence {
 
  private:
   std::map<NodeName, Instant> silent_since_;
+  std::map<NodeName, std::map<InstanceId, Instant>> stopped_serving_;  // before a reboot
   Instant watched_until_{};
 };
 

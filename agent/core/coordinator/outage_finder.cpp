@@ -95,6 +95,9 @@ class OutageFinder::Timeline {
   // The same for an agent that has forgotten the past. Without a coordinator, the instance may have
   // been paused long before its node went down.
   WallTime end_with_node(WallTime at, std::string cause) {
+    if (const WallTime stopped = evidence_.stopped_serving(instance_); stopped < at)
+      return end_ongoing(stopped,
+                         "it stopped serving while there was no coordinator; then " + cause);
     const WallTime unattended = evidence_.unattended_since(instance_.node);
     if (!alerting::stops_without_quorum(spec_) || unattended == kOngoing ||
         at <= unattended + lease_time())

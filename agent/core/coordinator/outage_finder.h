@@ -26,6 +26,8 @@ class OutageFinder {
     // maximum.
     std::function<WallTime(const NodeName&)> unattended_since;
     std::function<WallTime::duration(const NodeName&)> clock_ahead;  // 0: not known
+    // When its node's previous agent saw that without a coordinator. Else the maximum.
+    std::function<WallTime(const Placement&)> stopped_serving;
   };
 
   // `applied`: what the masters have. `next`: that with the coordinator's next commands.

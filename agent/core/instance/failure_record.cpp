@@ -69,6 +69,12 @@ RecentFailures& FailureRecord::failures() {
   return status_.failures ? *status_.failures : status_.failures.emplace();
 }
 
+WallTime FailureRecord::gap_since() const {
+  if (!status_.failures || status_.failures->gaps.empty()) return {};
+  const Outage& last = status_.failures->gaps.back();
+  return last.is_open() ? last.from : WallTime{};
+}
+
 void FailureRecord::read_output() {
   context_.effects.emplace_back(ReadOutput{status_.instance, status_.phase == Phase::Done});
 }

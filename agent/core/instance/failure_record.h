@@ -25,6 +25,7 @@ class FailureRecord {
   // Pre for these two: secrets are hidden in the text.
   bool on_failed_probe(const std::string& body, Instant now);
   bool on_output(const std::string& tail);
+  [[nodiscard]] WallTime gap_since() const;  // of the one that is open; 0: none is
 
  private:
   void note_failure();

@@ -26,6 +26,7 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
   status_.instance = assignment_.instance;
   status_.restarts = restarts;
   assignment_.address = context_.address;
+  assignment_.stopped_serving_at = {};
   assignment_.spec = configuration::with_variables(spec(), variables_of(context_, assignment_));
   make_lease();
   if (lease_) lease_->on_assignment(assignment_);

@@ -79,6 +79,9 @@ class Supervisor {
   [[nodiscard]] Instant alone_since() const { return context_.alone_since; }
   [[nodiscard]] bool heard() const { return heard_; }  // what is wanted here
   [[nodiscard]] const std::map<InstanceId, Instance>& instances() const { return instances_; }
+  [[nodiscard]] const std::map<InstanceId, workloads::StoredInstance>& remembered() const {
+    return remembered_;
+  }
   // Everything that runs here, for a registration.
   [[nodiscard]] std::vector<InstanceStatus> statuses() const;
   [[nodiscard]] bool idle() const;     // nothing runs

@@ -21,6 +21,7 @@ constexpr std::uint32_t kFailedConnectionsTold = 3;  // times; a node's death is
 constexpr double kErrorShare = 0.1;
 constexpr double kErrorsPerSecondMin = 0.2;
 constexpr Duration kErrorsFor = 15s;
+constexpr Duration kOverdueFor = 90s;
 constexpr double kRewordedAt = 0.2;  // each new text is a write of the masters
 
 }  // namespace
@@ -77,15 +78,16 @@ void ClientAlerts::find_outliers(const std::string& workload,
 
 void ClientAlerts::find_errors(const std::string& workload, const failover::TrafficSummary& summary,
                                WallTime wall, Instant now) {
-  RequestTally total = summary.total;
-  // Clients of a service with long polls give up requests all the time.
-  if (total.overdue < total.answers) total.overdue = 0;
+  const RequestTally& total = summary.total;
   const double share = total.failure_share();
   const double ease = firing_.contains({kErrors, workload}) ? 0.5 : 1;
   if (share < ease * kErrorShare || total.failures() < ease * kErrorsPerSecondMin)
     return void(failing_since_.erase(workload));
   const Instant since = failing_since_.try_emplace(workload, now).first->second;
-  if (ease == 1 && now < since + kErrorsFor) return;
+  // Long polls count as overdue until the first ones have been answered.
+  const bool may_be_polls = total.overdue < total.answers &&
+                            total.failures() - total.overdue < kErrorShare * total.requests();
+  if (ease == 1 && now < since + (may_be_polls ? kOverdueFor : kErrorsFor)) return;
   Firing& firing = fire(kErrors, "critical", workload, wall, now);
   // While it recovers, the text stays.
   if (firing.failure_share != 0 && share < firing.failure_share + kRewordedAt) return;
@@ -141,7 +143,11 @@ void ClientAlerts::evaluate(const ClusterState& state, const ClientObservations&
       const auto instance = state.placements.find(std::exchange(firing.instance, 0));
       const bool was_replaced =
           instance == state.placements.end() || instance->second.wanted == Wanted::Stop;
-      if (was_replaced) firing.until = now + kKeptAfterReplacement;
+      if (was_replaced) {
+        firing.until = now + kKeptAfterReplacement;
+        alerting::Labels& texts = firing.alert.annotations;
+        texts.set("summary", std::string(text_in(texts, "summary")) + " (it has been replaced)");
+      }
     }
     const std::string& workload = entry->first.second;
     if (now > firing.until ||

@@ -14,7 +14,8 @@ std::vector<rpc::LastSeen> last_seen_of(const health::MemberTable& members, Inst
     silent.push_back({member.name(), static_cast<std::uint64_t>(ago.count())});
   }
   std::ranges::stable_sort(silent, {}, &rpc::LastSeen::ago_ms);
-  silent.resize(std::min(silent.size(), rpc::kLastSeenMax - 1));
+  constexpr std::size_t kSilentMax = 32;  // after an election, thousands of agents send them
+  silent.resize(std::min(silent.size(), kSilentMax));
   return silent;
 }
 

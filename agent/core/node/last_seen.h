@@ -11,8 +11,7 @@
 
 namespace muster::agent {
 
-// Of the members that are suspected or have failed: those that were heard most recently. Leaves
-// room for one more entry.
+// Of the members that are suspected or have failed: those that were heard most recently.
 [[nodiscard]] std::vector<rpc::LastSeen> last_seen_of(const health::MemberTable& members,
                                                       Instant now);
 

@@ -222,11 +222,17 @@ void Node::send_register(Instant now) {
   std::vector<HeldSupply> held;
   for (const auto& [name, supply] : supervisor_.stock().supplies)
     held.push_back({name, supply.stamp});
-  std::vector<rpc::LastSeen> last_seen = last_seen_of(swim_.members(), now);
-  if (const WallTime last_ran = options_.master.last_ran; last_ran != WallTime{}) {
-    const auto ago = std::max(wall_.wall_at(now) - last_ran, WallTime::duration{0});
-    last_seen.push_back({options_.info.name, static_cast<std::uint64_t>(ago.count())});
-  }
+  std::vector<rpc::LastSeen> last_seen;
+  const auto add_own = [&](WallTime at, InstanceId instance) {
+    const auto ago = std::max(wall_.wall_at(now) - at, WallTime::duration{0});
+    if (at != WallTime{})
+      last_seen.push_back({options_.info.name, static_cast<std::uint64_t>(ago.count()), instance});
+  };
+  add_own(options_.master.last_ran, 0);
+  for (const auto& [id, stored] : supervisor_.remembered())
+    add_own(stored.assignment.stopped_serving_at, id);
+  std::ranges::move(last_seen_of(swim_.members(), now), std::back_inserter(last_seen));
+  last_seen.resize(std::min(last_seen.size(), rpc::kLastSeenMax));
   session_.send(rpc::Register{
       options_.info, supervisor_.statuses(), registered_id_,
       list.known() ? discovery::digest_of(list.services) : 0, std::move(held), trial_.report(),

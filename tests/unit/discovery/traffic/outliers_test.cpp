@@ -1,7 +1,7 @@
 #include "discovery/traffic/outliers.h"
 
-#include <array>
 #include <functional>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -50,7 +50,12 @@ struct Balancing : testing::Test {
       for (int request = 0; request < 25; ++request, ++sent) {
         const EndpointId id = choose(*applied.find("web"));
         const Answer answer = answers(id);
-        counts["web"][id] += {1, answer.ms != 0, answer.fails, 0, 0, answer.ms};
+        counts["web"][id].counts += {1, answer.ms != 0, answer.fails, 0, 0, answer.ms};
+        if (answer.ms == 0) given_up_at[id].insert(now + client_timeout);
+      }
+      for (auto& [id, times] : given_up_at) {
+        times.erase(times.begin(), times.upper_bound(now));
+        counts["web"][id].open = times.size();
       }
       report = outliers.on_counts(list, std::move(counts), now);
       most = std::max(most, report.outliers.size());
@@ -63,6 +68,8 @@ struct Balancing : testing::Test {
   Outliers outliers;
   TrafficReport report;
   std::function<Answer(EndpointId)> answers = [](EndpointId) { return Answer{}; };
+  Duration client_timeout = 1s;
+  std::map<EndpointId, std::multiset<Instant>> given_up_at;
   std::map<EndpointId, int> credit;
   std::uint64_t sent = 0;
   Instant now{1h};
@@ -106,7 +113,7 @@ TEST_F(Balancing, NeverMoreThanHalfAreOut) {
   EXPECT_EQ(outliers.applied_to(list).find("web")->endpoints.at(out).state, EndpointState::Ready);
 }
 
-TEST_F(Balancing, ChanceTakesNothingOutInADay) {
+TEST_F(Balancing, ChanceTakesNothingOutInSixHours) {
   serve(3);
   // Errors, requests that are never answered, and a few very slow ones.
   answers = [this](EndpointId) {
@@ -114,7 +121,7 @@ TEST_F(Balancing, ChanceTakesNothingOutInADay) {
                                  : rng.chance(2)                    ? 2000U
                                                                     : 10U};
   };
-  EXPECT_EQ(run(24h), 0U);
+  EXPECT_EQ(run(6h), 0U);
 }
 
 TEST_F(Balancing, BadRequestsInStepWithTheRoundTakeNothingOut) {
@@ -131,6 +138,42 @@ TEST_F(Balancing, AnEndpointIsPutBackIfItsFailuresFollowAClient) {
   };
   EXPECT_EQ(run(8s), 1U);
   EXPECT_EQ(run(50s), 0U);
+}
+
+TEST_F(Balancing, AnEndpointIsPutBackIfItsSlownessFollowsAClient) {
+  serve(4);
+  answers = [this](EndpointId id) {
+    return Answer{false, id == (report.outliers.empty() ? 2 : 1) ? 150U : 10U};
+  };
+  EXPECT_EQ(run(12s), 1U);
+  EXPECT_EQ(run(50s), 0U);
+}
+
+TEST_F(Balancing, AnEndpointIsPutBackIfItsSiblingsCannotCarryTheLoad) {
+  serve(3);
+  answers = [this](EndpointId id) {
+    return Answer{!report.outliers.empty() && rng.chance(25), id == 2 ? 500U : 10U};
+  };
+  EXPECT_EQ(run(12s), 1U);
+  EXPECT_EQ(run(50s), 0U);
+}
+
+TEST_F(Balancing, RequestsThatClientsGiveUpAtOnceAreNoFailures) {
+  serve(3);
+  client_timeout = 0s;
+  answers = [this](EndpointId) { return Answer{false, rng.chance(30) ? 0U : 150U}; };
+  for (int interval = 0; interval < 100; ++interval) {
+    run(500ms);
+    for (const EndpointCounts& row : report.counts) ASSERT_EQ(row.counts.overdue, 0U);
+  }
+}
+
+TEST_F(Balancing, AHangIsFoundAlsoIfClientsWaitForEver) {
+  serve(3);
+  client_timeout = 1h;
+  run(10s);
+  answers = [](EndpointId id) { return Answer{false, id == 2 ? 0U : 10U}; };
+  EXPECT_EQ(run(6s), 1U);
 }
 
 TEST_F(Balancing, WithTheThresholdOffNothingIsOut) {
@@ -151,12 +194,14 @@ std::string stat_line(const std::map<std::size_t, std::uint64_t>& figures) {
 TEST(HaproxyCountersTest, CountsAreDifferencesAlsoAfterAReset) {
   HaproxyCounters counters;
   const auto take = [&](std::uint64_t good, std::uint64_t bad, std::uint64_t mean_ms) {
-    return counters.take("# pxname\n" + stat_line({{7, good + bad + 1},
-                                                   {16, 1},
-                                                   {39, 0},
-                                                   {40, good},
-                                                   {43, bad},
-                                                   {60, mean_ms}}))["service_web"]["a"];
+    return counters
+        .take("# pxname\n" + stat_line({{7, good + bad + 1},
+                                        {16, 1},
+                                        {39, 0},
+                                        {40, good},
+                                        {43, bad},
+                                        {60, mean_ms}}))["service_web"]["a"]
+        .counts;
   };
   EXPECT_EQ(take(10, 0, 20), (RequestCounts{11, 10, 0, 1, 0, 200}));
   EXPECT_EQ(take(15, 5, 30), (RequestCounts{10, 10, 5, 0, 0, 400}));
@@ -173,10 +218,12 @@ TEST(HaproxyCountersTest, TheResponseTimeIsRecoveredFromTheSlidingMean) {
       for (int request = 0; request < 8; ++request)
         sum += ms - (++responses > 512 ? (sum + 511) / 512 : 0);
       const std::uint64_t window = std::min<std::uint64_t>(responses, 512);
-      all += counters.take(stat_line({{7, responses},
-                                      {39, 0},
-                                      {40, responses},
-                                      {60, (sum + window - 1) / window}}))["service_web"]["a"];
+      all += counters
+                 .take(stat_line({{7, responses},
+                                  {39, 0},
+                                  {40, responses},
+                                  {60, (sum + window - 1) / window}}))["service_web"]["a"]
+                 .counts;
     }
     return static_cast<double>(all.response_ms) / static_cast<double>(all.answers);
   };

@@ -29,11 +29,12 @@ struct Canaries : testing::Test {
     for (const Instant until = now + time; now < until; now += 500ms) {
       comparison.add(record, fresh, tally(6, new_percent), now);
       if (old_requests != 0) comparison.add(record, old, tally(old_requests, old_percent), now);
-      if (std::string why = comparison.verdict(record, now); !why.empty()) return why;
+      if (std::string why = comparison.verdict(record, is_inherited, now); !why.empty()) return why;
     }
     return "";
   }
 
+  bool is_inherited = false;
   Rng rng{1};
   WorkloadRecord record;
   Placement fresh;
@@ -67,6 +68,23 @@ TEST_F(Canaries, WithoutOldInstancesTheTimeBeforeCounts) {
   comparison.add(record, old, {.answers = 1000, .errors = 10}, now);
   EXPECT_EQ(run(9s, 100, 0, 0),
             "it failed 100% of 42 requests; before the change, the workload failed 1% of 1000");
+}
+
+TEST_F(Canaries, AfterAnElectionOnlyAMostlyFailingReleaseFailsWithoutAnythingToCompare) {
+  EXPECT_EQ(run(9s, 100, 0, 0), "");
+  is_inherited = true;
+  EXPECT_NE(run(1s, 100, 0, 0), "");
+  comparison = {};
+  EXPECT_EQ(run(1min, 20, 0, 0), "");
+}
+
+TEST_F(Canaries, FailuresThatABoundClientBringsAlongDoNotCount) {
+  record.spec.service.emplace().balance = Balance::IpHash;
+  record.roll.stage = Stage::Done;
+  comparison.add(record, old, {.answers = 1000, .errors = 100}, now);
+  record.roll.stage = Stage::Canary;
+  EXPECT_EQ(run(30s, 40, 0), "");
+  EXPECT_NE(run(2min, 100, 12), "");
 }
 
 TEST_F(Canaries, ARollbackAndAThresholdThatIsOffAreNotCompared) {

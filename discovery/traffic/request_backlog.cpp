@@ -1,0 +1,36 @@
+#include "discovery/traffic/request_backlog.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace muster::discovery {
+namespace {
+
+std::uint64_t less(std::uint64_t whole, std::uint64_t part) {
+  return whole - std::min(whole, part);
+}
+
+}  // namespace
+
+std::uint64_t RequestBacklog::advance(const ServerCounts& interval, Duration patience,
+                                      double usual_waiting, Instant now) {
+  const RequestCounts& counts = interval.counts;
+  if (counts.requests != 0) young_.emplace_back(now, counts.requests);
+  young_sum_ += counts.requests;
+  for (; !young_.empty() && young_.front().first + patience <= now; young_.pop_front())
+    young_sum_ -= young_.front().second;
+  const auto usual = static_cast<std::uint64_t>(2 * (usual_waiting + std::sqrt(usual_waiting)));
+  const std::uint64_t unanswered =
+      less(waiting_ + counts.requests, counts.answers + counts.failed_connections);
+  const std::uint64_t given_up = less(unanswered, interval.open);
+  // Those had waited for long only if the backlog has lasted. The oldest were counted already.
+  const std::uint64_t lasting = less(std::min(waiting_, waiting_before_), usual);
+  const std::uint64_t timed_out = less(std::min(given_up, lasting), stuck_);
+  waiting_before_ = std::exchange(waiting_, unanswered - given_up);
+  stuck_ = std::min(less(stuck_, given_up), waiting_);
+  const std::uint64_t newly_stuck = less(waiting_, young_sum_ + usual + stuck_);
+  stuck_ += newly_stuck;
+  return timed_out + newly_stuck;
+}
+
+}  // namespace muster::discovery

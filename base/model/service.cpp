@@ -23,9 +23,9 @@ std::string with_dashes(std::string_view text, std::string_view kept) {
 }
 
 const WorkloadTags& workload_tags(const ServiceTerms& terms, const std::string& workload) {
-  static const WorkloadTags kNone;
+  static const WorkloadTags none;
   const auto found = std::ranges::lower_bound(terms.tagged, workload, {}, &WorkloadTags::workload);
-  return found != terms.tagged.end() && found->workload == workload ? *found : kNone;
+  return found != terms.tagged.end() && found->workload == workload ? *found : none;
 }
 
 }  // namespace
@@ -46,8 +46,8 @@ bool has_tag(const ServiceTerms& terms, const Endpoint& endpoint, std::string_vi
 }
 
 std::string_view meta_of(const ServiceTerms& terms, const Endpoint& endpoint) {
-  return endpoint.registered ? endpoint.registered->service.meta
-                             : workload_tags(terms, endpoint.workload).meta;
+  if (endpoint.registered) return endpoint.registered->service.meta;
+  return workload_tags(terms, endpoint.workload).meta;
 }
 
 std::string_view to_text(Balance balance) {

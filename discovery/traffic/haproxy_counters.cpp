@@ -14,22 +14,20 @@ constexpr double kTimedResponses = 512;
 constexpr int kReadingsAfterUse = 3;  // until all that was open has been counted
 
 // The columns of `show stat`. HAProxy only ever appends new ones.
-enum Column : std::size_t {
-  kBackend = 0,
-  kServer = 1,
-  kOpenSessions = 4,
-  kSessions = 7,
-  kConnectErrors = 13,
-  kResponseErrors = 14,
-  kRetries = 15,
-  kRedispatches = 16,
-  kBackendId = 27,
-  kFirstStatusClass = 39,  // 1xx; empty in TCP mode
-  kStatus5xx = 43,
-  kOtherStatus = 44,
-  kResponseTime = 60,
-  kColumnsRead
-};
+constexpr std::size_t kBackend = 0;
+constexpr std::size_t kServer = 1;
+constexpr std::size_t kOpenSessions = 4;
+constexpr std::size_t kSessions = 7;
+constexpr std::size_t kConnectErrors = 13;
+constexpr std::size_t kResponseErrors = 14;
+constexpr std::size_t kRetries = 15;
+constexpr std::size_t kRedispatches = 16;
+constexpr std::size_t kBackendId = 27;
+constexpr std::size_t kFirstStatusClass = 39;  // 1xx; empty in TCP mode
+constexpr std::size_t kStatus5xx = 43;
+constexpr std::size_t kOtherStatus = 44;
+constexpr std::size_t kResponseTime = 60;
+constexpr std::size_t kColumnsRead = kResponseTime + 1;
 
 class Row {
  public:

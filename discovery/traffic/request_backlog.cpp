@@ -28,7 +28,7 @@ std::uint64_t RequestBacklog::advance(const ServerCounts& interval, Duration pat
   const std::uint64_t timed_out = less(std::min(given_up, lasting), stuck_);
   waiting_before_ = std::exchange(waiting_, unanswered - given_up);
   stuck_ = std::min(less(stuck_, given_up), waiting_);
-  const std::uint64_t newly_stuck = less(waiting_, young_sum_ + usual + stuck_);
+  const std::uint64_t newly_stuck = less(waiting_, std::max(young_sum_, usual) + stuck_);
   stuck_ += newly_stuck;
   return timed_out + newly_stuck;
 }

@@ -70,7 +70,7 @@ class ClientViewCase(Configuring, unittest.TestCase):
         return self.cluster.wait_for(condition, what, timeout, 0.1)
 
     def wait_rolled_out(self):
-        self.wait(lambda: not (self.cluster.workload("shop")["rollout"] or {}).get("under_way"), "the first rollout", 30)
+        self.wait(lambda: not (self.cluster.workload("shop")["rollout"] or {}).get("under_way"), "the rollout", 30)
 
     def spec(self, name="shop", service=None, **keys):
         return {"name": name, "replicas": 3, "port": "auto", "constraints": ["role == worker"],
@@ -158,7 +158,8 @@ class ClientViewCase(Configuring, unittest.TestCase):
         self.clients()
         done = self.release(self.spec(env={"BEHAVIOUR": share}), "--wait")
         self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertRegex(done.stdout + done.stderr, r"it failed \d+% of \d+ requests; the old revision failed 0% of \d+")
+        self.assertRegex(done.stdout + done.stderr,
+                         r"it failed \d+% of \d+ requests; the old revision failed 0% of \d+")
         self.wait(lambda: self.ready() == old, "only the old instances to be left", 30)
 
     def assert_floating_ip_moves(self, rule, words):

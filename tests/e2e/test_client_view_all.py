@@ -39,7 +39,7 @@ class Outliers(client_view.ClientViewCase):
         for behaviour in ("1", "0", "hang"):
             self.behave("all", behaviour)
             self.assert_left_alone(25)
-            self.assertEqual("ServiceErrors" in self.alerts() or behaviour == "0", True)
+            self.assertTrue(behaviour == "0" or "ServiceErrors" in self.alerts())
 
     def test_steady_traffic_writes_nothing(self):
         self.deploy()

@@ -73,7 +73,11 @@ Result<LogText> AsioLogs::read(InstanceId instance, const LogQuery& query) {
 }
 
 void AsioLogs::read_last_lines(InstanceId instance, std::function<void(std::string)> done) {
-  if (!reader_) reader_.emplace(1);
+  try {
+    if (!reader_) reader_.emplace(1);
+  } catch (const std::system_error&) {  // the node is out of pids, which its condition says
+    return asio::post(timer_.get_executor(), [done = std::move(done)] { done(""); });
+  }
   asio::post(*reader_, [this, instance, control = timer_.get_executor(), done = std::move(done)] {
     // Output that cannot be read is only left out: `muster logs` says why.
     std::string text = read(instance, {kLastLines, {}, {}}).value_or(LogText{}).text;

@@ -7,7 +7,7 @@ import cluster as harness
 from client_view import BALANCER, PORT
 
 
-class ClientView(client_view.ClientViewCase):
+class Faults(client_view.ClientViewCase):
     def test_an_instance_that_answers_500_is_taken_out_and_shown(self):
         bad = self.assert_outlier_is_taken_out("1", "it answers")
         self.assertIn("InstanceTakenOut", self.alerts())
@@ -30,6 +30,8 @@ class ClientView(client_view.ClientViewCase):
     def test_a_floating_ip_leaves_a_filtered_port(self):
         self.assert_floating_ip_moves(f"iif eth0 tcp dport {PORT} drop", "cannot be reached")
 
+
+class Keys(client_view.ClientViewCase):
     def test_each_key_switches_its_rule_off_and_gates_and_the_autoscaler_read_the_requests(self):
         keys = {"service": {"outlierThreshold": "off", "lossThreshold": "off"},
                 "update": {"errorThreshold": "off", "minReady": "5s", "gates": [{"traffic": "errors", "max": 0.6}]},

@@ -6,6 +6,7 @@ import re
 import signal
 import time
 import types
+import urllib.request
 
 import yaml
 
@@ -57,6 +58,7 @@ def has_data(series, expression):
 class Dashboards(ClusterCase):
     def fail_over(self, began):
         """A copy is restarted, then the coordinator and a worker die at once, and come back."""
+        self.count_requests()
         self.run_web(replicas=3)
         self.steer()
         self.add_checks()
@@ -75,6 +77,25 @@ class Dashboards(ClusterCase):
         self.seen("all agents again", "count(up == 1) == 5")
         self.seen("what runs on each of them", "count(count by (node) (muster_workload_processes)) >= 3")
         return began
+
+    def count_requests(self):
+        """n1 gets a load balancer, and a workload behind it gets requests."""
+        node = self.cluster.nodes["n1"]
+        usual = node.config.read_text()
+
+        def configure(text):
+            node.config.write_text(text)
+            self.cluster.kill_agent("n1")
+            self.cluster.start("n1").wait_whole(20)
+        self.addCleanup(configure, usual)
+        configure(f'{usual}router: {{http: "{node.address}:8000"}}\n')
+        self.cluster.apply(self.cluster.spec("shop", 1, 8090, service={"routes": [{"host": node.address}]}))
+
+        def counted():
+            urllib.request.urlopen(f"http://{node.address}:8000/", timeout=2).close()
+            return self.prometheus.query("rate(muster_router_responses_total[10s]) > 0")
+        harness.wait_for(counted, "Prometheus to see requests", 20, 0.1)
+        self.cluster.remove("shop")
 
     def steer(self):
         """A roll-out that is done, an autoscaler, and a job with a schedule that has run."""

@@ -164,7 +164,9 @@ TEST(Outages, AreOnRecordAndKeepTheirAlerts) {
   const std::uint64_t seeds = asked != nullptr ? std::stoull(asked) : 12;
   std::size_t outages = 0;
   std::size_t resolved = 0;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  const char* first = std::getenv("MUSTER_OUTAGE_FIRST_SEED");
+  const std::uint64_t from = first != nullptr ? std::stoull(first) : 1;
+  for (std::uint64_t seed = from; seed < from + seeds; ++seed) {
     OutageRun run(seed);
     EXPECT_EQ(run.run(), "") << "seed " << seed;
     outages += run.checker().outages_seen();
@@ -172,6 +174,12 @@ TEST(Outages, AreOnRecordAndKeepTheirAlerts) {
   }
   EXPECT_GT(outages, 2 * seeds);
   EXPECT_GT(resolved, 2 * seeds);
+}
+
+// In each, a node dies while there is no quorum.
+TEST(Outages, AreDatedByWhatAgentsRemember) {
+  for (const std::uint64_t seed : {24U, 29U, 53U, 60U})
+    EXPECT_EQ(OutageRun(seed).run(), "") << "seed " << seed;
 }
 
 }  // namespace

@@ -95,7 +95,9 @@ class OutageFinder::Timeline {
   // The same for an agent that has forgotten the past. Without a coordinator, the instance may have
   // been paused long before its node went down.
   WallTime end_with_node(WallTime at, std::string cause) {
-    if (const WallTime stopped = evidence_.stopped_serving(instance_); stopped < at)
+    // It may have served again since its agent said so.
+    const WallTime stopped = evidence_.stopped_serving(instance_);
+    if (stopped < at && !periods_.empty() && stopped > periods_.back().from)
       return end_ongoing(stopped,
                          "it stopped serving while there was no coordinator; then " + cause);
     const WallTime unattended = evidence_.unattended_since(instance_.node);
@@ -252,11 +254,17 @@ std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
   std::vector<Outage> outages;
   for (Period& period : periods) {
     if (period.from > next.from) outages.push_back({next.from, period.from, next.cause});
-    if (period.until < next.from) continue;
+    if (period.until < next.from) {
+      if (next.cause.empty()) next.cause = std::move(period.ended_by);
+      continue;
+    }
     next.from = period.until;
     if (!period.ended_by.empty()) next.cause = std::move(period.ended_by);
   }
   if (next.from != kOngoing) outages.push_back(std::move(next));
+  for (Outage& one : outages) {
+    if (one.cause.empty()) one.cause = "its last instances ended while there was no coordinator";
+  }
   const std::size_t surplus = outages.size() - std::min(outages.size(), kOutagesMax);
   outages.erase(outages.begin(), outages.begin() + static_cast<std::ptrdiff_t>(surplus));
   return outages;

@@ -49,8 +49,8 @@ std::string Instance::quotable(const std::string& output) {
 
 void Instance::record_failures(Instant now) {
   const Instant lease_ends = lease_ ? lease_->term().ends() : Instant::min();
-  if (!failures_.follow(spec(), lease_ends == Instant::min() ? kNever : lease_ends, now)) return;
-  report_failures();
+  if (failures_.follow(spec(), lease_ends == Instant::min() ? kNever : lease_ends, now))
+    report_failures();
   // If this node goes down before a coordinator is back, the next agent can still tell.
   const WallTime since = context_.alone_since == kNever ? WallTime{} : failures_.gap_since();
   if (std::exchange(assignment_.stopped_serving_at, since) != since && !over()) save();

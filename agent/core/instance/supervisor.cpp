@@ -270,9 +270,7 @@ void Supervisor::on_registering(Instant now) {
 void Supervisor::on_coordinator_lost(Instant last_heard, Instant now) {
   context_.alone_since = last_heard;
   if (!heard_ && !remembered_.empty()) start_alone_at_ = now + kCoordinatorPatience;
-  for (auto& [id, instance] : instances_) {
-    if (instance.spec().without_quorum == WithoutQuorum::Takeover) changed(instance, now);
-  }
+  for (auto& [id, instance] : instances_) changed(instance, now);
 }
 
 void Supervisor::start_alone(Instant now) {

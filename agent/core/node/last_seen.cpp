@@ -9,7 +9,8 @@ std::vector<rpc::LastSeen> last_seen_of(const health::MemberTable& members, Inst
   for (const health::Member& member : members) {
     const bool is_silent =
         member.state == gossip::MemberState::Suspect || member.state == gossip::MemberState::Failed;
-    if (!is_silent || member.last_heard == Instant{}) continue;
+    // One that was heard since then has come back, and says itself when it went down.
+    if (!is_silent || member.last_heard == Instant{} || member.last_heard > member.since) continue;
     const auto ago = std::chrono::floor<std::chrono::milliseconds>(now - member.last_heard);
     silent.push_back({member.name(), static_cast<std::uint64_t>(ago.count())});
   }

@@ -26,7 +26,7 @@ import batches
 
 ROOT = batches.ROOT
 FIRST_RELEASE = "2e9f99a"
-LAST_CHECKED = "7fbda096"  # the check passed there; moving it forward keeps the check short
+LAST_CHECKED = "efb43b97"  # the check passed there; moving it forward keeps the check short
 EXCEPTIONS = "cmake/lint_exceptions.txt"
 NO_HISTORY = 77  # the exit status that .ci/run reports as skipped
 CORES = len(os.sched_getaffinity(0))

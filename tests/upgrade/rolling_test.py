@@ -266,7 +266,8 @@ class FromLastRelease(Mixed):
                             answers.append(name)
                             listed.update(one["title"] for one in json.loads(answer.body)["problems"]
                                           if one["severity"] in ("critical", "warning"))
-        with harness.Background(watch) as watcher:
+        watcher = harness.Background(watch)
+        with watcher:
             self.upgrade("n1", "n2", "n3", "n4", "n5")
             self.let_pass(20)
         self.assertEqual((listed, set(answers)), (set(), set(self.cluster.nodes)))

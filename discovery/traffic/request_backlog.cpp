@@ -12,12 +12,12 @@ std::uint64_t less(std::uint64_t whole, std::uint64_t part) {
 
 }  // namespace
 
-std::uint64_t RequestBacklog::advance(const ServerCounts& interval, Duration patience,
+std::uint64_t RequestBacklog::advance(const ServerCounts& interval, Duration timeout,
                                       double usual_waiting, Instant now) {
   const RequestCounts& counts = interval.counts;
   if (counts.requests != 0) young_.emplace_back(now, counts.requests);
   young_sum_ += counts.requests;
-  for (; !young_.empty() && young_.front().first + patience <= now; young_.pop_front())
+  for (; !young_.empty() && young_.front().first + timeout <= now; young_.pop_front())
     young_sum_ -= young_.front().second;
   const auto usual = static_cast<std::uint64_t>(2 * (usual_waiting + std::sqrt(usual_waiting)));
   const std::uint64_t unanswered =

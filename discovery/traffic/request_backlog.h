@@ -23,12 +23,12 @@ class RequestBacklog {
  public:
   // Returns how many have become overdue in this interval. `usual_waiting`: the mean number of
   // requests that wait for a healthy endpoint.
-  [[nodiscard]] std::uint64_t advance(const ServerCounts& interval, Duration patience,
+  [[nodiscard]] std::uint64_t advance(const ServerCounts& interval, Duration timeout,
                                       double usual_waiting, Instant now);
   [[nodiscard]] std::uint64_t stuck() const { return stuck_; }  // overdue, and still waiting
 
  private:
-  std::deque<std::pair<Instant, std::uint64_t>> young_;  // requests within the patience
+  std::deque<std::pair<Instant, std::uint64_t>> young_;  // requests within the timeout
   std::uint64_t young_sum_ = 0;
   std::uint64_t waiting_ = 0;
   std::uint64_t waiting_before_ = 0;  // an interval earlier

@@ -30,13 +30,14 @@ constexpr double kTypicalSecondsMin = 0.005;  // HAProxy measures less too coars
 constexpr int kSlowToSuspect = 9;
 constexpr int kSlowToConfirm = 13;
 constexpr int kSlowToFailTrial = 4;
-constexpr Duration kWarmUp = 1min;  // a newcomer may be slow for so long
+constexpr Duration kWarmUp = 1min;  // a new instance may be slow during this time
 constexpr Duration kSameAge = 10s;
 
-// With a request. The first ones of a new process may have to wait for its caches and connections.
-constexpr Duration kPatienceMin = 1s;
-constexpr Duration kPatienceMax = 5min;
-constexpr Duration kColdPatience = 5s;
+// Timeouts of a request. The first ones of a new process may have to wait for its caches and
+// connections.
+constexpr Duration kTimeoutMin = 1s;
+constexpr Duration kTimeoutMax = 5min;
+constexpr Duration kColdTimeout = 5s;
 constexpr Duration kColdFor = 15s;
 constexpr std::uint64_t kStuckToConfirm = 3;
 constexpr Duration kSilentToConfirm = 4s;
@@ -119,7 +120,7 @@ void SiblingComparison::count(CountsByEndpoint& counts, Duration interval, Insta
   for (const auto& [id, some] : counts) answered_.add(RequestTally::of(some.counts), now);
   if (const RequestTally usual = answered_.at(now); usual.answers >= 1) {
     const std::chrono::duration<double> slow(kSlowFactor * usual.mean_seconds());
-    patience_ = std::clamp(std::chrono::ceil<Duration>(slow), kPatienceMin, kPatienceMax);
+    timeout_ = std::clamp(std::chrono::ceil<Duration>(slow), kTimeoutMin, kTimeoutMax);
   }
   // By Little's law.
   const double usual_waiting = answered_.per_second(now).seconds /
@@ -131,10 +132,10 @@ void SiblingComparison::count(CountsByEndpoint& counts, Duration interval, Insta
     if (own.counts.answers != 0) member.answered_at = now;
     const bool is_cold =
         member.first_seen > first_counted_at_ && now < member.first_seen + kColdFor;
-    const Duration patience =
-        std::max(patience_.value_or(kPatienceMax), is_cold ? kColdPatience : Duration{0});
-    const std::uint64_t overdue = member.backlog.advance(own, patience, usual_waiting, now);
-    if (overdue != 0 && patience_) own.counts.overdue = counts[id].counts.overdue = overdue;
+    const Duration timeout =
+        std::max(timeout_.value_or(kTimeoutMax), is_cold ? kColdTimeout : Duration{0});
+    const std::uint64_t overdue = member.backlog.advance(own, timeout, usual_waiting, now);
+    if (overdue != 0 && timeout_) own.counts.overdue = counts[id].counts.overdue = overdue;
     const RequestTally tally = RequestTally::of(own.counts);
     Evidence& evidence = member.evidence;
     evidence.recent = evidence.recent * faded(interval, kRecentMemory) + tally;

@@ -93,8 +93,8 @@ class SiblingComparison {
   [[nodiscard]] std::ptrdiff_t room() const;  // so many more may be taken out
 
   std::map<EndpointId, Member> members_;
-  std::optional<Duration> patience_;  // with a request; nothing: none has been answered yet
-  FadingTally answered_;              // of all members
+  std::optional<Duration> timeout_;  // of a request; nothing: none has been answered yet
+  FadingTally answered_;             // of all members
   Instant first_counted_at_ = kNever;
   std::optional<Aftermath> aftermath_;
   std::uint32_t vain_attempts_ = 0;

@@ -46,8 +46,11 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
                                          : endpoint.answered_other_node) = now;
     workload.canary.add(record->second, instance->second, requests, now);
   }
-  if (report.outliers.empty()) balancers_.erase(balancer);
-  if (!report.outliers.empty()) balancers_[balancer] = {report.outliers, now};
+  if (report.outliers.empty()) {
+    balancers_.erase(balancer);
+  } else {
+    balancers_[balancer] = {report.outliers, now};
+  }
 }
 
 void TrafficTable::extend_history(OfWorkload& workload, Instant now) {

@@ -115,8 +115,11 @@ void ClientObservations::send_exclusions(const ClusterState& state, Instant now)
   }
   for (auto& [node, exclusions] : by_node) {
     if (exclusions != sent_[node]) send(node, exclusions);
-    if (exclusions.items.empty()) sent_.erase(node);
-    if (!exclusions.items.empty()) sent_[node] = std::move(exclusions);
+    if (exclusions.items.empty()) {
+      sent_.erase(node);
+    } else {
+      sent_[node] = std::move(exclusions);
+    }
   }
 }
 

@@ -61,8 +61,10 @@ bool MasterAlerts::follow_configuration(const ClusterState& state) {
       emit_(Notice{Level::Error, warning});
   }
   quorum_lost_.configure(in_force_);
-  if (role_) role_->dispatcher->configure(in_force_);
-  if (role_) role_->workload_rules->on_rules_changed();
+  if (role_) {
+    role_->dispatcher->configure(in_force_);
+    role_->workload_rules->on_rules_changed();
+  }
   return true;
 }
 

@@ -51,4 +51,10 @@ std::string percent_encoded(std::string_view text) {
   return out;
 }
 
+std::string url_component(std::string_view text) {
+  std::string out;
+  for (const char c : percent_encoded(text)) out += c == '/' ? "%2F" : std::string(1, c);
+  return out;
+}
+
 }  // namespace muster

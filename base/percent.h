@@ -14,5 +14,7 @@ namespace muster {
 [[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 // Everything but A-Z a-z 0-9 - . _ ~ and / as %XX: a key in a path or in a query.
 [[nodiscard]] std::string percent_encoded(std::string_view text);
+// The same with / as %2F: a password in a URL.
+[[nodiscard]] std::string url_component(std::string_view text);
 
 }  // namespace muster

@@ -1,5 +1,7 @@
 #include "configuration/copy_files.h"
 
+#include "base/env_template.h"
+
 namespace muster::configuration {
 namespace {
 
@@ -52,6 +54,7 @@ void expand(WorkloadSpec& spec, const std::string& variable, const std::string& 
     for (std::string& argument : *command) expand(argument, variable, value);
   }
   for (auto& [name, text] : spec.env) expand(text, variable, value);
+  for (auto& [name, text] : spec.template_env) expand(text, variable, value);
 }
 
 }  // namespace
@@ -138,13 +141,32 @@ void set_artifacts_directory(const std::string& directory, WorkloadSpec& spec,
   expand(spec, kArtifactsVariable, directory);
   expand(spec.working_dir, kArtifactsVariable, directory);
   for (auto& [name, text] : env) {
-    if (!spec.secret_env.contains(name)) expand(text, kArtifactsVariable, directory);
+    if (!is_secret_variable(spec, name)) expand(text, kArtifactsVariable, directory);
   }
   env[kArtifactsVariable] = directory;
 }
 
 void set_artifacts_directory(const std::string& directory, std::vector<std::string>& command) {
   for (std::string& argument : command) expand(argument, kArtifactsVariable, directory);
+}
+
+std::map<std::string, Result<std::string>> secret_variables(const WorkloadSpec& spec,
+                                                            const Stock& stock, const Pins& pins) {
+  constexpr std::size_t kVariableBytesMax = std::size_t{127} << 10;  // below Linux's MAX_ARG_STRLEN
+  const FindSecret find = [&](const std::string& name) {
+    return bytes_of(supply_of(stock, pins, FileSource::Secret, name)).get();
+  };
+  const auto whole = [&](const std::string& name) -> Result<std::string> {
+    const std::string* value = find(name);
+    if (value == nullptr) return fail(Code::NotFound, "there is no secret " + name);
+    if (value->size() > kVariableBytesMax) return fail(Code::Exhausted, "it is too long");
+    return *value;
+  };
+  std::map<std::string, Result<std::string>> variables;
+  for (const auto& [variable, secret] : spec.secret_env) variables.emplace(variable, whole(secret));
+  for (const auto& [variable, text] : spec.template_env)
+    variables.emplace(variable, render_env_template(text, find, kVariableBytesMax));
+  return variables;
 }
 
 DownloadSecrets secrets_in(const Stock& stock, const Pins& pins) {

@@ -57,6 +57,12 @@ void set_artifacts_directory(const std::string& directory, WorkloadSpec& spec,
                              std::map<std::string, std::string>& env);
 void set_artifacts_directory(const std::string& directory, std::vector<std::string>& command);
 
+// The variables that hold or contain secrets. NotFound: a secret has not arrived. Exhausted: the
+// value is too long for a variable.
+[[nodiscard]] std::map<std::string, Result<std::string>> secret_variables(const WorkloadSpec& spec,
+                                                                          const Stock& stock,
+                                                                          const Pins& pins);
+
 // The values of those secrets among `pins` that have arrived.
 [[nodiscard]] DownloadSecrets secrets_in(const Stock& stock, const Pins& pins);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/percent.h"
 #include "base/problem.h"
 
 namespace muster::configuration {
@@ -101,6 +102,7 @@ Variables example_variables(WorkloadSpec spec, const std::map<std::string, std::
 }
 
 Result<std::string> escaped_for(std::string_view language, std::string_view value) {
+  if (language == "url") return url_component(value);
   if (language != "shell") {
     if (valid_utf8(value)) return double_quoted(value);
     return fail(Code::InvalidArgument, "is not UTF-8, as " + std::string(language) + " needs");

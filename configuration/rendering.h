@@ -55,7 +55,8 @@ struct InstanceFacts {
                                           const std::string& directory);
 inline constexpr const char* kFilesVariable = "MUSTER_FILES";
 
-// `value` as a quoted string of "json", "yaml" or "shell". InvalidArgument: it cannot be one.
+// `value` as a quoted string of "json", "yaml" or "shell", or as a part of a "url".
+// InvalidArgument: it cannot be one.
 [[nodiscard]] Result<std::string> escaped_for(std::string_view language, std::string_view value);
 
 struct Sources {

@@ -25,7 +25,7 @@ Piece tag_of(std::string_view name, bool section) {
   std::string_view escape;
   if (const std::size_t bar = name.rfind(" |"); bar != name.npos && !section) {
     const std::string_view language = without_blanks(name.substr(bar + 2));
-    if (language == "json" || language == "yaml" || language == "shell") {
+    if (language == "json" || language == "yaml" || language == "shell" || language == "url") {
       escape = language;
       name = without_blanks(name.substr(0, bar));
     }
@@ -185,7 +185,7 @@ class Scanner {
     } else if (is_of_go(out_.pieces.back())) {
       flaw_ = in_quotes(whole) +
               " is of Go's templates; these are Mustache's, without quotes and functions, and with "
-              "only | json, | yaml and | shell";
+              "only | json, | yaml, | shell and | url";
     } else if (word == "key" && !about.empty() && about.size() <= kKeyBytesMax &&
                one_line_text(about)) {
       add(keys_, about);

@@ -23,7 +23,7 @@ struct Piece {                // points into the text
   std::string_view word;      // of "key limits/web"; empty: it is plain text
   std::string_view about;     // the rest, which is empty for "address"; or that text
   bool section = false;       // it asks whether something is there
-  std::string_view escape{};  // "json", "yaml" or "shell"; empty: none
+  std::string_view escape{};  // "json", "yaml", "shell" or "url"; empty: none
 };
 
 struct Scan {

@@ -272,9 +272,11 @@ void Listing::restate(const std::string& service, const ClusterState& state) {
     return;
   }
   ServiceTerms terms;
+  Duration stop_grace = std::chrono::milliseconds(1);
   for (const std::string& workload : workloads_[service]) {
     const WorkloadRecord& record = state.workloads.at(workload);
     terms.port = service_port(record.spec);
+    stop_grace = std::max(stop_grace, record.spec.stop_grace);
     if (terms.ports.empty()) terms.ports = further_service_ports(record.spec);
     WorkloadTags tags{workload, record.spec.service ? pack_texts(record.spec.service->tags) : "",
                       pack_pairs(record.spec.labels)};
@@ -298,6 +300,8 @@ void Listing::restate(const std::string& service, const ClusterState& state) {
   if (terms.address_number != 0 && terms.address_port == 0) {
     terms.address_port = terms.port != 0 ? terms.port : kDefaultServicePort;
   }
+  if ((!terms.routes.empty() || terms.listen != 0) && stop_grace != kDefaultStopGrace)
+    terms.stop_grace = stop_grace;
   std::sort(terms.routes.begin(), terms.routes.end());
   terms.routes.erase(std::unique(terms.routes.begin(), terms.routes.end()), terms.routes.end());
   std::set<std::string> with_options;

@@ -23,12 +23,14 @@ class Digest {
 };
 
 void add_options(Digest& digest, const RouteOptions& options) {
-  const auto& [redirect, rewrite, request_headers, response_headers, timeout, allow, port] =
-      options;
+  const auto& [redirect, rewrite, request_headers, response_headers, timeout, allow, port, protocol,
+               certificate] = options;
   digest.add(redirect, rewrite, timeout.count(), port, request_headers.size(), allow.size());
   for (const auto& [name, value] : request_headers) digest.add(name, value);
   for (const auto& [name, value] : response_headers) digest.add(name, value);
   for (const std::string& network : allow) digest.add(network);
+  if (protocol != RouteProtocol::OfService || !certificate.empty())
+    digest.add(protocol, certificate);
 }
 
 void add_checks(Digest& digest, const std::vector<ListedCheck>& checks) {
@@ -92,7 +94,8 @@ std::uint64_t digest_of(const Services& services) {
   Digest digest;
   for (const auto& [name, service] : services) {
     const auto& [port, number, address_port, balance, protocol, slow_start, routes, sticky, tls,
-                 listen, publish_not_ready, ports, tagged, outlier_threshold] = service.terms;
+                 listen, publish_not_ready, ports, tagged, outlier_threshold, stop_grace] =
+        service.terms;
     digest.add(name, port, number, address_port, balance, protocol, slow_start.count());
     digest.add(routes.size(), service.endpoints.size());
     // What older agents do not know counts only where it is set.
@@ -104,6 +107,7 @@ std::uint64_t digest_of(const Services& services) {
       digest.add(sticky, listen, publish_not_ready);
     if (outlier_threshold != Threshold{})
       digest.add(outlier_threshold.percent, outlier_threshold.is_off);
+    if (stop_grace != Duration{0}) digest.add(stop_grace.count());
     if (tls) digest.add(tls->server_name, tls->ca, tls->verify);
     for (const NamedPort& one : ports) digest.add(one.name, one.port);
     for (const auto& [workload, tags, meta] : tagged) digest.add(workload, tags, meta);

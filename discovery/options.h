@@ -24,7 +24,7 @@ struct RouterOptions {
   Address http;                   // numeric; empty: not served
   Address https;                  // likewise
   Address metrics;                // likewise: HAProxy's own exporter
-  std::string certificates;       // an absolute directory; with `https`
+  std::string certificates;       // an absolute directory, with `https`; empty: none
   std::vector<IpPrefix> trusted;  // whose X-Forwarded-For and PROXY headers count
   Duration connect_timeout = std::chrono::milliseconds(250);
   Duration linger = std::chrono::hours(1);   // for old connections after a reload

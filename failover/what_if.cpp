@@ -72,6 +72,7 @@ class Rehearsal {
   Status suppose(const Supposition& supposed) {
     if (Status known = choose_failed(supposed); !known) return known;
     std::size_t copies = 0;
+    ApplyManifest manifest{.prune = supposed.prune};
     for (const WorkloadSpec& spec : supposed.apply) {
       copies += wanted_copies(state(), spec);
       if (copies > kSupposedCopiesMax) {
@@ -83,7 +84,10 @@ class Rehearsal {
       const bool same_start = before != state().workloads.end() &&
                               start_by_probes(before->second.spec) == start_by_probes(spec);
       if (!same_start) starts_.erase(spec.name);
-      if (const auto done = carry_out(PutWorkload{spec}); !done)
+      manifest.workloads.push_back({spec});
+    }
+    if (manifest.size() != 0) {
+      if (const auto done = carry_out(std::move(manifest)); !done)
         return tl::unexpected(done.error());
     }
     if (supposed.order) {

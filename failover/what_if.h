@@ -28,6 +28,7 @@ struct Supposition {
   Duration deadline = std::chrono::hours(1);
   std::vector<WorkloadSpec> apply{};
   std::optional<CommandBody> order{};  // MarkNode or Rebalance
+  std::optional<PruneLabel> prune{};   // with `apply`
 };
 
 // What counts beside the state. The times are those of the default settings.

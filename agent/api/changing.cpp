@@ -10,58 +10,9 @@
 #include "agent/api/writes.h"
 #include "base/problem.h"
 #include "identity/token.h"
-#include "workloads/spec/consul_definition.h"
 
 namespace muster::agent {
 namespace {
-
-std::string workloads_of(const std::vector<CommandBody>& writes) {
-  std::string text;
-  for (const CommandBody& write : writes) {
-    if (const auto* put = get_if<PutWorkload>(&write))
-      text += (text.empty() ? "workload " : ", ") + put->spec.name;
-    if (const auto* put = get_if<PutCheck>(&write))
-      text += (text.empty() ? "check " : ", check ") + put->spec.name;
-    if (const auto* put = get_if<RegisterService>(&write))
-      text += (text.empty() ? "service " : ", service ") + in_quotes(put->service.id);
-  }
-  return text;
-}
-
-// {"results": [...]}
-ApiResponse propose_each(Request& request, std::vector<CommandBody> writes) {
-  std::vector<std::string> results;
-  bool changed = false;
-  for (CommandBody& command : writes) {
-    // Each write of a request has an id of its own: a repeated request does what is missing.
-    const std::size_t done = results.size();
-    auto outcome = request.propose(
-        std::move(command), done == 0 ? request.id : request.id + "/" + std::to_string(done));
-    if (!outcome) {
-      Error error = std::move(outcome.error());
-      if (writes.size() > 1) {
-        error.text = "document " + std::to_string(done + 1) + " of " +
-                     std::to_string(writes.size()) + ": " + error.text +
-                     (done == 0 ? "" : "; those before it were taken");
-      }
-      return problem(error);
-    }
-    changed = changed || outcome->changed;
-    results.push_back(std::move(outcome->text));
-  }
-  return {200, std::string(kJsonType), results_json(results, changed)};
-}
-
-// Consul's definitions are registered at the agent that was asked.
-ApiResponse put_definitions(Request& request) {
-  auto file = workloads::read_consul_file(request.body, "body", request.agent.view()->self.name);
-  if (!file) return problem(file.error());
-  std::vector<CommandBody> writes;
-  for (RegisterService& one : file->services) writes.emplace_back(std::move(one));
-  for (CheckSpec& one : file->checks) writes.emplace_back(PutCheck{std::move(one)});
-  request.subject = workloads_of(writes);
-  return propose_each(request, std::move(writes));
-}
 
 // The id of what a request makes: the same when the request is repeated.
 std::string made_id(const std::string& request_id) {
@@ -107,34 +58,6 @@ ApiResponse propose_about(const char* what, Request& request, CommandBody comman
 }
 
 // --- workloads and nodes ---
-ApiResponse put_workloads(Request& request) {
-  if (workloads::is_consul_file(request.body)) return put_definitions(request);
-  auto writes = request.workloads();
-  if (!writes) return problem(writes.error());
-  request.subject = workloads_of(*writes);
-  const std::string comment = request.query.text("comment");
-  if (comment.size() > kCommentBytesMax || !one_line_text(comment))
-    return problem(Error{Code::InvalidArgument, "comment: expected a line of at most " +
-                                                    std::to_string(kCommentBytesMax) + " bytes"});
-  for (CommandBody& write : *writes) {
-    auto* put = get_if<PutWorkload>(&write);
-    if (put == nullptr) continue;
-    put->comment = comment;
-    put->retry = request.query.has("retry");
-  }
-  return propose_each(request, std::move(*writes));
-}
-
-ApiResponse put_checks(Request& request) {
-  auto writes = request.workloads();
-  if (!writes) return problem(writes.error());
-  request.subject = workloads_of(*writes);
-  if (const auto* workload = get_if<PutWorkload>(&writes->front()))
-    return problem(Error{Code::InvalidArgument,
-                         workload->spec.name + " is a workload: a check has `kind: Check`"});
-  return propose_each(request, std::move(*writes));
-}
-
 ApiResponse delete_check(Request& request) {
   if (request.name.size() > kCheckNameBytesMax) return none_called("check", request.name);
   return propose_only(request, DeleteCheck{request.name});
@@ -173,7 +96,9 @@ ApiResponse deregister_service(Request& request) {
 
 ApiResponse stop_workload(Request& request) {
   if (!valid_name(request.name)) return none_called("workload", request.name);
-  return propose_each(request, {StopWorkload{request.name, request.query.has("keep")}});
+  const auto outcome = request.propose(StopWorkload{request.name, request.query.has("keep")});
+  if (!outcome) return problem(outcome.error());
+  return {200, std::string(kJsonType), results_json({outcome->text}, outcome->changed)};
 }
 
 ApiResponse restart_workload(Request& request) {

@@ -14,13 +14,11 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse propose_about(const char* what, Request& request, CommandBody command);
 [[nodiscard]] ApiResponse none_called(const char* what, const std::string& name);
 
-[[nodiscard]] ApiResponse put_workloads(Request& request);
 [[nodiscard]] ApiResponse stop_workload(Request& request);
 [[nodiscard]] ApiResponse restart_workload(Request& request);
 [[nodiscard]] ApiResponse forget_node(Request& request);
 [[nodiscard]] ApiResponse revoke_node(Request& request);
 
-[[nodiscard]] ApiResponse put_checks(Request& request);
 [[nodiscard]] ApiResponse delete_check(Request& request);
 [[nodiscard]] ApiResponse ping_check(Request& request);
 [[nodiscard]] ApiResponse deregister_service(Request& request);

@@ -8,28 +8,15 @@
 #include "agent/api/consul.h"
 #include "agent/api/consul_state_read.h"
 #include "agent/api/writes.h"
-#include "base/base64.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "base/quantity.h"
+#include "failover/state/consul_entry.h"
 
 namespace muster::agent {
 namespace {
 
 constexpr std::size_t kConsulListBytesMax = std::size_t{48} << 20;  // it fits into one frame
-
-void append_consul_entry(std::string& out, const std::string& key, const KeyRecord& record) {
-  out += "{\"LockIndex\":" + std::to_string(record.lock_index) + ",\"Key\":";
-  append_json_string(out, key);
-  out += ",\"Flags\":" + std::to_string(record.flags) + ",\"Value\":";
-  out += record.value->empty() ? "null" : '"' + base64(*record.value) + '"';
-  if (!record.session.empty()) {
-    out += ",\"Session\":";
-    append_json_string(out, record.session);
-  }
-  out += ",\"CreateIndex\":" + std::to_string(record.created);
-  out += ",\"ModifyIndex\":" + std::to_string(record.modified) + "}";
-}
 
 std::uint64_t last_key_change(const ClusterState& state) {
   return state.kv_changes.empty() ? state.kv_changes_from : state.kv_changes.rbegin()->index;
@@ -94,7 +81,7 @@ ApiResponse consul_key(const ViewRead& read) {
     response.body = *found->second.value;
   } else {
     response.body = "[";
-    append_consul_entry(response.body, found->first, found->second);
+    failover::append_consul_entry(response.body, found->first, found->second);
     response.body += ']';
   }
   return consul_indexed(std::move(response), found->second.modified, state);
@@ -124,7 +111,7 @@ ApiResponse consul_key_list(const ViewRead& read) {
       continue;
     }
     keys_only ? append_json_string(body, key->first)
-              : append_consul_entry(body, key->first, key->second);
+              : failover::append_consul_entry(body, key->first, key->second);
     ++key;
   }
   const std::uint64_t index = last_change_below(state, prefix, body.size() == 1);

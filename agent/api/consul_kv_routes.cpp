@@ -3,6 +3,7 @@
 #include "agent/api/consul_kv.h"
 #include "agent/api/consul_routes.h"
 #include "agent/api/consul_sessions.h"
+#include "agent/api/consul_transactions.h"
 
 namespace muster::agent {
 
@@ -13,6 +14,7 @@ std::span<const ConsulRoute> consul_kv_routes() {
       ConsulRoute{"PUT", "/v1/kv/", Role::Operator, "flags,cas,acquire,release", consul_put_key,
                   kValueBytesMax},
       ConsulRoute{"DELETE", "/v1/kv/", Role::Operator, "recurse,cas", consul_delete_keys},
+      ConsulRoute{"PUT", "/v1/txn", Role::Operator, "", consul_transaction, kTransactionBytesMax},
       ConsulRoute{"PUT", "/v1/session/create", Role::Operator, "", consul_create_session},
       ConsulRoute{"PUT", "/v1/session/renew/", Role::Operator, "", consul_renew_session},
       ConsulRoute{"PUT", "/v1/session/destroy/", Role::Operator, "", consul_destroy_session},

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/json.h"
+#include "agent/api/manifests.h"
 #include "agent/api/marks.h"
 #include "agent/api/writes.h"
 
@@ -126,8 +127,12 @@ ApiResponse plan_event(Request& request) {
 
 ApiResponse plan_workloads(Request& request) {
   if (const auto writes = request.workloads(); !writes) return problem(writes.error());
-  return request.read(
-      {std::string(kPlanPath), std::string(kPlanOfFile) + request.body, request.caller});
+  const auto prune = prune_label_in(request.query);
+  if (!prune) return problem(prune.error());
+  std::string query =
+      *prune ? std::string(kPlanOfPrune) + percent_encoded(request.query.text("prune")) + "&" : "";
+  query.append(kPlanOfFile).append(request.body);
+  return request.read({std::string(kPlanPath), std::move(query), request.caller});
 }
 
 ApiResponse forecast_response(const View& view, const failover::Supposition& supposed,

@@ -13,7 +13,9 @@
 namespace muster::agent {
 
 inline constexpr std::string_view kPlanPath = "/v1/plan";
-// The query of such a read that is about workloads: this, and then their file as it is.
+// The query of such a read that is about workloads: this, and then their file as it is. The
+// parameter kPlanOfPrune may come before.
+inline constexpr std::string_view kPlanOfPrune = "prune=";
 inline constexpr std::string_view kPlanOfFile = "apply=";
 inline constexpr std::size_t kPlanFileBytesMax = std::size_t{60} << 10;  // a query has 64 KiB
 

@@ -70,8 +70,8 @@ struct Request {
   virtual ApiResponse follow(LiveTopics topics) = 0;
 
   // What needs a library:
-  // A PutWorkload or PutCheck for each document of the body. InvalidArgument: every problem of it.
-  [[nodiscard]] virtual Result<std::vector<CommandBody>> workloads() const = 0;
+  // The workloads and checks of the body. InvalidArgument: every problem of it.
+  [[nodiscard]] virtual Result<ApplyManifest> workloads() const = 0;
   [[nodiscard]] virtual alerting::WholeMatch whole_match() const = 0;
   // All that the masters keep, as `muster snapshot` saves it. DataLoss: it could not be loaded
   // again. Pre: view.master.

@@ -16,6 +16,7 @@
 #include "agent/api/jobs.h"
 #include "agent/api/kv.h"
 #include "agent/api/live_board.h"
+#include "agent/api/manifests.h"
 #include "agent/api/marks.h"
 #include "agent/api/masters.h"
 #include "agent/api/operations.h"
@@ -102,7 +103,7 @@ constexpr std::array kRoutes{
     Route{"DELETE", "/v1/rebalance", Source::Change, kAdmin, "", FromAgent{stop_rebalance}},
     Route{"GET", "/v1/workloads", Source::Cluster, kViewer, kListing,
           FromView{workload_list, Topic::Workloads}},
-    Route{"POST", "/v1/workloads", Source::Change, kOperator, "comment,retry",
+    Route{"POST", "/v1/workloads", Source::Change, kOperator, "comment,retry,prune",
           FromAgent{put_workloads}, kSpecs},
     Route{"GET", "/v1/workloads/{name}", Source::Cluster, kViewer, kListing,
           FromView{one_workload, Topic::Workloads}},
@@ -151,7 +152,7 @@ constexpr std::array kRoutes{
     Route{"GET", kPlanPath, Source::Operation, kViewer,
           "node_fails,zone_fails,drain,deadline,node,label[],taint[],rebalance",
           FromAgent{plan_event}},
-    Route{"POST", kPlanPath, Source::Operation, kOperator, "", FromAgent{plan_workloads},
+    Route{"POST", kPlanPath, Source::Operation, kOperator, "prune", FromAgent{plan_workloads},
           kPlanFileBytesMax},
     Route{"GET", "/v1/logs", Source::Agent, kViewer, "", FromAgent{kept_logs}},
     Route{"GET", "/v1/logs/{instance}", Source::Agent, kViewer, "lines,since,after,json",

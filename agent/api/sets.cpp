@@ -42,9 +42,10 @@ Users users_of(const ClusterState& state, bool secrets) {
       users.of_name[secret].insert("check " + name);
   }
   for (const auto& [name, record] : state.workloads) {
-    for (const std::string& secret :
-         secrets ? download_secrets_of(record.spec) : std::set<std::string>())
-      users.of_name[secret].insert(name);
+    if (!secrets) break;
+    std::set<std::string> unpinned = download_secrets_of(record.spec);
+    unpinned.merge(certificate_secrets_of(record.spec));
+    for (const std::string& secret : unpinned) users.of_name[secret].insert(name);
   }
   const Rollout& rollout = state.rollout;
   const std::string agents(kAgentsSet);

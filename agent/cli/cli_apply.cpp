@@ -3,12 +3,15 @@
 #include <cstdio>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "agent/api/manifests.h"
 #include "agent/api/query.h"
 #include "agent/api/workloads.h"
 #include "agent/cli/cli_agent.h"
@@ -19,6 +22,7 @@
 #include "agent/cli/cli_output.h"
 #include "agent/cli/cli_wait.h"
 #include "agent/cli/cli_workloads.h"
+#include "agent/cli/posix_manifest_files.h"
 #include "agent/cli/text_difference.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
@@ -33,8 +37,9 @@ namespace {
 using nlohmann::json;
 
 struct ApplyArguments {
-  std::string file;
-  std::string timeout = "15m";  // longer than a roll-out's deadline
+  std::vector<std::string> files;
+  std::vector<std::string> prune;  // at most one
+  std::string timeout = "15m";     // longer than a roll-out's deadline
   std::string comment;
   bool retry = false;
   bool dry = false;
@@ -44,7 +49,7 @@ struct ApplyArguments {
 struct Plan {
   std::string name;
   std::string what;  // "would be created", "would change", "would stay as it is", ...
-  std::vector<Difference> differences;
+  std::vector<Difference> differences{};
   bool restarts = false;
   std::string effect{};  // on what runs, for people
   const char* kind = "workload";
@@ -100,6 +105,26 @@ Result<Plan> plan_for(const AgentClient& client, const CheckSpec& spec) {
   return plan;
 }
 
+// The workloads or checks with the label that `specs` does not have.
+template <class Spec>
+Result<std::vector<Plan>> plans_to_prune(const AgentClient& client, const PruneLabel& label,
+                                         const std::vector<Spec>& specs, const char* kind) {
+  const std::string list = std::string(kind) + "s";
+  const auto answer = client.get("/v1/" + list);
+  if (!answer) return tl::unexpected(answer.error());
+  std::set<std::string> kept;
+  for (const Spec& spec : specs) kept.insert(spec.name);
+  std::vector<Plan> plans;
+  for (const json& one : objects(read_json(*answer), list.c_str())) {
+    const std::string name = text(one, "name");
+    const bool has_owner = !valid_name(name);  // the check of an endpoint or a registered service
+    if (text(field(one, "labels"), label.name.c_str()) == label.value && !has_owner &&
+        !kept.contains(name))
+      plans.push_back({.name = name, .what = "would be deleted", .kind = kind, .changes = true});
+  }
+  return plans;
+}
+
 void print_plan(const Plan& plan) {
   std::printf("%s %s %s\n", plan.kind, plan.name.c_str(), plan.what.c_str());
   print_differences(plan.differences);
@@ -114,21 +139,26 @@ json plan_json(const Plan& plan) {
           {"differences", differences_json(plan.differences)}};
 }
 
-Exit show_plans(const Target& target, const workloads::Manifest& manifest) {
+Exit show_plans(const Target& target, const workloads::Manifest& manifest,
+                const std::optional<PruneLabel>& prune) {
   const AgentClient client(target);
   json all{{"workloads", json::array()}};
   bool changes = false;
-  const auto show_each = [&](const auto& specs, const char* list) -> Status {
+  const auto show_each = [&](const auto& specs, const char* kind) -> Status {
+    const auto show = [&](const Plan& plan) {
+      changes = changes || plan.changes;
+      target.json() ? all[std::string(kind) + "s"].push_back(plan_json(plan)) : print_plan(plan);
+    };
     for (const auto& spec : specs) {
-      const auto plan = plan_for(client, spec);
-      if (!plan) return tl::unexpected(plan.error());
-      changes = changes || plan->changes;
-      target.json() ? all[list].push_back(plan_json(*plan)) : print_plan(*plan);
+      if (Status shown = plan_for(client, spec).map(show); !shown) return shown;
     }
-    return {};
+    if (!prune) return {};
+    return plans_to_prune(client, *prune, specs, kind).map([&](const std::vector<Plan>& plans) {
+      std::ranges::for_each(plans, show);
+    });
   };
-  const Status shown_all = show_each(manifest.workloads, "workloads").and_then([&] {
-    return show_each(manifest.checks, "checks");
+  const Status shown_all = show_each(manifest.workloads, "workload").and_then([&] {
+    return show_each(manifest.checks, "check");
   });
   if (!shown_all) return complain(shown_all.error(), exit_of(shown_all.error().code));
   return say_change(target, changes, std::move(all), "");
@@ -181,57 +211,87 @@ void warn_of_single_master(const AgentClient& client, const std::vector<Workload
   }
 }
 
-// Checks the file here first, so that a mistake is named by its file, line and column.
-Exit apply(const Target& target, const ApplyArguments& from) {
-  const auto patience = parse_duration(from.timeout);
-  if (!patience) {
-    return complain({Code::InvalidArgument, "--timeout: " + patience.error().text}, Exit::Usage);
-  }
-  auto text = read_input(from.file);
-  if (!text) return complain(text.error(), Exit::BadConfiguration);
-  if (workloads::is_consul_file(*text)) {
-    return apply_definitions(target, *text, input_name(from.file), from.dry,
-                             from.wait ? std::optional(*patience) : std::nullopt);
-  }
-  const auto manifest = workloads::parse_manifest(*text, input_name(from.file));
-  if (!manifest) return complain(manifest.error(), Exit::BadConfiguration);
-  const std::vector<WorkloadSpec>& specs = manifest->workloads;
-  warn_of_shell_syntax(specs);
-  const AgentClient client(target);
-  // Only the masters know whose a route is. Whom they do not tell, sees the differences alone.
-  const auto serves = [](const WorkloadSpec& spec) { return spec.service.has_value(); };
-  if (from.dry && std::any_of(specs.begin(), specs.end(), serves)) {
-    const auto tried = client.post("/v1/plan", *text);
-    if (!tried && tried.error().code == Code::Conflict)
-      return complain(tried.error(), Exit::Failed);
-  }
-  if (from.dry) return show_plans(target, *manifest);
-  const auto over = from.wait ? reverts_so_far(client) : std::map<std::string, std::int64_t>();
-  std::string query = from.retry ? "?retry" : "";
-  if (!from.comment.empty())
-    query += (query.empty() ? "?comment=" : "&comment=") + percent_encoded(from.comment);
-  const Exit done = say_results(target, client.post("/v1/workloads" + query, std::move(*text)));
-  if (done != Exit::Done) return done;
-  warn_of_single_master(client, specs);
-  std::vector<std::string> names;
-  names.reserve(specs.size());
-  for (const WorkloadSpec& spec : specs) names.push_back(spec.name);
-  if (from.wait) {
-    const Exit ready =
-        names.empty() ? Exit::Done : wait_for_workloads(target, names, *patience, over);
-    return ready != Exit::Done || manifest->checks.empty()
-               ? ready
-               : wait_for_checks(target, manifest->checks, *patience);
-  }
-  if (names.empty()) return Exit::Done;
+std::string query_of(const ApplyArguments& from) {
+  std::string query;
+  const auto add = [&](const std::string& part) { query += (query.empty() ? "?" : "&") + part; };
+  if (!from.prune.empty()) add("prune=" + percent_encoded(from.prune.front()));
+  if (from.dry) return query;
+  if (from.retry) add("retry");
+  if (!from.comment.empty()) add("comment=" + percent_encoded(from.comment));
+  return query;
+}
+
+void warn_after_apply(const Target& target, const std::vector<WorkloadSpec>& specs,
+                      const std::vector<std::string>& names) {
   std::vector<std::string> of_units;
   for (const WorkloadSpec& spec : specs) {
     if (spec.unit.empty() || spec.on_every_node || workloads::is_template(spec.unit)) continue;
     of_units.push_back(spec.name);
   }
   if (!of_units.empty()) warn_of_enabled_units(target, of_units);
-  tell_failures(client, names);
-  return Exit::Done;
+  tell_failures(AgentClient(target), names);
+}
+
+// Checks the files here first, so that a mistake is reported also if no agent answers.
+Exit apply_files(const Target& target, const ApplyArguments& from,
+                 const std::vector<workloads::ManifestFile>& files,
+                 const std::optional<PruneLabel>& prune, Duration timeout) {
+  const auto manifest = workloads::parse_manifest(files);
+  if (!manifest) return complain(manifest.error(), Exit::BadConfiguration);
+  auto body = workloads::join_files(files);
+  if (!body) return complain(body.error(), Exit::BadConfiguration);
+  const std::vector<WorkloadSpec>& specs = manifest->workloads;
+  warn_of_shell_syntax(specs);
+  const AgentClient client(target);
+  // Only the masters know which service has a route. Without them, only differences are shown.
+  const auto serves = [](const WorkloadSpec& spec) { return spec.service.has_value(); };
+  if (from.dry && std::any_of(specs.begin(), specs.end(), serves)) {
+    const auto tried = client.post("/v1/plan" + query_of(from), *body);
+    if (!tried && tried.error().code == Code::Conflict)
+      return complain(tried.error(), Exit::Failed);
+  }
+  if (from.dry) return show_plans(target, *manifest, prune);
+  const auto over = from.wait ? reverts_so_far(client) : std::map<std::string, std::int64_t>();
+  const Exit done =
+      say_results(target, client.post("/v1/workloads" + query_of(from), std::move(*body)));
+  if (done != Exit::Done) return done;
+  warn_of_single_master(client, specs);
+  std::vector<std::string> names;
+  names.reserve(specs.size());
+  for (const WorkloadSpec& spec : specs) names.push_back(spec.name);
+  if (!from.wait) {
+    if (!names.empty()) warn_after_apply(target, specs, names);
+    return Exit::Done;
+  }
+  const Exit ready = names.empty() ? Exit::Done : wait_for_workloads(target, names, timeout, over);
+  return ready != Exit::Done || manifest->checks.empty()
+             ? ready
+             : wait_for_checks(target, manifest->checks, timeout);
+}
+
+Exit apply(const Target& target, const ApplyArguments& from) {
+  const auto timeout = parse_duration(from.timeout);
+  if (!timeout) {
+    return complain({Code::InvalidArgument, "--timeout: " + timeout.error().text}, Exit::Usage);
+  }
+  std::optional<PruneLabel> prune;
+  if (!from.prune.empty()) {
+    const auto label = parse_prune_label(from.prune.front());
+    if (!label) return complain({Code::InvalidArgument, "--" + label.error().text}, Exit::Usage);
+    prune = *label;
+  }
+  const auto files = read_manifest_files(from.files);
+  if (!files) return complain(files.error(), Exit::BadConfiguration);
+  const auto consul = std::ranges::find_if(
+      *files, [](const auto& file) { return workloads::is_consul_file(file.text); });
+  if (consul == files->end()) return apply_files(target, from, *files, prune, *timeout);
+  if (files->size() > 1 || prune) {
+    return complain({Code::InvalidArgument,
+                     consul->name + " has Consul's definitions: apply it alone, without --prune"},
+                    Exit::BadConfiguration);
+  }
+  return apply_definitions(target, consul->text, consul->name, from.dry,
+                           from.wait ? std::optional(*timeout) : std::nullopt);
 }
 
 }  // namespace
@@ -239,11 +299,16 @@ Exit apply(const Target& target, const ApplyArguments& from) {
 void add_apply(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<ApplyArguments>();
   CLI::App* made =
-      add_word(app, chosen, "apply", "Create or update workloads and checks from a file",
+      add_word(app, chosen, "apply", "Create or update workloads and checks from files",
                [from](const Target& target) { return apply(target, *from); });
-  made->add_option("-f,--file", from->file, "YAML or JSON; - is standard input")
+  made->add_option("-f,--file", from->files,
+                   "YAML or JSON, or a directory of such files; - is standard input; repeatable")
       ->type_name("FILE")
       ->required();
+  made->add_option("--prune", from->prune,
+                   "delete workloads and checks that have this label and are not in the files")
+      ->type_name("LABEL=VALUE")
+      ->expected(1);
   CLI::Option* dry = made->add_flag("--dry-run", from->dry, "only show what would change");
   made->add_flag("--wait", from->wait,
                  "wait until all instances are ready and all checks have a result; fail on a "

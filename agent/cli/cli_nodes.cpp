@@ -12,6 +12,7 @@
 #include "agent/api/query.h"
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
+#include "agent/cli/cli_drain_wait.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_plan.h"
 #include "agent/cli/cli_wait.h"

@@ -15,6 +15,7 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_output.h"
+#include "agent/cli/posix_manifest_files.h"
 #include "agent/cli/text_table.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
@@ -87,10 +88,11 @@ std::string forecast_text(const json& body) {
 
 // Checks the file here first, so that a mistake is named by its file, line and column.
 Exit what_if_applied(const Target& target, const std::string& file) {
-  auto yaml = read_input(file);
+  auto yaml = read_manifest_files({file}).and_then([](const auto& files) {
+    return workloads::parse_manifest(files).and_then(
+        [&](const auto& /*valid*/) { return workloads::join_files(files); });
+  });
   if (!yaml) return complain(yaml.error(), Exit::BadConfiguration);
-  const auto specs = workloads::parse_manifest(*yaml, input_name(file));
-  if (!specs) return complain(specs.error(), Exit::BadConfiguration);
   const auto answer = AgentClient(target).post("/v1/plan", std::move(*yaml));
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
   const json body = read_json(*answer);

@@ -17,6 +17,7 @@
 #include "agent/cli/cli_definitions.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_workloads.h"
+#include "agent/cli/posix_manifest_files.h"
 #include "agent/config/yaml_api.h"
 #include "agent/config/yaml_config.h"
 #include "agent/config/yaml_web_config.h"
@@ -197,8 +198,8 @@ bool is_for_alerts(const std::string& text, const std::string& name) {
       [&](const char* key) { return documents[0].has(key); });
 }
 
-Exit validate_manifest(const Target& target, const std::string& text, const std::string& name) {
-  const auto manifest = workloads::parse_manifest(text, name);
+Exit validate_manifest(const Target& target, const Result<workloads::Manifest>& manifest,
+                       const std::string& name) {
   if (!manifest) return complain(manifest.error(), Exit::BadConfiguration);
   const std::vector<std::string> warnings = warn_of_shell_syntax(manifest->workloads);
   const auto count = [](std::size_t n, const std::string& what) {
@@ -218,6 +219,10 @@ Exit validate_manifest(const Target& target, const std::string& text, const std:
 // Says every problem of a configuration or of a file of workloads, a line each, on stderr; nothing
 // but one line on stdout when there is none. `-` is standard input.
 Exit validate_file(const Target& target, const std::string& path) {
+  if (std::error_code unknown; path != "-" && fs::is_directory(path, unknown)) {
+    const auto parse = [](const auto& files) { return workloads::parse_manifest(files); };
+    return validate_manifest(target, read_manifest_files({path}).and_then(parse), path);
+  }
   const auto text = read_input(path);
   if (!text) return complain(text.error(), Exit::BadConfiguration);
   const std::string name = input_name(path);
@@ -229,7 +234,8 @@ Exit validate_file(const Target& target, const std::string& path) {
   if (workloads::is_consul_file(*text)) return validate_definitions(target, *text, name);
   const auto kind = kind_of_file(*text, name);
   if (!kind) return complain(kind.error(), Exit::BadConfiguration);
-  if (*kind == FileKind::Workloads) return validate_manifest(target, *text, name);
+  if (*kind == FileKind::Workloads)
+    return validate_manifest(target, workloads::parse_manifest(*text, name), name);
   const auto config = parse_config(*text, name);
   if (!config) return complain(config.error(), Exit::BadConfiguration);
   if (const Status web = check_web_config(*config); !web) {

@@ -22,31 +22,7 @@ using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kLookEvery = std::chrono::milliseconds(250);
-constexpr auto kDrainOverrun = std::chrono::minutes(5);  // for what is stopped at the deadline
 constexpr auto kRemarksWithin = std::chrono::seconds(2);
-
-bool is_settled(const json& workload) {
-  std::int64_t good = 0;
-  for (const json& copy : objects(workload, "instances")) {
-    const std::string phase = phase_of(copy);
-    const bool current =
-        number(copy, "revision") == number(workload, "revision") && text(copy, "wanted") == "run";
-    // A job stays done when its node goes, but one for every node is not wanted there any more.
-    const bool stays = current && phase == "done" && !yes(workload, "on_every_node");
-    if (yes(copy, "lost") && !stays) continue;
-    if (!current) return false;  // it is still to go
-    good += phase == "ready" || phase == "done" ? 1 : 0;
-  }
-  const bool lacks_active = yes(workload, "has_active") && text(workload, "active_node").empty();
-  return good >= number(workload, "wanted") && (!lacks_active || good == 0);
-}
-
-// Its roll-out may wait for an operator.
-bool is_served_meanwhile(const json& workload) {
-  const bool lacks_active = yes(workload, "has_active") && text(workload, "active_node").empty();
-  return yes(field(workload, "rollout"), "under_way") && !lacks_active &&
-         number(workload, "ready") >= number(workload, "wanted");
-}
 
 // On every node, its roll-out is over but for nodes that were not waited for.
 bool is_out_but_for_some(const json& workload) {
@@ -109,112 +85,25 @@ std::optional<Status> outcome_of(const AgentClient& client, const json& workload
       complain({Code::Conflict, name + ": " + why}, Exit::Done);
     return Status();
   }
-  return is_settled(workload) ? std::optional(Status()) : std::nullopt;
-}
-
-// The coordinator, if it is this node and another master could take its place.
-bool must_hand_over(const json& nodes, const std::string& node, const std::string& coordinator) {
-  const std::vector<json> all = objects(nodes, "nodes");
-  return coordinator == node && std::any_of(all.begin(), all.end(), [&](const json& one) {
-           return yes(one, "master") && yes(one, "registered") &&
-                  text(one, "maintenance") != "draining" && field(one, "parting").is_null();
-         });
+  return is_workload_settled(workload) ? std::optional(Status()) : std::nullopt;
 }
 
 }  // namespace
 
-struct DrainWait::Look {
-  bool draining = false;
-  std::string open;    // what is waited for, a line each
-  std::string failed;  // what no waiting mends, likewise
-
-  void add(const json& workload, const std::string& node, std::set<std::string>& moved) {
-    const std::string name = text(workload, "name");
-    const bool job = yes(workload, "job");
-    const bool stays =
-        yes(workload, "on_every_node") && !job;  // its copy, but not as the active one
-    bool there = false;
-    for (const json& copy : objects(workload, "instances")) {
-      const std::string phase = phase_of(copy);
-      const bool over = phase == "lost" || phase == "done" || phase == "failed";
-      const bool goes = !stays || text(copy, "standing") != "standby";
-      there = there || (text(copy, "node") == node && !over && goes);
-      if (text(copy, "node") == node && phase == "lost" && !stays) moved.insert(name);
-    }
-    if (there && !stays) moved.insert(name);
-    if (there && yes(workload, "unmanaged")) {
-      failed += name + " is not managed, and stays on " + node + "\n";
-    } else if (there) {
-      const std::string reasons = reasons_of(workload);
-      open += name + " is still on " + node + "\n" +
-              (field(workload, "unplaceable").empty() ? "" : reasons);
-    } else if (!moved.contains(name) || job || is_settled(workload) ||
-               is_served_meanwhile(workload)) {
-      return;
-    } else if (!field(workload, "unplaceable").empty()) {
-      failed += reasons_of(workload);
-    } else if (const std::string failure = failure_of(workload); !failure.empty()) {
-      failed += failure + "\n";
-    } else {
-      open += standing_of(workload) + "\n" + reasons_of(workload);
-    }
+bool is_workload_settled(const json& workload) {
+  std::int64_t good = 0;
+  for (const json& copy : objects(workload, "instances")) {
+    const std::string phase = phase_of(copy);
+    const bool current =
+        number(copy, "revision") == number(workload, "revision") && text(copy, "wanted") == "run";
+    // A job stays done when its node goes, but one for every node is not wanted there any more.
+    const bool stays = current && phase == "done" && !yes(workload, "on_every_node");
+    if (yes(copy, "lost") && !stays) continue;
+    if (!current) return false;  // it is still to go
+    good += phase == "ready" || phase == "done" ? 1 : 0;
   }
-};
-
-Result<DrainWait::Look> DrainWait::look() {
-  std::map<std::string, json> said;
-  for (const std::string what : {"nodes", "workloads", "masters"}) {
-    const auto answer = AgentClient(target_).get_agreed("/v1/" + what);
-    if (!answer) return tl::unexpected<Error>(answer.error());
-    said[what] = read_json(*answer);
-  }
-  Look seen;
-  for (const json& one : objects(said["nodes"], "nodes")) {
-    if (text(one, "name") == node_) seen.draining = text(one, "maintenance") == "draining";
-  }
-  for (const json& one : objects(said["workloads"], "workloads")) seen.add(one, node_, moved_);
-  if (must_hand_over(said["nodes"], node_, text(said["masters"], "coordinator"))) {
-    seen.open += node_ + " is still the coordinator\n";
-  }
-  return seen;
-}
-
-void DrainWait::note_workloads() {
-  [[maybe_unused]] const auto seen = look();  // who does not answer refuses the drain, too
-}
-
-Exit DrainWait::until_drained(Duration deadline) {
-  const auto end = Clock::now() + deadline + kDrainOverrun;
-  while (std::fflush(stdout) == 0) {  // else nobody reads any more
-    const auto seen = look();
-    const bool late = Clock::now() >= end;
-    if (!seen) {  // an election ends
-      const Exit exit = exit_of(seen.error().code);
-      if (exit != Exit::Unavailable || late) return complain(seen.error(), exit);
-    } else if (!seen->draining) {
-      return complain({Code::Conflict, "the drain of " + node_ + " was called off"}, Exit::Failed);
-    } else if (seen->open.empty() && seen->failed.empty()) {
-      if (!target_.json()) std::printf("%s is drained\n", node_.c_str());
-      return Exit::Done;
-    } else if (seen->open.empty() || late) {
-      std::string why = seen->open + seen->failed;
-      why.pop_back();
-      return complain({Code::Conflict, "not all work of " + node_ + " is ready elsewhere:\n" + why},
-                      Exit::Failed);
-    } else if (std::exchange(told_, seen->open) != seen->open && !target_.json()) {
-      std::fputs(told_.c_str(), stdout);
-    }
-    std::this_thread::sleep_for(kLookEvery);
-  }
-  return Exit::Failed;
-}
-
-void DrainWait::tell_of_removal() {
-  const auto seen = look();
-  if (!seen || target_.json()) return;
-  const std::string open =
-      seen->open.empty() ? "waiting until the agent of " + node_ + " has stopped\n" : seen->open;
-  if (std::exchange(told_, open) != open) std::fputs(open.c_str(), stdout);
+  const bool lacks_active = yes(workload, "has_active") && text(workload, "active_node").empty();
+  return good >= number(workload, "wanted") && (!lacks_active || good == 0);
 }
 
 Exit put_and_wait(const Target& target, const std::vector<std::string>& versions,
@@ -257,7 +146,7 @@ void warn_of_enabled_units(const Target& target, const std::vector<std::string>&
   for (auto name = names.begin(); name != names.end();) {
     const auto answer = client.get("/v1/workloads/" + *name);
     const json workload = answer ? read_json(*answer) : json();
-    const bool known = answer && (is_settled(workload) || !failure_of(workload).empty() ||
+    const bool known = answer && (is_workload_settled(workload) || !failure_of(workload).empty() ||
                                   !field(workload, "unplaceable").empty());
     if (!known && Clock::now() < end) {
       std::this_thread::sleep_for(kLookEvery / 5);

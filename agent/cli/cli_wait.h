@@ -1,4 +1,4 @@
-// When is a change of workloads, or a drain, finished, and did it go well?
+// When is a change of workloads finished, and did it go well?
 //
 // A driver (stdout, an agent's API).
 #pragma once
@@ -7,9 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include <nlohmann/json_fwd.hpp>
@@ -18,6 +16,9 @@
 #include "base/time.h"
 
 namespace muster::agent {
+
+// Of a workload as the API shows it: all wanted instances are ready at the newest revision.
+[[nodiscard]] bool is_workload_settled(const nlohmann::json& workload);
 
 // Prints how each of these workloads stands, whenever that changes, until all copies are ready at
 // the newest revision (or, of a job, have ended well), older ones are gone, and one is active
@@ -40,28 +41,5 @@ Exit wait_until(const Target& target, const std::string& path, const Judge& judg
 // Of these workloads of units, just applied: warns of each unit that is enabled. Only the nodes of
 // its copies know that, for whose word it waits two seconds at most.
 void warn_of_enabled_units(const Target& target, const std::vector<std::string>& names);
-
-class DrainWait {
- public:
-  DrainWait(Target target, std::string node) : target_(std::move(target)), node_(std::move(node)) {}
-
-  // Before the drain is ordered: an exclusive copy may be gone before the first look.
-  void note_workloads();
-  // Prints what is left on the node whenever that changes, until nothing is, what was there is
-  // ready elsewhere, and the node does not coordinate unless no other can. Failed: something stays
-  // or has found no other node, or the drain was called off; the reason was said.
-  Exit until_drained(Duration deadline);
-  // Prints what the removal of the node waits for, if that has changed.
-  void tell_of_removal();
-
- private:
-  struct Look;
-  [[nodiscard]] Result<Look> look();
-
-  Target target_;
-  std::string node_;
-  std::set<std::string> moved_;  // workloads that had a copy there
-  std::string told_;
-};
 
 }  // namespace muster::agent

@@ -82,9 +82,7 @@ void check_router(const discovery::RouterOptions& router, std::vector<Problem>& 
   const bool more = router.metrics.port != 0 || !router.trusted.empty();
   if (!router.on() && more) out.push_back({"router", "needs http or https, such as 0.0.0.0:80"});
   const std::string& directory = router.certificates;
-  if (router.https.port != 0 && directory.empty()) {
-    out.push_back({"router.https", "needs router.certificates, a directory"});
-  } else if (router.https.port == 0 && !directory.empty()) {
+  if (router.https.port == 0 && !directory.empty()) {
     out.push_back({"router.certificates", "has no meaning without router.https"});
   } else if (!directory.empty() && (!directory.starts_with('/') || !one_line_text(directory))) {
     out.push_back({"router.certificates", in_quotes(directory) + " is not an absolute path"});
@@ -92,7 +90,7 @@ void check_router(const discovery::RouterOptions& router, std::vector<Problem>& 
   const std::string& fallback = router.default_certificate;
   if (!fallback.empty() && router.https.port == 0) {
     out.push_back({"router.default_certificate", "has no meaning without router.https"});
-  } else if (!fallback.empty() && (fallback.find('/') != fallback.npos ||
+  } else if (!fallback.empty() && (directory.empty() || fallback.find('/') != fallback.npos ||
                                    !(fallback.ends_with(".pem") || fallback.ends_with(".crt")))) {
     out.push_back({"router.default_certificate",
                    in_quotes(fallback) +

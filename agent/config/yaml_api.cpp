@@ -27,28 +27,30 @@ void return_free_memory() {
 Result<workloads::Manifest> parse_large(std::string_view body) {
   static std::mutex turn;
   const std::lock_guard lock(turn);
-  auto specs = workloads::parse_manifest(body, "body");
+  auto specs = workloads::parse_manifest(workloads::split_files(body));
   return_free_memory();
   return specs;
 }
 
 }  // namespace
 
-Result<std::vector<CommandBody>> parse_writes(std::string_view body) {
-  auto specs =
-      body.size() > kLargeBytes ? parse_large(body) : workloads::parse_manifest(body, "body");
+Result<ApplyManifest> parse_writes(std::string_view body) {
+  const bool may_expand = body.find('&') != std::string_view::npos;  // through its anchors
+  auto specs = body.size() > kLargeBytes || may_expand
+                   ? parse_large(body)
+                   : workloads::parse_manifest(workloads::split_files(body));
   if (!specs) return tl::unexpected<Error>(specs.error());
-  std::vector<CommandBody> writes;
-  writes.reserve(specs->workloads.size() + specs->checks.size());
-  for (WorkloadSpec& spec : specs->workloads) writes.emplace_back(PutWorkload{std::move(spec)});
-  for (CheckSpec& spec : specs->checks) writes.emplace_back(PutCheck{std::move(spec)});
-  return writes;
+  ApplyManifest manifest{.origins = std::move(specs->origins)};
+  for (WorkloadSpec& spec : specs->workloads) manifest.workloads.push_back({std::move(spec)});
+  for (CheckSpec& spec : specs->checks) manifest.checks.push_back({std::move(spec)});
+  return manifest;
 }
 
 Result<FileKind> kind_of_file(std::string_view text, const std::string& file) {
-  const auto yaml = YamlFile::parse(text, file);
+  const auto yaml = YamlFile::parse(text, file, YamlDialect::Shared);
   if (!yaml) return tl::unexpected<Error>(yaml.error());
   for (const YamlNode& document : yaml->documents()) {
+    if (document.is_list()) return FileKind::Workloads;
     for (const char* key : {"name", "command", "driver", "unit", "image", "kind"}) {
       if (document.key(key).present()) return FileKind::Workloads;
     }

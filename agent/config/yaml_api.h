@@ -12,9 +12,9 @@
 
 namespace muster::agent {
 
-// A PutWorkload for each workload of a body, then a PutCheck for each check. Fails with
-// InvalidArgument, a line of text for each problem, each `body:LINE:COLUMN: KEY: ...`.
-[[nodiscard]] Result<std::vector<CommandBody>> parse_writes(std::string_view body);
+// The workloads and checks of a body. Fails with InvalidArgument, a line of text for each problem,
+// each `FILE:LINE:COLUMN: KEY: ...`. FILE is "body" unless the body names its files.
+[[nodiscard]] Result<ApplyManifest> parse_writes(std::string_view body);
 
 enum class FileKind { Configuration, Workloads };
 // What the author of this file meant to write: one with a `name` or a `command` at its top is about

@@ -26,9 +26,11 @@ Status check_readable(const CommandBody& body, const CommonVersion& common) {
                               ? who + " has not registered yet, and may be too old for this change"
                               : who + " runs muster " + common.runs +
                                     ", which is too old for this change and would stop";
-  return fail(Code::Conflict,
-              why + ": upgrade it first, or take it away with `muster masters remove " +
-                  common.oldest + "`; nothing was changed");
+  return tl::unexpected(
+      Error{Code::Conflict,
+            why + ": upgrade it first, or take it away with `muster masters remove " +
+                common.oldest + "`; nothing was changed",
+            holds_alternative<ApplyManifest>(body)});
 }
 
 std::uint32_t version_for(const CommandBody& body, std::uint32_t common) {

@@ -28,7 +28,8 @@ struct CommonVersion {
 [[nodiscard]] CommonVersion common_version(const ClusterState& state,
                                            const std::map<NodeName, Address>& masters);
 
-// Conflict, naming the master that is too old, when one cannot read `body` in any form.
+// Conflict, naming the master that is too old, when one cannot read `body` in any form. For an
+// ApplyManifest it has Error::precondition_failed: the documents can still be proposed one by one.
 [[nodiscard]] Status check_readable(const CommandBody& body, const CommonVersion& common);
 
 // The Command::version to write it as. Pre: check_readable().

@@ -88,6 +88,15 @@ struct EndConnections {  // of this node, to a floating IP that has moved; not a
   IpAddress ip;
   Duration moved_ago{};  // at least: a connection that has heard its peer since then is spared
 };
+// From now on, finds out which of these still get traffic from this node. Answered by a
+// DrainsChecked whenever that changes.
+struct CheckDrains {
+  std::uint64_t round = 0;
+  std::vector<Drain> items{};
+};
+struct SetCertificates {  // of routes, these alone from now on; not answered
+  RouteCertificates certificates;
+};
 struct BeginLeaving {};  // as if it had been told to stop; answered by LeaveRequested
 
 enum class Level { Info, Warning, Error };
@@ -126,7 +135,7 @@ using Effect =
             Unguard, HoldAddress, DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies,
             configuration::KeepTrial, configuration::UseAgentsConfig, TakeSamples, BeginLeaving,
             WatchLinks, CheckStart, health::RunProbe, health::RunAction, health::KeepChecks,
-            SetDownloads, EndConnections, ReadOutput>;
+            SetDownloads, EndConnections, ReadOutput, CheckDrains, SetCertificates>;
 
 }  // namespace muster::agent
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -279,6 +280,10 @@ struct SamplesTaken {
 struct RequestsCounted {  // by the load balancer of this node
   TrafficReport report;
 };
+struct DrainsChecked {  // of a CheckDrains
+  std::uint64_t round = 0;
+  std::set<std::uint64_t> open{};  // the ids of those that still get traffic
+};
 struct StateDirectoryChecked {  // whenever the answer changes
   std::string trouble;          // for people; empty: it can be written, and has room
 };
@@ -309,7 +314,7 @@ using Event =
             MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
             PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded, health::ProbeEnded,
             health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled, StreamProgress,
-            InputDelayed, LongTurn, OutputRead, RequestsCounted>;
+            InputDelayed, LongTurn, OutputRead, RequestsCounted, DrainsChecked>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

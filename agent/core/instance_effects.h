@@ -105,7 +105,7 @@ struct NudgeProcess {  // a signal to its main process alone; not answered
   InstanceId instance = 0;
   std::int64_t pid = 0;
   std::uint64_t start_time = 0;
-  std::string signal;  // of workloads::kFileSignals
+  std::string signal;  // of workloads::kSignalNames
 };
 struct ReadOutput {  // the end of what it has printed; answered by one OutputRead
   InstanceId instance = 0;
@@ -150,7 +150,8 @@ struct InstanceContext {
   Instant alone_since{};    // it has heard no coordinator; kNever: it is registered
   // Secrets for downloads that the coordinator has named, and that have not arrived yet.
   std::set<std::string> secrets_to_come{};
-  Instant registered_at{};  // the last time
+  Instant registered_at{};       // the last time
+  std::uint64_t last_drain = 0;  // Drain::id
 };
 
 [[nodiscard]] configuration::Variables variables_of(const InstanceContext& context,

@@ -86,7 +86,7 @@ class Handlers {
     Result<ReadAnswer> newest_state() override;
     ApiResponse operate(Task task) override;
     ApiResponse follow(LiveTopics topics) override { return handlers.live(*this, topics); }
-    [[nodiscard]] Result<std::vector<CommandBody>> workloads() const override;
+    [[nodiscard]] Result<ApplyManifest> workloads() const override;
     [[nodiscard]] alerting::WholeMatch whole_match() const override;
     [[nodiscard]] Result<std::string> snapshot(const View& view) const override;
 

@@ -118,9 +118,7 @@ ApiResponse Handlers::OpenRequest::operate(Task task) {
   return done ? std::move(*done) : problem(done.error());
 }
 
-Result<std::vector<CommandBody>> Handlers::OpenRequest::workloads() const {
-  return parse_writes(body);
-}
+Result<ApplyManifest> Handlers::OpenRequest::workloads() const { return parse_writes(body); }
 
 alerting::WholeMatch Handlers::OpenRequest::whole_match() const { return make_whole_match(); }
 

@@ -10,15 +10,8 @@
 #include "agent/runtime/host/spdlog_journal.h"
 #include "configuration/posix_kept_trial.h"
 #include "workloads/process/posix_processes.h"
-#include "workloads/spec/files_check.h"
 
 namespace muster::agent {
-namespace {
-
-constexpr std::array<int, workloads::kFileSignals.size()> kSignalNumbers{
-    SIGHUP, SIGINT, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM, SIGTERM, SIGWINCH};
-
-}  // namespace
 
 AsioConfiguration::AsioConfiguration(asio::io_context& io, asio::thread_pool& disk,
                                      const Prepared& prepared, Happened happened, Validate validate)
@@ -82,18 +75,12 @@ void AsioConfiguration::act(KeepSupplies& effect) {
 }
 
 void AsioConfiguration::act(NudgeProcess& effect) {
-  const auto& names = workloads::kFileSignals;
-  const auto which = static_cast<std::size_t>(std::find(names.begin(), names.end(), effect.signal) -
-                                              names.begin());
+  const Status sent = workloads::signal_process(effect.pid, effect.start_time,
+                                                workloads::signal_number(effect.signal));
   // One that has ended starts anew with these files.
-  if (effect.pid <= 0 || !workloads::is_running(effect.pid, effect.start_time)) return;
-  errno = EINVAL;
-  if (which < names.size() && ::kill(static_cast<pid_t>(effect.pid), kSignalNumbers[which]) == 0)
-    return;
+  if (sent || sent.error().code == Code::NotFound) return;
   const Subject about{.instance = effect.instance};
-  say(Level::Warning,
-      copy_text(about) + " did not get " + effect.signal + ": " +
-          std::generic_category().message(errno),
+  say(Level::Warning, copy_text(about) + " did not get " + effect.signal + ": " + sent.error().text,
       about);
 }
 

@@ -1,9 +1,11 @@
 #include "agent/runtime/asio_plans.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "agent/api/api.h"
+#include "agent/api/manifests.h"
 #include "agent/api/plans.h"
 #include "agent/config/yaml_api.h"
 
@@ -13,13 +15,18 @@ namespace {
 constexpr auto kPlanTime = std::chrono::seconds(3);  // an agent waits 5 s for the coordinator
 
 Result<failover::Supposition> supposition_in(std::string_view query) {
-  if (!query.starts_with(kPlanOfFile)) return Query::parse(query).and_then(supposition_of);
-  auto writes = parse_writes(query.substr(kPlanOfFile.size()));
-  if (!writes) return tl::unexpected<Error>(writes.error());
   failover::Supposition supposed;
-  for (CommandBody& write : *writes) {
-    if (auto* put = get_if<PutWorkload>(&write)) supposed.apply.push_back(std::move(put->spec));
+  if (query.starts_with(kPlanOfPrune)) {
+    const std::string_view parameter = query.substr(0, query.find('&'));
+    auto prune = Query::parse(parameter).and_then(prune_label_in);
+    if (!prune) return tl::unexpected(prune.error());
+    supposed.prune = std::move(*prune);
+    query.remove_prefix(std::min(query.size(), parameter.size() + 1));
   }
+  if (!query.starts_with(kPlanOfFile)) return Query::parse(query).and_then(supposition_of);
+  auto manifest = parse_writes(query.substr(kPlanOfFile.size()));
+  if (!manifest) return tl::unexpected<Error>(manifest.error());
+  for (PutWorkload& put : manifest->workloads) supposed.apply.push_back(std::move(put.spec));
   return supposed;
 }
 

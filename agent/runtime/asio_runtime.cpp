@@ -90,8 +90,8 @@ Runtime::Runtime(Config own, const Layered& first, Prepared prepared,
       checks_(io_, prepared.around, [this](const Event& event) { happened(event); }),
       workloads_(
           io_, prepared.around, [this](const Event& event) { happened(event); },
-          [this](const IpAddress& gateway, const IpPrefix& subnet) {
-            return services_.serve_containers(gateway, subnet);
+          [this](const IpAddress& gateway, const IpPrefix& subnet, bool is_needed) {
+            return services_.serve_containers(gateway, subnet, is_needed);
           }),
       exec_(io_, prepared.around, workloads_,
             [this](InstanceId instance) {

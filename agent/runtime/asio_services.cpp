@@ -1,5 +1,6 @@
 #include "agent/runtime/asio_services.h"
 
+#include <algorithm>
 #include <map>
 #include <random>
 #include <string>
@@ -80,38 +81,79 @@ std::shared_ptr<PosixDnsAnswers> AsioServices::dns_answers() const {
       std::random_device{}(), config_.services.dns.allow);
 }
 
-Status AsioServices::serve_containers(const IpAddress& gateway, const IpPrefix& subnet) {
+// The gateway's address is the node's own, and not that of a container.
+discovery::PosixDnsServer::Ports AsioServices::dns_ports(bool for_containers_only) {
+  const auto answers = dns_answers();
+  const auto is_on_bridge = [this](const IpAddress& from) {
+    const auto bridge = containers_.read();
+    return bridge && network_has(bridge->subnet, from);
+  };
+  return {
+      .admits =
+          [=](const IpAddress& from) {
+            return is_on_bridge(from) || (!for_containers_only && answers->admits(from));
+          },
+      .answer = [=](std::string_view message, bool tcp) { return answers->answer(message, tcp); },
+      .forwards =
+          [=, this](const IpAddress& from, std::string_view message) {
+            return is_on_bridge(from) && from != containers_.read()->gateway &&
+                   answers->is_foreign(message);
+          }};
+}
+
+Status AsioServices::serve_containers(const IpAddress& gateway, const IpPrefix& subnet,
+                                      bool is_needed) {
   const Address at{gateway.text(), 53};
   const Address& listen = config_.services.dns.listen;
-  containers_.publish(std::make_shared<const IpPrefix>(subnet));
+  containers_.publish(std::make_shared<const Bridge>(Bridge{gateway, subnet}));
   if (listen == at || (listen.port == at.port && is_everywhere(listen.host))) return {};
-  Status works = discovery::PosixDnsServer::open(
-                     at,
-                     {[subnet](const IpAddress& from) { return network_has(subnet, from); },
-                      [answers = dns_answers()](std::string_view message, bool tcp) {
-                        return answers->answer(message, tcp);
-                      }},
-                     true)
-                     .map([this](auto server) { container_dns_ = std::move(server); });
-  reporter()("dns.containers", works);
+  Status works =
+      discovery::PosixDnsServer::open(at, dns_ports(true), true).map([this](auto server) {
+        container_dns_ = std::move(server);
+      });
+  if (works || is_needed) reporter()("dns.containers", works);
   return works;
 }
 
 Status AsioServices::open_dns() {
   const discovery::DnsOptions& dns = config_.services.dns;
   if (dns.listen.port == 0) return {};
-  const auto answers = dns_answers();
-  auto server = discovery::PosixDnsServer::open(
-      dns.listen,
-      {[this, answers](const IpAddress& from) {
-         const auto containers = containers_.read();
-         return (containers && network_has(*containers, from)) || answers->admits(from);
-       },
-       [answers](std::string_view message, bool tcp) { return answers->answer(message, tcp); }});
+  auto server = discovery::PosixDnsServer::open(dns.listen, dns_ports(false));
   if (!server) return tl::unexpected(server.error());
   dns_ = std::move(*server);
   reporter()("dns", {});
   return {};
+}
+
+// A round is answered when every way has looked at it.
+DrainWatch AsioServices::watch_drains(bool Drain::*way) {
+  const auto on_checked = [this, own = drains_checked_.size()](DrainsChecked checked) {
+    DrainsChecked all{checked.round};
+    drains_checked_[own] = std::move(checked);
+    for (const DrainsChecked& one : drains_checked_) {
+      if (one.round != all.round) return;
+      all.open.insert(one.open.begin(), one.open.end());
+    }
+    happened_(all);
+  };
+  drains_checked_.emplace_back();
+  return {drains_, way, [this, on_checked](DrainsChecked checked) {
+            asio::post(io_, [on_checked, checked = std::move(checked)] { on_checked(checked); });
+          }};
+}
+
+void AsioServices::act(CheckDrains& effect) {
+  drains_.publish(std::make_shared<const CheckDrains>(std::move(effect)));
+  wake_followers();
+}
+
+void AsioServices::act(SetCertificates& effect) {
+  certificates_.publish(std::make_shared<const RouteCertificates>(std::move(effect.certificates)));
+  wake_followers();
+}
+
+void AsioServices::wake_followers() {
+  for (const auto& follower : followers_) follower->changed();
 }
 
 void AsioServices::follow_traffic() {
@@ -125,12 +167,15 @@ void AsioServices::follow_traffic() {
   const auto report_traffic = [this](TrafficReport report) {
     asio::post(io_, [this, event = RequestsCounted{std::move(report)}] { happened_(event); });
   };
-  follow("muster-traffic",
-         std::make_shared<PosixDirectTraffic>(config_, host_, instruments_, reporter(),
-                                              report_traffic),
-         config_.services.router.on() ? kRouterLookEvery : Duration(std::chrono::hours(1)));
+  follow(
+      "muster-traffic",
+      std::make_shared<PosixDirectTraffic>(config_, host_, instruments_, reporter(), report_traffic,
+                                           watch_drains(&Drain::via_router), certificates_),
+      config_.services.router.on() ? kRouterLookEvery : Duration(std::chrono::hours(1)));
   if (!config_.services.range) return;
-  follow("muster-nat", std::make_shared<PosixVirtualTraffic>(config_, instruments_, reporter()),
+  follow("muster-nat",
+         std::make_shared<PosixVirtualTraffic>(config_, instruments_, reporter(),
+                                               watch_drains(&Drain::via_service_ip)),
          kAddressesLookEvery);
 }
 
@@ -187,8 +232,7 @@ PosixFollower::Next AsioServices::store(const View& view) {
 void AsioServices::published(const std::shared_ptr<const View>& view) {
   if (consul_) consul_->published(view);
   const std::pair seen(view->services.index, config_.services.range ? view->member_changes : 0);
-  if (std::exchange(seen_, seen) == seen) return;
-  for (const auto& follower : followers_) follower->changed();
+  if (std::exchange(seen_, seen) != seen) wake_followers();
 }
 
 void AsioServices::stop(bool left) {
@@ -197,7 +241,7 @@ void AsioServices::stop(bool left) {
   container_dns_.reset();
   consul_.reset();
   std::ignore = store(*views_.read());
-  const Status gone = left ? remove_traffic(config_, host_) : Status();
+  const Status gone = left ? remove_traffic(config_, host_, views_.read()->services) : Status();
   if (!gone) say(Level::Warning, "this node has left, but " + gone.error().text);
 }
 

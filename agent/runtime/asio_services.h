@@ -36,13 +36,19 @@ class AsioServices {
   [[nodiscard]] std::uint64_t index() const { return seen_.first; }  // of the published list
   // Traffic flows on, unless this node has `left`.
   void stop(bool left);
-  // Answers the DNS queries of containers, on port 53 of their gateway.
-  Status serve_containers(const IpAddress& gateway, const IpPrefix& subnet);
+  // Answers the DNS queries of containers, on port 53 of their gateway. A failure is a fault of
+  // this node only if it `is_needed` by a container with `uses`.
+  Status serve_containers(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed);
+  void act(CheckDrains& effect);
+  void act(SetCertificates& effect);
 
  private:
   Status open_dns();
   [[nodiscard]] std::shared_ptr<PosixDnsAnswers> dns_answers() const;
   void follow_traffic();
+  [[nodiscard]] DrainWatch watch_drains(bool Drain::*way);
+  [[nodiscard]] discovery::PosixDnsServer::Ports dns_ports(bool for_containers_only);
+  void wake_followers();
   void follow_resolved();
   void follow_avahi();
   [[nodiscard]] PosixFollower::Next store(const View& view);
@@ -57,7 +63,14 @@ class AsioServices {
   std::pair<std::uint64_t, std::uint64_t> seen_;  // the list's index; changes of members
   std::uint64_t stored_ = 0;                      // ServiceList::index; of the follower that stores
   bool unstored_ = false;                         // likewise: that has failed, and was said
-  Published<IpPrefix> containers_{nullptr};       // their subnet; null: there are none
+  struct Bridge {
+    IpAddress gateway;
+    IpPrefix subnet;
+  };
+  Published<Bridge> containers_{nullptr};  // null: there are none
+  Published<CheckDrains> drains_{std::make_shared<const CheckDrains>()};
+  std::vector<DrainsChecked> drains_checked_;  // the last report of each DrainWatch
+  Published<RouteCertificates> certificates_{nullptr};
   std::unique_ptr<discovery::PosixDnsServer> dns_;
   std::unique_ptr<discovery::PosixDnsServer> container_dns_;
   std::unique_ptr<ConsulServer> consul_;

@@ -109,6 +109,8 @@ class Runtime {
       metrics_.act(effect);
     } else if constexpr (requires { notifications_.act(effect); }) {
       notifications_.act(effect);
+    } else if constexpr (requires { services_.act(effect); }) {
+      services_.act(effect);
     } else if constexpr (requires { configuration_.act(effect); }) {
       configuration_.act(effect);
     } else {

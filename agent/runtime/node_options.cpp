@@ -114,6 +114,7 @@ NodeOptions node_options(const Config& config, const Circumstances& here) {
   options.seed = here.seed;
   options.naming = naming_of(config);
   options.wants_nodes = config.services.consul.port != 0;
+  options.serves_https = config.services.router.https.port != 0;
   return options;
 }
 

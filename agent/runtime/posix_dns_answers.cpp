@@ -68,6 +68,16 @@ std::string PosixDnsAnswers::answer(std::string_view message, bool tcp) {
   return write_reply(*question, reply, tcp);
 }
 
+bool PosixDnsAnswers::is_foreign(std::string_view message) {
+  const auto question = discovery::read_question(message);
+  if (!question || question->fault != discovery::Rcode::NoError ||
+      question->type == discovery::record::kAxfr || question->type == discovery::record::kIxfr)
+    return false;
+  if (("." + question->name()).ends_with("." + options_.naming.domain)) return false;
+  count(discovery::type_text(question->type), "forwarded");
+  return true;
+}
+
 void PosixDnsAnswers::count(std::string_view type, std::string_view rcode) {
   const auto [counter, fresh] = counters_.try_emplace({type, rcode});
   if (fresh) {

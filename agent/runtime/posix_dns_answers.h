@@ -30,6 +30,8 @@ class PosixDnsAnswers {
   // This machine itself, members and dns.allow: to nobody else can answers be reflected.
   [[nodiscard]] bool admits(const IpAddress& from);
   [[nodiscard]] std::string answer(std::string_view message, bool tcp);  // empty: silence
+  // It asks for a name outside muster's domain, which a resolver could answer.
+  [[nodiscard]] bool is_foreign(std::string_view message);
 
  private:
   void refresh();

@@ -8,10 +8,12 @@
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/posix_address.h"
+#include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
 #include "base/hosts.h"
 #include "base/io/posix_file.h"
+#include "discovery/traffic/drains.h"
 #include "discovery/traffic/posix_flows.h"
 #include "discovery/traffic/posix_link.h"
 #include "discovery/traffic/posix_sockets.h"
@@ -124,7 +126,14 @@ Status prepare_traffic(const Config& config, const TrafficHost& host) {
   return {};
 }
 
-Status remove_traffic(const Config& config, const TrafficHost& host) {
+Status remove_traffic(const Config& config, const TrafficHost& host,
+                      const discovery::ServiceList& list) {
+  constexpr Duration kRestOfStop = std::chrono::seconds(30);
+  if (config.services.router.on()) {
+    tell_systemd(more_time(discovery::longest_stop_grace(list) + kRestOfStop));
+    discovery::PosixHaproxy haproxy(router_directory(config), host.agent_id, host.launcher);
+    discovery::stop_after_requests(haproxy, list);
+  }
   const Status router = remove_router(config, host);
   const Status addresses = remove_addresses(config);
   return router ? addresses : router;
@@ -132,11 +141,14 @@ Status remove_traffic(const Config& config, const TrafficHost& host) {
 
 PosixDirectTraffic::PosixDirectTraffic(const Config& config, const TrafficHost& host,
                                        collector::Instruments& instruments, ReportPart report,
-                                       ReportTraffic report_traffic)
+                                       ReportTraffic report_traffic, DrainWatch drains,
+                                       const Published<RouteCertificates>& certificates)
     : config_(config),
       instruments_(instruments),
       report_(std::move(report)),
       report_traffic_(std::move(report_traffic)),
+      drains_(std::move(drains)),
+      certificates_(certificates),
       endings_(config.node.name, naming_of(config)) {
   if (config.services.router.on()) {
     router_.emplace(config.services.router, router_directory(config), host.agent_id, host.launcher);
@@ -147,6 +159,9 @@ void PosixDirectTraffic::follow(const View& view) {
   const discovery::ServiceList& list = view.services;
   const discovery::Ending ending = endings_.follow(list);
   if (list.known() && router_) follow_routes(list);
+  drains_.look([&](const std::vector<Drain>& drains) {
+    return router_ ? router_->open_drains(drains, list) : std::set<std::uint64_t>();
+  });
   if (router_) instruments_.set("muster_router_up", {}, router_->up() ? 1 : 0);
   if (!ending.dead.empty())
     report_("ending connections", end_counted(ending.dead, {}, instruments_));
@@ -164,6 +179,7 @@ void PosixDirectTraffic::count_requests(const discovery::ServiceList& list) {
 }
 
 void PosixDirectTraffic::follow_routes(const discovery::ServiceList& list) {
+  router_->set_certificates(certificates_.read());
   report_("router", router_->follow(list));
   count_requests(list);  // afterwards: a change of the list must not wait for it
   const std::uint64_t reloads = router_->take_reloads();
@@ -178,10 +194,11 @@ void PosixDirectTraffic::follow_routes(const discovery::ServiceList& list) {
 }
 
 PosixVirtualTraffic::PosixVirtualTraffic(const Config& config, collector::Instruments& instruments,
-                                         ReportPart report)
+                                         ReportPart report, DrainWatch drains)
     : config_(config),
       instruments_(instruments),
       report_(std::move(report)),
+      drains_(std::move(drains)),
       range_(config.services.range.value()),
       nat_(naming_of(config), link_directory(config)),
       endings_(config.node.name, naming_of(config)) {}
@@ -190,6 +207,8 @@ void PosixVirtualTraffic::follow(const View& view) {
   discovery::Ending ending = endings_.follow(view.services);
   if (view.services.known()) follow_addresses(view, ending);
   follow_suspects(view);
+  drains_.look(
+      [&](const std::vector<Drain>& drains) { return open_drains(drains, view.services); });
   if (ending.empty()) return;
   const Status ended = discovery::forget_flows(range_, ending).and_then([&](const auto& flows) {
     return flows.empty() ? Status() : end_counted({}, flows, instruments_);
@@ -213,6 +232,28 @@ void PosixVirtualTraffic::follow_addresses(const View& view, discovery::Ending& 
   const auto route = [&](const IpAddress& source) { return discovery::keep_route(range_, source); };
   report_("services.range",
           anew ? source_for(config_).and_then(route) : tl::unexpected(anew.error()));
+}
+
+// If the kernel cannot be asked, that is reported, and no stop in the cluster waits for it.
+std::set<std::uint64_t> PosixVirtualTraffic::open_drains(const std::vector<Drain>& drains,
+                                                         const discovery::ServiceList& list) {
+  std::set<std::uint64_t> open;
+  std::multimap<discovery::Peer, std::uint64_t> by_peer;
+  for (const Drain& drain : drains) {
+    if (discovery::is_still_listed(list, drain)) {
+      open.insert(drain.id);
+      continue;
+    }
+    for (const discovery::Peer& peer : discovery::awaited_peers(list, drain, containers_))
+      by_peer.emplace(peer, drain.id);
+  }
+  if (by_peer.empty()) return open;
+  report_(kEndingFlows, discovery::connected_endpoints(range_).map([&](const auto& connected) {
+    for (const auto& [peer, id] : by_peer) {
+      if (connected.contains(peer)) open.insert(id);
+    }
+  }));
+  return open;
 }
 
 // At once for a new one, and again for as long as it lasts: a suspect still gets new connections.

@@ -14,6 +14,7 @@
 
 #include "agent/api/view.h"
 #include "agent/config/config.h"
+#include "agent/runtime/host/posix_drain_watch.h"
 #include "agent/runtime/host/prometheus_request_metrics.h"
 #include "collector/exposition/prometheus_exposition.h"
 #include "discovery/traffic/endings.h"
@@ -42,7 +43,8 @@ class PosixDirectTraffic {
  public:
   PosixDirectTraffic(const Config& config, const TrafficHost& host,
                      collector::Instruments& instruments, ReportPart report,
-                     ReportTraffic report_traffic);
+                     ReportTraffic report_traffic, DrainWatch drains,
+                     const Published<RouteCertificates>& certificates);
   void follow(const View& view);
 
  private:
@@ -53,7 +55,9 @@ class PosixDirectTraffic {
   collector::Instruments& instruments_;
   ReportPart report_;
   ReportTraffic report_traffic_;
-  bool had_outliers_ = false;  // in the last report
+  DrainWatch drains_;
+  const Published<RouteCertificates>& certificates_;  // null: not known yet
+  bool had_outliers_ = false;                         // in the last report
   RequestMetrics metrics_{instruments_};
   std::optional<discovery::PosixRouter> router_;
   discovery::Endings endings_;
@@ -62,16 +66,20 @@ class PosixDirectTraffic {
 // What goes to a virtual address. Pre: services.range.
 class PosixVirtualTraffic {
  public:
-  PosixVirtualTraffic(const Config& config, collector::Instruments& instruments, ReportPart report);
+  PosixVirtualTraffic(const Config& config, collector::Instruments& instruments, ReportPart report,
+                      DrainWatch drains);
   void follow(const View& view);
 
  private:
   void follow_addresses(const View& view, discovery::Ending& ending);
   void follow_suspects(const View& view);
+  [[nodiscard]] std::set<std::uint64_t> open_drains(const std::vector<Drain>& drains,
+                                                    const discovery::ServiceList& list);
 
   const Config& config_;
   collector::Instruments& instruments_;
   ReportPart report_;
+  DrainWatch drains_;
   IpPrefix range_;
   discovery::PosixNat nat_;
   std::uint64_t nat_index_ = 0;       // of the list that it has
@@ -86,7 +94,8 @@ class PosixVirtualTraffic {
 // Takes away what an agent with another configuration has left, and makes directories. Fails with
 // InvalidArgument where services.range is in use on this node.
 [[nodiscard]] Status prepare_traffic(const Config& config, const TrafficHost& host);
-// Of a node that leaves: its router, virtual addresses and link.
-[[nodiscard]] Status remove_traffic(const Config& config, const TrafficHost& host);
+// Of a node that leaves: its router, virtual addresses and link. It waits for open requests.
+[[nodiscard]] Status remove_traffic(const Config& config, const TrafficHost& host,
+                                    const discovery::ServiceList& list);
 
 }  // namespace muster::agent

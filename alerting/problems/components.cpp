@@ -7,7 +7,8 @@ namespace muster::alerting {
 namespace {
 
 constexpr std::string_view kSeeJournal = "see `journalctl -u muster` there, and TROUBLESHOOTING.md";
-constexpr std::string_view kRenew = "put a valid certificate and its key into router.certificates";
+constexpr std::string_view kRenew =
+    "put a valid certificate and its key into router.certificates, or into the secret of the route";
 
 constexpr std::array kComponents{
     Component{"router", "the HTTP load balancer does not work", Severity::Critical,

@@ -63,6 +63,8 @@ std::string unknown_key(std::string_view key, const Item& item) {
   return "unknown key, the keys here are " + all;
 }
 
+bool is_x_key(const YamlTree::Entry& entry) { return entry.key.starts_with("x-"); }
+
 void collect_unknown(YamlTree& tree, std::size_t index, const std::string& path) {
   const Item& item = tree.items[index];  // the recursion adds no items
   if (!item.opened) return;
@@ -73,7 +75,7 @@ void collect_unknown(YamlTree& tree, std::size_t index, const std::string& path)
     const std::string entry_path = child_path(path, entry.key);
     if (entry.known) {
       collect_unknown(tree, entry.item, entry_path);
-    } else {
+    } else if (tree.dialect != YamlDialect::Shared || !is_x_key(entry)) {
       const bool full = tree.found.size() >= YamlTree::kFoundMax;  // then it is only counted
       tree.add(entry.at, {entry_path, full ? "" : unknown_key(entry.key, item)});
     }
@@ -127,6 +129,16 @@ void YamlNode::wrong(std::string_view what) const { tree_->add(at_, {path_, std:
 
 std::string YamlNode::remark(std::string_view what) const {
   return tree_->error(at_, {path_, std::string(what)}).text;
+}
+
+std::string YamlNode::place() const {
+  return tree_->file + ":" + std::to_string(at_.line) + ":" + std::to_string(at_.column);
+}
+
+bool YamlNode::has_only_x_keys() const {
+  if (!present()) return false;
+  const std::vector<YamlTree::Entry>& entries = tree_->items[item_].entries;
+  return !entries.empty() && std::ranges::all_of(entries, is_x_key);
 }
 
 bool YamlNode::require(std::string_view how) const {
@@ -356,6 +368,8 @@ YamlNode YamlFile::document() const {
 bool YamlFile::is_extended() const { return tree_->extended; }
 
 std::size_t YamlFile::problem_count() const { return tree_->found.size() + tree_->found_beyond; }
+
+std::size_t YamlFile::value_count() const { return tree_->items.size(); }
 
 void YamlFile::add(const YamlNode& document, const std::vector<Problem>& problems) {
   for (const Problem& problem : problems) {

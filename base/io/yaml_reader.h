@@ -40,6 +40,9 @@ enum class YamlDialect {
   // For files that were written for programs in Go: also aliases, merge keys, and YAML 1.1's yes,
   // no, on and off where a truth is expected.
   Extended,
+  // For files of workloads: also aliases, which may name an anchor of an earlier document, merge
+  // keys, and keys that begin with x-, which are ignored.
+  Shared,
 };
 
 struct YamlPosition {
@@ -64,6 +67,9 @@ class YamlNode {
   // The same place, as if nothing were written there.
   [[nodiscard]] YamlNode as_absent() const { return {tree_, kAbsent, at_, path_}; }
   [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] std::string place() const;  // "FILE:LINE:COLUMN"
+  // It is a mapping whose keys all begin with x-, so it is only there for its anchors.
+  [[nodiscard]] bool has_only_x_keys() const;
 
   // The value of a key of this mapping. Makes the key known: those never asked for are problems in
   // YamlFile::finish(). A key without a value is an empty mapping.
@@ -144,6 +150,7 @@ class YamlFile {
   [[nodiscard]] bool is_extended() const;
 
   [[nodiscard]] std::size_t problem_count() const;
+  [[nodiscard]] std::size_t value_count() const;  // with those that aliases repeat
   // Records what a check of the values of `document` found, each at the place of its path or, when
   // that is not written there, of the nearest key above it.
   void add(const YamlNode& document, const std::vector<Problem>& problems);

@@ -1,7 +1,6 @@
 #include "base/io/yaml_tree.h"
 
 #include <algorithm>
-#include <array>
 #include <istream>
 #include <iterator>
 #include <optional>
@@ -12,10 +11,9 @@
 #include <yaml-cpp/mark.h>
 #include <yaml-cpp/parser.h>
 
-#include "base/hosts.h"
 #include "base/io/brackets.h"
 #include "base/io/metered_text.h"
-#include "base/ip_address.h"
+#include "base/io/yaml_text.h"
 
 namespace muster {
 namespace {
@@ -152,9 +150,9 @@ class TreeBuilder final : public YAML::EventHandler {
     const YamlTree::Item from = tree_.items[source];
     copied_bytes_ += from.text.size();
     for (const YamlTree::Entry& entry : from.entries) copied_bytes_ += entry.key.size();
-    if (copied_bytes_ > kCopiedBytesMax)
-      throw Refusal(alias,
-                    "aliases repeat more than " + std::to_string(kCopiedBytesMax) + " bytes");
+    const std::size_t most = tree_.dialect == YamlDialect::Shared ? kYamlBytesMax : kCopiedBytesMax;
+    if (copied_bytes_ > most)
+      throw Refusal(alias, "aliases repeat more than " + std::to_string(most) + " bytes");
     if (from.kind == YamlTree::Kind::Null || from.kind == YamlTree::Kind::Scalar) {
       YamlTree::Item& made = tree_.items[add(from.at, from.kind)];
       made.text = from.text;
@@ -267,136 +265,74 @@ class TreeBuilder final : public YAML::EventHandler {
   YamlPosition at_of_parent_;  // of the key read last, or of the innermost open list or mapping
 };
 
-// Windows' "Unicode" files: a mark of their byte order, or a zero beside each ASCII letter.
-bool is_utf16(std::string_view text) {
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) return true;
-  return text.size() >= 4 && ((text[0] == '\0') != (text[1] == '\0')) &&
-         (text[0] == '\0') == (text[2] == '\0') && (text[1] == '\0') == (text[3] == '\0');
-}
-
-struct BadByte {
+struct Failure {
   YamlPosition at;
-  std::string why;
+  Problem problem;
+  bool lacks_anchor = false;
 };
-// yaml-cpp takes byte 4 for the end of the text and guesses UTF-16 from zeros: neither gets in.
-std::optional<BadByte> first_bad_byte(std::string_view text) {
-  if (is_utf16(text)) return BadByte{{}, "this is UTF-16 text: save it as UTF-8"};
-  const auto allowed = [](char c) {
-    return static_cast<unsigned char>(c) >= 0x20 ? c != 0x7f : c == '\n' || c == '\t' || c == '\r';
+
+std::optional<Failure> build_tree(std::string_view text, YamlTree& tree) {
+  TreeBuilder builder(tree);
+  const auto refuse = [&](YamlPosition at, std::string why) {
+    return Failure{at, {builder.path(), std::move(why)}};
   };
-  std::size_t line_start = 0;
-  for (int number = 1; line_start < text.size(); ++number) {
-    const std::size_t line_end = std::min(text.find('\n', line_start), text.size());
-    const std::string_view line = text.substr(line_start, line_end - line_start);
-    const auto control = std::find_if_not(line.begin(), line.end(), allowed);
-    const auto at = static_cast<std::size_t>(control - line.begin());
-    const std::size_t good = utf8_length(line);
-    if (good < std::min(at, line.size())) {
-      return BadByte{
-          {number, static_cast<int>(good) + 1},
-          "not UTF-8 text from " + in_quotes(line.substr(good, 1)) + " on: save it as UTF-8"};
+  // The end marker makes yaml-cpp notice a quote that is still open there; otherwise it closes it.
+  const bool line_open = !text.empty() && text.back() != '\n';
+  try {
+    MeteredText metered(std::string(text) + (line_open ? "\n...\n" : "...\n"),
+                        [&] { return tree.items.size(); });
+    std::istream in(&metered);
+    YAML::Parser parser(in);
+    while (parser.HandleNextDocument(builder)) {
     }
-    if (at < line.size()) {
-      return BadByte{{number, static_cast<int>(at) + 1},
-                     "a control character, " + in_quotes(line.substr(at, 1)) +
-                         ", has no place in YAML: remove it"};
+  } catch (const Refusal& refusal) {
+    return refuse(position(refusal.mark), refusal.msg);
+  } catch (const MeteredText::Exceeded&) {
+    return refuse(builder.innermost(), words_of(BracketExcess::Of::Marks));
+  } catch (const YAML::Exception& error) {
+    const auto lines = std::count(text.begin(), text.end(), '\n') + (line_open ? 1 : 0);
+    if (error.mark.line >= lines) {  // at the end marker: where it began says more
+      return refuse(builder.innermost(),
+                    "not YAML: what begins here is never closed (" + error.msg + ")");
     }
-    line_start = line_end + 1;
+    const YamlPosition at = position(error.mark);
+    const auto first =
+        text.substr(std::min(text.size(), static_cast<std::size_t>(error.mark.pos)), 1);
+    if (error.msg.starts_with(YAML::ErrorMsg::INVALID_UNICODE))  // as writers of JSON have them
+      return refuse(at,
+                    "not YAML: it has no surrogates such as \\ud83d: write the character itself");
+    // As a crontab's lines begin.
+    const std::string why = first == "*" || first == "@"
+                                ? "; text that begins with " + std::string(first) + " needs quotes"
+                                : cause_before(tree.odd, at.line);
+    Failure failure = refuse(at, "not YAML: " + error.msg + why);
+    failure.lacks_anchor = error.msg.starts_with(YAML::ErrorMsg::UNKNOWN_ANCHOR);
+    return failure;
   }
   return std::nullopt;
 }
 
-YamlTree::Odd odd_at(std::size_t at, std::string_view what, bool splits) {
-  const std::string column = std::to_string(at + 1);
-  return {static_cast<int>(at) + 1, "column " + column + " has " + std::string(what), splits};
-}
-
-// What looks like a blank or a quote, and is none to YAML: word processors, web pages and some
-// keyboards write them.
-std::optional<YamlTree::Odd> look_alike(std::string_view line) {
-  struct LookAlike {
-    std::string_view bytes;
-    std::string_view what;
+// yaml-cpp forgets its anchors with each document. So they are read as the items of one list.
+std::optional<Failure> build_tree_of_list(std::string_view text, YamlTree& tree) {
+  std::optional<Failure> failure = build_tree(documents_as_list(text), tree);
+  const auto unindent = [](YamlPosition& at) { at.column = std::max(1, at.column - kListIndent); };
+  const auto restore = [&](YamlPosition& at, Problem& problem) {
+    unindent(at);
+    problem.path.erase(0, problem.path.find(']') + 1);
+    if (problem.path.starts_with('.')) problem.path.erase(0, 1);
   };
-  constexpr std::array kAll{
-      LookAlike{"\xc2\xa0", "a no-break space (U+00A0), where YAML takes plain blanks"},
-      LookAlike{"\xe2\x80\xaf", "a narrow no-break space (U+202F), where YAML takes plain blanks"},
-      LookAlike{"\xe2\x80\x83", "an em space (U+2003), where YAML takes plain blanks"},
-      LookAlike{"\xe2\x80\x82", "an en space (U+2002), where YAML takes plain blanks"},
-      LookAlike{"\xe3\x80\x80", "a wide blank (U+3000), where YAML takes plain ones"},
-      LookAlike{"\xe2\x80\x8b", "a blank without width (U+200B), which is text to YAML"},
-      LookAlike{"\xe2\x80\x9c", "a curly quote, which is text to YAML: write \""},
-      LookAlike{"\xe2\x80\x9d", "a curly quote, which is text to YAML: write \""},
-      LookAlike{"\xe2\x80\x9e", "a curly quote, which is text to YAML: write \""},
-      LookAlike{"\xe2\x80\x98", "a curly quote, which is text to YAML: write '"},
-      LookAlike{"\xe2\x80\x99", "a curly quote, which is text to YAML: write '"},
-      LookAlike{"\xef\xbc\x9a", "a wide colon (U+FF1A), which is text to YAML: write :"},
-      LookAlike{"\xe2\x80\x93", "a dash (U+2013), which is text to YAML: write -"},
-      LookAlike{"\xe2\x80\x94", "a dash (U+2014), which is text to YAML: write -"},
-  };
-  for (const LookAlike& one : kAll) {
-    const std::size_t at = line.find(one.bytes);
-    if (at == std::string_view::npos) continue;
-    const std::string_view before = line.substr(0, at);
-    const bool in_indent = before.find_first_not_of(' ') == std::string_view::npos;
-    const bool behind_sign = before.ends_with(':') || before.ends_with('-');
-    const bool blank = one.what.find("plain") != std::string_view::npos;
-    return odd_at(at, one.what, blank && (in_indent || behind_sign));
+  if (failure) {
+    restore(failure->at, failure->problem);
+    return failure;
   }
+  for (YamlTree::Found& found : tree.found) restore(found.at, found.problem);
+  for (YamlTree::Item& item : tree.items) {
+    unindent(item.at);
+    for (YamlTree::Entry& entry : item.entries) unindent(entry.at);
+  }
+  for (const std::size_t list : std::exchange(tree.documents, {}))
+    std::ranges::copy(tree.items[list].items, std::back_inserter(tree.documents));
   return std::nullopt;
-}
-
-// To YAML [fd00::1] is a list, and fd00:: a key.
-std::optional<YamlTree::Odd> bare_ipv6(std::string_view line) {
-  constexpr std::string_view kOfAddress = "0123456789abcdefABCDEF:.";
-  constexpr std::size_t kNone = std::string_view::npos;
-  for (std::size_t at = line.find_first_of(kOfAddress), end = 0; at != kNone;
-       at = line.find_first_of(kOfAddress, end)) {
-    end = std::min(line.find_first_not_of(kOfAddress, at), line.size());
-    const std::string_view word = line.substr(at, end - at);
-    if (at < 2 || !is_ipv6(word) || !parse_ip(word)) continue;
-    const bool listed = line[at - 1] == '[' && line.substr(end).starts_with(']');
-    if (!listed && !word.ends_with(':')) continue;
-    const std::size_t begin = listed ? at - 1 : at;
-    const std::size_t sign = line.find_last_not_of(' ', begin - 1);
-    if (sign == kNone || std::string_view(":-,[").find(line[sign]) == kNone) continue;
-    const bool in_brackets = !listed && line[sign] == '[';  // and those in quotes
-    if (!in_brackets) return odd_at(begin, "an address of IPv6, which YAML takes in quotes", false);
-  }
-  return std::nullopt;
-}
-
-std::map<int, YamlTree::Odd> odd_lines(std::string_view text) {
-  constexpr std::size_t kOddMax = 1000;
-  std::map<int, YamlTree::Odd> odd;
-  std::size_t start = 0;
-  for (int number = 1; start < text.size() && odd.size() < kOddMax; ++number) {
-    const std::size_t end = std::min(text.find('\n', start), text.size());
-    std::string_view line = text.substr(start, end - start);
-    start = end + 1;
-    const std::size_t first = std::min(line.find_first_not_of(" \t\r"), line.size());
-    if (first == line.size() || line[first] == '#') continue;
-    line = line.substr(0, line.find(" #"));
-    const std::size_t tab = line.substr(0, first).find('\t');
-    std::optional<YamlTree::Odd> found = look_alike(line);
-    if (!found) found = bare_ipv6(line);
-    if (tab != std::string_view::npos) {
-      found = odd_at(tab, "a tab, where YAML takes only blanks", false);
-    } else if (line.starts_with("```")) {
-      found = odd_at(0, "a mark of Markdown, which is no YAML: remove it", false);
-    }
-    if (found) odd.emplace(number, std::move(*found));
-  }
-  return odd;
-}
-
-// A parser may notice what is wrong a line or two behind its cause.
-std::string cause_before(const std::map<int, YamlTree::Odd>& odd, int line) {
-  constexpr int kLinesBehind = 2;
-  const auto from = odd.lower_bound(line);
-  if (odd.contains(line) || from == odd.begin()) return {};  // or that is said anyway
-  const auto& [number, found] = *std::prev(from);
-  return number + kLinesBehind < line ? "" : "; line " + std::to_string(number) + ", " + found.what;
 }
 
 }  // namespace
@@ -451,41 +387,13 @@ Status parse_yaml(std::string_view text, YamlTree& tree) {
     return refuse(position(text, excess->at), {"", words_of(excess->of)});
   }
   tree.odd = odd_lines(text);
-  TreeBuilder builder(tree);
-  // The end marker makes yaml-cpp notice a quote that is still open there; otherwise it closes it.
-  const bool line_open = !text.empty() && text.back() != '\n';
-  try {
-    MeteredText metered(std::string(text) + (line_open ? "\n...\n" : "...\n"),
-                        [&] { return tree.items.size(); });
-    std::istream in(&metered);
-    YAML::Parser parser(in);
-    while (parser.HandleNextDocument(builder)) {
-    }
-  } catch (const Refusal& refusal) {
-    return refuse(position(refusal.mark), {builder.path(), refusal.msg});
-  } catch (const MeteredText::Exceeded&) {
-    return refuse(builder.innermost(), {builder.path(), words_of(BracketExcess::Of::Marks)});
-  } catch (const YAML::Exception& error) {
-    const auto lines = std::count(text.begin(), text.end(), '\n') + (line_open ? 1 : 0);
-    if (error.mark.line >= lines) {  // at the end marker: where it began says more
-      const std::string why = "not YAML: what begins here is never closed (" + error.msg + ")";
-      return refuse(builder.innermost(), {builder.path(), why});
-    }
-    const YamlPosition at = position(error.mark);
-    const auto first =
-        text.substr(std::min(text.size(), static_cast<std::size_t>(error.mark.pos)), 1);
-    if (error.msg.starts_with(YAML::ErrorMsg::INVALID_UNICODE)) {  // as writers of JSON have them
-      return refuse(at,
-                    {builder.path(),
-                     "not YAML: it has no surrogates such as \\ud83d: write the character itself"});
-    }
-    // As a crontab's lines begin.
-    const std::string why = first == "*" || first == "@"
-                                ? "; text that begins with " + std::string(first) + " needs quotes"
-                                : cause_before(tree.odd, at.line);
-    return refuse(at, {builder.path(), "not YAML: " + error.msg + why});
+  const YamlTree empty = tree;
+  std::optional<Failure> failure = build_tree(text, tree);
+  if (failure && failure->lacks_anchor && tree.dialect == YamlDialect::Shared) {
+    tree = empty;
+    failure = build_tree_of_list(text, tree);
   }
-  return {};
+  return failure ? Status(refuse(failure->at, failure->problem)) : Status();
 }
 
 }  // namespace muster

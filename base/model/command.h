@@ -54,19 +54,6 @@ struct NodeLeft {
   NodeName node;
   bool operator==(const NodeLeft&) const = default;
 };
-struct PutWorkload {
-  static constexpr CommandKind kKind{.field = 13, .name = "put-workload", .role = Role::Operator};
-  WorkloadSpec spec;
-  std::string comment{};  // these two: since kRolloutsSince
-  bool retry = false;     // also if it has failed
-  bool operator==(const PutWorkload&) const = default;
-};
-struct StopWorkload {
-  static constexpr CommandKind kKind{.field = 14, .name = "stop-workload", .role = Role::Operator};
-  std::string name;
-  bool keep = false;  // its units go on running; since kChecksSince
-  bool operator==(const StopWorkload&) const = default;
-};
 struct PlaceInstance {  // of an exclusive workload, it has every other copy stopped
   static constexpr CommandKind kKind{.field = 5, .name = "place-instance"};
   std::string workload;
@@ -436,7 +423,7 @@ using CommandBody = Variant<
     Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance, StepRebalance,
     KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck, DeleteCheck,
     PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession, DestroySession, ExpireSessions,
-    ResizeDecisionLog, SetPromisers, KeepSecond, RecordOutages>;
+    ResizeDecisionLog, SetPromisers, KeepSecond, RecordOutages, ApplyManifest, KeyTransaction>;
 extern template struct VariantOperations<CommandBody>;
 
 template <class... Bodies>
@@ -473,6 +460,8 @@ struct Command {
   std::uint64_t asked = 0;
   bool operator==(const Command&) const = default;
 };
+
+inline constexpr std::size_t kOutcomeBytesMax = std::size_t{4} << 20;  // of Outcome::text
 
 // What came of a command.
 struct Outcome {

@@ -1,5 +1,5 @@
-// What may be proposed to the masters about roll-outs, counts, jobs and the marks of nodes? A part
-// of base/model/command.h, under its rules.
+// The commands about workloads, their rollouts and counts, jobs, and the labels of nodes. A part of
+// base/model/command.h, under its rules.
 #pragma once
 
 #include <cstdint>
@@ -8,9 +8,55 @@
 #include <string>
 #include <vector>
 
+#include "base/model/check_commands.h"
 #include "base/model/command_kind.h"
 
 namespace muster {
+
+struct PutWorkload {
+  static constexpr CommandKind kKind{.field = 13, .name = "put-workload", .role = Role::Operator};
+  WorkloadSpec spec;
+  std::string comment{};  // these two: since kRolloutsSince
+  bool retry = false;     // also if it has failed
+  bool operator==(const PutWorkload&) const = default;
+};
+struct StopWorkload {
+  static constexpr CommandKind kKind{.field = 14, .name = "stop-workload", .role = Role::Operator};
+  std::string name;
+  bool keep = false;  // its units go on running; since kChecksSince
+  bool operator==(const StopWorkload&) const = default;
+};
+
+inline constexpr std::size_t kManifestDocumentsMax = 1000;  // workloads and checks together
+inline constexpr std::size_t kPrunedAtOnceMax = 10'000;
+
+struct PruneLabel {
+  std::string name;
+  std::string value;
+  bool operator==(const PruneLabel&) const = default;
+};
+// All of its documents are applied, or none. Their order does not matter. The answer has one line
+// for each, and one for each object that was pruned.
+struct ApplyManifest {
+  static constexpr CommandKind kKind{
+      .field = 102, .name = "apply-manifest", .role = Role::Operator, .since = kReleasesSince};
+  std::vector<PutWorkload> workloads{};
+  std::vector<RegisterService> services{};
+  std::vector<PutCheck> checks{};
+  std::vector<std::string> origins{};  // "FILE:LINE:COLUMN" of each, in this order; may be empty
+  // Workloads and checks that have this label and are not among the above are deleted.
+  std::optional<PruneLabel> prune{};
+  bool operator==(const ApplyManifest&) const = default;
+
+  [[nodiscard]] std::size_t size() const {
+    return workloads.size() + services.size() + checks.size();
+  }
+  // `error` with the origin of a document in front of its text.
+  [[nodiscard]] Error located(std::size_t document, Error error) const {
+    if (document < origins.size()) error.text.insert(0, origins[document] + ": ");
+    return error;
+  }
+};
 
 // --- roll-outs. Those of the coordinator: Conflict unless that revision is the one under way ---
 

@@ -95,6 +95,7 @@ struct Register {
   std::uint64_t nodes = 0;
   // The nodes that fell silent most recently, and its own node before this agent started.
   std::vector<LastSeen> last_seen{};
+  bool serves_https = false;  // it needs the certificates of routes; since kReleasesSince
   bool operator==(const Register&) const = default;
 };
 // A copy wants its workload's lease, or to keep it. One that an agent's next heartbeat does not
@@ -227,6 +228,9 @@ struct Assignments {  // the whole list of the node, unless `partial`
   // new or has changed. The other lists above are always complete.
   bool partial = false;
   std::vector<RemovedAssignment> removed{};
+  // The secrets that routes name, if the node serves HTTPS. Always complete; version 0: there is no
+  // such secret. Since kReleasesSince.
+  Pins certificates{};
   bool operator==(const Assignments&) const = default;
 };
 struct Write {  // forwarded to the coordinator, which checks who may do it
@@ -403,13 +407,14 @@ struct AddressHolders {
   bool operator==(const AddressHolders&) const = default;
 };
 // Parting: agent to coordinator, and back when the masters know.
-using Frame = Variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport,
-                      Assignments, Write, WriteReply, Read, ReadReply, Consensus, ChangeMasters,
-                      Facts, FactsInstalled, Join, Renew, Rotate, CertifyUser, Parting, AlertRules,
-                      NodeAlerts, ServiceUpdate, ConfigUpdate, AgentsConfig, AgentsReport,
-                      SamplesWanted, Readings, Dismissal, StartChecks, CheckOrders, CheckReports,
-                      IdleRules, NodeUpdate, WitnessRequest, WitnessReport, AddressHolders,
-                      TrafficReport, Exclusions, ReachOrders, ReachSeries, ReachResults>;
+using Frame =
+    Variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments, Write,
+            WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts, FactsInstalled, Join,
+            Renew, Rotate, CertifyUser, Parting, AlertRules, NodeAlerts, ServiceUpdate,
+            ConfigUpdate, AgentsConfig, AgentsReport, SamplesWanted, Readings, Dismissal,
+            StartChecks, CheckOrders, CheckReports, IdleRules, NodeUpdate, WitnessRequest,
+            WitnessReport, AddressHolders, TrafficReport, Exclusions, ReachOrders, ReachSeries,
+            ReachResults, DrainRequests, DrainQuestions, DrainAnswers, DrainsDone>;
 
 }  // namespace muster::rpc
 

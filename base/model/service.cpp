@@ -50,6 +50,15 @@ std::string_view meta_of(const ServiceTerms& terms, const Endpoint& endpoint) {
   return workload_tags(terms, endpoint.workload).meta;
 }
 
+std::string_view to_text(RouteProtocol protocol) {
+  switch (protocol) {
+    case RouteProtocol::OfService: return "default";
+    case RouteProtocol::Http1: return "http1";
+    case RouteProtocol::Http2: return "http2";
+  }
+  return "";
+}
+
 std::string_view to_text(Balance balance) {
   switch (balance) {
     case Balance::RoundRobin: return "round-robin";

@@ -24,12 +24,19 @@ inline constexpr std::uint32_t kServicesSince = 8;  // kStateVersion
 // kStateVersion: named ports, instance indexes, options of routes, directories and validateFiles.
 inline constexpr std::uint32_t kSitesSince = 11;
 
+// kStateVersion: manifests in one command, confirmed drains, stopSignal, killMode, templates in
+// env, the protocol and certificate of a route, and transactions of keys.
+inline constexpr std::uint32_t kReleasesSince = 12;
+
 enum class Balance { RoundRobin, LeastConnections, IpHash };
 [[nodiscard]] std::string_view to_text(Balance balance);  // "round-robin", ...
 
 // In which a router speaks to copies.
 enum class HttpVersion { Http1, Http2 };
 [[nodiscard]] std::string_view to_text(HttpVersion version);  // "http1", "http2"
+
+enum class RouteProtocol { OfService, Http1, Http2 };
+[[nodiscard]] std::string_view to_text(RouteProtocol protocol);  // "default", "http1", "http2"
 
 enum class Sticky { None, Cookie };
 [[nodiscard]] std::string_view to_text(Sticky sticky);  // "none", "cookie"
@@ -51,6 +58,9 @@ struct RouteOptions {
   Duration timeout{0};               // for a silent instance; 0: the default
   std::vector<std::string> allow{};  // client networks; empty: all
   std::string port{};                // a named port; empty: the main port
+  // These two: since kReleasesSince.
+  RouteProtocol protocol = RouteProtocol::OfService;
+  std::string certificate{};  // the secret with its certificate and key; empty: none
   auto operator<=>(const RouteOptions&) const = default;
 };
 
@@ -85,7 +95,7 @@ struct ServiceSpec {
   std::vector<HttpRoute> routes;
   HttpVersion protocol = HttpVersion::Http1;
   Duration slow_start{0};
-  Duration drain = std::chrono::seconds(2);  // from leaving the list to SIGTERM
+  Duration drain = std::chrono::seconds(2);  // at least, from leaving the list to the stop signal
   // All below: since kSitesSince.
   Sticky sticky = Sticky::None;
   std::optional<BackendTls> tls{};
@@ -151,6 +161,7 @@ struct ServiceTerms {
   NamedPorts ports{};  // all but the main port, each with its number at the service IP
   std::vector<WorkloadTags> tagged{};  // by workload; only those that have tags or labels
   Threshold outlier_threshold{};
+  Duration stop_grace{0};  // the longest stopGracePeriod, with `routes` or `listen`; 0: the default
   bool operator==(const ServiceTerms&) const = default;
 };
 
@@ -186,5 +197,44 @@ struct ServiceUpdate {
   bool operator==(const ServiceUpdate&) const = default;
 };
 inline constexpr Duration kServiceNewsEvery = std::chrono::milliseconds(250);  // at most
+
+// --- drains: an instance is signalled only when no node sends it traffic any more ---
+//
+// Its agent sends DrainRequests. The coordinator asks every node with a load balancer or service
+// IPs, and sends DrainsDone when all of them have confirmed or are unreachable.
+
+inline constexpr std::size_t kDrainsAtOnceMax = 10'000;  // in one frame
+
+struct Drain {
+  std::uint64_t id = 0;  // chosen by the sender of the frame, and never reused on its stream
+  InstanceId instance = 0;
+  std::string service;
+  Address address;     // of the instance's main port
+  NamedPorts ports{};  // all of its named ports
+  bool via_router = false;
+  bool via_service_ip = false;
+  bool operator==(const Drain&) const = default;
+};
+struct DrainId {
+  std::uint64_t id = 0;
+  bool operator==(const DrainId&) const = default;
+};
+struct DrainRequests {  // agent to coordinator: all of its node, when they change
+  std::vector<Drain> items{};
+  bool operator==(const DrainRequests&) const = default;
+};
+struct DrainQuestions {  // coordinator to agent: those that it has not confirmed, by ascending id
+  std::vector<Drain> items{};
+  bool operator==(const DrainQuestions&) const = default;
+};
+struct DrainAnswers {  // agent to coordinator: it confirms all up to `latest`, except `open`
+  std::uint64_t latest = 0;
+  std::vector<DrainId> open{};
+  bool operator==(const DrainAnswers&) const = default;
+};
+struct DrainsDone {  // coordinator to agent, with the ids of its DrainRequests
+  std::vector<DrainId> items{};
+  bool operator==(const DrainsDone&) const = default;
+};
 
 }  // namespace muster

@@ -33,6 +33,46 @@ struct ChangeKey {
   }
 };
 
+enum class TransactionVerb {
+  Set,
+  CompareAndSet,
+  Lock,
+  Unlock,
+  Get,
+  GetOrEmpty,
+  GetTree,
+  CheckIndex,
+  CheckSession,
+  CheckNotExists,
+  Delete,
+  DeleteTree,
+  CompareAndDelete,
+};
+struct KeyOperation {
+  TransactionVerb verb = TransactionVerb::Set;
+  std::string key;  // a prefix, with GetTree and DeleteTree
+  Blob value;       // never null
+  std::uint64_t flags = 0;
+  std::uint64_t index = 0;
+  std::string session{};
+  bool operator==(const KeyOperation& other) const {
+    return verb == other.verb && key == other.key && same_bytes(value, other.value) &&
+           flags == other.flags && index == other.index && session == other.session;
+  }
+};
+inline constexpr std::size_t kKeyOperationsMax = 128;
+// Consul's transaction: all operations succeed, or nothing changes. The answer is its list
+// "Results" in JSON. With Error::precondition_failed, the text of the error is its list "Errors".
+struct KeyTransaction {
+  static constexpr CommandKind kKind{.field = 103,
+                                     .name = "key-transaction",
+                                     .role = Role::Operator,
+                                     .since = kReleasesSince,
+                                     .leaves_plan = true};
+  std::vector<KeyOperation> operations{};
+  bool operator==(const KeyTransaction&) const = default;
+};
+
 struct CreateSession {
   static constexpr CommandKind kKind{.field = 91,
                                      .name = "create-session",

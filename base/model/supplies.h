@@ -31,6 +31,13 @@ using Supplies = CowMap<std::string, Supply>;  // by the names below
 }
 [[nodiscard]] inline std::string key_supply_name(const std::string& key) { return "key/" + key; }
 
+struct RouteCertificate {
+  bool exists = true;  // the masters have such a secret
+  Blob pem{};          // with its key; null: it has not arrived
+  bool operator==(const RouteCertificate&) const = default;
+};
+using RouteCertificates = std::map<std::string, RouteCertificate>;  // by the name of the secret
+
 struct HeldSupply {
   std::string name;
   std::uint64_t stamp = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/env_template.h"
 #include "base/hosts.h"
 #include "base/ip_address.h"
 #include "base/model/config_set.h"
@@ -40,8 +41,9 @@ bool names_ipv6(const WorkloadSpec& spec) {
 
 bool mentions(const WorkloadSpec& spec, std::string_view text) {
   const auto has_it = [&](const std::string& one) { return one.find(text) != one.npos; };
-  return std::ranges::any_of(spec.command, has_it) ||
-         std::ranges::any_of(spec.env, [&](const auto& one) { return has_it(one.second); });
+  const auto value_has_it = [&](const auto& variable) { return has_it(variable.second); };
+  return std::ranges::any_of(spec.command, has_it) || std::ranges::any_of(spec.env, value_has_it) ||
+         std::ranges::any_of(spec.template_env, value_has_it);
 }
 
 bool needs_traffic_version(const WorkloadSpec& spec) {
@@ -58,7 +60,7 @@ bool needs_traffic_version(const WorkloadSpec& spec) {
 
 bool needs_sites_version(const WorkloadSpec& spec) {
   const auto is_directory = [](const auto& file) { return !file.second.directory().empty(); };
-  return !spec.named_ports.empty() || !spec.validate_files.empty() || needs_new_routers(spec) ||
+  return !spec.named_ports.empty() || !spec.validate_files.empty() || routers_since(spec) != 0 ||
          (spec.service && spec.service->publish_not_ready) ||
          std::ranges::any_of(spec.files, is_directory) || mentions(spec, "$(MUSTER_PORT)") ||
          mentions(spec, "MUSTER_INDEX");
@@ -114,11 +116,36 @@ bool uses_index(const WorkloadSpec& spec) {
   return (spec.service && spec.service->publish_not_ready) || mentions(spec, "MUSTER_INDEX");
 }
 
-bool needs_new_routers(const WorkloadSpec& spec) {
-  if (!spec.service) return false;
-  const auto has_options = [](const HttpRoute& route) { return route.options != RouteOptions{}; };
-  return spec.service->tls || spec.service->sticky != Sticky::None || spec.service->listen != 0 ||
-         std::ranges::any_of(spec.service->routes, has_options);
+std::uint32_t routers_since(const WorkloadSpec& spec) {
+  if (!spec.service) return 0;
+  const ServiceSpec& service = *spec.service;
+  bool has_settings = service.tls || service.sticky != Sticky::None || service.listen != 0;
+  for (const HttpRoute& route : service.routes) {
+    if (route.options.protocol != RouteProtocol::OfService || !route.options.certificate.empty())
+      return kReleasesSince;
+    has_settings = has_settings || route.options != RouteOptions{};
+  }
+  return has_settings ? kSitesSince : 0;
+}
+
+std::set<std::string> env_secrets_of(const WorkloadSpec& spec) {
+  std::set<std::string> names;
+  for (const auto& [variable, secret] : spec.secret_env) names.insert(secret);
+  for (const auto& [variable, text] : spec.template_env) names.merge(secrets_in_template(text));
+  return names;
+}
+
+std::set<std::string> certificate_secrets_of(const WorkloadSpec& spec) {
+  std::set<std::string> names;
+  if (!spec.service) return names;
+  for (const HttpRoute& route : spec.service->routes) {
+    if (!route.options.certificate.empty()) names.insert(route.options.certificate);
+  }
+  return names;
+}
+
+std::string_view to_text(KillMode mode) {
+  return mode == KillMode::Mixed ? "mixed" : "control-group";
 }
 
 const UpdateSpec& update_of(const WorkloadSpec& spec) {
@@ -260,8 +287,13 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses,
                files, secret_env, on_file_change, update, scale, job, tolerations, max_pause,
                never_pauses, more_addresses, without_quorum, on_acquire, on_release, artifacts,
-               image_pull_secret, named_ports, validate_files] = spec;
+               image_pull_secret, named_ports, validate_files, stop_signal, kill_mode,
+               template_env] = spec;
   const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
+  if (!stop_signal.empty() || kill_mode != KillMode::ControlGroup || !template_env.empty() ||
+      routers_since(spec) == kReleasesSince) {
+    return kReleasesSince;
+  }
   // An older agent never restarts at once.
   if (immediate == Switch::On || !elsewhere) return kHealingSince;
   if (needs_traffic_version(spec)) return kTrafficSince;

@@ -123,6 +123,14 @@ struct OnFileChange {
   bool operator==(const OnFileChange&) const = default;
 };
 
+// Which processes of an instance get its stop signal, as in systemd.
+enum class KillMode {
+  ControlGroup,  // all
+  Mixed,         // only the first; the others are killed when it has ended
+};
+[[nodiscard]] std::string_view to_text(KillMode mode);  // "control-group", "mixed"
+
+inline constexpr Duration kDefaultStopGrace = std::chrono::seconds(10);
 inline constexpr Duration kLeaseUsual = std::chrono::seconds(2);
 inline constexpr Duration kDefaultMaxPause = std::chrono::seconds(30);
 // kStateVersion: paused instances, extended leases, failsafe mode and lists of floating IPs.
@@ -156,7 +164,7 @@ struct WorkloadSpec {
   BoxedOptional<ProbeSpec> startup;  // until it passes, the others are not asked
   BoxedOptional<ProbeSpec> liveness;
   BoxedOptional<ProbeSpec> readiness;
-  Duration stop_grace = std::chrono::seconds(10);  // SIGTERM to SIGKILL
+  Duration stop_grace = kDefaultStopGrace;  // for open requests, and again from SIGTERM to SIGKILL
   Limits limits;
   std::vector<std::string> post_start;  // argv, run beside a copy that was started; empty: none
   std::vector<std::string> pre_stop;    // argv, run before SIGTERM, within stop_grace
@@ -203,6 +211,10 @@ struct WorkloadSpec {
   std::string image_pull_secret{};            // the name of a secret
   NamedPorts named_ports{};                   // the first is the main port, which `port` repeats
   std::vector<std::string> validate_files{};  // argv, run against new files before they are used
+  // These three: since kReleasesSince.
+  std::string stop_signal{};  // such as "SIGQUIT"; empty: SIGTERM, or that of its image
+  KillMode kill_mode = KillMode::ControlGroup;
+  std::map<std::string, std::string> template_env{};  // variables, and a base/env_template.h each
   bool operator==(const WorkloadSpec&) const = default;
 };
 
@@ -222,9 +234,20 @@ inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on ev
 // Why nobody can say how many copies it has but its file; empty: `scale` can.
 [[nodiscard]] std::string_view why_not_scalable(const WorkloadSpec& spec);
 
+[[nodiscard]] inline bool has_secret_variables(const WorkloadSpec& spec) {
+  return !spec.secret_env.empty() || !spec.template_env.empty();
+}
+[[nodiscard]] inline bool is_secret_variable(const WorkloadSpec& spec, const std::string& name) {
+  return spec.secret_env.contains(name) || spec.template_env.contains(name);
+}
+// The secrets that its variables hold or contain.
+[[nodiscard]] std::set<std::string> env_secrets_of(const WorkloadSpec& spec);
+// The secrets that only load balancers get. A new version of one restarts nothing.
+[[nodiscard]] std::set<std::string> certificate_secrets_of(const WorkloadSpec& spec);
+
 // It takes something from the masters' sets or secrets.
 [[nodiscard]] inline bool is_configured(const WorkloadSpec& spec) {
-  return !spec.files.empty() || !spec.secret_env.empty();
+  return !spec.files.empty() || has_secret_variables(spec);
 }
 
 // The secrets that only downloads need. A new version of one restarts nothing.
@@ -277,8 +300,9 @@ inline constexpr std::uint16_t kAutoPortLast = 31999;
 [[nodiscard]] bool keeps_data(const WorkloadSpec& spec);
 // Its program relies on MUSTER_INDEX, so the indexes are kept without gaps.
 [[nodiscard]] bool uses_index(const WorkloadSpec& spec);
-// An older load balancer would ignore these settings, and serve what it should not.
-[[nodiscard]] bool needs_new_routers(const WorkloadSpec& spec);
+// The least kStateVersion of a load balancer that serves it correctly. An older one would ignore
+// settings, and serve what it should not. 0: any.
+[[nodiscard]] std::uint32_t routers_since(const WorkloadSpec& spec);
 
 // The least kStateVersion (base/model/cluster_state.h) of an agent that reads all of it.
 [[nodiscard]] std::uint32_t read_since(const WorkloadSpec& spec);

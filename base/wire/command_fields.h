@@ -170,6 +170,18 @@ MESSAGE(DeregisterService,
         field(2, "id", &T::id, kRegisteredText),
         field(3, "failed_check", &T::failed_check, kCheckName));
 
+MESSAGE(PruneLabel,
+        "prune_label",
+        field(1, "name", &T::name, Text{kLabelBytesMax}),
+        field(2, "value", &T::value, Text{kLabelBytesMax}));
+MESSAGE(ApplyManifest,
+        "apply_manifest",
+        list(1, "workloads", &T::workloads, kManifestDocumentsMax),
+        list(2, "services", &T::services, kTextsMax),
+        list(3, "checks", &T::checks, kTextsMax),
+        list(4, "origins", &T::origins, kManifestDocumentsMax, Text{kLabelBytesMax}),
+        field(5, "prune", &T::prune));
+
 // --- keys and leases ---
 
 MESSAGE(PutKey,

@@ -68,7 +68,8 @@ MESSAGE(rpc::Register,
         list(5, "supplies", &T::supplies, 10 * kTextsMax),
         field(6, "config", &T::config, Optional{}),
         field(7, "nodes", &T::nodes, Fixed{}),
-        list(8, "last_seen", &T::last_seen, rpc::kLastSeenMax));
+        list(8, "last_seen", &T::last_seen, rpc::kLastSeenMax),
+        field(9, "serves_https", &T::serves_https));
 
 MESSAGE(rpc::LeaseAsk,
         "lease_ask",
@@ -181,7 +182,8 @@ MESSAGE(rpc::Assignments,
         list(4, "prefetches", &T::prefetches, kTextsMax),
         list(5, "download_secrets", &T::download_secrets, kTextsMax),
         field(6, "partial", &T::partial),
-        list(7, "removed", &T::removed, kInstancesMax));
+        list(7, "removed", &T::removed, kInstancesMax),
+        list(8, "certificates", &T::certificates, kTextsMax));
 
 MESSAGE(rpc::WitnessTarget,
         "witness_target",
@@ -214,7 +216,7 @@ MESSAGE(rpc::WriteReply,
         field(2, "ok", &T::ok),
         field(3, "error", &T::error, RequiredUnless<rpc::WriteReply>{&T::ok}),
         group(&T::outcome,
-              field(4, "text", &Outcome::text, Text{kTextBytesMax}),
+              field(4, "text", &Outcome::text, Text{kOutcomeBytesMax}),
               field(5, "index", &Outcome::index),
               field(6, "token", &Outcome::token),
               field(7, "repeated", &Outcome::repeated),
@@ -362,7 +364,8 @@ MESSAGE(ServiceTerms,
         field(11, "publish_not_ready", &T::publish_not_ready),
         list(12, "ports", &T::ports, kTextsMax),
         list(13, "tagged", &T::tagged, kClusterWorkloadsMax),
-        field(14, "outlier_threshold", &T::outlier_threshold, Optional{}));
+        field(14, "outlier_threshold", &T::outlier_threshold, Optional{}),
+        field(15, "stop_grace_ns", &T::stop_grace));
 
 MESSAGE(Service,
         "service",
@@ -434,7 +437,11 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<Exclusions>(45),
                                                  as<ReachOrders>(46),
                                                  as<ReachSeries>(47),
-                                                 as<ReachResults>(48));
+                                                 as<ReachResults>(48),
+                                                 as<DrainRequests>(49),
+                                                 as<DrainQuestions>(50),
+                                                 as<DrainAnswers>(51),
+                                                 as<DrainsDone>(52));
 MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
 
 }  // namespace muster::protobuf

@@ -9,6 +9,20 @@ namespace muster::protobuf {
 inline constexpr Text kSessionText{kLabelBytesMax};
 
 ENUMERATORS(KeyVerb, Set, Acquire, Release, Delete);
+ENUMERATORS(TransactionVerb,
+            Set,
+            CompareAndSet,
+            Lock,
+            Unlock,
+            Get,
+            GetOrEmpty,
+            GetTree,
+            CheckIndex,
+            CheckSession,
+            CheckNotExists,
+            Delete,
+            DeleteTree,
+            CompareAndDelete);
 
 MESSAGE(SessionSpec,
         "session_spec",
@@ -42,6 +56,18 @@ MESSAGE(ChangeKey,
         field(4, "flags", &T::flags),
         field(5, "expected", &T::expected),
         field(6, "session", &T::session, kSessionText));
+
+MESSAGE(KeyOperation,
+        "key_operation",
+        field(1, "verb", &T::verb, Later{}),
+        field(2, "key", &T::key, Text{kKeyBytesMax}),
+        field(3, "value", &T::value, Text{kValueBytesMax}),
+        field(4, "flags", &T::flags),
+        field(5, "index", &T::index),
+        field(6, "session", &T::session, kSessionText));
+MESSAGE(KeyTransaction,
+        "key_transaction",
+        list(1, "operations", &T::operations, kKeyOperationsMax));
 
 MESSAGE(CreateSession,
         "create_session",

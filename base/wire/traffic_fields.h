@@ -1,4 +1,5 @@
-// The fields of the frames about what clients see: base/traffic.h, and the probes of other nodes.
+// The fields of the frames about what clients see: base/traffic.h, the probes of other nodes, and
+// drains.
 //
 // Tables for base/wire/fields.h.
 #pragma once
@@ -70,5 +71,23 @@ MESSAGE(ReachResult,
         field(4, "missed", &T::missed),
         field(5, "is_dropped_elsewhere", &T::is_dropped_elsewhere));
 MESSAGE(ReachResults, "reach_results", list(1, "items", &T::items, kTrafficRowsMax));
+
+MESSAGE(Drain,
+        "drain",
+        field(1, "id", &T::id),
+        field(2, "instance", &T::instance),
+        field(3, "service", &T::service, Name{}),
+        field(4, "address", &T::address),
+        list(5, "ports", &T::ports, kServersMax),
+        field(6, "via_router", &T::via_router),
+        field(7, "via_service_ip", &T::via_service_ip));
+MESSAGE(DrainId, "drain_id", field(1, "id", &T::id));
+MESSAGE(DrainRequests, "drain_requests", list(1, "items", &T::items, kDrainsAtOnceMax));
+MESSAGE(DrainQuestions, "drain_questions", list(1, "items", &T::items, kDrainsAtOnceMax));
+MESSAGE(DrainAnswers,
+        "drain_answers",
+        field(1, "latest", &T::latest),
+        list(2, "open", &T::open, kDrainsAtOnceMax));
+MESSAGE(DrainsDone, "drains_done", list(1, "items", &T::items, kDrainsAtOnceMax));
 
 }  // namespace muster::protobuf

@@ -18,6 +18,8 @@ ENUMERATORS(WithoutQuorum, Stay, Release, Takeover);
 ENUMERATORS(Strategy, Spread, Binpack);
 ENUMERATORS(Balance, RoundRobin, LeastConnections, IpHash);
 ENUMERATORS(HttpVersion, Http1, Http2);
+ENUMERATORS(RouteProtocol, OfService, Http1, Http2);
+ENUMERATORS(KillMode, ControlGroup, Mixed);
 ENUMERATORS(Sticky, None, Cookie);
 ENUMERATORS(FileSource, Config, Template, Secret);
 ENUMERATORS(Reaction, Restart, None, Signal);
@@ -125,7 +127,9 @@ MESSAGE(RouteOptions,
         pairs(4, "response_headers", &T::response_headers, kTextBytesMax),
         field(5, "timeout_ns", &T::timeout),
         list(6, "allow", &T::allow, kTextsMax, Text{kHostBytesMax}),
-        field(7, "port", &T::port, NameOrNone{}));
+        field(7, "port", &T::port, NameOrNone{}),
+        field(8, "protocol", &T::protocol, Later{}),
+        field(9, "certificate", &T::certificate, NameOrNone{}));
 
 MESSAGE(BackendTls,
         "backend_tls",
@@ -292,6 +296,9 @@ MESSAGE(WorkloadSpec,
         list(56, "artifacts", &T::artifacts, kTextsMax),
         field(57, "image_pull_secret", &T::image_pull_secret, Text{kLabelBytesMax}),
         list(58, "named_ports", &T::named_ports, kTextsMax),
-        list(59, "validate_files", &T::validate_files, kTextsMax, Text{kArgumentBytesMax}));
+        list(59, "validate_files", &T::validate_files, kTextsMax, Text{kArgumentBytesMax}),
+        field(60, "stop_signal", &T::stop_signal, Text{kLabelBytesMax}),
+        field(61, "kill_mode", &T::kill_mode, Later{}),
+        pairs(62, "template_env", &T::template_env));
 
 }  // namespace muster::protobuf

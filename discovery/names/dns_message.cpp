@@ -126,4 +126,20 @@ std::string write_reply(const DnsQuestion& question, const DnsReply& reply, bool
   return out.replace(0, kDnsHeadBytes, head);
 }
 
+std::optional<std::string_view> first_tcp_message(std::string_view bytes) {
+  if (bytes.size() < 2) return std::nullopt;
+  const std::size_t size =
+      std::size_t{static_cast<unsigned char>(bytes[0])} << 8 | static_cast<unsigned char>(bytes[1]);
+  if (bytes.size() < 2 + size) return std::nullopt;
+  return bytes.substr(2, size);
+}
+
+std::optional<Rcode> rcode_of_response(std::string_view response, std::string_view query) {
+  constexpr unsigned kResponseBit = 0x80;
+  if (response.size() < kDnsHeadBytes || response.substr(0, 2) != query.substr(0, 2) ||
+      (static_cast<unsigned char>(response[2]) & kResponseBit) == 0)
+    return std::nullopt;
+  return static_cast<Rcode>(static_cast<unsigned char>(response[3]) & 15U);
+}
+
 }  // namespace muster::discovery

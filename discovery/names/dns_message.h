@@ -74,4 +74,10 @@ struct DnsReply {
 // so.
 [[nodiscard]] std::string write_reply(const DnsQuestion& question, const DnsReply& reply, bool tcp);
 
+// Of the bytes of a TCP connection, without its two bytes of length. Nothing: it is not whole yet.
+[[nodiscard]] std::optional<std::string_view> first_tcp_message(std::string_view bytes);
+// Of a message that a resolver has sent for `query`. Nothing: it is no response with that id.
+[[nodiscard]] std::optional<Rcode> rcode_of_response(std::string_view response,
+                                                     std::string_view query);
+
 }  // namespace muster::discovery

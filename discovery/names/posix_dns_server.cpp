@@ -46,6 +46,23 @@ void keep_source_only(msghdr& message) {
   }
 }
 
+// One that cannot be sent is lost, as any may be: its client asks again.
+PosixDnsForwarder::Done reply_later(int socket, const msghdr& query) {
+  return [socket, to = std::string(static_cast<const char*>(query.msg_name), query.msg_namelen),
+          control = std::string(static_cast<const char*>(query.msg_control), query.msg_controllen)](
+             std::string response) mutable {
+    iovec part{response.data(), response.size()};
+    const msghdr message{
+        to.data(), static_cast<socklen_t>(to.size()), &part, 1, control.data(), control.size(), 0};
+    ::sendmsg(socket, &message, 0);
+  };
+}
+
+void append_tcp_message(std::string& out, const std::string& message) {
+  append_number(out, static_cast<std::uint32_t>(message.size()), 2);
+  out += message;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<PosixDnsServer>> PosixDnsServer::open(const Address& at, Ports ports,
@@ -78,14 +95,19 @@ void PosixDnsServer::run() {
   for (;;) {
     all = {{stop_.get(), POLLIN, 0}, {datagrams_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}};
     for (const Stream& one : streams_) {
-      all.push_back({one.socket.get(), static_cast<short>(one.out.empty() ? POLLIN : POLLOUT), 0});
+      const int events = one.forwarded ? 0 : one.out.empty() ? POLLIN : POLLOUT;
+      all.push_back({one.forwarded ? -1 : one.socket.get(), static_cast<short>(events), 0});
     }
-    if (::poll(all.data(), all.size(), streams_.empty() ? -1 : 1000) < 0) continue;
+    forwarder_.add_descriptors(all);
+    const int timeout_ms = !forwarder_.is_idle() ? 100 : streams_.empty() ? -1 : 1000;
+    if (::poll(all.data(), all.size(), timeout_ms) < 0) continue;
     if (all[0].revents != 0) return;
+    forwarder_.serve(all.data() + 3 + streams_.size());
     if (all[1].revents != 0) serve_datagrams();
     auto polled = all.begin() + 3;
     streams_.remove_if([&](Stream& one) {
-      return ((polled++)->revents != 0 && !serve(one)) || Clock::now() > one.until;
+      const bool has_news = (polled++)->revents != 0 || (one.forwarded && *one.forwarded);
+      return (has_news && !serve(one)) || Clock::now() > one.until;
     });
     if (all[2].revents != 0) accept_stream();
   }
@@ -111,11 +133,18 @@ void PosixDnsServer::serve_datagrams() {
   unsigned answers = 0;
   for (unsigned i = 0; static_cast<int>(i) < got; ++i) {
     Datagram& one = datagrams[i];
-    if (!ports_.admits(sender_of(one.from))) continue;
-    one.answer = ports_.answer({one.bytes.data(), messages[i].msg_len}, false);
+    const IpAddress from = sender_of(one.from);
+    if (!ports_.admits(from)) continue;
+    const std::string_view query(one.bytes.data(), messages[i].msg_len);
+    keep_source_only(messages[i].msg_hdr);
+    if (forwards(from, query)) {
+      forwarder_.forward(std::string(query), false,
+                         reply_later(datagrams_.get(), messages[i].msg_hdr));
+      continue;
+    }
+    one.answer = ports_.answer(query, false);
     if (one.answer.empty()) continue;
     one.part = {one.answer.data(), one.answer.size()};
-    keep_source_only(messages[i].msg_hdr);
     messages[answers++] = messages[i];
   }
   // One that cannot be sent is lost, as any may be: its client asks again.
@@ -140,12 +169,14 @@ void PosixDnsServer::accept_stream() {
         std::min_element(streams_.begin(), streams_.end(),
                          [](const auto& a, const auto& b) { return a.until < b.until; }));
   }
-  streams_.push_back({std::move(socket), Clock::now() + kIdleMax});
+  streams_.push_back({std::move(socket), Clock::now() + kIdleMax, sender_of(from)});
 }
 
 // Nothing is read while an answer waits, so who does not read holds one answer at most.
 bool PosixDnsServer::serve(Stream& stream) {
-  if (stream.out.empty()) {
+  if (const auto forwarded = std::exchange(stream.forwarded, nullptr)) {
+    append_tcp_message(stream.out, forwarded->value());
+  } else if (stream.out.empty()) {
     std::array<char, kQuestionBytesMax> bytes{};
     const ssize_t got = ::recv(stream.socket.get(), bytes.data(), bytes.size(), 0);
     if (got <= 0) return got < 0 && errno == EAGAIN;
@@ -158,16 +189,21 @@ bool PosixDnsServer::serve(Stream& stream) {
       if (sent < 0) return errno == EAGAIN;
       stream.out.erase(0, static_cast<std::size_t>(sent));
     }
-    if (stream.in.size() < 2) return true;
-    const std::size_t size = std::size_t{static_cast<unsigned char>(stream.in[0])} << 8 |
-                             static_cast<unsigned char>(stream.in[1]);
-    if (stream.in.size() < 2 + size) return true;
-    const std::string answer = ports_.answer(std::string_view(stream.in).substr(2, size), true);
-    if (answer.empty()) return false;
-    append_number(stream.out, static_cast<std::uint32_t>(answer.size()), 2);
-    stream.out += answer;
-    stream.in.erase(0, 2 + size);
+    const std::optional<std::string_view> whole = first_tcp_message(stream.in);
+    if (!whole) return true;
+    std::string query(*whole);
+    stream.in.erase(0, 2 + query.size());
     stream.until = Clock::now() + kIdleMax;
+    if (forwards(stream.from, query)) {
+      stream.forwarded = std::make_shared<std::optional<std::string>>();
+      forwarder_.forward(std::move(query), true, [into = stream.forwarded](std::string response) {
+        *into = std::move(response);
+      });
+      return true;
+    }
+    const std::string answer = ports_.answer(query, true);
+    if (answer.empty()) return false;
+    append_tcp_message(stream.out, answer);
   }
 }
 

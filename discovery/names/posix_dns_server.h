@@ -8,6 +8,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -16,6 +17,7 @@
 #include "base/ids.h"
 #include "base/io/posix_file.h"
 #include "base/ip_address.h"
+#include "discovery/names/posix_dns_forwarder.h"
 
 namespace muster::discovery {
 
@@ -25,9 +27,11 @@ class PosixDnsServer {
   static constexpr std::size_t kStreamsMax = 256;
   static constexpr std::chrono::seconds kIdleMax{10};  // from one whole question to the next
 
-  struct Ports {  // both on the server's thread
+  struct Ports {  // all on the server's thread
     std::function<bool(const IpAddress& from)> admits;
     std::function<std::string(std::string_view message, bool tcp)> answer;  // empty: silence
+    // It goes to the node's resolvers instead. May be left out.
+    std::function<bool(const IpAddress& from, std::string_view message)> forwards{};
   };
   // Unavailable: the port is taken, or the address is not this machine's. Pre: `at` is numeric.
   // `may_be_absent`: the address is a bridge's, which comes and goes.
@@ -42,11 +46,17 @@ class PosixDnsServer {
   struct Stream {
     Descriptor socket;
     Clock::time_point until;
+    IpAddress from;
     std::string in{};
     std::string out{};
+    // Not null while its query is forwarded; holds the response once that has come.
+    std::shared_ptr<std::optional<std::string>> forwarded{};
   };
   PosixDnsServer() = default;
   void serve_datagrams();
+  [[nodiscard]] bool forwards(const IpAddress& from, std::string_view message) const {
+    return ports_.forwards && ports_.forwards(from, message);
+  }
   void run();
   void accept_stream();
   [[nodiscard]] bool serve(Stream& stream);  // false: it has ended
@@ -56,6 +66,7 @@ class PosixDnsServer {
   Descriptor listener_;
   Descriptor stop_;
   std::list<Stream> streams_;
+  PosixDnsForwarder forwarder_;
   std::thread thread_;
 };
 

@@ -42,9 +42,9 @@ std::string tls_words(const BackendTls& tls) {
 
 // `add server` knows no default-server, nor in 2.6 HAProxy's own defaults: without a pool, each
 // request would have a new connection. That of HTTP/2 needs max-reuse too, which it refuses.
-std::string protocol_words(const ServiceTerms& terms) {
+std::string protocol_words(const ServiceTerms& terms, HttpVersion protocol) {
   const std::string tls = terms.tls ? tls_words(*terms.tls) : "";
-  if (terms.protocol == HttpVersion::Http1) return tls + " pool-max-conn -1 pool-purge-delay 5s";
+  if (protocol == HttpVersion::Http1) return tls + " pool-max-conn -1 pool-purge-delay 5s";
   return tls + (terms.tls ? " alpn h2" : "") + " proto h2";
 }
 
@@ -111,9 +111,16 @@ std::string options_text(const HttpRoute& route, const std::string& id, const st
   return text;
 }
 
-Pool http_pool(const std::string& service, const std::string& port, const ServiceTerms& terms) {
-  const std::string suffix = port.empty() ? service : service + "_" + port;
-  Pool pool{"service_" + suffix, port, false, "", protocol_words(terms)};
+HttpVersion protocol_of(const HttpRoute& route, const ServiceTerms& terms) {
+  if (route.options.protocol == RouteProtocol::OfService) return terms.protocol;
+  return route.options.protocol == RouteProtocol::Http2 ? HttpVersion::Http2 : HttpVersion::Http1;
+}
+
+Pool http_pool(const std::string& service, const std::string& port, HttpVersion protocol,
+               const ServiceTerms& terms) {
+  std::string suffix = port.empty() ? service : service + "_" + port;
+  if (protocol != terms.protocol) suffix.append("__").append(to_text(protocol));
+  Pool pool{"service_" + suffix, port, false, "", protocol_words(terms, protocol)};
   pool.text = "backend " + pool.name + "\n" + balance_text(terms.balance, "hash var(txn.client)") +
               "  use-server %[var(sess.server)] if { var(sess.server) -m found }\n";
   pool.anonymous = terms.sticky == Sticky::Cookie;
@@ -142,18 +149,22 @@ std::string Pool::server_name(const Backend& server) const {
 
 ServiceLayout layout_of(const std::string& service, const ServiceTerms& terms) {
   ServiceLayout layout;
-  std::map<std::string, Pool> by_port;
+  std::map<std::pair<std::string, HttpVersion>, Pool> by_port;  // and protocol
   const bool tls_works = !terms.tls || workloads::tls_problems(*terms.tls).empty();
   for (const HttpRoute& route : terms.routes) {
     if (!tls_works || !workloads::route_problems(route).empty()) continue;
     const std::string canonical = route.canonical();
     const std::string key = canonical.ends_with('/') ? canonical : canonical + "/";
     if (layout.routes.contains(key)) continue;
-    const std::string& port = route.options.port;
-    if (!by_port.contains(port)) by_port.emplace(port, http_pool(service, port, terms));
+    const RouteOptions& options = route.options;
+    const std::pair port(options.port, protocol_of(route, terms));
+    if (!by_port.contains(port))
+      by_port.emplace(port, http_pool(service, port.first, port.second, terms));
     Pool& pool = by_port.at(port);
     std::string& entry = layout.routes[key] = pool.name;
-    if (route.options == RouteOptions{.port = port}) continue;
+    const RouteOptions without_rules{
+        .port = options.port, .protocol = options.protocol, .certificate = options.certificate};
+    if (options == without_rules) continue;
     const std::string id = std::to_string(fnv1a64(key));
     entry += "/" + id;
     pool.text += options_text(route, id, entry);

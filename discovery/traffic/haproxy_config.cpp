@@ -132,11 +132,11 @@ std::string matching_text() {
 // none.
 //
 // A client that logs in for its connection (NTLM, Negotiate) must keep one connection to one
-// instance, so none of its requests is passed on.
+// instance, so none of its requests is passed on. Nor is any after commands_before_stop().
 std::string passing_text(const RouterOptions& options, const std::string& scheme) {
   const auto pass = [&](const char* backend, const char* condition) {
-    return "  http-request allow if " + std::string(condition) + " { str(" + backend + scheme +
-           "),set-var(txn.to) -m found }\n";
+    return "  http-request allow if " + std::string(condition) + " { nbsrv(handed_" + scheme +
+           ") gt 0 } { str(" + backend + scheme + "),set-var(txn.to) -m found }\n";
   };
   return R"(  tcp-request session set-var(sess.peer) src,concat()
   acl bound var(sess.bound) -m found
@@ -211,6 +211,10 @@ std::string front_text(const RouterOptions& options, const RouterHost& host,
 }
 
 }  // namespace
+
+std::vector<std::string> commands_before_stop() {
+  return {"disable server handed_http/present", "disable server handed_https/present"};
+}
 
 bool binds_port(std::string_view configuration, std::uint16_t port) {
   return configuration.find(":" + std::to_string(port) + " name ") != std::string_view::npos;

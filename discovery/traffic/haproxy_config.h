@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "discovery/options.h"
 
@@ -27,6 +28,9 @@ struct RouterHost {
 [[nodiscard]] Address listener_address(const RouterOptions& options, std::uint16_t port);
 [[nodiscard]] std::string listener_text(const RouterOptions& options, const Address& at,
                                         const std::string& backend);
+// For every worker of an HAProxy that is about to stop listening for good. It then serves the last
+// request of each kept connection itself.
+[[nodiscard]] std::vector<std::string> commands_before_stop();
 // Of one that begins with fronts_text().
 [[nodiscard]] bool binds_port(std::string_view configuration, std::uint16_t port);
 

@@ -89,6 +89,15 @@ double time_between(double mean_before, double before, double mean, double respo
 
 }  // namespace
 
+std::set<std::string> servers_in_use(std::string_view answers) {
+  std::set<std::string> servers;
+  for_each_row(answers, [&](const Row& row) {
+    if (row.number(kOpenSessions) != 0)
+      servers.insert(std::string(row.text(kBackend)).append("/").append(row.text(kServer)));
+  });
+  return servers;
+}
+
 std::vector<std::string> HaproxyCounters::commands_after(
     std::string_view backends, const std::function<bool(std::string_view)>& wanted) {
   std::vector<std::string> commands;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,10 @@
 #include "discovery/traffic/request_backlog.h"
 
 namespace muster::discovery {
+
+// Of answers to `show stat`: "BACKEND/SERVER" of each server with an open request or connection.
+// A row about a whole backend has the server BACKEND.
+[[nodiscard]] std::set<std::string> servers_in_use(std::string_view answers);
 
 class HaproxyCounters {
  public:

@@ -34,6 +34,16 @@ std::string kept_file(const std::string& name) {
   return (kKeptCertificates + ("/" + name)).append(kKeptEnding);
 }
 
+// No file of the directory has this ending.
+constexpr std::string_view kSecretEnding = ".secret";
+std::string secret_named_by(const std::string& name) {  // empty: it is a file
+  return name.ends_with(kSecretEnding) ? name.substr(0, name.size() - kSecretEnding.size()) : "";
+}
+std::string source_text(const std::string& name) {
+  const std::string secret = secret_named_by(name);
+  return secret.empty() ? in_quotes(name) : "secret " + secret;
+}
+
 std::string stamp_of(const std::string& path) {
   std::error_code missing;  // is a stamp too
   return std::to_string(fs::last_write_time(path, missing).time_since_epoch().count()) + " " +
@@ -157,12 +167,17 @@ OpensslCertificates::OpensslCertificates(std::string from, const std::string& ro
 // A directory that cannot be read takes nothing away: it may not be mounted yet.
 std::vector<OpensslCertificates::Change> OpensslCertificates::look() {
   std::vector<Change> changes;
-  const auto names = names_in(from_);
+  const auto names = from_.empty() ? std::set<std::string>() : names_in(from_);
   unreadable_ = names ? "" : names.error().text;
-  if (!names) return changes;
-  for (const std::string& name : *names) take(name, seen_[name], changes);
+  for (const std::string& name : names.value_or(std::set<std::string>())) take_file(name, changes);
+  if (secrets_) {
+    for (const auto& [secret, certificate] : *secrets_) take_secret(secret, certificate, changes);
+  }
   std::erase_if(seen_, [&](const auto& one) {
-    if (names->contains(one.first)) return false;
+    const std::string secret = secret_named_by(one.first);
+    const bool stays = secret.empty() ? !names || names->contains(one.first)
+                                      : !secrets_ || secrets_->contains(secret);
+    if (stays) return false;
     if (!one.second.kept) return true;
     std::error_code error;
     fs::remove(router_ + kept_file(one.first), error);
@@ -173,13 +188,36 @@ std::vector<OpensslCertificates::Change> OpensslCertificates::look() {
   return changes;
 }
 
-void OpensslCertificates::take(const std::string& name, Seen& seen, std::vector<Change>& changes) {
+void OpensslCertificates::take_file(const std::string& name, std::vector<Change>& changes) {
   const std::string path = from_ + "/" + name;
   const std::string stamp = stamp_of(path) + " " + stamp_of(key_file_of(path));
-  if (std::exchange(seen.stamp, stamp) == stamp) return;
-  Result<std::string> pem =
-      is_plain(name) ? read_pem(path)
-                     : fail(Code::InvalidArgument, "name it with letters, digits and .-_ alone");
+  if (std::exchange(seen_[name].stamp, stamp) == stamp) return;
+  keep(name,
+       is_plain(name) ? read_pem(path)
+                      : fail(Code::InvalidArgument, "name it with letters, digits and .-_ alone"),
+       changes);
+}
+
+void OpensslCertificates::take_secret(const std::string& secret,
+                                      const RouteCertificate& certificate,
+                                      std::vector<Change>& changes) {
+  if (certificate.exists && !certificate.pem) return;  // it is on its way
+  const std::string name = secret + std::string(kSecretEnding);
+  const std::string stamp = certificate.pem ? std::to_string(fnv1a64(*certificate.pem)) : "none";
+  if (std::exchange(seen_[name].stamp, stamp) == stamp) return;
+  if (!certificate.pem) return keep(name, fail(Code::NotFound, "it does not exist"), changes);
+  if (certificate.pem->size() > kPemBytesMax)
+    return keep(name, fail(Code::InvalidArgument, "it has more than 64 KiB"), changes);
+  if (certificate.pem->find("PRIVATE KEY") == std::string::npos)
+    return keep(name,
+                fail(Code::InvalidArgument, "it must hold the certificate and its key, in PEM"),
+                changes);
+  keep(name, checked_pem(*certificate.pem), changes);
+}
+
+void OpensslCertificates::keep(const std::string& name, Result<std::string> pem,
+                               std::vector<Change>& changes) {
+  Seen& seen = seen_[name];
   const std::shared_ptr<X509> certificate = pem ? first_certificate(*pem) : nullptr;
   std::string kept;
   if (has_expired(certificate) && read_file(router_ + kept_file(name), 2 * kPemBytesMax, kept) &&
@@ -194,7 +232,7 @@ void OpensslCertificates::take(const std::string& name, Seen& seen, std::vector<
     seen.stamp.clear();
   }
   seen.trouble = pem ? ""
-                     : in_quotes(name) + " is not taken: " + pem.error().text +
+                     : source_text(name) + " is not taken: " + pem.error().text +
                            (seen.kept ? "; the one before stays" : "");
   if (!pem) return;
   seen.served = certificate;
@@ -230,7 +268,7 @@ std::string OpensslCertificates::expiring() const {
     if (ASN1_TIME_to_tm(ends, &day) != 1 ||
         std::strftime(date.data(), date.size(), "%F %H:%M UTC", &day) == 0)
       continue;
-    text.append(text.empty() ? "" : "; ").append(in_quotes(name)).append(" is valid until ");
+    text.append(text.empty() ? "" : "; ").append(source_text(name)).append(" is valid until ");
     text.append(date.data());
   }
   return text;
@@ -243,7 +281,7 @@ std::string OpensslCertificates::trouble() const {
     if ((seen.trouble.empty() && !has_expired(seen.served)) || ++named > kNamedMax) continue;
     if (!text.empty()) text += "; ";
     text += seen.trouble.empty()
-                ? in_quotes(name) + " has expired, and is served: renew or remove it"
+                ? source_text(name) + " has expired, and is served: renew or remove it"
                 : seen.trouble;
   }
   return text;

@@ -1,4 +1,4 @@
-// Which certificates of a directory can a router serve?
+// Finds the certificates that a load balancer can serve, in a directory and in secrets.
 //
 // A driver (files, OpenSSL). One thread, which it blocks. NAME.pem or NAME.crt has a certificate
 // and its chain; the key is in it too, or in NAME.key. The last good one of each name is kept in a
@@ -12,6 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/error.h"
+#include "base/model/supplies.h"
+
 struct x509_st;
 
 namespace muster::discovery {
@@ -23,7 +26,13 @@ inline constexpr const char* kKeptCertificates = "certificates";  // in the rout
 
 class OpensslCertificates {
  public:
+  // `from`: the directory; empty: there is none.
   OpensslCertificates(std::string from, const std::string& router_directory);
+
+  // Until the first call, those that were kept stay. False: they are the same as before.
+  bool set_secrets(std::shared_ptr<const RouteCertificates> secrets) {
+    return std::exchange(secrets_, secrets) != secrets;
+  }
 
   struct Change {
     std::string file;  // as seen from the router's directory
@@ -48,12 +57,16 @@ class OpensslCertificates {
     bool kept = false;
     std::shared_ptr<x509_st> served{};  // null: none was taken since the start
   };
-  void take(const std::string& name, Seen& seen, std::vector<Change>& changes);
+  void take_file(const std::string& name, std::vector<Change>& changes);
+  void take_secret(const std::string& secret, const RouteCertificate& certificate,
+                   std::vector<Change>& changes);
+  void keep(const std::string& name, Result<std::string> pem, std::vector<Change>& changes);
 
   std::string from_;
-  std::string router_;                // its directory, with a slash
-  std::map<std::string, Seen> seen_;  // by the name of the file with the certificate
-  std::string unreadable_;            // why the directory is
+  std::string router_;                                // its directory, with a slash
+  std::map<std::string, Seen> seen_;                  // by the name of the file, or SECRET.secret
+  std::string unreadable_;                            // why the directory is
+  std::shared_ptr<const RouteCertificates> secrets_;  // null: not known yet
 };
 
 }  // namespace muster::discovery

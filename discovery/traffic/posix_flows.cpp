@@ -167,6 +167,22 @@ Result<std::set<Flow>> forget_flows(const IpPrefix& range, const Ending& ending)
   return connections;
 }
 
+Result<std::set<Peer>> connected_endpoints(const IpPrefix& range) {
+  std::set<Peer> endpoints;
+  const EachMessage collect = [&](std::string_view message) {
+    const std::optional<Entry> entry = entry_of(message, range);
+    if (!entry || !entry->connected) return;
+    const std::string_view tcp = attribute_among(
+        attribute_in<nfgenmsg>(message, nested(CTA_PROTOINFO)), nested(CTA_PROTOINFO_TCP));
+    const auto state = netlink_value<std::uint8_t>(attribute_among(tcp, CTA_PROTOINFO_TCP_STATE));
+    if (state == TCP_CONNTRACK_ESTABLISHED) endpoints.insert(entry->endpoint);
+  };
+  const int error = ask_conntrack(IPCTNL_MSG_CT_GET, NLM_F_DUMP, range.ip.six, "", collect);
+  if (error != 0)
+    return netlink_failure("cannot list the connections that the kernel tracks", error);
+  return endpoints;
+}
+
 Status divert_flows(const IpPrefix& range, const Detours& detours) {
   const auto is_held = [&](const Entry& one) {
     const auto detour = detours.find(one.flow.to);

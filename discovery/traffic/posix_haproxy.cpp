@@ -137,6 +137,8 @@ void PosixHaproxy::stop() {
   }
 }
 
+void PosixHaproxy::stop_softly() { ::kill(static_cast<pid_t>(master_->pid), SIGUSR1); }
+
 void PosixHaproxy::kill_if_hung() {
   constexpr int kUnansweredMax = 5;
   // A reload by somebody else gives it another worker.
@@ -212,22 +214,41 @@ Result<PosixHaproxy::Workers> PosixHaproxy::workers() const {
   if (!table) return tl::unexpected(table.error());
   Workers found;
   std::istringstream lines(*table);
+  bool is_old = false;
   for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with("# old workers")) break;
+    is_old = is_old || line.starts_with("# old workers");
     std::istringstream words(line);
     std::int64_t pid = 0;
     std::string type;
     if (!(words >> pid >> type)) continue;
     if (type == "master" && words >> found.reloads)
       found.failed = line.find("[failed: 0]") == std::string::npos;
-    if (type == "worker") found.present = pid;
+    if (type == "worker") found.all.push_back(pid);
+    if (type == "worker" && !is_old) found.present = pid;
   }
   return found;
 }
 
 Result<std::string> PosixHaproxy::tell(const std::vector<std::string>& commands) {
+  return tell(worker_, commands);
+}
+
+Result<std::string> PosixHaproxy::tell_all(const std::vector<std::string>& commands) {
+  const auto listed = workers();
+  if (!listed) return tl::unexpected(listed.error());
   std::string answers;
-  for (const std::string& line : lines_of(commands, worker_)) {
+  for (const std::int64_t worker : listed->all) {
+    auto answer = tell(worker, commands);
+    if (!answer) return answer;
+    answers += *answer;
+  }
+  return answers;
+}
+
+Result<std::string> PosixHaproxy::tell(std::int64_t worker,
+                                       const std::vector<std::string>& commands) const {
+  std::string answers;
+  for (const std::string& line : lines_of(commands, worker)) {
     auto answer = ask(line);
     if (!answer) return answer;
     answers += *answer;

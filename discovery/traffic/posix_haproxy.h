@@ -30,6 +30,8 @@ class PosixHaproxy {
   [[nodiscard]] Status start();
   [[nodiscard]] Status reload();
   void stop();  // and its connections
+  // It stops listening, and ends by itself when its last connection has. Pre: runs().
+  void stop_softly();
   // Kills it if its worker has not answered several times in a row. Pre: it was started or
   // reloaded.
   void kill_if_hung();
@@ -37,15 +39,20 @@ class PosixHaproxy {
 
   // What the worker of the last start or reload answers to these commands of the runtime API.
   [[nodiscard]] Result<std::string> tell(const std::vector<std::string>& commands);
+  // The same of all workers, also those that serve connections from before a reload.
+  [[nodiscard]] Result<std::string> tell_all(const std::vector<std::string>& commands);
 
  private:
   struct Workers {
     std::int64_t present = 0;  // 0: none
     bool failed = false;       // the last reload did
     std::string reloads;
+    std::vector<std::int64_t> all{};  // with the old ones
   };
   [[nodiscard]] Result<std::string> ask(const std::string& line) const;
   [[nodiscard]] Result<Workers> workers() const;
+  [[nodiscard]] Result<std::string> tell(std::int64_t worker,
+                                         const std::vector<std::string>& commands) const;
   [[nodiscard]] bool worker_answers(std::int64_t worker) const;
   [[nodiscard]] Status await_worker(const Workers& before);
   [[nodiscard]] std::string first_alert() const;

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <sstream>
 #include <system_error>
+#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -13,8 +14,10 @@
 #include <sys/socket.h>
 
 #include "base/io/posix_file.h"
+#include "base/model/workload.h"
 #include "base/problem.h"
 #include "discovery/posix_bound.h"
+#include "discovery/traffic/drains.h"
 #include "discovery/traffic/haproxy_config.h"
 #include "workloads/process/posix_user.h"
 
@@ -49,6 +52,10 @@ bool obeyed(const Result<std::string>& answers) {
     if (!line.empty() && line != "New server registered.") return false;
   }
   return true;
+}
+
+Duration stop_grace_of(const ServiceTerms& terms) {
+  return terms.stop_grace == Duration{0} ? kDefaultStopGrace : terms.stop_grace;
 }
 
 }  // namespace
@@ -113,6 +120,34 @@ std::optional<TrafficReport> PosixRouter::count_requests(const ServiceList& list
   count_at_ = now + std::clamp<Duration>(std::max<Duration>(20 * (Clock::now() - began), for_rows),
                                          kCountPauseMin, kCountPauseMax);
   return report;
+}
+
+std::set<std::uint64_t> PosixRouter::open_drains(const std::vector<Drain>& drains,
+                                                 const ServiceList& list) {
+  std::set<std::uint64_t> open;
+  if (!haproxy_.runs()) return open;
+  std::multimap<std::string, std::uint64_t> by_server;
+  std::set<std::string> commands;
+  for (const Drain& drain : drains) {
+    if (!loaded_ || is_still_listed(list, drain)) {
+      open.insert(drain.id);
+      continue;
+    }
+    for (std::string& server : awaited_servers(list, drain, routing_.pools_of(drain.service))) {
+      commands.insert("show stat " + server.substr(0, server.find('/')) + " 4 -1");
+      by_server.emplace(std::move(server), drain.id);
+    }
+  }
+  if (commands.empty()) return open;
+  const auto in_use = haproxy_.tell_all({commands.begin(), commands.end()}).map(servers_in_use);
+  for (const auto& [server, id] : by_server) {
+    if (!in_use || in_use->contains(server)) open.insert(id);
+  }
+  return open;
+}
+
+void PosixRouter::set_certificates(std::shared_ptr<const RouteCertificates> certificates) {
+  if (certificates_ && certificates_->set_secrets(std::move(certificates))) chores_at_ = {};
 }
 
 void PosixRouter::do_chores() {
@@ -255,6 +290,37 @@ std::string PosixRouter::certificate_trouble() const {
     return trouble;
   return "router.default_certificate " + in_quotes(options_.default_certificate) + " is not in " +
          options_.certificates;
+}
+
+Duration longest_stop_grace(const ServiceList& list) {
+  Duration longest = kDefaultStopGrace;
+  for (const auto& [name, service] : list.services)
+    longest = std::max(longest, stop_grace_of(service.terms));
+  return longest;
+}
+
+// An idle connection would keep HAProxy for minutes, so its end is not waited for.
+void stop_after_requests(PosixHaproxy& haproxy, const ServiceList& list) {
+  constexpr auto kLookEvery = std::chrono::milliseconds(100);
+  constexpr auto kQuietFor = std::chrono::seconds(1);  // busy clients have got their last answer
+  const auto began = std::chrono::steady_clock::now();
+  std::map<std::string, Duration> graces;  // by row of `show stat`
+  for (const auto& [name, service] : list.services) {
+    for (const Pool& pool : layout_of(name, service.terms).pools)
+      graces[pool.name + "/BACKEND"] = stop_grace_of(service.terms);
+  }
+  if (!haproxy.runs() || !haproxy.tell_all(commands_before_stop())) return haproxy.stop();
+  haproxy.stop_softly();
+  for (auto busy_at = began; haproxy.runs(); std::this_thread::sleep_for(kLookEvery)) {
+    const auto now = std::chrono::steady_clock::now();
+    const auto in_use = haproxy.tell_all({HaproxyCounters::kBackendsCommand}).map(servers_in_use);
+    const bool is_busy = std::ranges::any_of(graces, [&](const auto& backend) {
+      return now < began + backend.second && (!in_use || in_use->contains(backend.first));
+    });
+    if (is_busy) busy_at = now;
+    if (now >= busy_at + kQuietFor) break;
+  }
+  haproxy.stop();
 }
 
 }  // namespace muster::discovery

@@ -9,7 +9,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "discovery/options.h"
@@ -34,6 +36,13 @@ class PosixRouter {
   // Reads HAProxy's counters if that is due; the next follow() acts on them. Nothing: it is not
   // due, or HAProxy does not answer.
   [[nodiscard]] std::optional<TrafficReport> count_requests(const ServiceList& list, Instant now);
+
+  // The ids of those that HAProxy may still send requests to, or that have one open. Pre: follow()
+  // was called with `list`.
+  [[nodiscard]] std::set<std::uint64_t> open_drains(const std::vector<Drain>& drains,
+                                                    const ServiceList& list);
+  // Those that routes take from secrets. A later follow() serves them.
+  void set_certificates(std::shared_ptr<const RouteCertificates> certificates);
 
   [[nodiscard]] bool up() { return haproxy_.runs(); }
   [[nodiscard]] std::uint64_t take_reloads();             // since the last call
@@ -80,5 +89,11 @@ class PosixRouter {
   Clock::time_point chores_at_{};
   std::uint64_t reloads_ = 0;
 };
+
+// Stops a load balancer for good. It refuses new connections at once. Open requests get the
+// stopGracePeriod of their service in `list`.
+void stop_after_requests(PosixHaproxy& haproxy, const ServiceList& list);
+// The longest that this may wait.
+[[nodiscard]] Duration longest_stop_grace(const ServiceList& list);
 
 }  // namespace muster::discovery

@@ -94,9 +94,8 @@ Prefetches Prefetcher::of(const NodeName& node) const {
 }
 
 Pins newest_secrets(const ClusterState& state, const std::set<std::string>& names) {
-  WorkloadSpec user;
-  for (const std::string& name : names) user.secret_env[name] = name;
-  Pins pins = names.empty() ? Pins() : pins_of(state, user, {});
+  Pins pins;
+  for (const std::string& name : names) pins.push_back(newest_secret(state, name));
   std::erase_if(pins, [](const Pin& pin) { return pin.version == 0; });
   return pins;
 }

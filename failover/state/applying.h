@@ -57,6 +57,8 @@ class Applying {
   Said operator()(const KeepInstance& c);
   Said operator()(const ReportInstances& c);
   Said operator()(const MarkUnplaceable& c);
+  // commands_manifest.cpp
+  Said operator()(const ApplyManifest& c);
   // commands_healing.cpp
   Said operator()(const KeepSecond& c);
 
@@ -142,6 +144,9 @@ class Applying {
   Said operator()(const DestroySession& c);
   Said operator()(const ExpireSessions& c);
 
+  // commands_transactions.cpp
+  Said operator()(const KeyTransaction& c);
+
   // commands_tokens.cpp
   Said operator()(const PutToken& c);
   Said operator()(const DeleteToken& c);
@@ -179,6 +184,13 @@ class Applying {
   [[nodiscard]] bool runs_alike(const WorkloadSpec& one, const WorkloadSpec& other) const {
     return runs_the_same(one, other) && (keeps_conditions() || one.labels == other.labels);
   }
+  Said put_workload(const PutWorkload& c);  // without a look at other workloads
+  [[nodiscard]] Status check_neighbors(const WorkloadSpec& spec) const {
+    return check_beside_others(spec).and_then([&] { return check_service(spec); });
+  }
+  Said apply_documents(const ApplyManifest& c);  // may leave the state half changed
+  // Appends to `results`. With Error::precondition_failed, the text is in Consul's words.
+  [[nodiscard]] Status run_operation(const KeyOperation& operation, std::string& results);
   void note_start(const Placement& copy);
   void on_promoted(InstanceId instance, std::uint64_t token);
   [[nodiscard]] bool enforces_limits() const { return state_.version >= kLimitsSince; }

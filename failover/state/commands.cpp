@@ -63,7 +63,7 @@ void remember(ClusterState& state, const Command& command, const Result<Outcome>
 bool needs_workload_index(const CommandBody& body) {
   const auto is = [&]<class... Kinds>() { return (holds_alternative<Kinds>(body) || ...); };
   return is.operator()<PutWorkload, StopWorkload, ScaleWorkload, StepRollout, SteerRollout,
-                       PutConfig, PutCheck, RegisterService, CoordinatorElected>();
+                       PutConfig, PutCheck, RegisterService, ApplyManifest, CoordinatorElected>();
 }
 
 }  // namespace

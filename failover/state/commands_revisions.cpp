@@ -14,6 +14,23 @@ std::string revision_text(const WorkloadRecord& record) {
   return "revision " + std::to_string(record.revision) + " of " + record.spec.name;
 }
 
+// Names the secrets whose version differs between the present and the earlier revision.
+std::string secrets_text(const Pins& present, const Pins& earlier, const Pins& chosen) {
+  std::string text;
+  for (const Pin& pin : chosen) {
+    if (pin.source != FileSource::Secret) continue;
+    const auto differs_in = [&](const Pins& pins) {
+      const Pin* other = find_pin(pins, pin.source, pin.name);
+      return other != nullptr && other->version != pin.version;
+    };
+    if (!differs_in(present) && !differs_in(earlier)) continue;
+    text.append("; secret ").append(pin.name);
+    text.append(differs_in(present) ? " goes back to version " : " stays at version ");
+    text.append(std::to_string(pin.version));
+  }
+  return text;
+}
+
 }  // namespace
 
 Result<WorkloadRecord*> Applying::under_way(const std::string& name, std::uint64_t revision) {
@@ -94,15 +111,15 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
                     ": `muster rollout history " + name + "` lists those kept");
   }
   const std::string which = "revision " + std::to_string(back->number);
-  if (const std::string gone = what_is_gone(state, back->pins); !gone.empty()) {
+  const Pins pins = pins_on_return(state, known, *back);
+  if (const std::string gone = what_is_gone(state, pins); !gone.empty()) {
     return fail(Code::Conflict, which + " has " + gone + ", which is not kept any more");
   }
-  if (Status ok = check_beside_others(back->spec); !ok) return tl::unexpected(ok.error());
-  if (Status ok = check_service(back->spec); !ok) return tl::unexpected(ok.error());
+  if (Status ok = check_neighbors(back->spec); !ok) return tl::unexpected(ok.error());
   const Change change{
       Cause::Revert,
       back->spec,
-      pins_of(state, back->spec, back->pins),
+      pins_of(state, back->spec, pins),
       "as " + which +
           (comment.empty()
                ? ""
@@ -112,6 +129,7 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   if (Status ok = check_limits(change); !ok) return tl::unexpected(ok.error());
   const std::string next = std::to_string(known.revision + 1);
   std::string text = revision_text(known) + " is reverted: revision " + next + " is as " + which;
+  if (state.version >= kReleasesSince) text += secrets_text(known.pins, back->pins, change.pins);
   events_.add("rollout-reverted", {"workload", name},
               {{"revision", std::to_string(known.revision)},
                {"new_revision", next},

@@ -79,7 +79,9 @@ Applying::Said Applying::operator()(const DeleteSecret& c) {
     if (secrets_of(check.spec.probe).contains(c.name)) used.emplace(0, "check " + name);
   }
   for (const auto& [name, workload] : state.workloads) {
-    if (download_secrets_of(workload.spec).contains(c.name)) used.emplace(0, name);
+    if (download_secrets_of(workload.spec).contains(c.name) ||
+        certificate_secrets_of(workload.spec).contains(c.name))
+      used.emplace(0, name);
   }
   if (!used.empty()) {
     return fail(Code::Conflict, "secret " + c.name + " is used by " + used.begin()->second);

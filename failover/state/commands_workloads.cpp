@@ -83,8 +83,10 @@ std::string about(const Placement& placement) {
 }
 
 Applying::Said Applying::operator()(const PutWorkload& c) {
-  if (Status ok = check_beside_others(c.spec); !ok) return tl::unexpected(ok.error());
-  if (Status ok = check_service(c.spec); !ok) return tl::unexpected(ok.error());
+  return check_neighbors(c.spec).and_then([&] { return put_workload(c); });
+}
+
+Applying::Said Applying::put_workload(const PutWorkload& c) {
   const NamesOf names = [&](const std::string& file) { return newest_names(state_, file); };
   const VersionOf versions = [&](const std::string& set) { return newest_version(state_, set); };
   if (Status ok = check_file_sources(c.spec, versions, names); !ok)
@@ -202,7 +204,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   placement.status.at = at_;
   placement.lease = lease_of(spec);
   placement.exclusive = spec.exclusive;
-  placement.pins = stable ? stable->pins : record.pins;
+  placement.pins = stable ? pins_on_return(state_, record, *stable) : record.pins;
   placement.run = c.run;
   if (enforces_limits())
     placement.spec_bytes = static_cast<std::uint32_t>(encoded_size(spec).frame_bytes());

@@ -1,5 +1,6 @@
 #include "failover/state/limits.h"
 
+#include <algorithm>
 #include <string>
 
 #include "base/wire/spec_size.h"
@@ -111,11 +112,15 @@ Status check_placement_limit(std::size_t placements, std::uint32_t version) {
 
 Status check_limits_of_older_masters(const ClusterState& state, const CommandBody& body,
                                      std::size_t pending) {
-  const auto* put = get_if<PutWorkload>(&body);
-  if (put == nullptr || state.workloads.contains(put->spec.name) ||
-      state.workloads.size() + pending < kWorkloadsMaxOfOlderMasters) {
+  const auto is_new = [&](const PutWorkload& put) {
+    return !state.workloads.contains(put.spec.name);
+  };
+  std::size_t added = 0;
+  if (const auto* put = get_if<PutWorkload>(&body); put != nullptr && is_new(*put)) added = 1;
+  if (const auto* manifest = get_if<ApplyManifest>(&body))
+    added = static_cast<std::size_t>(std::ranges::count_if(manifest->workloads, is_new));
+  if (added == 0 || state.workloads.size() + pending + added <= kWorkloadsMaxOfOlderMasters)
     return {};
-  }
   return over_limit("a node runs an older muster, which can load at most " +
                         std::to_string(kWorkloadsMaxOfOlderMasters) + " workloads",
                     "upgrade every node first");

@@ -56,6 +56,10 @@ bool same_content(const Pin& one, const Pin& other) {
 
 }  // namespace
 
+Pin newest_secret(const ClusterState& state, const std::string& name) {
+  return newest(state, FileSource::Secret, name);
+}
+
 const SetVersion* newest_version(const ClusterState& state, const std::string& name) {
   const auto set = state.sets.find(set_of(name));
   return set == state.sets.end() ? nullptr : &set->second.versions.back();
@@ -86,7 +90,7 @@ Pins pins_of(const ClusterState& state, const WorkloadSpec& spec, const Pins& ke
   for (const auto& [name, file] : spec.files) {
     if (file.directory().empty()) add(file.source, file.from);
   }
-  for (const auto& [variable, secret] : spec.secret_env) add(FileSource::Secret, secret);
+  for (const std::string& secret : env_secrets_of(spec)) add(FileSource::Secret, secret);
   for (const auto& [key, pin] : pins) {
     if (pin.source != FileSource::Template || pin.version == 0) continue;
     for (const std::string& secret : state.contents.at(pin.sha256).names.secrets)
@@ -95,6 +99,21 @@ Pins pins_of(const ClusterState& state, const WorkloadSpec& spec, const Pins& ke
   Pins sorted;
   for (auto& [key, pin] : pins) sorted.push_back(std::move(pin));
   return sorted;
+}
+
+Pins pins_on_return(const ClusterState& state, const WorkloadRecord& record, const Revision& back) {
+  if (state.version < kReleasesSince) return back.pins;
+  const auto is_secret = [](const Pin& pin) { return pin.source == FileSource::Secret; };
+  Pins earlier = back.pins;
+  Pins present = record.pins;
+  std::erase_if(earlier, is_secret);
+  std::erase_if(present, is_secret);
+  WorkloadSpec scaled = back.spec;
+  scaled.replicas = record.spec.replicas;
+  if (scaled == record.spec && same_contents(earlier, present)) return back.pins;
+  std::ranges::copy_if(record.pins, std::back_inserter(earlier), is_secret);
+  std::ranges::sort(earlier);
+  return pins_of(state, back.spec, earlier);
 }
 
 bool same_contents(const Pins& one, const Pins& other) {
@@ -159,8 +178,7 @@ Status check_file_sources(const WorkloadSpec& spec, const VersionOf& version_of,
     return fail(Code::InvalidArgument, "workload " + spec.name + " would have more than " +
                                            std::to_string(kInstanceFilesMax) + " files");
   }
-  std::set<std::string_view> secrets;
-  for (const auto& [variable, secret] : spec.secret_env) secrets.insert(secret);
+  std::set<std::string> secrets = env_secrets_of(spec);
   for (const auto& [name, file] : files) {
     const auto below = files.lower_bound(name + "/");
     if (file.directory().empty() && below != files.end() && below->first.starts_with(name + "/")) {
@@ -209,12 +227,10 @@ Fit fit_of(const Placement& copy, const WorkloadSpec& spec, const Pins& pins) {
   const Pins& had = copy.pins;
   if (same_contents(had, pins)) return Fit::AtOnce;
   const auto missing = [](const Pin& pin) { return pin.version == 0; };
-  const bool same_env =
-      std::all_of(spec.secret_env.begin(), spec.secret_env.end(), [&](const auto& variable) {
-        const Pin* was = find_pin(had, FileSource::Secret, variable.second);
-        return was == nullptr || missing(*was) ||
-               *was == *find_pin(pins, FileSource::Secret, variable.second);
-      });
+  const bool same_env = std::ranges::all_of(env_secrets_of(spec), [&](const std::string& secret) {
+    const Pin* was = find_pin(had, FileSource::Secret, secret);
+    return was == nullptr || missing(*was) || *was == *find_pin(pins, FileSource::Secret, secret);
+  });
   if (copy.status.phase == Phase::Done) return copy.status.failed ? Fit::Replaced : Fit::AtOnce;
   const bool restarts = reaction_of(spec) == Reaction::Restart;
   if (std::any_of(had.begin(), had.end(), missing) && (restarts || same_env)) return Fit::AtOnce;

@@ -14,6 +14,11 @@ namespace muster::failover {
 // The newest of all that `spec` names, with the secrets that its templates name; but those `kept`.
 [[nodiscard]] Pins pins_of(const ClusterState& state, const WorkloadSpec& spec,
                            const Pins& kept = {});
+[[nodiscard]] Pin newest_secret(const ClusterState& state, const std::string& name);
+// The pins for instances of the earlier revision `back`. They keep the workload's present secrets,
+// because the earlier ones may be retired, unless nothing but secrets has changed since.
+[[nodiscard]] Pins pins_on_return(const ClusterState& state, const WorkloadRecord& record,
+                                  const Revision& back);
 // No copy could tell them apart.
 [[nodiscard]] bool same_contents(const Pins& one, const Pins& other);
 // The first whose version the masters keep no longer, such as "version 2 of set web"; empty: none.

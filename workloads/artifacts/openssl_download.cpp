@@ -67,6 +67,12 @@ std::string cache_key_of(const Artifacts& artifacts) {
   return digest.finish().substr(0, 32);
 }
 
+std::string source_key_of(const Artifact& artifact) {
+  Sha256 digest;
+  digest.add(artifact.sha256 + " " + artifact.url);
+  return digest.finish();
+}
+
 std::string shown_url(const Artifact& artifact) {
   return artifact.url.substr(0, artifact.url.find_first_of("?#"));
 }

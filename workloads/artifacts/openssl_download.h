@@ -16,6 +16,9 @@ namespace muster::workloads {
 // The same for all lists that give the same files, from wherever they are downloaded.
 [[nodiscard]] std::string cache_key_of(const Artifacts& artifacts);
 
+// Stands for its URL and checksum together, without showing the URL.
+[[nodiscard]] std::string source_key_of(const Artifact& artifact);
+
 // Its URL without the query, which may hold a signature.
 [[nodiscard]] std::string shown_url(const Artifact& artifact);
 

@@ -51,6 +51,10 @@ Status cache_failure(const std::string& path) {
               "cannot write " + path + ": " + std::generic_category().message(errno));
 }
 
+Status artifact_failure(const Artifact& artifact, const Error& error) {
+  return fail(error.code, "artifact " + shown_url(artifact) + ": " + error.text);
+}
+
 }  // namespace
 
 std::string ArtifactCache::directory_of(const Artifacts& artifacts) const {
@@ -111,6 +115,7 @@ bool ArtifactCache::remove_oldest(Need need, fs::file_time_type unused_since) {
   }
   fs::remove_all(path + ".old", error);
   bytes_ -= oldest->second.bytes;
+  verified_.forget(oldest->first);
   entries_.erase(oldest);
   return true;
 }
@@ -172,8 +177,7 @@ Status ArtifactCache::fill(const std::string& key, const std::string& draft_key,
       if (one.unpack) return unpack_archive(file, files, take);
       return ::rename(file.c_str(), named.c_str()) == 0 ? Status() : cache_failure(named);
     });
-    if (!done)
-      return fail(done.error().code, "artifact " + shown_url(one) + ": " + done.error().text);
+    if (!done) return artifact_failure(one, done.error());
     std::error_code is_renamed;
     const std::uint64_t archive_bytes = fs::file_size(file, is_renamed);
     if (is_renamed || ::unlink(file.c_str()) != 0) continue;
@@ -181,6 +185,7 @@ Status ArtifactCache::fill(const std::string& key, const std::string& draft_key,
     entries_[draft_key].bytes -= archive_bytes;
     bytes_ -= archive_bytes;
   }
+  verified_.add(key, artifacts);
   const Descriptor written(::open(files.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const std::string path = directory_ + "/" + key;
   if (::syncfs(written.get()) != 0 || ::rename(files.c_str(), path.c_str()) != 0)
@@ -188,15 +193,44 @@ Status ArtifactCache::fill(const std::string& key, const std::string& draft_key,
   return {};
 }
 
+Status ArtifactCache::verify_urls(const std::string& key, const Artifacts& artifacts,
+                                  const DownloadSecrets& secrets,
+                                  const std::function<void()>& before_download) {
+  const Artifacts unverified = verified_.unverified(key, artifacts);
+  if (unverified.empty()) return {};
+  before_download();
+  const Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+  if (!nowhere.good()) return cache_failure("/dev/null");
+  for (const Artifact& one : unverified) {
+    std::uint64_t total = 0;
+    const ReserveBytes count = [&](std::uint64_t bytes) {
+      total += bytes;
+      return total <= bytes_max_
+                 ? Status()
+                 : fail(Code::InvalidArgument, "wrong checksum: it is larger than the cached file");
+    };
+    if (const Status done = download(one, secrets, nowhere.get(), count, cancelled_); !done)
+      return artifact_failure(one, done.error());
+    verified_.add(key, {one});
+  }
+  return {};
+}
+
+void ArtifactCache::note_in_use(const Artifacts& artifacts) {
+  const std::string key = cache_key_of(artifacts);
+  if (is_cached(key)) std::ignore = verified_.unverified(key, artifacts);
+}
+
 Status ArtifactCache::fetch(const Artifacts& artifacts, const DownloadSecrets& secrets, Need need,
                             const std::function<void()>& before_download) {
   const std::string key = cache_key_of(artifacts);
-  if (is_cached(key)) return {};
+  if (is_cached(key)) return verify_urls(key, artifacts, secrets, before_download);
   before_download();
   std::unique_lock lock(mutex_);
   load();
-  if (is_cached(key)) return {};  // its removal was undone
+  const bool is_back = is_cached(key);  // its removal was undone
   lock.unlock();
+  if (is_back) return verify_urls(key, artifacts, secrets, [] {});
   const std::string draft_key = key + "." + std::to_string(++drafts_);
   Status filled = fill(key, draft_key, artifacts, secrets, need);
   std::error_code ignored;
@@ -206,7 +240,9 @@ Status ArtifactCache::fetch(const Artifacts& artifacts, const DownloadSecrets& s
   bytes_ -= entries_[draft_key].bytes;
   entries_.erase(draft_key);
   if (filled) bytes_ += entry.bytes - std::exchange(entries_[key], entry).bytes;
-  return is_cached(key) ? Status() : filled;
+  lock.unlock();
+  if (filled || !is_cached(key)) return filled;
+  return verify_urls(key, artifacts, secrets, [] {});  // another download was faster
 }
 
 }  // namespace muster::workloads

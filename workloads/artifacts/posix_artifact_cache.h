@@ -18,6 +18,7 @@
 
 #include "base/error.h"
 #include "base/model/artifact.h"
+#include "workloads/artifacts/posix_verified_urls.h"
 
 namespace muster::workloads {
 
@@ -28,9 +29,13 @@ class ArtifactCache {
 
   enum class Need { Now, Ahead };
   // Returns when directory_of() has the files. Errors are those of download() and
-  // unpack_archive(), and name the artifact. `before_download` is called unless they are cached.
+  // unpack_archive(), and name the artifact. A URL is downloaded and verified once, even if
+  // the files are cached from another one. `before_download` is called if anything is downloaded.
   [[nodiscard]] Status fetch(const Artifacts& artifacts, const DownloadSecrets& secrets, Need need,
                              const std::function<void()>& before_download);
+
+  // A running instance has these files, so their URLs count as verified if no others are recorded.
+  void note_in_use(const Artifacts& artifacts);
 
   // Removes what has not been used for a week, and unused artifacts while the disk is more than
   // 80 % full.
@@ -51,6 +56,9 @@ class ArtifactCache {
 
   void load();  // with mutex_ held
   [[nodiscard]] bool is_cached(const std::string& key);
+  [[nodiscard]] Status verify_urls(const std::string& key, const Artifacts& artifacts,
+                                   const DownloadSecrets& secrets,
+                                   const std::function<void()>& before_download);
   [[nodiscard]] Status fill(const std::string& key, const std::string& draft_key,
                             const Artifacts& artifacts, const DownloadSecrets& secrets, Need need);
   [[nodiscard]] Status reserve(const std::string& key, std::uint64_t bytes, Need need);
@@ -61,6 +69,7 @@ class ArtifactCache {
 
   const std::string directory_;
   const std::uint64_t bytes_max_;
+  VerifiedUrls verified_{directory_ + "-urls"};
   std::atomic<bool> cancelled_ = false;
   std::atomic<std::uint64_t> drafts_ = 0;
   std::mutex mutex_;  // of the next three; held while the disk is used

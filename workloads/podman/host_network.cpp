@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/hosts.h"
 #include "base/ids.h"
 #include "base/problem.h"
 
@@ -57,17 +56,6 @@ bool may_accept_new(const std::string& rule, const ContainerNetwork& network) {
 
 }  // namespace
 
-std::vector<std::string> outside_name_servers(std::string_view resolv_conf) {
-  std::vector<std::string> servers;
-  for (const std::string_view line : split_at(resolv_conf, "\n")) {
-    const Words words = split_at(line, " \t\r");
-    if (words.size() > 1 && words[0] == "nameserver" && parse_ip(words[1]) &&
-        !is_loopback(words[1]))
-      servers.emplace_back(words[1]);
-  }
-  return servers;
-}
-
 std::map<std::uint16_t, std::uint32_t> accept_queues(std::string_view table) {
   std::map<std::uint16_t, std::uint32_t> queues;
   for (const std::string_view line : split_at(table, "\n")) {
@@ -109,6 +97,25 @@ bool nftables_drops_forwarding(std::string_view ruleset, const ContainerNetwork&
     drops = drops || (has("hook forward") && has("policy drop"));
     accepts = accepts || (!other_hook && may_accept_new(std::string(line), network));
     if (line == "}" && counts && drops && !accepts) return true;
+  }
+  return false;
+}
+
+bool filters_input(std::string_view iptables_rules, std::string_view nftables_ruleset) {
+  for (const std::string_view line : split_at(iptables_rules, "\n")) {
+    if (line == "-P INPUT DROP" || line == "-A INPUT -j DROP" ||
+        line.starts_with("-A INPUT -j REJECT"))
+      return true;
+  }
+  bool is_input = false;  // the chain
+  for (const std::string_view line : split_at(nftables_ruleset, "\n")) {
+    const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
+    const Words words = split_at(line, " \t");
+    if (has("chain ")) is_input = false;
+    is_input = is_input || has("hook input");
+    const bool ends_all = !words.empty() && (words[0] == "drop" || words[0] == "reject" ||
+                                             (words[0] == "counter" && words.back() == "drop"));
+    if (is_input && (has("policy drop") || ends_all)) return true;
   }
   return false;
 }

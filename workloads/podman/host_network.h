@@ -13,9 +13,6 @@
 
 namespace muster::workloads {
 
-// Those of a resolv.conf that a container can reach: none on loopback.
-[[nodiscard]] std::vector<std::string> outside_name_servers(std::string_view resolv_conf);
-
 // Of /proc/net/tcp: by listening port, how many connections nobody has accepted.
 [[nodiscard]] std::map<std::uint16_t, std::uint32_t> accept_queues(std::string_view table);
 
@@ -25,5 +22,10 @@ namespace muster::workloads {
                                              const ContainerNetwork& network);
 [[nodiscard]] bool nftables_drops_forwarding(std::string_view ruleset,
                                              const ContainerNetwork& network);
+
+// Whether the firewall drops or rejects whatever no rule accepts of the packets for this node. Of
+// the same two outputs.
+[[nodiscard]] bool filters_input(std::string_view iptables_rules,
+                                 std::string_view nftables_ruleset);
 
 }  // namespace muster::workloads

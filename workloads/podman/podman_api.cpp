@@ -158,7 +158,7 @@ std::string create_container(const WorkloadSpec& spec, const ContainerMark& mark
             // The workload's probes are those that count.
             {"healthconfig", {{"Test", {"NONE"}}}}};
   if (!spec.command.empty()) body["command"] = spec.command;
-  if (!spec.uses.empty() && !host.name_servers.empty()) body["dns_server"] = host.name_servers;
+  if (!host.name_servers.empty()) body["dns_server"] = host.name_servers;
   if (!spec.user.empty()) body["user"] = spec.user;
   if (!spec.working_dir.empty()) body["work_dir"] = spec.working_dir;
   if (output.empty()) {

@@ -33,7 +33,7 @@ struct ContainerMark {
 
 struct ContainerHost {
   bool has_cgroup_v2 = false;
-  std::vector<std::string> name_servers{};  // of containers with `uses`; empty: podman's choice
+  std::vector<std::string> name_servers{};  // empty: podman's choice
 };
 
 // POST /containers/create. What the container writes goes into `output` as conmon writes it down

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "workloads/process/posix_proc.h"
+#include "workloads/spec/files_check.h"
 
 namespace muster::workloads {
 namespace {
@@ -53,6 +54,23 @@ std::string system_text(int error) {
 }
 
 }  // namespace
+
+int signal_number(std::string_view name) {
+  constexpr std::array<int, kSignalNames.size()> kNumbers{SIGHUP,  SIGINT,  SIGQUIT, SIGUSR1,
+                                                          SIGUSR2, SIGALRM, SIGTERM, SIGWINCH};
+  const auto index =
+      static_cast<std::size_t>(std::ranges::find(kSignalNames, name) - kSignalNames.begin());
+  return index < kNumbers.size() ? kNumbers[index] : SIGTERM;
+}
+
+Status signal_process(std::int64_t pid, std::uint64_t start_time, int signal) {
+  if (pid <= 1 || !is_running(pid, start_time)) return gone(pid);
+  if (::kill(static_cast<pid_t>(pid), signal) == 0) return {};
+  if (errno == ESRCH) return gone(pid);
+  return fail(errno == EPERM ? Code::PermissionDenied : Code::Internal,
+              "cannot send signal " + std::to_string(signal) + " to process " +
+                  std::to_string(pid) + ": " + std::generic_category().message(errno));
+}
 
 Status signal_group(std::int64_t pid, std::uint64_t start_time, int signal) {
   if (pid <= 1) return gone(pid);  // kill(-1) would mean everybody

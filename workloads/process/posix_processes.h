@@ -78,6 +78,10 @@ struct Exit {
 // session, not older than the leader) is signalled; so do not call it again once group_is_empty().
 // NotFound: nothing of it runs. Conflict: the id now belongs to another process; nothing was sent.
 [[nodiscard]] Status signal_group(std::int64_t pid, std::uint64_t start_time, int signal);
+// The same for that process alone.
+[[nodiscard]] Status signal_process(std::int64_t pid, std::uint64_t start_time, int signal);
+// Of a name in kSignalNames (workloads/spec/files_check.h); SIGTERM for any other.
+[[nodiscard]] int signal_number(std::string_view name);
 
 // Of a process or zombie that exists now, whoever it is; empty: there is none.
 [[nodiscard]] std::optional<std::uint64_t> start_time_of(std::int64_t pid);

@@ -35,6 +35,20 @@ std::string shell_syntax_in(const std::vector<std::string>& command) {
   return found == command.end() ? "" : *found;
 }
 
+// A gRPC probe of the main port makes HTTP/2 the default of all routes.
+const HttpRoute* route_that_may_not_speak_grpc(const WorkloadSpec& spec) {
+  const auto is_grpc = [](const auto& probe) { return probe && probe->kind == ProbeKind::Grpc; };
+  if (!spec.service || spec.service->protocol != HttpVersion::Http2 || spec.named_ports.empty() ||
+      !(is_grpc(spec.startup) || is_grpc(spec.liveness) || is_grpc(spec.readiness)))
+    return nullptr;
+  for (const HttpRoute& route : spec.service->routes) {
+    const std::string& port = route.options.port;
+    const bool is_other_port = !port.empty() && port != spec.named_ports.front().name;
+    if (is_other_port && route.options.protocol == RouteProtocol::OfService) return &route;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 std::vector<std::string> command_warnings(const WorkloadSpec& spec) {
@@ -69,6 +83,11 @@ std::vector<std::string> command_warnings(const WorkloadSpec& spec) {
     check("group.promote", spec.group->promote);
     check("group.demote", spec.group->demote);
     check("group.check", spec.group->check);
+  }
+  if (const HttpRoute* route = route_that_may_not_speak_grpc(spec)) {
+    warnings.push_back("route " + route->text() + " of " + spec.name +
+                       " uses HTTP/2 like the gRPC port, also for port " + route->options.port +
+                       ": write protocol: http1 or http2 on the route");
   }
   return warnings;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/env_template.h"
 #include "base/model/config_set.h"
 #include "workloads/spec/workload_check.h"
 
@@ -58,6 +59,16 @@ std::vector<Problem> file_problems(const WorkloadSpec& spec) {
   for (const auto& [variable, secret] : spec.secret_env) {
     add("env." + variable, spec.env.contains(variable) ? "is there twice" : secret_problem(secret));
   }
+  for (const auto& [variable, text] : spec.template_env) {
+    const bool is_twice = spec.env.contains(variable) || spec.secret_env.contains(variable);
+    const Status valid = check_env_template(text);
+    if (text.find("$(" + std::string(kArtifactsVariable) + ")") != std::string::npos)
+      add("env." + variable + ".template",
+          "cannot have $(MUSTER_ARTIFACTS): use a variable of its own");
+    add("env." + variable + ".template", is_twice ? "is there twice"
+                                         : valid  ? ""
+                                                  : valid.error().text);
+  }
   if (!spec.validate_files.empty()) {
     if (spec.files.empty()) add("validateFiles", "there are no files");
     for (Problem& one : command_problems("validateFiles", spec.validate_files))
@@ -66,13 +77,15 @@ std::vector<Problem> file_problems(const WorkloadSpec& spec) {
   const auto& [reaction, signal] = spec.on_file_change;
   if (reaction != Reaction::Restart && spec.files.empty())
     add("onFileChange", "there are no files");
-  if (reaction == Reaction::Signal &&
-      std::count(kFileSignals.begin(), kFileSignals.end(), signal) == 0) {
-    std::string all;
-    for (const std::string_view one : kFileSignals) all.append(all.empty() ? "" : ", ").append(one);
-    add("onFileChange.signal", in_quotes(signal) + " is not one of " + all);
-  }
+  if (reaction == Reaction::Signal) add("onFileChange.signal", signal_problem(signal));
   return found;
+}
+
+std::string signal_problem(const std::string& name) {
+  if (std::ranges::count(kSignalNames, name) != 0) return "";
+  std::string all;
+  for (const std::string_view one : kSignalNames) all.append(all.empty() ? "" : ", ").append(one);
+  return in_quotes(name) + " is not one of " + all;
 }
 
 std::string mode_text(std::uint32_t mode) {

@@ -14,9 +14,10 @@
 
 namespace muster::workloads {
 
-// By which programs are told to read their files again.
-inline constexpr std::array<std::string_view, 8> kFileSignals{
+// What onFileChange and stopSignal can name.
+inline constexpr std::array<std::string_view, 8> kSignalNames{
     "SIGHUP", "SIGINT", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGTERM", "SIGWINCH"};
+[[nodiscard]] std::string signal_problem(const std::string& name);  // empty: it is one of them
 
 [[nodiscard]] std::vector<Problem> file_problems(const WorkloadSpec& spec);
 

@@ -141,6 +141,8 @@ std::vector<Problem> route_problems(const HttpRoute& route) {
     add(".allow[" + std::to_string(i) + "]", network_problem(options.allow[i]));
   if (!options.port.empty() && !valid_name(options.port))
     add(".port", in_quotes(options.port) + " is not the name of a port");
+  if (!options.certificate.empty() && !valid_name(options.certificate))
+    add(".certificate.secret", in_quotes(options.certificate) + " is not the name of a secret");
   return out;
 }
 

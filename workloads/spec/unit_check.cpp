@@ -12,7 +12,9 @@ namespace {
 
 // What only a command can be given, and whether it was.
 std::vector<std::string> for_commands(const WorkloadSpec& spec) {
-  const std::array given{std::pair{"env", !spec.env.empty() || !spec.secret_env.empty()},
+  const std::array given{std::pair{"env", !spec.env.empty() || has_secret_variables(spec)},
+                         std::pair{"stopSignal", !spec.stop_signal.empty()},
+                         std::pair{"killMode", spec.kill_mode != KillMode{}},
                          std::pair{"files", !spec.files.empty()},
                          std::pair{"user", !spec.user.empty()},
                          std::pair{"dynamicUser", spec.dynamic_user},

@@ -182,6 +182,7 @@ class Check {
   void environment() {
     std::map<std::string, std::string> all = spec_.env;
     all.insert(spec_.secret_env.begin(), spec_.secret_env.end());
+    all.insert(spec_.template_env.begin(), spec_.template_env.end());
     if (all.size() > kEnvMax) add("env", "more than " + std::to_string(kEnvMax));
     for (const auto& [name, value] : all) {
       const std::string path = "env." + name;
@@ -265,6 +266,8 @@ class Check {
                                   duration_text(spec_.restart.initial));
     }
     within("stopGracePeriod", spec_.stop_grace, Duration{0}, hours(1));
+    const std::string unknown = spec_.stop_signal.empty() ? "" : signal_problem(spec_.stop_signal);
+    if (!unknown.empty()) add("stopSignal", unknown);
     ladder();
   }
 
@@ -329,6 +332,8 @@ class Check {
                                       {"port", spec_.auto_port},
                                       {"postStart", !spec_.post_start.empty()},
                                       {"preStop", !spec_.pre_stop.empty()},
+                                      {"stopSignal", !spec_.stop_signal.empty()},
+                                      {"killMode", spec_.kill_mode != KillMode{}},
                                       {"limits", spec_.limits != Limits{}},
                                       {"files", !spec_.files.empty()}}) {
       if (is_set) add(key, "needs a program that muster runs, and this workload is only probed");

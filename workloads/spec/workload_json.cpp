@@ -122,6 +122,16 @@ struct JsonKeys {
     out[key] = value;
     for (const auto& [variable, secret] : secrets) out[key][variable] = {{"secret", secret}};
   }
+  void variables(const char* key, const std::map<std::string, std::string>& value,
+                 const std::map<std::string, std::string>& secrets,
+                 const std::map<std::string, std::string>& templates) {
+    environment(key, value, secrets);
+    for (const auto& [variable, text] : templates) out[key][variable] = {{"template", text}};
+  }
+  void secret(const char* key, const std::string& value) {
+    if (!value.empty()) out[key] = {{"secret", value}};
+  }
+  void signal(const char* key, const std::string& value) { text(key, value); }
   void files(const char* key, const std::map<std::string, FileSpec>& value) {
     for (const auto& [called, file] : value) {
       json& one = out[key][called] = {{to_text(file.source), file.from}};

@@ -12,8 +12,8 @@ namespace muster::workloads {
 
 template <class Part, class Keys>
 void route_option_keys(Part& part, Keys& keys) {
-  auto& [redirect_to_https, rewrite, request_headers, response_headers, timeout, allow, port] =
-      part;
+  auto& [redirect_to_https, rewrite, request_headers, response_headers, timeout, allow, port,
+         protocol, certificate] = part;
   keys.flag("redirectToHttps", redirect_to_https);
   keys.text("rewrite", rewrite);
   keys.headers("requestHeaders", request_headers);
@@ -21,6 +21,8 @@ void route_option_keys(Part& part, Keys& keys) {
   keys.optional_duration("timeout", timeout);
   keys.networks("allow", allow);
   keys.word("port", port);
+  keys.choice("protocol", protocol, RouteProtocol::Http2);
+  keys.secret("certificate", certificate);
 }
 
 template <class Part, class Keys>
@@ -95,7 +97,8 @@ void workload_keys(Spec& spec, Keys& keys) {
          floating_address, group, on_return, priority, strategy, affinity, anti_affinity,
          host_volumes, after, service, auto_port, external, uses, files, secret_env, on_file_change,
          update, scale, job, tolerations, max_pause, never_pauses, more_addresses, without_quorum,
-         on_acquire, on_release, artifacts, image_pull_secret, named_ports, validate_files] = spec;
+         on_acquire, on_release, artifacts, image_pull_secret, named_ports, validate_files,
+         stop_signal, kill_mode, template_env] = spec;
   keys.name("name", name);
   keys.copies(replicas, on_every_node);
   keys.text("driver", driver);
@@ -106,7 +109,7 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.optional_command("command", command);
   keys.optional_command("postStart", post_start);
   keys.optional_command("preStop", pre_stop);
-  keys.environment("env", env, secret_env);
+  keys.variables("env", env, secret_env, template_env);
   keys.files("files", files);
   keys.reaction("onFileChange", on_file_change);
   keys.optional_command("validateFiles", validate_files);
@@ -127,6 +130,8 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.deadly_probe("liveness", liveness);
   keys.probe("readiness", readiness);
   keys.duration("stopGracePeriod", stop_grace);
+  keys.signal("stopSignal", stop_signal);
+  keys.choice("killMode", kill_mode, KillMode::Mixed);
   keys.flag("exclusive", exclusive);
   keys.optional_duration("lease", lease);
   keys.pause("maxPause", max_pause, never_pauses);

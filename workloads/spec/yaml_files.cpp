@@ -53,9 +53,15 @@ void read_file_spec(const YamlNode& from, FileSpec& out) {
 }  // namespace
 
 void read_env(const YamlNode& from, std::map<std::string, std::string>& out,
-              std::map<std::string, std::string>& secrets) {
+              std::map<std::string, std::string>& secrets,
+              std::map<std::string, std::string>* templates) {
+  const auto count = [&] {
+    return out.size() + secrets.size() + (templates != nullptr ? templates->size() : 0);
+  };
   const auto read_value = [&](const std::string& name, const YamlNode& value) {
     if (!value.is_mapping()) return void(value.read(out[name]));
+    if (templates != nullptr && value.has("template"))
+      return void(value.key("template").read((*templates)[name]));
     const YamlNode secret = value.key("secret");
     if (secret.require("a variable is text, or {secret: NAME}")) secret.read(secrets[name]);
   };
@@ -65,7 +71,7 @@ void read_env(const YamlNode& from, std::map<std::string, std::string>& out,
   }
   for (const YamlNode& item : from.items(kEnvMax, "a mapping of names to text")) {
     std::string name;
-    const std::size_t before = out.size() + secrets.size();
+    const std::size_t before = count();
     if (!item.is_text()) {
       item.foreign(kForeignVariable);
       if (!item.key("name").read(name)) item.wrong("has no name: write {name: A, value: b}");
@@ -77,8 +83,22 @@ void read_env(const YamlNode& from, std::map<std::string, std::string>& out,
       name = both.substr(0, both.find('='));
       out[name] = both.substr(name.size() + 1);
     }
-    if (out.size() + secrets.size() == before) item.wrong(in_quotes(name) + " is there twice");
+    if (count() == before) item.wrong(in_quotes(name) + " is there twice");
   }
+}
+
+void read_secret_name(const YamlNode& from, std::string& out) {
+  if (!from.present()) return;
+  if (!from.is_mapping()) return from.wrong("write {secret: NAME}");
+  const YamlNode secret = from.key("secret");
+  if (secret.require("write {secret: NAME}") && secret.read(out) && out.empty())
+    secret.wrong("is empty");
+}
+
+void read_signal(const YamlNode& from, std::string& out) {
+  if (!from.read(out)) return;
+  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  if (!out.starts_with("SIG")) out.insert(0, "SIG");
 }
 
 void read_files(const YamlNode& from, std::map<std::string, FileSpec>& out) {
@@ -89,9 +109,7 @@ void read_reaction(const YamlNode& from, OnFileChange& out) {
   if (from.is_mapping()) {
     out.reaction = Reaction::Signal;
     const YamlNode signal = from.key("signal");
-    if (!signal.require("write one such as SIGHUP") || !signal.read(out.signal)) return;
-    for (char& c : out.signal) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    if (!out.signal.starts_with("SIG")) out.signal.insert(0, "SIG");
+    if (signal.require("write one such as SIGHUP")) read_signal(signal, out.signal);
     return;
   }
   std::string written;

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "base/io/yaml_reader.h"
-#include "workloads/spec/check_rules.h"
 #include "workloads/spec/container.h"
 #include "workloads/spec/route_check.h"
 #include "workloads/spec/service_check.h"
@@ -15,7 +13,6 @@
 #include "workloads/spec/workload_check.h"
 #include "workloads/spec/workload_keys.h"
 #include "workloads/spec/yaml_artifacts.h"
-#include "workloads/spec/yaml_check.h"
 #include "workloads/spec/yaml_files.h"
 #include "workloads/spec/yaml_leases.h"
 #include "workloads/spec/yaml_ports.h"
@@ -55,6 +52,10 @@ constexpr std::array kForeign{
     ForeignKey{"terminationGracePeriodSeconds", "write stopGracePeriod, with a unit: 30s"},
     ForeignKey{"stop_grace_period", "write stopGracePeriod"},
     ForeignKey{"kill_timeout", "write stopGracePeriod"},
+    ForeignKey{"stop_signal", "write stopSignal"},
+    ForeignKey{"kill_signal", "write stopSignal"},
+    ForeignKey{"KillSignal", "write stopSignal"},
+    ForeignKey{"KillMode", "write killMode"},
     ForeignKey{"TimeoutStopSec", "write stopGracePeriod, with a unit: 30s"},
     ForeignKey{"working_dir", "write workingDir"},
     ForeignKey{"work_dir", "write workingDir"},
@@ -300,10 +301,13 @@ class YamlKeys {
   void texts(const char* key, std::vector<std::string>& out) {
     read_items(from_.key(key), "a list of texts", out);
   }
-  void environment(const char* key, std::map<std::string, std::string>& out,
-                   std::map<std::string, std::string>& secrets) {
-    read_env(from_.key(key), out, secrets);
+  void variables(const char* key, std::map<std::string, std::string>& out,
+                 std::map<std::string, std::string>& secrets,
+                 std::map<std::string, std::string>& templates) {
+    read_env(from_.key(key), out, secrets, &templates);
   }
+  void secret(const char* key, std::string& out) { read_secret_name(from_.key(key), out); }
+  void signal(const char* key, std::string& out) { read_signal(from_.key(key), out); }
   void files(const char* key, std::map<std::string, FileSpec>& out) {
     read_files(from_.key(key), out);
   }
@@ -406,31 +410,6 @@ bool speaks_grpc(const WorkloadSpec& spec) {
   return does(spec.startup) || does(spec.liveness) || does(spec.readiness);
 }
 
-WorkloadSpec read_workload(const YamlNode& document) {
-  WorkloadSpec spec;
-  document.foreign(kForeign);
-  document.key("service").foreign(kForeignService);
-  name_foreign_rules(document);
-  YamlKeys keys(document);
-  workload_keys(spec, keys);
-  complete_job(document, spec);
-  spec.unit = with_service_suffix(std::move(spec.unit));
-  read_reschedule(document.key("reschedule"), spec.restart);
-  if (spec.group && !document.key("replicas").present()) spec.replicas = spec.group->standbys + 1;
-  if (spec.port == 0 && !spec.auto_port) spec.port = first_port(spec.ports);
-  if (spec.service && !document.key("service").key("protocol").present() && speaks_grpc(spec)) {
-    spec.service->protocol = HttpVersion::Http2;
-  }
-  if (runs_nothing(spec) && !document.key("replicas").present()) spec.replicas = 0;
-  const bool names_program = document.key("command").present() || !spec.unit.empty() ||
-                             !spec.image.empty() || document.key("external").present();
-  const bool is_probed = document.key("readiness").present() || document.key("liveness").present();
-  if (!names_program && is_probed && !document.key("driver").present()) spec.driver = kNoDriver;
-  const bool runs = names_program || spec.driver == "podman" || spec.driver == kNoDriver;
-  if (!runs) read_command(document.key("command"), spec.command);  // says that it is missing
-  return spec;
-}
-
 }  // namespace
 
 void read_constraints(const YamlNode& from, std::vector<Constraint>& out) {
@@ -446,46 +425,31 @@ void read_constraints(const YamlNode& from, std::vector<Constraint>& out) {
   }
 }
 
-Result<Manifest> parse_manifest(std::string_view text, const std::string& file) {
-  auto yaml = YamlFile::parse(text, file);
-  if (!yaml) return tl::unexpected<Error>(yaml.error());
-  const std::vector<YamlNode> documents = yaml->documents();
-  if (documents.empty())
-    yaml->document().wrong("no workload in it: write at least name and command");
-  if (documents.size() > kDocumentsMax) {
-    documents[kDocumentsMax].wrong("more than " + std::to_string(kDocumentsMax) +
-                                   " workloads and checks");
+WorkloadSpec read_workload(const YamlNode& document) {
+  WorkloadSpec spec;
+  document.foreign(kForeign);
+  document.key("service").foreign(kForeignService);
+  name_foreign_rules(document);
+  YamlKeys keys(document);
+  workload_keys(spec, keys);
+  complete_job(document, spec);
+  spec.unit = with_service_suffix(std::move(spec.unit));
+  read_reschedule(document.key("reschedule"), spec.restart);
+  if (spec.group && !document.key("replicas").present()) spec.replicas = spec.group->standbys + 1;
+  if (spec.port == 0 && !spec.auto_port) spec.port = first_port(spec.ports);
+  if (spec.service && !document.key("service").key("protocol").present() && speaks_grpc(spec)) {
+    spec.service->protocol = HttpVersion::Http2;
   }
-  Manifest manifest;
-  std::set<std::pair<bool, std::string>> names;
-  for (const YamlNode& document : documents) {
-    const std::size_t before = yaml->problem_count();
-    const bool is_check = is_check_document(document);
-    const auto validate = [&](const auto& spec) {
-      if (yaml->problem_count() == before) yaml->add(document, problems(spec));
-      if (yaml->problem_count() == before && !names.emplace(is_check, spec.name).second)
-        yaml->add(document, {{"name", in_quotes(spec.name) + " is in this file twice"}});
-    };
-    is_check ? validate(manifest.checks.emplace_back(read_check(document)))
-             : validate(manifest.workloads.emplace_back(read_workload(document)));
-  }
-  const std::vector<Error> errors = yaml->finish();
-  if (!errors.empty()) return tl::unexpected<Error>(joined(errors));
-  return manifest;
-}
-
-Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text, const std::string& file) {
-  auto manifest = parse_manifest(text, file);
-  if (!manifest) return tl::unexpected<Error>(manifest.error());
-  if (manifest->checks.empty()) return std::move(manifest->workloads);
-  return fail(Code::InvalidArgument, file + ": " + manifest->checks.front().name +
-                                         " is a check, and this takes only workloads");
-}
-
-Result<std::vector<WorkloadSpec>> load_workloads(const std::string& path) {
-  const auto text = read_yaml_text(path);
-  if (!text) return tl::unexpected<Error>(text.error());
-  return parse_workloads(*text, path);
+  if (spec.driver == "podman" && document.has("killMode") && spec.kill_mode != KillMode::Mixed)
+    document.key("killMode").wrong("only the first process of a container gets the stop signal");
+  if (runs_nothing(spec) && !document.key("replicas").present()) spec.replicas = 0;
+  const bool names_program = document.key("command").present() || !spec.unit.empty() ||
+                             !spec.image.empty() || document.key("external").present();
+  const bool is_probed = document.key("readiness").present() || document.key("liveness").present();
+  if (!names_program && is_probed && !document.key("driver").present()) spec.driver = kNoDriver;
+  const bool runs = names_program || spec.driver == "podman" || spec.driver == kNoDriver;
+  if (!runs) read_command(document.key("command"), spec.command);  // says that it is missing
+  return spec;
 }
 
 }  // namespace muster::workloads

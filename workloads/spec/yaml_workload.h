@@ -16,23 +16,35 @@
 
 namespace muster::workloads {
 
-inline constexpr std::size_t kDocumentsMax = 1000;  // workloads and checks in one file
-
 struct Manifest {
   std::vector<WorkloadSpec> workloads;
-  std::vector<CheckSpec> checks;  // the documents with `kind: Check`
+  std::vector<CheckSpec> checks;     // the documents with `kind: Check`
+  std::vector<std::string> origins;  // "FILE:LINE:COLUMN" of each workload, then of each check
 };
 
-// One workload or check a document, at least one. Fails with InvalidArgument, a line of text for
-// each problem of all documents, each `FILE:LINE:COLUMN: KEY: ...`. On success problems() of each
-// is empty.
+struct ManifestFile {
+  std::string name;
+  std::string text;
+};
+// One workload or check for each document, or for each item of a document that is a list; at least
+// one in all. Fails with InvalidArgument, a line of text for each problem of all files, each
+// `FILE:LINE:COLUMN: KEY: ...`. On success problems() of each is empty.
+[[nodiscard]] Result<Manifest> parse_manifest(const std::vector<ManifestFile>& files);
 [[nodiscard]] Result<Manifest> parse_manifest(std::string_view text, const std::string& file);
+// The body of a request. A comment line names each file, so that errors can. Exhausted: it would
+// have more than kYamlBytesMax.
+[[nodiscard]] Result<std::string> join_files(const std::vector<ManifestFile>& files);
+// The reverse. Text before the first such line is the file "body".
+[[nodiscard]] std::vector<ManifestFile> split_files(std::string_view body);
+
 // The same for a file without checks.
 [[nodiscard]] Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text,
                                                                 const std::string& file);
 // The same for the file at `path`; fails also as read_yaml_text() does.
 [[nodiscard]] Result<std::vector<WorkloadSpec>> load_workloads(const std::string& path);
 
+// Problems are recorded in the file.
+[[nodiscard]] WorkloadSpec read_workload(const YamlNode& document);
 // A list such as ["zone == a"].
 void read_constraints(const YamlNode& from, std::vector<Constraint>& out);
 

@@ -17,6 +17,7 @@ void AgentUpdates::on_registered(StreamId stream, const rpc::Register& registrat
   Sent& sent = sent_[stream];
   sent.assigned = false;
   sent.config.reset();
+  sent.serves_https = registration.serves_https;
   supplier_.on_registered(stream, registration.supplies);
   services_.on_registered(stream, registration);
   addresses_.on_registered(stream);
@@ -55,7 +56,8 @@ void AgentUpdates::push_assignments(const ClusterState& state) {
     due.try_emplace(stream);
     return true;
   });
-  if (rollout_ != state.rollout || !state.secrets.shares_all_with(secrets_)) {
+  if (certificates_.follow(state) || rollout_ != state.rollout ||
+      !state.secrets.shares_all_with(secrets_)) {
     for (const auto& [stream, agent] : sessions_.all()) due.try_emplace(stream);
     rollout_ = state.rollout;
     secrets_ = state.secrets;
@@ -115,8 +117,10 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
     names.merge(download_secrets_of(one.artifacts, one.image_pull_secret));
   const Pins secrets = failover::newest_secrets(state, names);
   if (sent.assigned && changes.empty() && sent.prefetches == ahead &&
-      sent.download_secrets == secrets)
+      sent.download_secrets == secrets &&
+      (!sent.serves_https || sent.certificates == certificates_.pins()))
     return;
+  sent.certificates = sent.serves_https ? certificates_.pins() : Pins();
   sent.prefetches = ahead;
   sent.download_secrets = secrets;
   if (!sent.assigned || !changes.removed.empty()) sessions_.prune_reports(stream, state);
@@ -129,7 +133,8 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
                          ahead.others,
                          secrets,
                          partial,
-                         std::move(changes.removed)};
+                         std::move(changes.removed),
+                         sent.certificates};
   // What did not fit into the frame is tried again with the next change.
   sent.truncated = frame.items.size() != changes.items.size();
   sent.assigned = true;
@@ -157,6 +162,7 @@ configuration::Supplier::Parcel AgentUpdates::parcel_for(StreamId stream,
   const Sent& sent = sent_.at(stream);
   Pins pins = sent.download_secrets;
   const auto add = [&](const Pins& more) { pins.insert(pins.end(), more.begin(), more.end()); };
+  add(sent.certificates);
   for (const auto& [instance, needs] : sent.needs) add(needs.pins);
   if (const auto asked = start_checks_.find(stream); asked != start_checks_.end()) {
     for (const rpc::StartCheck& check : asked->second.items) add(check.pins);

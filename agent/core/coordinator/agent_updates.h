@@ -20,6 +20,7 @@
 #include "failover/assigning.h"
 #include "failover/autoscale/sampling.h"
 #include "failover/placement/prefetch.h"
+#include "failover/placement/route_certificates.h"
 
 namespace muster::agent {
 
@@ -66,6 +67,8 @@ class AgentUpdates {
     std::map<InstanceId, Needs> needs;  // of the few of those that have any
     failover::Prefetches prefetches;    // with them
     Pins download_secrets;              // likewise
+    bool serves_https = false;
+    Pins certificates;  // likewise
     SamplesWanted samples;
     std::optional<std::pair<std::uint64_t, std::uint64_t>>
         config;  // AgentsConfig: attempt, version
@@ -97,6 +100,7 @@ class AgentUpdates {
   CowMap<std::string, SecretRecord> secrets_;          // of the same state
   std::map<StreamId, rpc::StartChecks> start_checks_;  // as sent
   configuration::Supplier supplier_;
+  failover::RouteCertificatePins certificates_;
   std::set<StreamId> owed_;  // supplies, and heard since they got some
   ServiceFeed services_;
   AddressFeed addresses_;

@@ -44,6 +44,7 @@ Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
                        evidence_.on_registered(node, registration.last_seen, sightings_, now);
                        term_->checks.on_registered();
                        term_->clients.on_registered(node, registration);
+                       term_->drains.forget(node);
                        term_->witnesses.on_alive(node);
                        dirty_ = true;
                      },
@@ -354,6 +355,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   if (!term.granting && size_of(state) > kLargeState) pacer_.on_work(now, options_.pause);
   grant_leases(state, now);
   term.updates.push_services(state, now);
+  term.drains.step(state, now);
   term.updates.push_supplies(state, wall, now);
   term.updates.push_prefetches(state, now);
   term.checks.step(state, wall, now);
@@ -399,7 +401,7 @@ Instant Coordinator::deadline() const {
       std::min({sessions_.deadline(), verdicts_.deadline(), plan_check_,
                 term_->granting ? term_->granting->deadline() : kNever, term_->updates.deadline(),
                 term_->sampling.deadline(), term_->checks.deadline(), term_->witnesses.deadline(),
-                term_->clients.deadline()});
+                term_->clients.deadline(), term_->drains.deadline()});
   return dirty_ && !term_->proposed ? std::min(std::max(not_before_, pacer_.deadline()), checks)
                                     : checks;
 }

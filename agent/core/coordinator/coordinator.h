@@ -23,6 +23,7 @@
 #include "agent/core/coordinator/client_observations.h"
 #include "agent/core/coordinator/cluster_clock.h"
 #include "agent/core/coordinator/coordinator_options.h"
+#include "agent/core/coordinator/drain_confirmations.h"
 #include "agent/core/coordinator/failure_verdicts.h"
 #include "agent/core/coordinator/node_fitness.h"
 #include "agent/core/coordinator/outage_evidence.h"
@@ -116,8 +117,9 @@ class Coordinator {
   [[nodiscard]] bool awaits_clocks(const ClusterState& state, Instant now) const;
   [[nodiscard]] NodeFitness* fitness() { return term_ ? &term_->fitness : nullptr; }
   [[nodiscard]] const NodeFitness* fitness() const { return term_ ? &term_->fitness : nullptr; }
-  // These two are null while this is not the coordinator.
+  // These three are null while this is not the coordinator.
   [[nodiscard]] ClientObservations* clients() { return term_ ? &term_->clients : nullptr; }
+  [[nodiscard]] DrainConfirmations* drains() { return term_ ? &term_->drains : nullptr; }
   [[nodiscard]] failover::Sampling* sampling() { return term_ ? &term_->sampling : nullptr; }
   [[nodiscard]] failover::TrafficSummaries traffic() const {
     return term_ ? term_->clients.traffic().summaries() : failover::TrafficSummaries();
@@ -162,6 +164,7 @@ class Coordinator {
           witnesses(options, self, sightings, sessions, effects),
           checks(options, sessions, effects),
           clients(sessions, effects, now),
+          drains(sessions, effects),
           began(now) {}
     failover::Planner planner;
     failover::Sampling sampling;
@@ -170,6 +173,7 @@ class Coordinator {
     Witnesses witnesses;
     CheckDispatch checks;
     ClientObservations clients;
+    DrainConfirmations drains;
     OutageFinder outages;
     ClusterClock clock;
     Instant began;

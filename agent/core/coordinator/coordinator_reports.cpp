@@ -52,6 +52,7 @@ void Coordinator::on_stream_closed(StreamId stream, const NodeName& node) {
   if (node.empty()) return;
   evidence_.on_silent_since(node, sessions_.all().at(stream).last_heard);
   verdicts_.on_closed(node);
+  term_->drains.forget(node);
   term_->witnesses.on_closed(stream, node);
 }
 

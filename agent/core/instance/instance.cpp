@@ -313,11 +313,7 @@ void Instance::stop(Instant now) {
   if (!runs()) return enter(Over{}, Phase::Stopped, "", now);
   if (ending != nullptr && ending->fenced)
     return enter(Ending{ending->kill_at, {}, {}, true}, Phase::Stopping, "", now);
-  const Instant kill_at = now + assignment_.spec.stop_grace;
-  const bool told =
-      ending != nullptr && !ending->draining && !hooks_.any();  // its preStop has ended
-  enter(Ending{kill_at, {}}, Phase::Stopping, "", now);
-  told ? signal(Signal::Terminate) : terminate(kill_at, now);
+  begin_planned_stop("", now);
 }
 
 void Instance::on(const ProcessExited& event, Instant now) {
@@ -391,11 +387,8 @@ void Instance::tick(Instant now) {
     if (status_.phase != Phase::Refused) ++status_.restarts;  // that was counted when it failed
     launch(now);
   }
+  tick_drain(now);
   auto* ending = std::get_if<Ending>(&stage_);
-  if (ending != nullptr && ending->draining && now >= drained_at_) {
-    ending->draining = false;
-    terminate(ending->kill_at, now);
-  }
   if (ending != nullptr && now >= ending->kill_at) {
     ending->kill_at = now + kKillRepeat;  // a process in uninterruptible sleep takes its time
     hooks_.drop();
@@ -418,7 +411,7 @@ Instant Instance::deadline() const {
       {save_retry_at_, probes_.deadline(ending != nullptr), hooks_.deadline(), end_deadline()});
   if (follows_files()) next = std::min(next, files_->deadline());
   if (ending != nullptr) next = std::min(next, ending->kill_at);
-  if (ending != nullptr && ending->draining) next = std::min(next, drained_at_);
+  if (ending != nullptr && ending->draining) next = std::min(next, drain_ends(*ending));
   if (const auto* waiting = std::get_if<Waiting>(&stage_)) {
     next = std::min(next, waiting->restart_at);
   }

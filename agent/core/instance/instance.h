@@ -24,8 +24,8 @@
 
 namespace muster::agent {
 
-// From the moment when an instance is no longer ready, or is to be stopped, to its preStop or
-// SIGTERM: ServiceSpec::drain after the coordinator has told all agents.
+// The least time from the moment when an instance is no longer ready, or is to be stopped, to its
+// preStop or stop signal: ServiceSpec::drain after the coordinator has told all agents.
 [[nodiscard]] Duration drain_of(const WorkloadSpec& spec);
 
 class Instance {
@@ -44,8 +44,13 @@ class Instance {
   Instance(const Instance&) = delete;
   Instance& operator=(const Instance&) = delete;
 
-  // Ends it: preStop, SIGTERM, and SIGKILL after the grace of its spec. Repeats do nothing.
+  // Ends it: the drain, preStop, the stop signal, and SIGKILL after the grace of its spec. Repeats
+  // do nothing.
   void stop(Instant now);
+  // The confirmation that it waits for: no node sends it traffic any more. Null: none.
+  [[nodiscard]] const Drain* awaited_drain() const;
+  void on_drained(Instant now);           // that has come, or will never come
+  [[nodiscard]] Instant kill_at() const;  // at the latest; kNever: it is not ending
   // It had its floating IPs under an earlier agent, and its process has ended since.
   void owe_release();
   void cancel_late_release();  // it would undo what an instance on this node is about to do
@@ -122,6 +127,9 @@ class Instance {
     bool fenced = false;    // its lease has run out: that is no failure of its own
     bool planned = false;   // to make it a standby: nor is that
     bool draining = false;  // it is not told yet: clients may still come
+    Duration grace{};       // from the end of `draining` to `kill_at`
+    BoxedOptional<Drain> drain{};  // awaited_drain()
+    Instant drain_by{};            // it is awaited no longer
   };
   struct Waiting {
     Instant restart_at;
@@ -166,15 +174,22 @@ class Instance {
   }
   void on_hook_ended(Hook hook, const std::string& failure, Instant now);  // empty: it succeeded
   void tick_hook(Instant now);
-  void note_listed(Instant now);  // its phase or standing may have changed
-  // Tells its process to end: when it has drained and its preStop has ended, if it has one. The
-  // drain puts `kill_at` off. Pre: it is Ending.
-  void terminate(Instant kill_at, Instant now);
   [[nodiscard]] bool follows_files() const {
     return files_ && !over() && status_.phase != Phase::Stopping && !is_paused();
   }
   [[nodiscard]] InstanceFiles::Process process() const;
   [[nodiscard]] bool begin_with_files(Instant now);  // false: which ones is being stored first
+
+  // instance_stops.cpp
+  void note_listed(Instant now);  // its phase or standing may have changed
+  // Of a stop that is planned, as opposed to one for a failure. `why`: as Ending::doom.
+  void begin_planned_stop(const std::string& why, Instant now);
+  [[nodiscard]] BoxedOptional<Drain> make_drain();
+  [[nodiscard]] Instant drain_ends(const Ending& ending) const;
+  void tick_drain(Instant now);
+  // Tells its process to end: when it has drained and its preStop has ended, if it has one. The
+  // drain puts `kill_at` off. Pre: it is Ending.
+  void terminate(Instant kill_at, Instant now);
 
   // instance_turns.cpp
   [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/env_template.h"
+#include "base/percent.h"
 #include "base/problem.h"
 #include "base/secret_filter.h"
 #include "failover/state/pins.h"
@@ -17,7 +19,6 @@ constexpr Duration kValidateAgain = std::chrono::seconds(10);
 constexpr Duration kTakesFiles = std::chrono::seconds(1);
 // In one turn, for one that is not ready: what mends it may have come.
 constexpr Duration kRestartAgain = std::chrono::seconds(10);
-constexpr std::size_t kVariableBytesMax = std::size_t{127} << 10;  // below Linux's MAX_ARG_STRLEN
 constexpr std::size_t kNamedMax = 8;
 
 std::string names_text(const std::vector<std::string>& names) {
@@ -71,19 +72,25 @@ void InstanceFiles::adopt(Instant started_at) {
 }
 
 std::string InstanceFiles::why_not_ready() const {
-  for (const auto& [variable, secret] : spec().secret_env) {
-    const Supply* supply =
-        configuration::supply_of(context_.stock, pins(), FileSource::Secret, secret);
-    std::string waits = "waits for secret " + secret;
+  for (const std::string& secret : env_secrets_of(spec())) {
+    if (configuration::supply_of(context_.stock, pins(), FileSource::Secret, secret) != nullptr)
+      continue;
     const Pin* pin = find_pin(pins(), FileSource::Secret, secret);
-    if (supply == nullptr)
-      return pin != nullptr && pin->version != 0 ? waits : waits + ": there is none";
-    if (supply->bytes->size() > kVariableBytesMax ||
-        supply->bytes->find('\0') != std::string::npos) {
+    return "waits for secret " + secret +
+           (pin != nullptr && pin->version != 0 ? "" : ": there is none");
+  }
+  for (const auto& [variable, value] :
+       configuration::secret_variables(spec(), context_.stock, pins())) {
+    const auto whole = spec().secret_env.find(variable);
+    std::string waits = "waits for secret " +
+                        (whole != spec().secret_env.end()
+                             ? whole->second
+                             : *secrets_in_template(spec().template_env.at(variable)).begin());
+    if (!value || value->find('\0') != std::string::npos) {
       return waits.append(": ").append(variable).append(
           " can have no zero byte, and 127 KiB at most");
     }
-    if ((spec().driver == "systemd" || spec().driver == "podman") && !is_text(*supply->bytes))
+    if ((spec().driver == "systemd" || spec().driver == "podman") && !is_text(*value))
       return waits.append(": ").append(variable).append(" must be text in UTF-8; a file need not");
   }
   if (complete_ && !writing_ && !touched_) return "";
@@ -92,10 +99,8 @@ std::string InstanceFiles::why_not_ready() const {
 }
 
 void InstanceFiles::add_variables(std::map<std::string, std::string>& env) const {
-  for (const auto& [variable, secret] : spec().secret_env) {
-    const Supply* supply =
-        configuration::supply_of(context_.stock, pins(), FileSource::Secret, secret);
-    if (supply != nullptr) env[variable] = *supply->bytes;
+  for (auto& [variable, value] : configuration::secret_variables(spec(), context_.stock, pins())) {
+    if (value) env[variable] = std::move(*value);
   }
   if (spec().files.empty()) return;
   env.emplace(configuration::kCredentialsVariable, directory());
@@ -130,6 +135,10 @@ std::string InstanceFiles::filter(const std::string& output) {
     for (const Blob& value : values) all.emplace_back(*value);
   }
   for (const Blob& value : earlier_secrets_) all.emplace_back(*value);
+  std::vector<std::string> encoded;  // as a program may print its database URL
+  if (!spec().template_env.empty())
+    std::ranges::transform(all, std::back_inserter(encoded), url_component);
+  all.insert(all.end(), encoded.begin(), encoded.end());
   return hide_secrets(output, all);
 }
 

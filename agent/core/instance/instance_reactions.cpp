@@ -5,14 +5,6 @@
 #include "agent/core/instance/instance.h"
 
 namespace muster::agent {
-namespace {
-
-// What a program is left with when its preStop does not end: time to hear SIGTERM.
-Duration last_words(Duration grace) {
-  return std::min<Duration>(grace / 2, std::chrono::seconds(2));
-}
-
-}  // namespace
 
 // --- probes ---
 
@@ -142,37 +134,6 @@ void Instance::on_hook_ended(Hook hook, const std::string& failure, Instant now)
   serve(now);
 }
 
-Duration drain_of(const WorkloadSpec& spec) {
-  const bool drains = spec.service && spec.service->drain > Duration{0};
-  return drains ? kServiceNewsEvery + spec.service->drain : Duration{0};
-}
-
-void Instance::note_listed(Instant now) {
-  const bool serves =
-      status_.phase == Phase::Ready && (!spec().group || status_.standing == Standing::Active);
-  if (std::exchange(listed_, serves)) drained_at_ = now + drain_of(spec());
-}
-
-void Instance::terminate(Instant kill_at, Instant now) {
-  if (assignment_.released) return signal(Signal::Release);
-  if (hooks_.is(Hook::PreStop)) return;  // SIGTERM follows it
-  if (hooks_.is(Hook::Demote)) return;   // likewise
-  hooks_.drop();
-  if (auto* ending = std::get_if<Ending>(&stage_); ending != nullptr && now < drained_at_) {
-    if (!std::exchange(ending->draining, true)) ending->kill_at = kill_at + (drained_at_ - now);
-    return;
-  }
-  const Instant by = kill_at - last_words(kill_at - now);
-  const bool in_order = status_.phase == Phase::Stopping && status_.standing == Standing::Active;
-  if (in_order && by > now && !command_of(spec(), Hook::Demote).empty()) {
-    stand(Standing::Demoting, "");
-    align(now);
-    return begin_hook(Hook::Demote, std::min(by, now + spec().group->timeout), now);
-  }
-  if (spec().pre_stop.empty() || by <= now) return signal(Signal::Terminate);
-  begin_hook(Hook::PreStop, by, now);
-}
-
 // --- files ---
 
 InstanceFiles::Process Instance::process() const {
@@ -215,9 +176,7 @@ void Instance::heed_files(Instant now) {
     Instant& restart_at = std::get<Waiting>(stage_).restart_at;
     restart_at = std::min(restart_at, now);
   } else if (action == Action::Restart) {
-    const std::string why = "restarts for files that have changed";
-    enter(Ending{now + spec().stop_grace, why, {}, false, true}, Phase::Running, why, now);
-    terminate(now + spec().stop_grace, now);
+    begin_planned_stop("restarts for files that have changed", now);
   } else if (action == Action::Signal) {
     context_.effects.emplace_back(
         NudgeProcess{status_.instance, status_.pid, start_time_, spec().on_file_change.signal});

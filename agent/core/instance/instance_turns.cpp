@@ -239,6 +239,7 @@ void Instance::fence(Instant now, const std::string& why) {
   fenced.kill_at = std::min(fenced.kill_at, frozen ? now : std::max(lease_->term().kill_at(), now));
   fenced.fenced = true;
   fenced.draining = false;
+  fenced.drain.reset();
   const bool late = fenced.kill_at <= now;
   hooks_.drop();
   probes_.drop();

@@ -192,14 +192,37 @@ Instant Supervisor::stop_all(Instant now) {
     instance.stop(now);
     changed(instance, now);
     slowest = std::max(slowest, drain_of(instance.spec()) + instance.spec().stop_grace);
+    if (instance.awaited_drain() != nullptr) slowest = std::max(slowest, instance.kill_at() - now);
   }
   return now + slowest;
+}
+
+void Supervisor::on_drains_done(const DrainsDone& done, Instant now) {
+  for (const DrainId& one : done.items) {
+    const auto drain = drains_.find(one.id);
+    if (drain == drains_.end()) continue;
+    Instance& instance = instances_.at(drain->second.instance);
+    instance.heed_lease(now);
+    instance.on_drained(now);
+    changed(instance, now);
+  }
+}
+
+void Supervisor::note_drain(const Instance& instance) {
+  const Drain* awaited = instance.awaited_drain();
+  if (awaited != nullptr && drains_.contains(awaited->id)) return;
+  if (const auto before = drain_ids_.extract(instance.status().instance))
+    drains_.erase(before.mapped());
+  if (awaited == nullptr) return;
+  drain_ids_[awaited->instance] = awaited->id;
+  drains_.put(awaited->id, *awaited);
 }
 
 void Supervisor::changed(Instance& instance, Instant now) {
   instance.heed_files(now);
   instance.heed_lease(now);
   instance.record_failures(now);
+  note_drain(instance);
   const InstanceId id = instance.status().instance;
   const Instant due = instance.deadline();
   const auto [entry, fresh] = due_of_.try_emplace(id, due);

@@ -48,6 +48,9 @@ class Supervisor {
   [[nodiscard]] const configuration::Stock& stock() const { return context_.stock; }
   // Ends everything: this node leaves. Returns when the last one is killed, if it must be.
   Instant stop_all(Instant now);
+  // What its instances wait for before they are signalled, by Drain::id.
+  [[nodiscard]] const CowMap<std::uint64_t, Drain>& drains() const { return drains_; }
+  void on_drains_done(const DrainsDone& done, Instant now);
 
   // Ignored when they are about an instance that is not there any more.
   void on(const InstanceSaved& event, Instant now);
@@ -90,6 +93,7 @@ class Supervisor {
  private:
   // One that has changed, or may have.
   void changed(Instance& instance, Instant now);
+  void note_drain(const Instance& instance);
   // Of instance event.instance, if it is there.
   template <class Event, class... More>
   void tell(const Event& event, Instant now, More... more);
@@ -116,6 +120,8 @@ class Supervisor {
   std::set<InstanceId> stranded_;  // to be started again, from the coordinator's next assignment
   // Stopped here, but wanted by a cluster that was restored from before that.
   std::map<InstanceId, rpc::Assignment> wanted_again_;
+  CowMap<std::uint64_t, Drain> drains_;
+  std::map<InstanceId, std::uint64_t> drain_ids_;  // of those
 };
 
 }  // namespace muster::agent

@@ -23,6 +23,7 @@ SecretNames secrets_of_workload(const ClusterState& state, const std::string& na
   if (found == state.workloads.end()) return {};
   const WorkloadSpec& spec = found->second.spec;
   SecretNames names = download_secrets_of(spec);
+  names.merge(certificate_secrets_of(spec));
   for (const auto* probe : {&spec.startup, &spec.liveness, &spec.readiness}) {
     if (*probe) names.merge(secrets_of(**probe));
   }
@@ -51,6 +52,11 @@ SecretNames secrets_named_by(const CommandBody& body, const ClusterState& after)
   if (const auto* steer = get_if<SteerRollout>(&body); steer && steer->order == RollOrder::Revert)
     return secrets_of_workload(after, steer->workload);
   SecretNames names;
+  if (const auto* manifest = get_if<ApplyManifest>(&body)) {
+    for (const PutWorkload& put : manifest->workloads)
+      names.merge(secrets_of_workload(after, put.spec.name));
+    for (const PutCheck& put : manifest->checks) names.merge(secrets_of(put.spec.probe));
+  }
   if (const auto* put = get_if<PutSecret>(&body)) {
     for (const SecretValue& secret : put->all()) names.insert(secret.name);
   }

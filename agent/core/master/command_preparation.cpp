@@ -61,9 +61,10 @@ Status check_check_command(const CommandBody& body) {
 }
 
 // `what` is something that an older agent would ignore or fail on.
-Status check_all_nodes_know(const ClusterState& state, const std::string& what) {
+Status check_all_nodes_know(const ClusterState& state, std::uint32_t version,
+                            const std::string& what) {
   for (const auto& [name, node] : state.nodes) {
-    if (node.state == NodeState::Left || node.info.state_version >= kSitesSince) continue;
+    if (node.state == NodeState::Left || node.info.state_version >= version) continue;
     return fail(Code::Conflict,
                 ("node " + name + " is too old for ").append(what) + ": upgrade it first");
   }
@@ -118,6 +119,8 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   const auto* workload = get_if<PutWorkload>(&command.body);
   if (Status ok = workload != nullptr ? check_workload(workload->spec) : Status(); !ok) return ok;
   if (Status ok = check_check_command(command.body); !ok) return ok;
+  const auto* manifest = get_if<ApplyManifest>(&command.body);
+  if (Status ok = manifest != nullptr ? check_manifest(*manifest) : Status(); !ok) return ok;
   const auto* revoke = get_if<RevokeNode>(&command.body);
   if (revoke != nullptr && context_.electorate.contains(revoke->node)) {
     return fail(Code::Conflict,
@@ -146,9 +149,11 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
   const std::vector<Problem> wrong = workloads::problems(spec);
   if (!wrong.empty()) return tl::unexpected(to_error(wrong.front()));
   if (Status ok = check_lease(spec); !ok) return ok;
-  if (needs_new_routers(spec)) {
+  if (const std::uint32_t since = routers_since(spec); since != 0) {
     Status ok =
-        check_all_nodes_know(context_.state, "sticky, tls, listen and the settings of routes");
+        check_all_nodes_know(context_.state, since,
+                             since == kSitesSince ? "sticky, tls, listen and the settings of routes"
+                                                  : "the protocol and the certificate of a route");
     if (!ok) return ok;
   }
   const Zones& zones = context_.options.coordinator.zones;
@@ -156,6 +161,18 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
   const auto zone = zones(spec.job->time_zone);
   if (zone) return {};
   return fail(Code::InvalidArgument, "job.timeZone: " + zone.error().text);
+}
+
+Status CommandPreparation::check_manifest(const ApplyManifest& manifest) const {
+  std::vector<Status> verdicts;
+  verdicts.reserve(manifest.size());
+  for (const PutWorkload& put : manifest.workloads) verdicts.push_back(check_workload(put.spec));
+  for (const RegisterService& one : manifest.services) verdicts.push_back(check_check_command(one));
+  for (const PutCheck& put : manifest.checks) verdicts.push_back(check_check_spec(put.spec));
+  for (std::size_t i = 0; i < verdicts.size(); ++i) {
+    if (!verdicts[i]) return tl::unexpected(manifest.located(i, verdicts[i].error()));
+  }
+  return {};
 }
 
 Status CommandPreparation::check_lease(const WorkloadSpec& spec) const {
@@ -215,8 +232,8 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
           Code::InvalidArgument,
           "the config set " + put.name + " has at most 1 MiB, and a file in it at most 512 KiB");
     }
-    Status ok =
-        check_all_nodes_know(context_.state, "files above 512 KiB and config sets above 1 MiB");
+    Status ok = check_all_nodes_know(context_.state, kSitesSince,
+                                     "files above 512 KiB and config sets above 1 MiB");
     if (!ok) return ok;
   }
   std::map<std::string, std::string> texts;

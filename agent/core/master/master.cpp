@@ -103,6 +103,10 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     if (auto* clients = coordinator_.clients()) clients->on_traffic(state(), stream, *traffic, now);
   } else if (const auto* reach = get_if<ReachResults>(&frame)) {
     if (auto* clients = coordinator_.clients()) clients->on_reach(state(), stream, *reach, now);
+  } else if (const auto* requests = get_if<DrainRequests>(&frame)) {
+    if (auto* drains = coordinator_.drains()) drains->on_requests(stream, *requests);
+  } else if (const auto* answers = get_if<DrainAnswers>(&frame)) {
+    if (auto* drains = coordinator_.drains()) drains->on_answers(stream, *answers);
   } else if (const auto* idle = get_if<rpc::IdleRules>(&frame)) {
     coordinator_.on_idle_rules(stream, *idle);
     look_for_idle_rules();

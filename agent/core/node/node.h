@@ -26,6 +26,7 @@
 #include "agent/core/node/own_alerts.h"
 #include "agent/core/node/own_components.h"
 #include "agent/core/node/own_conditions.h"
+#include "agent/core/node/own_drains.h"
 #include "agent/core/node/questions.h"
 #include "agent/core/node/session.h"
 #include "agent/core/node/start_checks.h"
@@ -64,8 +65,9 @@ struct NodeOptions {
   std::uint64_t seed = 0;
   std::optional<FloatingAddress> coordinator_address{};  // masters: the coordinator has it
   discovery::Naming naming{};
-  std::string files_dir{};   // InstanceContext::files_dir
-  bool wants_nodes = false;  // ServiceList::nodes, for Consul's API
+  std::string files_dir{};    // InstanceContext::files_dir
+  bool wants_nodes = false;   // ServiceList::nodes, for Consul's API
+  bool serves_https = false;  // its load balancer does
 };
 
 // What the runtime found on the disk.
@@ -225,6 +227,9 @@ class Node {
   void on(const MastersAnnounced& event, Instant now);
   void on_services(const ServiceUpdate& news, Instant now);
   void on_address_holders(const rpc::AddressHolders& holders);
+  bool request_drains(Instant now);  // true: instances were told that none will be confirmed
+  void on_drain_questions(const DrainQuestions& questions);
+  void on(const DrainsChecked& event, Instant now);
   void note_takeover(const InstanceStatus& status);
   void heed_in_services(const health::MemberChanged& change, Instant now);
   void join_masters(Instant now);  // in gossip: those that were last known
@@ -234,6 +239,7 @@ class Node {
   void on(const AgentsConfigUsed& event, Instant now);
   void on_supplies(const ConfigUpdate& news, Instant now);
   void set_downloads(std::vector<Prefetch> prefetches, Instant now);
+  void set_certificates();
   void tell_files(const FilesTold& told, Instant now);
   void measure_propagation(WallTime caused_at, Instant now);
   bool drain_trial();
@@ -300,7 +306,10 @@ class Node {
   bool knows_assignments_ = false;                      // all of them: partial ones can be applied
   std::vector<std::string> images_;  // that the coordinator wants to be pulled ahead
   Pins download_secrets_;
-  SetDownloads downloads_;          // as last emitted
+  SetDownloads downloads_;                // as last emitted
+  std::optional<Pins> certificate_pins_;  // rpc::Assignments::certificates; nothing: not heard yet
+  std::optional<RouteCertificates> certificates_;  // as last emitted
+  OwnDrains drains_;
   std::unique_ptr<Master> master_;  // null on other agents
   std::map<StreamId, Peer> peers_;
   std::set<std::pair<Instant, StreamId>> strangers_;  // the nameless of them, by hello_due

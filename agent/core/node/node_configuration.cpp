@@ -20,6 +20,7 @@ const char* reason_of(Code failure) {
 void Node::on_supplies(const ConfigUpdate& news, Instant now) {
   supervisor_.on_supplies(news, now);
   set_downloads(downloads_.prefetches, now);
+  set_certificates();
   drain_supervisor(now);  // files are written first
   emit(KeepSupplies{news});
 }
@@ -31,6 +32,19 @@ void Node::set_downloads(std::vector<Prefetch> prefetches, Instant now) {
   if (wanted == downloads_) return;
   downloads_ = wanted;
   emit(std::move(wanted));
+}
+
+void Node::set_certificates() {
+  if (!certificate_pins_) return;
+  RouteCertificates wanted;
+  for (const Pin& pin : *certificate_pins_) {
+    const Supply* supply =
+        configuration::supply_of(supervisor_.stock(), *certificate_pins_, pin.source, pin.name);
+    wanted[pin.name] = {pin.version != 0, supply != nullptr ? supply->bytes : nullptr};
+  }
+  if (wanted == certificates_) return;
+  certificates_ = wanted;
+  emit(SetCertificates{std::move(wanted)});
 }
 
 void Node::measure_propagation(WallTime caused_at, Instant now) {

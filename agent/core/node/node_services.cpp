@@ -23,6 +23,29 @@ void Node::on_address_holders(const rpc::AddressHolders& holders) {
   }
 }
 
+bool Node::request_drains(Instant now) {
+  if (!session_.registered()) return false;
+  std::optional<DrainRequests> requests = drains_.take_requests(supervisor_.drains());
+  if (!requests) return false;
+  if (session_.peer_reads() >= kReleasesSince) {
+    session_.send(std::move(*requests));
+    return false;
+  }
+  DrainsDone unconfirmed;  // an older coordinator would cut the stream
+  for (const Drain& drain : requests->items) unconfirmed.items.push_back({drain.id});
+  supervisor_.on_drains_done(unconfirmed, now);
+  return true;
+}
+
+void Node::on_drain_questions(const DrainQuestions& questions) {
+  if (std::optional<CheckDrains> order = drains_.on_questions(questions)) emit(std::move(*order));
+}
+
+void Node::on(const DrainsChecked& event, Instant /*now*/) {
+  if (std::optional<DrainAnswers> answers = drains_.on_checked(event))
+    session_.send(std::move(*answers));
+}
+
 // No coordinator tells of a takeover.
 void Node::note_takeover(const InstanceStatus& status) {
   const auto instance = supervisor_.instances().find(status.instance);

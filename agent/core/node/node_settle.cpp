@@ -23,6 +23,7 @@ void Node::settle(Instant now) {
     busy = drain_supervisor(now) || busy;
     busy = drain_trial() || busy;
     busy = drain_session(now) || busy;
+    busy = request_drains(now) || busy;
     busy = drain_master(now) || busy;
     busy = hold_own_address(now) || busy;
     busy = part(now) || busy;
@@ -186,6 +187,7 @@ bool Node::drain_session(Instant now) {
                 supervisor_.on_coordinator_lost(down.last_heard, now);
                 coordinator_lost_at_ = now;
                 witness_.on_coordinator_lost();
+                on_drain_questions({});
                 renewing_.on_disconnected(now);
                 checks_.on_coordinator_lost(now);
                 reach_.drop_all();
@@ -233,10 +235,12 @@ void Node::send_register(Instant now) {
     add_own(stored.assignment.stopped_serving_at, id);
   std::ranges::move(last_seen_of(swim_.members(), now), std::back_inserter(last_seen));
   last_seen.resize(std::min(last_seen.size(), rpc::kLastSeenMax));
-  session_.send(rpc::Register{
-      options_.info, supervisor_.statuses(), registered_id_,
-      list.known() ? discovery::digest_of(list.services) : 0, std::move(held), trial_.report(),
-      options_.wants_nodes ? discovery::digest_of(list.nodes) : 0, std::move(last_seen)});
+  session_.send(rpc::Register{options_.info, supervisor_.statuses(), registered_id_,
+                              list.known() ? discovery::digest_of(list.services) : 0,
+                              std::move(held), trial_.report(),
+                              options_.wants_nodes ? discovery::digest_of(list.nodes) : 0,
+                              std::move(last_seen), options_.serves_https});
+  drains_.on_registering();
   alerts_.on_registered();
   idle_rules_sent_ = false;
   send_alerts();

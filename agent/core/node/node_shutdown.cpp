@@ -72,7 +72,13 @@ void Node::on_parting_known(const Parting& parting, Instant now) {
 }
 
 bool Node::part(Instant now) {
-  if (!going_ || leaving_ || halted_) return false;
+  if (!going_ || halted_) return false;
+  if (leaving_) {  // a node that has left gets no confirmations for its drains
+    if (!supervisor_.drains().empty()) return false;
+    going_.reset();
+    swim_.leave(now);
+    return true;
+  }
   if (session_.registered()) going_->alone_by = now + kAlonePatience;
   const bool given_up = now >= std::min(going_->by, going_->alone_by);
   if (!going_->parting.for_good()) {
@@ -94,11 +100,10 @@ bool Node::part(Instant now) {
 
 void Node::leave(Instant now) {
   leaving_ = true;
-  going_.reset();
+  going_ = Going{{}, true, kNever, kNever};
   emit(Notice{Level::Info, "leaving: stopping workloads and telling the others"});
   // Nobody looks after what outlives this agent: it waits for the slowest to end, or to be killed.
   leave_by_ = supervisor_.stop_all(now) + kLeavePatience;
-  swim_.leave(now);
 }
 
 void Node::finish_leaving(Instant now) {

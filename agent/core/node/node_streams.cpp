@@ -313,6 +313,8 @@ void Node::on_assignments(const rpc::Assignments& assignments, Instant now) {
   images_ = assignments.images;
   download_secrets_ = assignments.download_secrets;
   set_downloads(assignments.prefetches, now);
+  if (options_.serves_https) certificate_pins_ = assignments.certificates;
+  set_certificates();
   const Result<rpc::Assignments> unpacked = failover::unpack_assignments(assignments);
   if (!unpacked) emit(Notice{Level::Error, "assignments are ignored: " + unpacked.error().text});
   // Changes to a list that was never received would stop all the other instances.
@@ -336,6 +338,10 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     reach_.on_series(*series, now);
   } else if (const auto* exclusions = get_if<Exclusions>(&frame)) {
     supervisor_.on_exclusions(*exclusions, now);
+  } else if (const auto* questions = get_if<DrainQuestions>(&frame)) {
+    on_drain_questions(*questions);
+  } else if (const auto* done = get_if<DrainsDone>(&frame)) {
+    supervisor_.on_drains_done(*done, now);
   } else if (const auto* parting = get_if<Parting>(&frame)) {
     on_parting_known(*parting, now);
   } else if (const auto* facts = get_if<rpc::Facts>(&frame)) {
@@ -360,9 +366,9 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
   } else if (const auto* write = get_if<rpc::WriteReply>(&frame)) {
     if (renewing_.waits_for(write->id)) return on_renewed(*write, now);
     if (hand_overs_.waits_for(write->id)) return emit(hand_overs_.answer(*write));
-    if (auto done = questions_.answer(*write)) emit(std::move(*done));
+    if (auto answer = questions_.answer(*write)) emit(std::move(*answer));
   } else if (const auto* read = get_if<rpc::ReadReply>(&frame)) {
-    if (auto done = questions_.answer(*read)) emit(std::move(*done));
+    if (auto answer = questions_.answer(*read)) emit(std::move(*answer));
   }
 }
 

@@ -1,5 +1,7 @@
 #include "agent/runtime/workloads/asio_artifacts.h"
 
+#include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -77,6 +79,15 @@ void AsioArtifacts::finish(const std::string& source, const Status& status) {
 void AsioArtifacts::hold(InstanceId instance, const Artifacts& artifacts) {
   held_[instance] = workloads::cache_key_of(artifacts);
   update_kept();
+}
+
+void AsioArtifacts::adopt(InstanceId instance, const Artifacts& artifacts) {
+  const std::string key = workloads::cache_key_of(artifacts);
+  const bool is_noted =
+      std::ranges::any_of(held_, [&](const auto& one) { return one.second == key; });
+  hold(instance, artifacts);
+  // Without a thread, its next start notes them.
+  if (!is_noted) std::ignore = workers_.run([this, artifacts] { cache_.note_in_use(artifacts); });
 }
 
 void AsioArtifacts::release(InstanceId instance) {

@@ -41,6 +41,8 @@ class AsioArtifacts {
             std::function<void()> downloading = {});
   // They stay in the cache for as long as the instance is on this node.
   void hold(InstanceId instance, const Artifacts& artifacts);
+  void adopt(InstanceId instance,
+             const Artifacts& artifacts);  // the same for one that runs already
   void release(InstanceId instance);
   // Downloads one of those that are missing. To be called every few seconds.
   void prefetch(const std::vector<Prefetch>& wanted, const DownloadSecrets& secrets, Instant now);

@@ -7,6 +7,7 @@
 #include <asio/post.hpp>
 
 #include "agent/net/asio_reach.h"
+#include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "base/io/posix_file.h"
 #include "workloads/podman/host_network.h"
@@ -61,28 +62,35 @@ void AsioContainerNetwork::with_network(std::function<void()> then) {
               });
 }
 
-void AsioContainerNetwork::prepare(bool names,
-                                   std::function<void(const workloads::ContainerHost&)> then) {
-  static const bool has_cgroup_v2 = ::access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
-  if (!names) return then({has_cgroup_v2});
-  with_network([this, then = std::move(then)] {
+void AsioContainerNetwork::serve_names(bool uses, std::function<void(bool)> then) {
+  if (serves_names_ || !serve_names_) return then(serves_names_);
+  with_network([this, uses, then = std::move(then)] {
     const Status serving = serves_names_ ? Status()
-                           : network_    ? serve_names_(network_->gateway, network_->subnet)
+                           : network_    ? serve_names_(network_->gateway, network_->subnet, uses)
                                          : fail(Code::NotFound, "podman has no network podman");
     serves_names_ = serving.has_value();
-    if (!serving) {
+    if (!serving && uses && !std::exchange(has_warned_, true))
       say(Level::Warning, "containers cannot resolve service names: " + serving.error().text);
-      return then({has_cgroup_v2});
-    }
-    // The agent refuses other names, and resolvers then ask the next server.
-    asio::post(thread_, [this, then, gateway = network_->gateway.text()] {
-      constexpr std::size_t kBytesMax = 65536;
-      auto servers = workloads::outside_name_servers(text_in("/etc/resolv.conf", kBytesMax));
-      if (servers.empty())
-        servers =
-            workloads::outside_name_servers(text_in("/run/systemd/resolve/resolv.conf", kBytesMax));
-      servers.insert(servers.begin(), gateway);
-      asio::post(io_, [then, servers] { then({has_cgroup_v2, servers}); });
+    then(serves_names_);
+  });
+}
+
+void AsioContainerNetwork::prepare(bool uses,
+                                   std::function<void(const workloads::ContainerHost&)> then) {
+  static const bool has_cgroup_v2 = ::access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
+  serve_names(uses, [this, uses, then = std::move(then)](bool serves) {
+    if (!serves) return then({has_cgroup_v2});
+    const workloads::ContainerHost with_agent{has_cgroup_v2, {network_->gateway.text()}};
+    if (uses) return then(with_agent);
+    asio::post(thread_, [this, then, with_agent] {
+      if (const Instant now = control_now(); now >= input_due_) {
+        input_due_ = now + kFirewallEvery;
+        filters_input_ =
+            workloads::filters_input(workloads::printed_by({"iptables", "-S"}),
+                                     workloads::printed_by({"nft", "list", "ruleset"}));
+      }
+      asio::post(io_, [then, host = filters_input_ ? workloads::ContainerHost{has_cgroup_v2}
+                                                   : with_agent] { then(host); });
     });
   });
 }

@@ -25,16 +25,21 @@
 
 namespace muster::agent {
 
-// Answers DNS queries of this subnet on port 53 of its gateway.
-using ServeNames = std::function<Status(const IpAddress& gateway, const IpPrefix& subnet)>;
+// Answers DNS queries of this subnet on port 53 of its gateway. `is_needed`: by a container with
+// `uses`.
+using ServeNames =
+    std::function<Status(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed)>;
 
 class AsioContainerNetwork {
  public:
   AsioContainerNetwork(asio::io_context& io, AsioPodman& podman, ServeNames serve_names)
       : io_(io), podman_(podman), serve_names_(std::move(serve_names)) {}
 
-  // What a container needs to know of this node. `names`: it resolves the names of services.
-  void prepare(bool names, std::function<void(const workloads::ContainerHost&)> then);
+  // What a new container needs to know of this node. The agent is its only name server. One that
+  // `uses` no service keeps podman's choice if a firewall may drop its queries to the agent.
+  void prepare(bool uses, std::function<void(const workloads::ContainerHost&)> then);
+  // Begins to answer DNS queries, unless it does already. `then` is told whether it does.
+  void serve_names(bool uses, std::function<void(bool)> then);
 
   struct Findings {
     std::set<InstanceId> unreachable;  // their rules are gone
@@ -55,11 +60,14 @@ class AsioContainerNetwork {
   const ServeNames serve_names_;
   std::optional<workloads::ContainerNetwork> network_;
   bool serves_names_ = false;
+  bool has_warned_ = false;  // that it does not
   bool is_looking_ = false;
   // Of the thread:
   std::map<std::uint16_t, std::uint32_t> queues_;
   Instant firewall_due_{};
   std::string forwarding_;
+  Instant input_due_{};
+  bool filters_input_ = false;
   asio::thread_pool thread_{1};  // ends before what it uses
 };
 

@@ -248,7 +248,7 @@ void AsioContainers::watch(const WatchProcess& order) {
   copy.started = true;
   copy.process = {order.pid, order.start_time};
   await_end(copy);
-  network_.prepare(!order.spec.uses.empty(), [](const workloads::ContainerHost& /*host*/) {});
+  network_.serve_names(!order.spec.uses.empty(), [](bool /*serves*/) {});
 }
 
 void AsioContainers::await_end(Copy& copy) {
@@ -335,6 +335,11 @@ void AsioContainers::signal(const SignalProcess& order) {
     signal_directly(copy.process, std::to_string(SIGKILL));
     return kill(copy, "SIGKILL");  // as well: only podman thaws one that is paused
   }
+  if (const std::string& own = copy.spec.stop_signal; !own.empty()) {
+    if (!signal_directly(copy.process, std::to_string(workloads::signal_number(own))))
+      kill(copy, own);
+    return;
+  }
   if (signal_directly(copy.process, copy.stop_signal)) return;
   podman_.ask({"GET", path_of(copy.container, "/json")},
               still(copy, [this](Copy& same, const PodmanAnswer& answer) {
@@ -365,6 +370,10 @@ void AsioContainers::remove(const std::string& container) {
 }
 
 void AsioContainers::look_at_network() {
+  // podman may not have answered when the containers were adopted.
+  const auto uses = [](const auto& one) { return !one.second.spec.uses.empty(); };
+  if (!copies_.empty())
+    network_.serve_names(std::ranges::any_of(copies_, uses), [](bool /*serves*/) {});
   std::map<InstanceId, Address> ports;
   for (const auto& [id, copy] : copies_) {
     if (!copy.started || copy.ended) continue;

@@ -21,7 +21,7 @@ void redirect(WriteFiles& order, const std::string& directory) {
   for (std::string& argument : order.spec.validate_files)
     configuration::replace_all(argument, own, directory);
   for (auto& [name, value] : order.env) {
-    if (!order.spec.secret_env.contains(name)) configuration::replace_all(value, own, directory);
+    if (!is_secret_variable(order.spec, name)) configuration::replace_all(value, own, directory);
   }
 }
 
@@ -37,7 +37,7 @@ void wrap_in_podman(RunCheck& check, const std::string& socket) {
                                  "--timeout=" + std::to_string(kValidationTimeout.count()),
                                  "--entrypoint=" + spec.validate_files.front()};
   for (auto& [name, value] : std::exchange(check.env, {})) {
-    const bool is_secret = spec.secret_env.contains(name);
+    const bool is_secret = is_secret_variable(spec, name);
     words.push_back("--env=" + name + (is_secret ? "" : "=" + value));
     if (name == configuration::kFilesVariable || name == kArtifactsVariable)
       words.push_back(

@@ -138,9 +138,12 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (order.pid == 0) return;  // it is told when it has started
     const Process process{order.pid, order.start_time};
     const bool kill = order.signal == Signal::Kill;
+    const int number = kill ? SIGKILL : workloads::signal_number(order.spec.stop_signal);
+    const bool only_leader = !kill && order.spec.kill_mode == KillMode::Mixed;
     const auto copy = copies_.find(process);
     if (copy != copies_.end()) {
       copy->second.asked_to_end = true;
+      if (!kill) copy->second.signal_of_rest = only_leader ? SIGKILL : number;
       if (kill) copy->second.killed = true;
       if (copy->second.leader_ended) return;  // what is left is seen to already
       if (kill) {
@@ -150,8 +153,8 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
         });
       }
     }
-    const Status sent =
-        workloads::signal_group(order.pid, order.start_time, kill ? SIGKILL : SIGTERM);
+    const Status sent = only_leader ? workloads::signal_process(order.pid, order.start_time, number)
+                                    : workloads::signal_group(order.pid, order.start_time, number);
     if (!sent && sent.error().code == Code::PermissionDenied && copy != copies_.end() &&
         !std::exchange(copy->second.beyond_reach, true)) {
       say(Level::Warning,
@@ -246,6 +249,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     std::optional<asio::posix::stream_descriptor> leader;
     bool asked_to_end = false;  // what is left when the leader has ended may end by itself
     bool killed = false;
+    int signal_of_rest = SIGTERM;  // when the leader has ended, as it was asked to
     bool leader_ended = false;
     bool left_some = false;     // the leader, when it ended
     bool beyond_reach = false;  // it was started as root, and this agent is another user
@@ -318,12 +322,13 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   // The leader is a zombie of ours or its keeper's until finish(), or init's: until then no other
   // process gets its id. What it left is ended before anybody hears that it has ended, so that a
   // successor finds its ports free. `first`: what is in other groups than the leader's has had no
-  // SIGTERM yet.
+  // stop signal yet.
   void end_rest(const Process& process, bool first) {
     const auto copy = copies_.find(process);
     if (copy == copies_.end()) return;
-    const bool gently = copy->second.asked_to_end && !copy->second.killed;
-    ending_.run([this, process, first, gently, lineage = copy->second.lineage,
+    const int number = copy->second.signal_of_rest;
+    const bool gently = copy->second.asked_to_end && !copy->second.killed && number != SIGKILL;
+    ending_.run([this, process, first, gently, number, lineage = copy->second.lineage,
                  groups = copy->second.groups, log = log_of(copy->second.instance)] {
       std::vector<ProcStat> rest = workloads::members_of(lineage);
       const bool left = !rest.empty();
@@ -331,7 +336,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
       if (left && !gently) workloads::kill_all(lineage);
       if (left && gently && first) {
         std::erase_if(rest, [&](const ProcStat& one) { return one.group == process.pid; });
-        workloads::signal_each(rest, SIGTERM);
+        workloads::signal_each(rest, number);
       }
       const std::string memory = first ? workloads::out_of_memory(groups) : "";
       return on_control_thread(this, [this, process, first, gently, left, memory] {

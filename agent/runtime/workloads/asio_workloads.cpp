@@ -125,8 +125,9 @@ void AsioWorkloads::check_start(const CheckStart& order) {
     files.env.insert(variables.begin(), variables.end());
     files.env.emplace(configuration::kCredentialsVariable,
                       variables.at(configuration::kFilesVariable));
-    for (const auto& [variable, secret] : files.spec.secret_env) {
-      if (secrets.contains(secret)) files.env[variable] = secrets.at(secret);
+    for (auto& [variable, value] :
+         configuration::secret_variables(files.spec, order.stock, files.pins)) {
+      if (value) files.env[variable] = std::move(*value);
     }
     validate_files(std::move(files), order.node, secrets, [this, result](const Status& verdict) {
       happened_(
@@ -203,8 +204,9 @@ void AsioWorkloads::start(StartProcess& effect) {
   const std::string* missing = add_volumes(effect.spec, effect.env);
   add_artifacts(effect.spec, effect.env);
   // Drivers keep to themselves what the spec names.
-  for (const auto& [variable, secret] : effect.spec.secret_env)
-    effect.spec.env.emplace(variable, "");
+  for (const auto& [variable, value] : effect.env) {
+    if (is_secret_variable(effect.spec, variable)) effect.spec.env.emplace(variable, "");
+  }
   for (const char* variable : {configuration::kFilesVariable, kArtifactsVariable}) {
     const auto path = effect.env.find(variable);
     // With z, podman labels it for containers where SELinux is enforced.
@@ -240,7 +242,7 @@ void AsioWorkloads::act(SignalProcess& effect) {
 }
 
 void AsioWorkloads::act(WatchProcess& effect) {
-  if (!effect.spec.artifacts.empty()) artifacts_.hold(effect.instance, effect.spec.artifacts);
+  if (!effect.spec.artifacts.empty()) artifacts_.adopt(effect.instance, effect.spec.artifacts);
   if (InstanceDriver* driver = driver_of(effect.spec)) driver->watch(effect);
 }
 

@@ -40,7 +40,7 @@ std::string variables_file(const Surroundings& around, const std::string& unit) 
 
 std::string variables_file(const Surroundings& around, const std::string& unit,
                            const StartProcess& order) {
-  if (order.spec.secret_env.empty()) return variables_file(around, unit);
+  if (!has_secret_variables(order.spec)) return variables_file(around, unit);
   return configuration::PosixFiles::own_file(around.files_dir, order.instance);
 }
 

@@ -9,6 +9,7 @@
 #include <systemd/sd-bus.h>
 
 #include "agent/runtime/workloads/posix_unit_variables.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 namespace {
@@ -198,6 +199,10 @@ int append_command(sd_bus_message* message, const std::string& unit, const Start
   add_environment(out, unit, order, around);
   add_limits(out, order.spec);
   out.number("TimeoutStopUSec", longest_grace_micros(order.spec));
+  if (const std::string& signal = order.spec.stop_signal; !signal.empty())
+    out.note(sd_bus_message_append(message, "(sv)", "KillSignal", "i",
+                                   workloads::signal_number(signal)));
+  if (order.spec.kill_mode == KillMode::Mixed) out.text("KillMode", "mixed");
   add_seclusion(out, order, around);
   out.note(sd_bus_message_close_container(message));
   out.note(sd_bus_message_append(message, "a(sa(sv))", 0));

@@ -1,0 +1,48 @@
+// Follows the drains that this node has to confirm, for one way in which it sends traffic.
+//
+// A driver, for the thread of that way: the load balancer, or the service IPs.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "agent/core/effects.h"
+#include "agent/core/events.h"
+#include "base/published.h"
+
+namespace muster::agent {
+
+class DrainWatch {
+ public:
+  using Report = std::function<void(DrainsChecked)>;  // any thread
+  using FindOpen = std::function<std::set<std::uint64_t>(const std::vector<Drain>&)>;
+
+  // `way` selects the drains that concern it. `orders` outlives it, and is never null.
+  DrainWatch(const Published<CheckDrains>& orders, bool Drain::*way, Report report)
+      : orders_(orders), way_(way), report_(std::move(report)) {}
+
+  // Reports each new round, and each change within one. A drain that was confirmed stays so.
+  void look(const FindOpen& find_open) {
+    const std::shared_ptr<const CheckDrains> order = orders_.read();
+    const bool is_new = std::exchange(round_, order->round) != order->round;
+    if (is_new) {
+      open_ = order->items;
+      std::erase_if(open_, [&](const Drain& drain) { return !(drain.*way_); });
+    }
+    DrainsChecked checked{round_, open_.empty() ? std::set<std::uint64_t>() : find_open(open_)};
+    const auto is_closed = [&](const Drain& drain) { return !checked.open.contains(drain.id); };
+    if (std::erase_if(open_, is_closed) != 0 || is_new) report_(std::move(checked));
+  }
+
+ private:
+  const Published<CheckDrains>& orders_;
+  bool Drain::*way_;
+  Report report_;
+  std::uint64_t round_ = 0;
+  std::vector<Drain> open_;
+};
+
+}  // namespace muster::agent

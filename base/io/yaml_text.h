@@ -1,0 +1,30 @@
+// Examines and prepares the text of a YAML file before the parser reads it.
+//
+// Pure functions, for base/io/yaml_tree.cpp.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/io/yaml_tree.h"
+
+namespace muster {
+
+struct BadByte {
+  YamlPosition at;
+  std::string why;
+};
+[[nodiscard]] std::optional<BadByte> first_bad_byte(std::string_view text);
+
+[[nodiscard]] std::map<int, YamlTree::Odd> odd_lines(std::string_view text);
+// What is odd just before this line, to be appended to an error; empty: nothing.
+[[nodiscard]] std::string cause_before(const std::map<int, YamlTree::Odd>& odd, int line);
+
+inline constexpr int kListIndent = 2;
+// The documents as the items of one list, where anchors are valid across them. Lines keep their
+// numbers, and everything moves kListIndent columns to the right.
+[[nodiscard]] std::string documents_as_list(std::string_view text);
+
+}  // namespace muster

@@ -1,0 +1,90 @@
+// Applies the documents of a manifest together, and prunes what is no longer among them.
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "failover/state/applying.h"
+#include "failover/state/workload_index.h"
+
+namespace muster::failover {
+namespace {
+
+bool has_label(const std::map<std::string, std::string>& labels, const PruneLabel& wanted) {
+  const auto found = labels.find(wanted.name);
+  return found != labels.end() && found->second == wanted.value;
+}
+
+struct Pruned {
+  std::vector<StopWorkload> workloads;
+  std::vector<DeleteCheck> checks;
+};
+
+// A check that belongs to a workload or to a registered service goes with its owner.
+Pruned pruned_by(const ClusterState& state, const ApplyManifest& manifest) {
+  Pruned pruned;
+  if (!manifest.prune || manifest.size() == 0) return pruned;
+  std::set<std::string_view> kept;
+  for (const PutWorkload& put : manifest.workloads) kept.insert(put.spec.name);
+  for (const auto& [name, record] : state.workloads) {
+    if (has_label(record.spec.labels, *manifest.prune) && !kept.contains(name))
+      pruned.workloads.push_back({name});
+  }
+  kept.clear();
+  for (const PutCheck& put : manifest.checks) kept.insert(put.spec.name);
+  for (const auto& [name, record] : state.checks) {
+    const CheckSpec& spec = record.spec;
+    const bool has_owner = !spec.workload.empty() || spec.registered;
+    if (!has_owner && has_label(spec.labels, *manifest.prune) && !kept.contains(name))
+      pruned.checks.push_back({name});
+  }
+  return pruned;
+}
+
+}  // namespace
+
+Applying::Said Applying::operator()(const ApplyManifest& c) {
+  const ClusterState before = state_;
+  Said said = apply_documents(c);
+  if (!said) state_ = before;
+  return said;
+}
+
+// Conflicts between workloads are judged in the final state, so that two can swap a route.
+Applying::Said Applying::apply_documents(const ApplyManifest& c) {
+  const Pruned pruned = pruned_by(state_, c);
+  if (pruned.workloads.size() + pruned.checks.size() > kPrunedAtOnceMax) {
+    return fail(Code::Exhausted, "more than " + std::to_string(kPrunedAtOnceMax) +
+                                     " workloads and checks would be pruned: nothing was changed");
+  }
+  std::string lines;
+  std::size_t document = 0;
+  bool all_unchanged = true;
+  const auto apply_each = [&](const auto& commands, const auto& apply_one) -> Status {
+    for (const auto& command : commands) {
+      found_done_ = false;
+      const Said said = apply_one(command);
+      if (!said) return tl::unexpected(c.located(document, said.error()));
+      index_workloads(state_);
+      all_unchanged = all_unchanged && found_done_;
+      lines.append(*said).append("\n");
+      ++document;
+    }
+    return {};
+  };
+  const auto put = [this](const PutWorkload& command) { return put_workload(command); };
+  const auto apply = [this](const auto& command) { return (*this)(command); };
+  Status done = apply_each(c.workloads, put);
+  if (done) done = apply_each(c.services, apply);
+  if (done) done = apply_each(c.checks, apply);
+  if (done) done = apply_each(pruned.workloads, apply);
+  if (done) done = apply_each(pruned.checks, apply);
+  if (!done) return tl::unexpected(done.error());
+  for (std::size_t i = c.workloads.size(); i-- > 0;) {  // of two that conflict, blame the later
+    if (Status ok = check_neighbors(c.workloads[i].spec); !ok)
+      return tl::unexpected(c.located(i, ok.error()));
+  }
+  found_done_ = all_unchanged;
+  return lines;
+}
+
+}  // namespace muster::failover

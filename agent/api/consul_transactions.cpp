@@ -59,7 +59,9 @@ void read_key_operation(workloads::ConsulObject from, std::size_t number, Parsed
   KeyOperation operation;
   const std::string verb = from.text("Verb");
   operation.key = from.text("Key");
-  std::optional<std::string> value = from_base64(from.text("Value"));
+  std::string encoded = from.text("Value");
+  std::erase_if(encoded, [](char c) { return c == '\n' || c == '\r'; });  // as base64(1) writes it
+  std::optional<std::string> value = from_base64(encoded);
   if (!value) from.wrong("Value", "expected base64");
   operation.value = std::make_shared<const std::string>(std::move(value).value_or(""));
   out.is_too_large = out.is_too_large || operation.value->size() > kValueBytesMax;

@@ -19,12 +19,13 @@
 #include "agent/cli/cli_checks.h"
 #include "agent/cli/cli_definitions.h"
 #include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_manifest_files.h"
 #include "agent/cli/cli_output.h"
 #include "agent/cli/cli_wait.h"
 #include "agent/cli/cli_workloads.h"
-#include "agent/cli/posix_manifest_files.h"
 #include "agent/cli/text_difference.h"
 #include "base/json_text.h"
+#include "base/problem.h"
 #include "base/quantity.h"
 #include "workloads/spec/consul_definition.h"
 #include "workloads/spec/probe_json.h"
@@ -232,20 +233,38 @@ void warn_after_apply(const Target& target, const std::vector<WorkloadSpec>& spe
   tell_failures(AgentClient(target), names);
 }
 
+// A generator that has failed, or a wrong file, must not delete a stack.
+Status check_prunable(const workloads::Manifest& manifest, const PruneLabel& label) {
+  if (!manifest.empty_files.empty())
+    return fail(Code::InvalidArgument,
+                manifest.empty_files.front() + " is empty, so nothing is pruned: remove the file");
+  const auto has_label = [&](const auto& spec) { return label.is_among(spec.labels); };
+  if (std::ranges::any_of(manifest.workloads, has_label) ||
+      std::ranges::any_of(manifest.checks, has_label))
+    return {};
+  return fail(Code::InvalidArgument, "nothing in the files has the label " +
+                                         in_quotes(label.name + "=" + label.value) +
+                                         ", so nothing is pruned");
+}
+
 // Checks the files here first, so that a mistake is reported also if no agent answers.
 Exit apply_files(const Target& target, const ApplyArguments& from,
                  const std::vector<workloads::ManifestFile>& files,
                  const std::optional<PruneLabel>& prune, Duration timeout) {
   const auto manifest = workloads::parse_manifest(files);
   if (!manifest) return complain(manifest.error(), Exit::BadConfiguration);
+  if (Status ok = prune ? check_prunable(*manifest, *prune) : Status(); !ok)
+    return complain(ok.error(), Exit::BadConfiguration);
   auto body = workloads::join_files(files);
   if (!body) return complain(body.error(), Exit::BadConfiguration);
   const std::vector<WorkloadSpec>& specs = manifest->workloads;
   warn_of_shell_syntax(specs);
   const AgentClient client(target);
-  // Only the masters know which service has a route. Without them, only differences are shown.
-  const auto serves = [](const WorkloadSpec& spec) { return spec.service.has_value(); };
-  if (from.dry && std::any_of(specs.begin(), specs.end(), serves)) {
+  // Only the masters know of conflicts between workloads. Without them, only differences are shown.
+  const auto may_conflict = [](const WorkloadSpec& one) {
+    return one.service || !one.after.empty();
+  };
+  if (from.dry && std::any_of(specs.begin(), specs.end(), may_conflict)) {
     const auto tried = client.post("/v1/plan" + query_of(from), *body);
     if (!tried && tried.error().code == Code::Conflict)
       return complain(tried.error(), Exit::Failed);

@@ -16,6 +16,7 @@
 #include "discovery/traffic/drains.h"
 #include "discovery/traffic/posix_flows.h"
 #include "discovery/traffic/posix_link.h"
+#include "discovery/traffic/posix_router_stop.h"
 #include "discovery/traffic/posix_sockets.h"
 
 namespace muster::agent {
@@ -132,7 +133,7 @@ Status remove_traffic(const Config& config, const TrafficHost& host,
   if (config.services.router.on()) {
     tell_systemd(more_time(discovery::longest_stop_grace(list) + kRestOfStop));
     discovery::PosixHaproxy haproxy(router_directory(config), host.agent_id, host.launcher);
-    discovery::stop_after_requests(haproxy, list);
+    discovery::stop_after_requests(haproxy, config.services.router, list);
   }
   const Status router = remove_router(config, host);
   const Status addresses = remove_addresses(config);

@@ -146,14 +146,16 @@ std::string cause_before(const std::map<int, YamlTree::Odd>& odd, int line) {
   return number + kLinesBehind < line ? "" : "; line " + std::to_string(number) + ", " + found.what;
 }
 
-std::string documents_as_list(std::string_view text) {
+DocumentList documents_as_list(std::string_view text) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   std::string list;
+  std::vector<int> first_lines;
   bool in_prefix = true;  // of a document, where directives may stand
-  while (!text.empty()) {
+  for (int number = 1; !text.empty(); ++number) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
     const bool is_marker = is_document_marker(line);
+    if (is_marker || list.empty()) first_lines.push_back(number);
     list += is_marker || list.empty() ? "- " : "  ";
     if (is_marker) {
       list.append("   ").append(line.substr(3));
@@ -165,7 +167,7 @@ std::string documents_as_list(std::string_view text) {
     }
     list += '\n';
   }
-  return list;
+  return {std::move(list), std::move(first_lines)};
 }
 
 }  // namespace muster

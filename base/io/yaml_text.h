@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/io/yaml_tree.h"
 
@@ -23,8 +24,12 @@ struct BadByte {
 [[nodiscard]] std::string cause_before(const std::map<int, YamlTree::Odd>& odd, int line);
 
 inline constexpr int kListIndent = 2;
+struct DocumentList {
+  std::string text;
+  std::vector<int> first_lines;  // of each item
+};
 // The documents as the items of one list, where anchors are valid across them. Lines keep their
 // numbers, and everything moves kListIndent columns to the right.
-[[nodiscard]] std::string documents_as_list(std::string_view text);
+[[nodiscard]] DocumentList documents_as_list(std::string_view text);
 
 }  // namespace muster

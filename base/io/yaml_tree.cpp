@@ -80,7 +80,8 @@ class TreeBuilder final : public YAML::EventHandler {
     extend(mark, "aliases (*name) are not taken: write the value out");
     refuse_as_key(mark, "an alias");
     const auto found = anchors_.find(anchor);
-    if (found == anchors_.end()) throw Refusal(mark, "an alias must name a complete value");
+    if (found == anchors_.end())
+      throw Refusal(mark, "an alias must name a complete value, not a key");
     copy(mark, found->second);
   }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
@@ -314,7 +315,8 @@ std::optional<Failure> build_tree(std::string_view text, YamlTree& tree) {
 
 // yaml-cpp forgets its anchors with each document. So they are read as the items of one list.
 std::optional<Failure> build_tree_of_list(std::string_view text, YamlTree& tree) {
-  std::optional<Failure> failure = build_tree(documents_as_list(text), tree);
+  const DocumentList converted = documents_as_list(text);
+  std::optional<Failure> failure = build_tree(converted.text, tree);
   const auto unindent = [](YamlPosition& at) { at.column = std::max(1, at.column - kListIndent); };
   const auto restore = [&](YamlPosition& at, Problem& problem) {
     unindent(at);
@@ -332,6 +334,15 @@ std::optional<Failure> build_tree_of_list(std::string_view text, YamlTree& tree)
   }
   for (const std::size_t list : std::exchange(tree.documents, {}))
     std::ranges::copy(tree.items[list].items, std::back_inserter(tree.documents));
+  for (std::size_t i = 1; i < converted.first_lines.size(); ++i) {
+    const bool is_last = i + 1 == converted.first_lines.size();
+    const bool is_missing =
+        tree.documents.size() < converted.first_lines.size() &&
+        (i >= tree.documents.size() ||
+         (!is_last && tree.items[tree.documents[i]].at.line >= converted.first_lines[i + 1]));
+    if (is_missing)
+      return Failure{{converted.first_lines[i], 1}, {"", "not YAML: a quote above is still open"}};
+  }
   return std::nullopt;
 }
 

@@ -34,6 +34,11 @@ struct PruneLabel {
   std::string name;
   std::string value;
   bool operator==(const PruneLabel&) const = default;
+
+  [[nodiscard]] bool is_among(const std::map<std::string, std::string>& labels) const {
+    const auto found = labels.find(name);
+    return found != labels.end() && found->second == value;
+  }
 };
 // All of its documents are applied, or none. Their order does not matter. The answer has one line
 // for each, and one for each object that was pruned.

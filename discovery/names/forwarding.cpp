@@ -33,19 +33,21 @@ std::string forwarding_for(std::string_view resolver, const std::string& domain,
          " port " + port + "; };\n};\n";
 }
 
-std::vector<IpAddress> name_servers_in(std::string_view resolv_conf) {
+std::vector<NameServer> name_servers_in(std::string_view resolv_conf) {
   constexpr std::size_t kNameServersMax = 3;
   constexpr std::string_view kKey = "nameserver";
-  std::vector<IpAddress> servers;
+  std::vector<NameServer> servers;
   while (!resolv_conf.empty() && servers.size() < kNameServersMax) {
     std::string_view line = resolv_conf.substr(0, resolv_conf.find('\n'));
     resolv_conf.remove_prefix(std::min(resolv_conf.size(), line.size() + 1));
     if (!line.starts_with(kKey)) continue;
     line.remove_prefix(std::min(line.size(), line.find_first_not_of(" \t", kKey.size())));
-    if (const auto ip = parse_ip(line.substr(0, line.find_first_of(" \t\r#;"))))
-      servers.push_back(*ip);
+    line = line.substr(0, line.find_first_of(" \t\r#;"));
+    const std::string_view address = line.substr(0, line.find('%'));
+    line.remove_prefix(std::min(line.size(), address.size() + 1));
+    if (const auto ip = parse_ip(address)) servers.push_back({*ip, std::string(line)});
   }
-  if (servers.empty()) servers.push_back(parse_ip("127.0.0.1").value());
+  if (servers.empty()) servers.push_back({parse_ip("127.0.0.1").value()});
   return servers;
 }
 

@@ -16,7 +16,11 @@ namespace muster::discovery {
 [[nodiscard]] std::string forwarding_for(std::string_view resolver, const std::string& domain,
                                          const Address& listen);
 
+struct NameServer {
+  IpAddress ip;
+  std::string interface {};  // of a link-local address; empty: none
+};
 // The first three of a resolv.conf, as the C library takes them; without any, this machine.
-[[nodiscard]] std::vector<IpAddress> name_servers_in(std::string_view resolv_conf);
+[[nodiscard]] std::vector<NameServer> name_servers_in(std::string_view resolv_conf);
 
 }  // namespace muster::discovery

@@ -2,9 +2,11 @@
 
 #include <array>
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 #include <utility>
 
+#include <net/if.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -21,12 +23,18 @@ constexpr std::size_t kResolvConfBytesMax = 65536;
 constexpr std::uint16_t kDnsPort = 53;
 
 // It does not wait for a TCP connection. None: it has failed at once.
-Descriptor connect_to_resolver(const IpAddress& ip, bool tcp) {
+Descriptor connect_to_resolver(const NameServer& server, bool tcp) {
+  const auto& [ip, interface] = server;
   sockaddr_in four{
       .sin_family = AF_INET, .sin_port = htons(kDnsPort), .sin_addr = {}, .sin_zero = {}};
   sockaddr_in6 six{};
   six.sin6_family = AF_INET6;
   six.sin6_port = htons(kDnsPort);
+  if (!interface.empty()) {  // by its name or its number
+    six.sin6_scope_id = ::if_nametoindex(interface.c_str());
+    if (six.sin6_scope_id == 0)
+      std::from_chars(interface.data(), interface.data() + interface.size(), six.sin6_scope_id);
+  }
   std::memcpy(&four.sin_addr, ip.bytes.data(), sizeof four.sin_addr);
   std::memcpy(&six.sin6_addr, ip.bytes.data(), sizeof six.sin6_addr);
   Descriptor socket(::socket(ip.six ? AF_INET6 : AF_INET,
@@ -40,7 +48,7 @@ Descriptor connect_to_resolver(const IpAddress& ip, bool tcp) {
 
 }  // namespace
 
-const std::vector<IpAddress>& PosixDnsForwarder::resolvers() {
+const std::vector<NameServer>& PosixDnsForwarder::resolvers() {
   if (const Clock::time_point now = Clock::now(); now >= read_again_at_) {
     read_again_at_ = now + std::chrono::seconds(1);
     std::string text;

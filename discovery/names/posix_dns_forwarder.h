@@ -15,7 +15,7 @@
 #include <poll.h>
 
 #include "base/io/posix_file.h"
-#include "base/ip_address.h"
+#include "discovery/names/forwarding.h"
 
 namespace muster::discovery {
 
@@ -45,20 +45,20 @@ class PosixDnsForwarder {
     std::string message;
     bool tcp = false;
     Done done;
-    std::vector<IpAddress> untried;
+    std::vector<NameServer> untried;
     Clock::time_point until;
     Clock::time_point next_at{};
     std::list<Attempt> attempts{};
     std::string response{};  // the best so far
     bool is_answered = false;
   };
-  [[nodiscard]] const std::vector<IpAddress>& resolvers();
+  [[nodiscard]] const std::vector<NameServer>& resolvers();
   static void try_next(Query& query, Clock::time_point now);
   [[nodiscard]] static bool proceed(Query& query, Attempt& attempt);  // false: it has ended
   static void finish(Query& query);
 
   std::list<Query> queries_;
-  std::vector<IpAddress> resolvers_;
+  std::vector<NameServer> resolvers_;
   Clock::time_point read_again_at_{};
 };
 

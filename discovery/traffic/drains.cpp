@@ -23,17 +23,15 @@ bool is_still_listed(const ServiceList& list, const Drain& drain) {
          list.state_of(endpoint->second) == EndpointState::Ready;
 }
 
-std::vector<std::string> awaited_servers(const ServiceList& list, const Drain& drain,
-                                         const std::vector<Pool>& pools) {
+bool is_in_use(const ServiceList& list, const Drain& drain, const ServersInUse& open) {
   const std::optional<IpAddress> ip = parse_ip(drain.address.host);
-  std::vector<std::string> servers;
-  for (const Pool& pool : pools) {
-    if (!ip || (pool.tcp && !has_ready_instance(list, drain))) continue;
-    const NamedPort* named = find_port(drain.ports, pool.port);
-    const std::uint16_t port = named != nullptr ? named->port : drain.address.port;
-    servers.push_back(pool.name + "/" + pool.server_name({*ip, port}));
-  }
-  return servers;
+  const auto is_open = [&](std::uint16_t port) {
+    const std::string address = Address{ip->text(), port}.text();
+    return open.http.contains(address) ||
+           (open.tcp.contains(address) && has_ready_instance(list, drain));
+  };
+  return ip && (is_open(drain.address.port) ||
+                std::ranges::any_of(drain.ports, is_open, &NamedPort::port));
 }
 
 std::set<Peer> awaited_peers(const ServiceList& list, const Drain& drain,

@@ -9,15 +9,14 @@
 #include <vector>
 
 #include "discovery/traffic/endings.h"
-#include "discovery/traffic/haproxy_backends.h"
+#include "discovery/traffic/haproxy_counters.h"
 
 namespace muster::discovery {
 
 // By this list, it still gets new connections.
 [[nodiscard]] bool is_still_listed(const ServiceList& list, const Drain& drain);
-// "BACKEND/SERVER" of its servers in these backends of its service, as far as they are waited for.
-[[nodiscard]] std::vector<std::string> awaited_servers(const ServiceList& list, const Drain& drain,
-                                                       const std::vector<Pool>& pools);
+// The load balancer has a request or a connection to it that is waited for.
+[[nodiscard]] bool is_in_use(const ServiceList& list, const Drain& drain, const ServersInUse& open);
 // Where connections through its service IP end, as far as they are waited for.
 [[nodiscard]] std::set<Peer> awaited_peers(const ServiceList& list, const Drain& drain,
                                            const Containers& containers);

@@ -27,7 +27,9 @@ constexpr std::size_t kFirstStatusClass = 39;  // 1xx; empty in TCP mode
 constexpr std::size_t kStatus5xx = 43;
 constexpr std::size_t kOtherStatus = 44;
 constexpr std::size_t kResponseTime = 60;
-constexpr std::size_t kColumnsRead = kResponseTime + 1;
+constexpr std::size_t kAddress = 73;
+constexpr std::size_t kColumnsNeeded = kResponseTime + 1;
+constexpr std::size_t kColumnsRead = kAddress + 1;
 
 class Row {
  public:
@@ -38,7 +40,10 @@ class Row {
       line.remove_prefix(comma + 1);
     }
   }
-  [[nodiscard]] bool is_whole() const { return cells_.size() == kColumnsRead; }
+  [[nodiscard]] bool is_whole() const { return cells_.size() >= kColumnsNeeded; }
+  [[nodiscard]] std::string address() const {
+    return std::string(cells_.size() > kAddress ? cells_[kAddress] : "");
+  }
   [[nodiscard]] std::string_view text(std::size_t column) const { return cells_[column]; }
   [[nodiscard]] std::uint64_t number(std::size_t column) const {  // 0: it has none
     std::uint64_t value = 0;
@@ -89,11 +94,19 @@ double time_between(double mean_before, double before, double mean, double respo
 
 }  // namespace
 
-std::set<std::string> servers_in_use(std::string_view answers) {
-  std::set<std::string> servers;
+std::set<std::string> backends_in_use(std::string_view answers) {
+  std::set<std::string> backends;
+  for_each_row(answers, [&](const Row& row) {
+    if (row.number(kOpenSessions) != 0) backends.emplace(row.text(kBackend));
+  });
+  return backends;
+}
+
+ServersInUse servers_in_use(std::string_view answers) {
+  ServersInUse servers;
   for_each_row(answers, [&](const Row& row) {
     if (row.number(kOpenSessions) != 0)
-      servers.insert(std::string(row.text(kBackend)).append("/").append(row.text(kServer)));
+      (row.text(kFirstStatusClass).empty() ? servers.tcp : servers.http).insert(row.address());
   });
   return servers;
 }

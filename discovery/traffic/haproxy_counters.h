@@ -16,9 +16,15 @@
 
 namespace muster::discovery {
 
-// Of answers to `show stat`: "BACKEND/SERVER" of each server with an open request or connection.
-// A row about a whole backend has the server BACKEND.
-[[nodiscard]] std::set<std::string> servers_in_use(std::string_view answers);
+// Of answers to HaproxyCounters::kBackendsCommand: those with an open request or connection.
+[[nodiscard]] std::set<std::string> backends_in_use(std::string_view answers);
+
+// By address, because a reload may have renamed a server, or removed its backend.
+struct ServersInUse {
+  std::set<std::string> http;
+  std::set<std::string> tcp;
+};
+[[nodiscard]] ServersInUse servers_in_use(std::string_view answers);  // to `show stat`
 
 class HaproxyCounters {
  public:

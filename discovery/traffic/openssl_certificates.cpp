@@ -11,6 +11,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include "base/error.h"
 #include "base/io/posix_file.h"
@@ -102,6 +103,19 @@ Result<std::string> checked_pem(const std::string& text) {
 
 std::shared_ptr<X509> first_certificate(const std::string& checked) {
   return {PEM_read_bio_X509(reading(checked).get(), nullptr, no_passphrase, nullptr), X509_free};
+}
+
+// Those that it is not valid for, as a list for people. A wildcard route needs any one of its
+// names.
+std::string hosts_missing_in(const std::string& checked, const std::set<std::string>& hosts) {
+  const std::shared_ptr<X509> certificate = first_certificate(checked);
+  std::string missing;
+  for (const std::string& host : hosts) {
+    const std::string name = host.substr(host.starts_with('*') ? 1 : 0);
+    if (X509_check_host(certificate.get(), name.data(), name.size(), 0, nullptr) != 1)
+      missing += (missing.empty() ? "" : ", ") + host;
+  }
+  return missing;
 }
 
 bool has_expired(const std::shared_ptr<X509>& certificate) {
@@ -203,7 +217,9 @@ void OpensslCertificates::take_secret(const std::string& secret,
                                       std::vector<Change>& changes) {
   if (certificate.exists && !certificate.pem) return;  // it is on its way
   const std::string name = secret + std::string(kSecretEnding);
-  const std::string stamp = certificate.pem ? std::to_string(fnv1a64(*certificate.pem)) : "none";
+  const std::set<std::string>& hosts = hosts_[secret];
+  std::string stamp = certificate.pem ? std::to_string(fnv1a64(*certificate.pem)) : "none";
+  for (const std::string& host : hosts) stamp += " " + host;
   if (std::exchange(seen_[name].stamp, stamp) == stamp) return;
   if (!certificate.pem) return keep(name, fail(Code::NotFound, "it does not exist"), changes);
   if (certificate.pem->size() > kPemBytesMax)
@@ -212,7 +228,16 @@ void OpensslCertificates::take_secret(const std::string& secret,
     return keep(name,
                 fail(Code::InvalidArgument, "it must hold the certificate and its key, in PEM"),
                 changes);
-  keep(name, checked_pem(*certificate.pem), changes);
+  Result<std::string> pem = checked_pem(*certificate.pem);
+  const std::string missing = pem ? hosts_missing_in(*pem, hosts) : "";
+  if (missing.empty()) return keep(name, std::move(pem), changes);
+  std::string kept;
+  if (read_file(router_ + kept_file(name), 2 * kPemBytesMax, kept) && checked_pem(kept) &&
+      hosts_missing_in(kept, hosts).empty())
+    pem = fail(Code::InvalidArgument, "it is not valid for " + missing);
+  keep(name, std::move(pem), changes);
+  std::string& trouble = seen_[name].trouble;
+  if (trouble.empty()) trouble = source_text(name) + " is not valid for " + missing;
 }
 
 void OpensslCertificates::keep(const std::string& name, Result<std::string> pem,

@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,6 +34,9 @@ class OpensslCertificates {
   bool set_secrets(std::shared_ptr<const RouteCertificates> secrets) {
     return std::exchange(secrets_, secrets) != secrets;
   }
+
+  using Hosts = std::map<std::string, std::set<std::string>>;  // of the routes, by secret
+  void set_hosts(Hosts hosts) { hosts_ = std::move(hosts); }
 
   struct Change {
     std::string file;  // as seen from the router's directory
@@ -67,6 +71,7 @@ class OpensslCertificates {
   std::map<std::string, Seen> seen_;                  // by the name of the file, or SECRET.secret
   std::string unreadable_;                            // why the directory is
   std::shared_ptr<const RouteCertificates> secrets_;  // null: not known yet
+  Hosts hosts_;
 };
 
 }  // namespace muster::discovery

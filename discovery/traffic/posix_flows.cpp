@@ -175,7 +175,10 @@ Result<std::set<Peer>> connected_endpoints(const IpPrefix& range) {
     const std::string_view tcp = attribute_among(
         attribute_in<nfgenmsg>(message, nested(CTA_PROTOINFO)), nested(CTA_PROTOINFO_TCP));
     const auto state = netlink_value<std::uint8_t>(attribute_among(tcp, CTA_PROTOINFO_TCP_STATE));
-    if (state == TCP_CONNTRACK_ESTABLISHED) endpoints.insert(entry->endpoint);
+    // A client that has closed its sending half still waits for the answer.
+    if (state == TCP_CONNTRACK_ESTABLISHED || state == TCP_CONNTRACK_FIN_WAIT ||
+        state == TCP_CONNTRACK_CLOSE_WAIT)
+      endpoints.insert(entry->endpoint);
   };
   const int error = ask_conntrack(IPCTNL_MSG_CT_GET, NLM_F_DUMP, range.ip.six, "", collect);
   if (error != 0)

@@ -16,7 +16,7 @@ namespace muster::discovery {
 // are of UDP or have had no answer. Returns the connections of TCP among the first.
 [[nodiscard]] Result<std::set<Flow>> forget_flows(const IpPrefix& range, const Ending& ending);
 
-// The instances to which a TCP connection through `range` is established.
+// The instances to which a TCP connection through `range` is open.
 [[nodiscard]] Result<std::set<Peer>> connected_endpoints(const IpPrefix& range);
 
 // Sends this node's own connections that have had no answer another way. Those of containers stay:

@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <sstream>
 #include <system_error>
-#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -14,7 +13,6 @@
 #include <sys/socket.h>
 
 #include "base/io/posix_file.h"
-#include "base/model/workload.h"
 #include "base/problem.h"
 #include "discovery/posix_bound.h"
 #include "discovery/traffic/drains.h"
@@ -54,8 +52,16 @@ bool obeyed(const Result<std::string>& answers) {
   return true;
 }
 
-Duration stop_grace_of(const ServiceTerms& terms) {
-  return terms.stop_grace == Duration{0} ? kDefaultStopGrace : terms.stop_grace;
+// A client that asks for an IP address sends no name, and gets the default certificate.
+OpensslCertificates::Hosts certified_hosts_in(const ServiceList& list) {
+  OpensslCertificates::Hosts hosts;
+  for (const auto& [name, service] : list.services) {
+    for (const HttpRoute& route : service.terms.routes) {
+      if (!route.options.certificate.empty() && !route.host.empty() && !parse_ip(route.host))
+        hosts[route.options.certificate].insert(route.host);
+    }
+  }
+  return hosts;
 }
 
 }  // namespace
@@ -76,7 +82,10 @@ Status PosixRouter::follow(const ServiceList& listed) {
   if (loaded_ && !runs) load_at_ = {};
   loaded_ = loaded_ && runs;
   if (loaded_ && !follow_services(list)) outdated_ = true;
-  if (Clock::now() >= chores_at_) do_chores();
+  if (Clock::now() >= chores_at_) {
+    if (certificates_) certificates_->set_hosts(certified_hosts_in(list));
+    do_chores();
+  }
   if ((!loaded_ || outdated_) && Clock::now() >= load_at_) {
     last_load_ = load(list);
     malloc_trim(0);  // the text of 10,000 servers
@@ -126,22 +135,18 @@ std::set<std::uint64_t> PosixRouter::open_drains(const std::vector<Drain>& drain
                                                  const ServiceList& list) {
   std::set<std::uint64_t> open;
   if (!haproxy_.runs()) return open;
-  std::multimap<std::string, std::uint64_t> by_server;
-  std::set<std::string> commands;
+  const auto ask_servers = [&](const std::string& backends) {
+    std::vector<std::string> commands;
+    for (const std::string& name : backends_in_use(backends))
+      commands.push_back("show stat " + name + " 4 -1");
+    return haproxy_.tell_all(commands);
+  };
+  const auto in_use = haproxy_.tell_all({HaproxyCounters::kBackendsCommand})
+                          .and_then(ask_servers)
+                          .map(servers_in_use);
   for (const Drain& drain : drains) {
-    if (!loaded_ || is_still_listed(list, drain)) {
+    if (!loaded_ || !in_use || is_still_listed(list, drain) || is_in_use(list, drain, *in_use))
       open.insert(drain.id);
-      continue;
-    }
-    for (std::string& server : awaited_servers(list, drain, routing_.pools_of(drain.service))) {
-      commands.insert("show stat " + server.substr(0, server.find('/')) + " 4 -1");
-      by_server.emplace(std::move(server), drain.id);
-    }
-  }
-  if (commands.empty()) return open;
-  const auto in_use = haproxy_.tell_all({commands.begin(), commands.end()}).map(servers_in_use);
-  for (const auto& [server, id] : by_server) {
-    if (!in_use || in_use->contains(server)) open.insert(id);
   }
   return open;
 }
@@ -290,37 +295,6 @@ std::string PosixRouter::certificate_trouble() const {
     return trouble;
   return "router.default_certificate " + in_quotes(options_.default_certificate) + " is not in " +
          options_.certificates;
-}
-
-Duration longest_stop_grace(const ServiceList& list) {
-  Duration longest = kDefaultStopGrace;
-  for (const auto& [name, service] : list.services)
-    longest = std::max(longest, stop_grace_of(service.terms));
-  return longest;
-}
-
-// An idle connection would keep HAProxy for minutes, so its end is not waited for.
-void stop_after_requests(PosixHaproxy& haproxy, const ServiceList& list) {
-  constexpr auto kLookEvery = std::chrono::milliseconds(100);
-  constexpr auto kQuietFor = std::chrono::seconds(1);  // busy clients have got their last answer
-  const auto began = std::chrono::steady_clock::now();
-  std::map<std::string, Duration> graces;  // by row of `show stat`
-  for (const auto& [name, service] : list.services) {
-    for (const Pool& pool : layout_of(name, service.terms).pools)
-      graces[pool.name + "/BACKEND"] = stop_grace_of(service.terms);
-  }
-  if (!haproxy.runs() || !haproxy.tell_all(commands_before_stop())) return haproxy.stop();
-  haproxy.stop_softly();
-  for (auto busy_at = began; haproxy.runs(); std::this_thread::sleep_for(kLookEvery)) {
-    const auto now = std::chrono::steady_clock::now();
-    const auto in_use = haproxy.tell_all({HaproxyCounters::kBackendsCommand}).map(servers_in_use);
-    const bool is_busy = std::ranges::any_of(graces, [&](const auto& backend) {
-      return now < began + backend.second && (!in_use || in_use->contains(backend.first));
-    });
-    if (is_busy) busy_at = now;
-    if (now >= busy_at + kQuietFor) break;
-  }
-  haproxy.stop();
 }
 
 }  // namespace muster::discovery

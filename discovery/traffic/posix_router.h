@@ -90,10 +90,4 @@ class PosixRouter {
   std::uint64_t reloads_ = 0;
 };
 
-// Stops a load balancer for good. It refuses new connections at once. Open requests get the
-// stopGracePeriod of their service in `list`.
-void stop_after_requests(PosixHaproxy& haproxy, const ServiceList& list);
-// The longest that this may wait.
-[[nodiscard]] Duration longest_stop_grace(const ServiceList& list);
-
 }  // namespace muster::discovery

@@ -120,12 +120,6 @@ const std::string* Routing::service_of(std::string_view backend) const {
   return found == services_.end() ? nullptr : &found->second;
 }
 
-const std::vector<Pool>& Routing::pools_of(const std::string& service) const {
-  static const std::vector<Pool> none;
-  const auto found = loaded_.find(service);
-  return found == loaded_.end() ? none : found->second.pools;
-}
-
 std::map<std::string, EndpointId> Routing::endpoints_of(const std::string& backend,
                                                         const ServiceList& list) const {
   const std::string* name = service_of(backend);

@@ -39,8 +39,6 @@ class Routing {
 
   // The service of a backend; null: it belongs to none.
   [[nodiscard]] const std::string* service_of(std::string_view backend) const;
-  // The backends of a service, also of one that has ended since the last reload.
-  [[nodiscard]] const std::vector<Pool>& pools_of(const std::string& service) const;
   // The endpoints of `list` behind the servers of a backend, by the names of these servers.
   [[nodiscard]] std::map<std::string, EndpointId> endpoints_of(const std::string& backend,
                                                                const ServiceList& list) const;

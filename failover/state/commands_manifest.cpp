@@ -9,11 +9,6 @@
 namespace muster::failover {
 namespace {
 
-bool has_label(const std::map<std::string, std::string>& labels, const PruneLabel& wanted) {
-  const auto found = labels.find(wanted.name);
-  return found != labels.end() && found->second == wanted.value;
-}
-
 struct Pruned {
   std::vector<StopWorkload> workloads;
   std::vector<DeleteCheck> checks;
@@ -26,7 +21,7 @@ Pruned pruned_by(const ClusterState& state, const ApplyManifest& manifest) {
   std::set<std::string_view> kept;
   for (const PutWorkload& put : manifest.workloads) kept.insert(put.spec.name);
   for (const auto& [name, record] : state.workloads) {
-    if (has_label(record.spec.labels, *manifest.prune) && !kept.contains(name))
+    if (manifest.prune->is_among(record.spec.labels) && !kept.contains(name))
       pruned.workloads.push_back({name});
   }
   kept.clear();
@@ -34,7 +29,7 @@ Pruned pruned_by(const ClusterState& state, const ApplyManifest& manifest) {
   for (const auto& [name, record] : state.checks) {
     const CheckSpec& spec = record.spec;
     const bool has_owner = !spec.workload.empty() || spec.registered;
-    if (!has_owner && has_label(spec.labels, *manifest.prune) && !kept.contains(name))
+    if (!has_owner && manifest.prune->is_among(spec.labels) && !kept.contains(name))
       pruned.checks.push_back({name});
   }
   return pruned;

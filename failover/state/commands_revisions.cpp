@@ -138,6 +138,9 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   WorkloadRecord& record = state_.workloads[name];
   assign_service_ip(state_, record, change.spec);
   revise(record, change);
+  // It has run before, so the failed migration of a later release does not hold it back.
+  if (state.version >= kReleasesSince && back->fate == Fate::Done && !record.spec.after.empty())
+    record.after_met = true;
   return text;
 }
 

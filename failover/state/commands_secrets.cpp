@@ -81,7 +81,7 @@ Applying::Said Applying::operator()(const DeleteSecret& c) {
   for (const auto& [name, workload] : state.workloads) {
     if (download_secrets_of(workload.spec).contains(c.name) ||
         certificate_secrets_of(workload.spec).contains(c.name))
-      used.emplace(0, name);
+      used.emplace(0, "workload " + name);
   }
   if (!used.empty()) {
     return fail(Code::Conflict, "secret " + c.name + " is used by " + used.begin()->second);

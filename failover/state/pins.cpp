@@ -54,6 +54,28 @@ bool same_content(const Pin& one, const Pin& other) {
          (one.source != FileSource::Secret || one.version == other.version);
 }
 
+bool is_secret_pin(const Pin& pin) { return pin.source == FileSource::Secret; }
+
+Pins without_secrets(Pins pins) {
+  std::erase_if(pins, is_secret_pin);
+  return pins;
+}
+
+bool differs_in_secrets_at_most(const WorkloadRecord& record, const Revision& other) {
+  WorkloadSpec scaled = other.spec;
+  scaled.replicas = record.spec.replicas;
+  return scaled == record.spec &&
+         same_contents(without_secrets(other.pins), without_secrets(record.pins));
+}
+
+// New secrets are the latest change, or are still being rolled out over `back`.
+bool is_rotation(const ClusterState& state, const WorkloadRecord& record, const Revision& back) {
+  if (record.roll.like != 0) return false;
+  if (record.roll.open() && record.roll.stable == back.number) return true;
+  const auto previous = state.revisions.at(record.spec.name).find(record.revision - 1);
+  return previous && !same_contents(previous->pins, record.pins);
+}
+
 }  // namespace
 
 Pin newest_secret(const ClusterState& state, const std::string& name) {
@@ -103,17 +125,17 @@ Pins pins_of(const ClusterState& state, const WorkloadSpec& spec, const Pins& ke
 
 Pins pins_on_return(const ClusterState& state, const WorkloadRecord& record, const Revision& back) {
   if (state.version < kReleasesSince) return back.pins;
-  const auto is_secret = [](const Pin& pin) { return pin.source == FileSource::Secret; };
-  Pins earlier = back.pins;
-  Pins present = record.pins;
-  std::erase_if(earlier, is_secret);
-  std::erase_if(present, is_secret);
-  WorkloadSpec scaled = back.spec;
-  scaled.replicas = record.spec.replicas;
-  if (scaled == record.spec && same_contents(earlier, present)) return back.pins;
-  std::ranges::copy_if(record.pins, std::back_inserter(earlier), is_secret);
-  std::ranges::sort(earlier);
-  return pins_of(state, back.spec, earlier);
+  const auto is_older = [&](const Pin& pin) {
+    const Pin* present = find_pin(record.pins, pin.source, pin.name);
+    return is_secret_pin(pin) && present != nullptr && pin.version < present->version;
+  };
+  if (differs_in_secrets_at_most(record, back) &&
+      (is_rotation(state, record, back) || std::ranges::none_of(back.pins, is_older)))
+    return back.pins;
+  Pins kept = without_secrets(back.pins);
+  std::ranges::copy_if(record.pins, std::back_inserter(kept), is_secret_pin);
+  std::ranges::sort(kept);
+  return pins_of(state, back.spec, kept);
 }
 
 bool same_contents(const Pins& one, const Pins& other) {

@@ -16,7 +16,7 @@ namespace muster::failover {
                            const Pins& kept = {});
 [[nodiscard]] Pin newest_secret(const ClusterState& state, const std::string& name);
 // The pins for instances of the earlier revision `back`. They keep the workload's present secrets,
-// because the earlier ones may be retired, unless nothing but secrets has changed since.
+// because the earlier ones may be retired, unless the return undoes their rotation itself.
 [[nodiscard]] Pins pins_on_return(const ClusterState& state, const WorkloadRecord& record,
                                   const Revision& back);
 // No copy could tell them apart.

@@ -2,7 +2,7 @@
 # Gets or renews one certificate with lego, and stores it in a muster secret. It is the command of shop/acme.yaml.
 #
 # The key acme/SECRET in muster's key-value store says when the next renewal is due, and for which names.
-set -eu
+set -euf # a name may begin with *
 : "${ACME_SERVER:?} ${ACME_EMAIL:?} ${ACME_DOMAINS:?} ${ACME_SECRET:?}"
 CHALLENGES=.well-known/acme-challenge
 PORT=${ACME_HTTP_PORT:-80} # of the load balancers
@@ -51,9 +51,10 @@ cp "$MUSTER_FILES/account.key" "$keys/$ACME_EMAIL.key"
 set --
 for domain in $ACME_DOMAINS; do set -- "$@" --domains "$domain"; done
 lego --path . --server "$ACME_SERVER" --email "$ACME_EMAIL" --accept-tos --http --http.webroot www "$@" run
-kill $!
+kill $! || true
 
-cat "certificates/$2.crt" "certificates/$2.key" >certificate.pem
+stem=certificates/$(echo "$2" | tr '*' _)
+cat "$stem.crt" "$stem.key" >certificate.pem
 muster secret put "$ACME_SECRET" --file certificate.pem
 # After two thirds of its lifetime.
 due=$((($(seconds_of -startdate) + 2 * $(seconds_of -enddate)) / 3))

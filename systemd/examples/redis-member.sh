@@ -4,7 +4,7 @@
 #   redis-member.sh run | promote | demote | check
 #
 # Standbys replicate from the floating IP. Redis forgets its replication offset at a restart, so the primary also writes
-# "TERM SECONDS" into the key muster:position every second. The term grows with each promotion.
+# "TERM OFFSET" into the key muster:position every second. The term grows with each promotion.
 set -eu
 DATA=${REDIS_DATA:-/var/lib/redis/group}
 HERE=${MUSTER_ADDRESS:?} PORT=${MUSTER_PORT:?} ACTIVE=${MUSTER_FLOATING_ADDRESS:?}
@@ -17,19 +17,22 @@ now() { cut -d . -f 1 /proc/uptime; }
 ask() { timeout --foreground 2 redis-cli -e -p "$PORT" -h "$@"; }
 info() { ask "$1" info replication 2>/dev/null | tr -d '\r' | sed -n "s/^$2://p"; } # HOST FIELD
 follow() { ask "$1" replicaof "$2" "$PORT" >/dev/null; }                             # HOST SOURCE
-mark() { ask "$HERE" set $POSITION "$(cat "$DATA/term") $(date +%s)" 2>&1; }
+mark() { ask "$HERE" set $POSITION "$(cat "$DATA/term") $(info "$HERE" master_repl_offset)" 2>&1; }
 
-# Prints "ROLE TERM SECONDS OFFSET". Fails if the server does not answer, or is still loading its data.
+# Prints "ROLE TERM MARKED_OFFSET OFFSET REPLICATION_ID". Fails if the server does not answer, or is still loading its data.
 state() {
   marked=$(ask "$1" get $POSITION 2>/dev/null) && offset=$(info "$1" master_repl_offset) && [ -n "$offset" ] &&
-    echo "$(info "$1" role) ${marked:-0 0} $offset"
+    echo "$(info "$1" role) ${marked:-0 0} $offset $(info "$1" master_replid)"
 }
 
-# is_behind STATE STATE
+# is_behind STATE STATE: offsets can be compared only within one replication ID.
 is_behind() {
-  # shellcheck disable=SC2086 # four words each
+  # shellcheck disable=SC2086 # five words each
   set -- $1 $2
-  if [ "$2" != "$6" ]; then [ "$2" -lt "$6" ]; elif [ "$3" != "$7" ]; then [ "$3" -lt "$7" ]; else [ "$4" -lt "$8" ]; fi
+  if [ "$5" = "${10}" ]; then [ "$4" -lt "$9" ]
+  elif [ "$2" != "$7" ]; then [ "$2" -lt "$7" ]
+  elif [ "$3" != "$8" ]; then [ "$3" -lt "$8" ]
+  else [ "$4" -lt "$9" ]; fi
 }
 
 # Every start makes a standby. The password goes through standard input, so that no command line shows it.

@@ -113,8 +113,11 @@ bool filters_input(std::string_view iptables_rules, std::string_view nftables_ru
     const Words words = split_at(line, " \t");
     if (has("chain ")) is_input = false;
     is_input = is_input || has("hook input");
-    const bool ends_all = !words.empty() && (words[0] == "drop" || words[0] == "reject" ||
-                                             (words[0] == "counter" && words.back() == "drop"));
+    // nft prints the conditions of a rule before these words.
+    const bool is_for_all = !words.empty() && (words[0] == "drop" || words[0] == "reject" ||
+                                               words[0] == "counter" || words[0] == "log");
+    const bool ends_all = is_for_all && (std::ranges::count(words, "drop") != 0 ||
+                                         std::ranges::count(words, "reject") != 0);
     if (is_input && (has("policy drop") || ends_all)) return true;
   }
   return false;

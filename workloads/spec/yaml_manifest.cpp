@@ -51,6 +51,7 @@ class ManifestReader {
       return false;
     }
     const std::vector<YamlNode> objects = objects_in(*file);
+    if (file->documents().empty()) manifest_.empty_files.push_back(source.name);
     const std::size_t room = kManifestDocumentsMax - count_;
     const bool fits = objects.size() <= room;
     if (!fits) {

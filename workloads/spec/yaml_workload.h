@@ -20,6 +20,7 @@ struct Manifest {
   std::vector<WorkloadSpec> workloads;
   std::vector<CheckSpec> checks;     // the documents with `kind: Check`
   std::vector<std::string> origins;  // "FILE:LINE:COLUMN" of each workload, then of each check
+  std::vector<std::string> empty_files{};
 };
 
 struct ManifestFile {

@@ -81,16 +81,22 @@ void AsioContainerNetwork::prepare(bool uses,
   serve_names(uses, [this, uses, then = std::move(then)](bool serves) {
     if (!serves) return then({has_cgroup_v2});
     const workloads::ContainerHost with_agent{has_cgroup_v2, {network_->gateway.text()}};
-    if (uses) return then(with_agent);
-    asio::post(thread_, [this, then, with_agent] {
+    asio::post(thread_, [this, then, uses, with_agent, subnet = network_->subnet] {
       if (const Instant now = control_now(); now >= input_due_) {
         input_due_ = now + kFirewallEvery;
         filters_input_ =
             workloads::filters_input(workloads::printed_by({"iptables", "-S"}),
                                      workloads::printed_by({"nft", "list", "ruleset"}));
       }
-      asio::post(io_, [then, host = filters_input_ ? workloads::ContainerHost{has_cgroup_v2}
-                                                   : with_agent] { then(host); });
+      asio::post(io_, [=, this, filters = filters_input_] {
+        if (filters && uses && !std::exchange(has_warned_, true)) {
+          say(Level::Warning,
+              "the firewall drops incoming packets by default: containers with `uses` "
+              "resolve no names unless it allows port 53 from " +
+                  subnet.text());
+        }
+        then(filters && !uses ? workloads::ContainerHost{has_cgroup_v2} : with_agent);
+      });
     });
   });
 }

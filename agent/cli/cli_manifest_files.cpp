@@ -1,4 +1,4 @@
-#include "agent/cli/posix_manifest_files.h"
+#include "agent/cli/cli_manifest_files.h"
 
 #include <filesystem>
 #include <set>
@@ -40,7 +40,9 @@ Result<std::vector<workloads::ManifestFile>> read_manifest_files(
     const auto expanded = manifest_paths_of(given);
     if (!expanded) return tl::unexpected(expanded.error());
     for (const std::string& path : *expanded) {
-      if (!seen.insert(fs::path(path).lexically_normal()).second) continue;
+      std::error_code unknown;
+      const fs::path whole = fs::absolute(path, unknown).lexically_normal();
+      if (!seen.insert(unknown ? fs::path(path) : whole).second) continue;
       auto text = read_input(path);
       if (!text) return tl::unexpected(text.error());
       bytes += text->size();

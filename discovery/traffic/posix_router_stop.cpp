@@ -1,0 +1,76 @@
+#include "discovery/traffic/posix_router_stop.h"
+
+#include <algorithm>
+#include <fstream>
+#include <sstream>
+#include <thread>
+
+#include "base/model/workload.h"
+#include "discovery/traffic/haproxy_config.h"
+#include "discovery/traffic/haproxy_counters.h"
+
+namespace muster::discovery {
+namespace {
+
+Duration stop_grace_of(const ServiceTerms& terms) {
+  return terms.stop_grace == Duration{0} ? kDefaultStopGrace : terms.stop_grace;
+}
+
+// A connection from one of these local ports has bytes that its client has not received. HAProxy
+// may then hold more of that response, although its instance has sent all of it.
+bool has_unsent_bytes(const std::set<std::uint32_t>& ports) {
+  constexpr std::uint32_t kEstablished = 1;
+  for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    std::ifstream table(path);
+    for (std::string line; std::getline(table, line);) {
+      std::ranges::replace(line, ':', ' ');
+      std::istringstream fields(line);
+      std::string skipped;
+      std::uint32_t port = 0;
+      std::uint32_t state = 0;
+      std::uint32_t unsent = 0;
+      fields >> std::hex >> skipped >> skipped >> port >> skipped >> skipped >> state >> unsent;
+      if (state == kEstablished && unsent != 0 && ports.contains(port)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+Duration longest_stop_grace(const ServiceList& list) {
+  Duration longest = kDefaultStopGrace;
+  for (const auto& [name, service] : list.services)
+    longest = std::max(longest, stop_grace_of(service.terms));
+  return longest;
+}
+
+// An idle connection would keep HAProxy for minutes, so its end is not waited for.
+void stop_after_requests(PosixHaproxy& haproxy, const RouterOptions& options,
+                         const ServiceList& list) {
+  constexpr auto kStopLookEvery = std::chrono::milliseconds(200);
+  constexpr auto kQuietFor = std::chrono::seconds(1);  // busy clients have got their last answer
+  const auto began = std::chrono::steady_clock::now();
+  const auto until = began + longest_stop_grace(list);
+  std::map<std::string, Duration> graces;  // by backend
+  std::set<std::uint32_t> ports{options.http.port, options.https.port};
+  for (const auto& [name, service] : list.services) {
+    ports.insert(service.terms.listen);
+    for (const Pool& pool : layout_of(name, service.terms).pools)
+      graces[pool.name] = stop_grace_of(service.terms);
+  }
+  if (!haproxy.runs() || !haproxy.tell_all(commands_before_stop())) return haproxy.stop();
+  haproxy.stop_softly();
+  for (auto busy_at = began; haproxy.runs(); std::this_thread::sleep_for(kStopLookEvery)) {
+    const auto now = std::chrono::steady_clock::now();
+    const auto in_use = haproxy.tell_all({HaproxyCounters::kBackendsCommand}).map(backends_in_use);
+    const bool has_requests = std::ranges::any_of(graces, [&](const auto& backend) {
+      return now < began + backend.second && (!in_use || in_use->contains(backend.first));
+    });
+    if (has_requests || (now < until && has_unsent_bytes(ports))) busy_at = now;
+    if (now >= busy_at + kQuietFor) break;
+  }
+  haproxy.stop();
+}
+
+}  // namespace muster::discovery

@@ -2,14 +2,17 @@
 
 At MUSTER_ADDRESS:MUSTER_PORT. HTTP/1.1 with kept connections; a WebSocket at /ws and datagrams get the name of its
 node. POST /hang is noted in BACKEND_NOTES and never answered. /unready and /ready set what /readyz says.
+The body of /download/N comes N seconds after its headers.
 """
 import base64
 import hashlib
 import http.server
 import json
 import os
+import re
 import socket
 import threading
+import time
 
 NODE, PLACE = os.environ["MUSTER_NODE"], (os.environ["MUSTER_ADDRESS"], int(os.environ["MUSTER_PORT"]))
 unready = threading.Event()
@@ -36,9 +39,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.wfile.flush()
         self.close_connection = True
 
+    def download(self, seconds):
+        self.send_response(200)
+        self.send_header("Node", NODE)
+        self.send_header("Content-Length", "5")
+        self.end_headers()
+        self.wfile.flush()
+        time.sleep(seconds)
+        self.wfile.write(b"whole")
+
     def do_GET(self):
         if self.path == "/ws":
             return self.websocket()
+        if slow := re.fullmatch(r"/download/(\d+)", self.path):
+            return self.download(int(slow[1]))
         {"/unready": unready.set, "/ready": unready.clear}.get(self.path, lambda: None)()
         body = json.dumps({
             "node": NODE, "workload": os.environ["MUSTER_WORKLOAD"], "path": self.path, "port": PLACE[1],

@@ -195,6 +195,21 @@ class Artifacts(OwnCase):
         self.assertFalse(outside.exists())
         self.assertEqual(len(list(self.cluster.nodes["n1"].data.glob("artifacts/*"))), 1)
 
+    def test_a_new_url_is_verified_once_although_its_checksum_is_cached(self):
+        self.begin(1, 0)
+        content = release("1")
+        first = self.publish("1.tgz", content)
+        self.start(self.spec(first))
+        forgotten = self.spec({**self.publish("2.tgz", release("2")), "sha256": first["sha256"]})
+        self.assertIn("wrong checksum", self.muster("apply", "--wait", "-f", self.write("a.json", forgotten), status=1))
+        self.muster("apply", "--wait", "-f", self.write("a.json", self.spec(self.publish("mirror.tgz", content))))
+        self.cluster.stop("n1")
+        self.cluster.start("n1").wait_whole()
+        before = self.cluster.processes("app")
+        self.muster("restart", "app")
+        self.wait(lambda: self.cluster.settled("app") and self.cluster.processes("app") != before, "the restart")
+        self.assertEqual([len(self.downloads(name)) for name in ("1.tgz", "mirror.tgz")], [1, 1])
+
     def test_the_cache_is_bounded_and_keeps_what_is_in_use(self):
         self.begin(1, 0, lambda _: "artifacts: {max_bytes: 3MiB}\n")
         padding = bytes(1 << 20)

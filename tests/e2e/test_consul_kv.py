@@ -66,6 +66,20 @@ class ConsulKeys(unittest.TestCase):
                 self.assertEqual(next(line for line in stream if line.startswith(b"event:")), b"event: reset\n")
         self.worker.json("DELETE", "kv/large/?recurse")
 
+    def test_a_transaction_changes_all_of_its_keys_or_none(self):
+        def run(index):
+            return self.worker.ask("PUT", "txn", json.dumps([
+                {"KV": {"Verb": "set", "Key": "txn/a", "Value": "YQ=="}},
+                {"KV": {"Verb": "cas", "Key": "txn/b", "Value": "Yg==", "Index": index}},
+                {"KV": {"Verb": "get-tree", "Key": "txn/"}}]))
+        refused = run(7)
+        self.assertEqual((refused.status, [one["OpIndex"] for one in json.loads(refused.body)["Errors"]]), (409, [1]))
+        self.assertEqual(self.worker.ask("GET", "kv/txn/?recurse").status, 404)
+        self.assertEqual([one["KV"]["Value"] for one in json.loads(run(0).body)["Results"]],
+                         [None, None, "YQ==", "Yg=="])
+        self.assertEqual(self.at("n1").get("txn/b")["Value"], b"b")
+        self.worker.json("DELETE", "kv/txn/?recurse")
+
     def test_what_is_refused_says_why(self):
         for client, method, path, body, status, words in (
                 (self.at("n5"), "PUT", "kv/no", "v", 403, "consul.write"),
@@ -78,7 +92,10 @@ class ConsulKeys(unittest.TestCase):
                 (self.worker, "PUT", "kv/no?ns=team", "v", 501, "namespaces"),
                 (self.worker, "PUT", "session/create", '{"TTL": "1s"}', 500, "Invalid Session TTL"),
                 (self.worker, "PUT", "session/create", "[" * 60000, 400, "JSON"),
-                (self.worker, "PUT", "txn", "[]", 501, "/v1/txn"),
+                (self.at("n5"), "PUT", "txn", "[]", 403, "consul.write"),
+                (self.worker, "PUT", "txn", '[{"Node": {"Verb": "set"}}]', 501, "keys only"),
+                (self.worker, "PUT", "txn", '[{"KV": {"Verb": "set", "Key": "no", "Value": "?"}}]', 400, "base64"),
+                (self.worker, "PUT", "txn", json.dumps([{"KV": {"Verb": "set", "Key": "no"}}] * 129), 413, "128"),
                 (self.worker, "POST", "kv/no", "v", 501, "POST"),
                 (self.worker, "GET", "acl/tokens", None, 501, "/v1/acl/tokens")):
             answer = client.ask(method, path, body)

@@ -1,4 +1,5 @@
 """muster answers as the real Consul does, also to its command line. MUSTER_CONSUL names its binary."""
+import base64
 import json
 import os
 import random
@@ -38,16 +39,22 @@ class Side:
                 self.sessions.index(one) if key in ("ID", "Session") and one in self.sessions else self.plain(one)
                 for key, one in value.items()}
 
+    def resolved(self, text):
+        text = re.sub(r"<session (\d+)>", lambda found: self.sessions[int(found[1])], text)
+        text = re.sub(r"<index of (.*?)>", lambda found: str(self.entries.get(found[1], 1)), text)
+        return text.replace("<old index>", str(self.key_indexes[len(self.key_indexes) // 2]))
+
     def call(self, method, path, body):
         """The answer, and all keys and sessions after it."""
         self.calls += 1
-        path = re.sub(r"<session (\d+)>", lambda found: self.sessions[int(found[1])], path)
-        path = re.sub(r"<index of (.*)>", lambda found: str(self.entries.get(found[1], 1)), path)
-        path = path.replace("<old index>", str(self.key_indexes[len(self.key_indexes) // 2]))
+        path = self.resolved(path)
+        body = self.resolved(body) if path == "txn" else body
         answer = self.client.ask(method, path, body)
         said = None  # errors have their own words
         if answer.status == 200:
             said = json.loads(answer.body) if "raw" not in path else answer.body
+        if path == "txn" and answer.status in (200, 409):
+            said = transaction_outcome(json.loads(answer.body))
         if answer.status == 200 and path == "session/create":
             self.sessions.append(said["ID"])
         keys = json.loads(self.client.ask("GET", "kv/?recurse").body or "[]")
@@ -64,6 +71,23 @@ class Side:
         if isinstance(said, list) and method == "GET" and "keys" not in path:
             assert all(one["ModifyIndex"] <= int(answer.headers["X-Consul-Index"]) for one in said), path
         return answer.status, headers, self.plain(said), self.plain(keys), self.plain(sessions)
+
+
+def transaction_outcome(answer):
+    """Without indexes: a key that the same transaction deletes again has none that could be compared."""
+    return ([one["OpIndex"] for one in answer["Errors"] or ()],
+            [{key: value for key, value in one["KV"].items() if key not in ("CreateIndex", "ModifyIndex")}
+             for one in answer["Results"] or ()])
+
+
+def random_operation(rng, root, session):
+    verb = rng.choice(["set"] * 4 + ["cas", "lock", "lock", "unlock", "get", "get-tree", "check-index", "check-session",
+                                     "check-not-exists", "delete", "delete-tree", "delete-cas"])
+    key = root + rng.choice(PREFIXES if verb.endswith("tree") else KEYS)
+    fields = {"Verb": verb, "Key": key, "Value": base64.b64encode(rng.choice([b"v", b"w"])).decode(),
+              "Flags": rng.choice([0, 0, 7]), **({"Session": session} if "lock" in verb or "session" in verb else {})}
+    index = rng.choice(["0", "<old index>", f"<index of {key}>", f"<index of {key}>"])
+    return f'{{"KV": {{"Index": {index}, {json.dumps(fields)[1:]}}}'
 
 
 def random_session(rng):
@@ -94,6 +118,7 @@ def random_call(rng, root, sessions):
         (1, "PUT", f"session/renew/{session}", None), (1, "GET", f"session/info/{session}?{mode}", None),
         (0.5, "GET", f"session/node/{rng.choice(['n1', 'n9'])}", None),
         (0.2, "PUT", f"{one}?cas=1&acquire={session}", value), (0.2, "DELETE", f"{one}?recurse&cas=1", None),
+        (8, "PUT", "txn", f"[{', '.join(random_operation(rng, root, session) for _ in range(rng.randint(1, 3)))}]"),
         (0.2, rng.choice(["GET", "PUT", "DELETE"]), "kv/", None))
     return rng.choices(weighted, [call[0] for call in weighted])[0][1:]
 

@@ -131,6 +131,13 @@ class Maintenance(OperatorCase):
         self.muster("node", "uncordon", "n4")
         self.wait(lambda: self.cluster.settled("bound"), "bound to run again")
 
+    def test_a_drain_succeeds_with_a_note_if_only_a_standby_has_no_other_node(self):
+        self.sleeper("db", replicas=None, lease="6s", constraints=["node != n1", "node != n2"],
+                     group={"standbys": 2, "promote": ["/bin/true"], "demote": ["/bin/true"]})
+        said = self.maintain("drain", self.cluster.workload("db")["active_node"], "--wait")
+        self.assertRegex(said, r"(?s)is drained.*note: db")
+        self.assertEqual(self.cluster.workload("db")["ready"], 2)
+
     def test_a_failed_node_is_not_drained_while_its_work_runs_nowhere(self):
         self.sleeper("db", constraints=["node == n4"])
         self.cluster.kill_node("n4")

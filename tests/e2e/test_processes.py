@@ -90,6 +90,17 @@ class Endings(OneNode):
         self.assertEqual(self.sleepers("helped"), [])
         self.assertEqual(last.read_text(), "done\n")
 
+    def test_the_stop_signal_and_its_receivers_can_be_chosen(self):
+        notes = self.cluster.directory / "signals"
+        loop = f"trap 'echo $0 >>{notes}; sleep 0.3; exit' USR1; echo >>{notes}; while :; do sleep 0.1; done"
+        for mode, receivers in (("control-group", ["child", "first"]), ("mixed", ["first"])):
+            notes.write_text("")
+            self.run_copy("signalled", ["/bin/sh", "-c", f'sh -c "$1" child & {loop}', "first", loop],
+                          stopSignal="SIGUSR1", killMode=mode)
+            self.cluster.wait_for(lambda: notes.read_text() == "\n\n", "both to have their handler")
+            self.cluster.remove("signalled")
+            self.assertEqual((sorted(notes.read_text().split()), self.sleepers("signalled")), (receivers, []))
+
     def test_what_an_agent_could_not_stop_any_more_the_next_one_ends(self):
         stubborn = "trap '' TERM; while :; do sleep 0.1; done"
         script = f"setsid sh -c \"{stubborn}\" & exec sleep 3600"

@@ -17,6 +17,7 @@ import unittest
 
 import cluster as harness
 from machine import Machine
+from pebble import Pebble
 
 RECIPES = harness.ROOT / "docs/recipes"
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```\n", re.DOTALL | re.MULTILINE)
@@ -58,7 +59,7 @@ match " ".join(sys.argv[1:]):
             subprocess.run(["nginx"], check=True)
     case "stop nginx":
         stop("/run/nginx.pid", signal.SIGTERM)
-    case "mask --now haproxy":
+    case "mask --now haproxy" | "mask --now redis-server":
         pass
     case other:
         sys.exit(f"no stand-in for systemctl {other}")
@@ -66,6 +67,7 @@ match " ".join(sys.argv[1:]):
 # What the post-installation script of a package leaves on a machine.
 POSTINST = {
     "nginx": "mkdir -p /var/lib/nginx /var/log/nginx /var/www/html && echo $NODE >/var/www/html/index.html",
+    "redis-server": "install -d -o redis -g redis /var/lib/redis",
     "postgresql-15": "rm -rf /etc/postgresql && "
                      "install -d -o postgres -g postgres /etc/postgresql /var/lib/postgresql /run/postgresql && "
                      "pg_createcluster 15 main -- --no-sync",
@@ -121,12 +123,12 @@ class Host(Machine):
                    f"mkdir /srv/home /srv/shared; mount --bind {shared} /srv/shared; "
                    f"cp -r {harness.ROOT}/systemd/examples /usr/share/doc/muster")
 
-    def run(self, command, text=""):
+    def run(self, command, text="", seconds=60):
         """The output of a command that must succeed."""
         try:
             done = subprocess.run(
                 ["nsenter", "-t", self.inside, "-n", "-m", "-p", "--", "sh", "-c", f"cd || exit\n{command}"],
-                input=text, capture_output=True, text=True, env=self.environment, timeout=60 * harness.SCALE)
+                input=text, capture_output=True, text=True, env=self.environment, timeout=seconds * harness.SCALE)
         except subprocess.TimeoutExpired as late:
             raise harness.Failure(f"on {self.name}: {command}: did not end\n{late.stdout}") from None
         if done.returncode:
@@ -139,12 +141,12 @@ class Host(Machine):
 
 class Recipe:
     """The nodes and a workstation, which is also the client and the switch."""
-    page, names = None, ("n1", "n2", "n3")
+    page, names, floating_ip = None, ("n1", "n2", "n3"), FLOATING_IP
 
     def setUp(self):
         if os.geteuid() != 0:
             self.skipTest("only root can make machines of their own")
-        self.steps, self.token = steps_of(RECIPES / self.page), ""
+        self.steps, self.token = steps_of(RECIPES / self.page) if self.page else [], ""
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-recipe-", dir=memory_directory()))
         self.addCleanup(shutil.rmtree, self.directory)
         self.shared = self.directory / "shared"
@@ -252,7 +254,7 @@ class Recipe:
         """The one running node that has the floating IP."""
         def holders():
             found = [name for name, node in self.nodes.items()
-                     if node.on and f" {FLOATING_IP}/" in node.run("ip address show eth0")]
+                     if node.on and f" {self.floating_ip}/" in node.run("ip address show eth0")]
             return found if len(found) == 1 else None
         return self.wait_for(holders, "one node to have the floating IP")[0]
 
@@ -347,6 +349,61 @@ class PostgreSQL(Recipe, unittest.TestCase):
         self.assert_all_was_run()
 
 
+@unittest.skipUnless(shutil.which("redis-server"), "redis-server is not installed")
+class Redis(Recipe, unittest.TestCase):
+    page, floating_ip = "redis.md", "10.0.0.51"
+
+    def ask(self, name, words):
+        return self.workstation.run(f"REDISCLI_AUTH=$(cat redis-password) redis-cli -h 10.0.0.{name[1:]} {words}")
+
+    def promote(self, name, other):
+        """Runs the hook by hand, as if only `other` were reachable."""
+        return self.nodes[name].run(
+            f"REDISCLI_AUTH=$(cat) MUSTER_ADDRESS=10.0.0.{name[1:]} MUSTER_PORT=6379 MUSTER_FENCING_TOKEN=1 "
+            f"MUSTER_FLOATING_ADDRESS={self.floating_ip} MUSTER_MEMBERS=10.0.0.{other[1:]} "
+            "redis-member.sh promote 2>&1 || true", self.workstation.run("cat redis-password"))
+
+    def test_a_key_survives_a_switch_and_a_failover_and_a_standby_that_is_behind_is_not_promoted(self):
+        self.create_cluster()
+        self.follow("Install Redis")
+        self.follow("Start the group", {"REDISCLI_AUTH": "^OK$"})
+        self.follow("Switch over", {"muster workloads": r"3 of 3 ready(.*\n)*.* n2 .* active "})
+        self.wait_for(lambda: self.ask("n2", "info replication").count("state=online") == 2, "both standbys")
+
+        self.nodes["n1"].run(f"ip route add blackhole {self.floating_ip}")
+        self.wait_for(lambda: self.ask("n1", "get muster:position") != self.ask("n3", "get muster:position"), "a lag")
+        self.ask("n2", "-n 1 set task 1")
+        self.wait_for(lambda: self.ask("n3", "-n 1 get task") == "1\n", "n3 to have the write")
+        self.assertIn("this member is behind 10.0.0.3", self.promote("n1", "n3"))
+        self.power_off("n2")
+        self.nodes["n1"].run(f"ip route del blackhole {self.floating_ip}")
+        self.assertEqual(self.holder(), "n3")
+        self.follow("Test a failover", {"REDISCLI_AUTH": "^hello$"})
+        self.assert_all_was_run()
+
+
+@unittest.skipUnless(shutil.which("pebble") and shutil.which("lego"), "pebble or lego is not installed")
+class Https(Recipe, unittest.TestCase):
+    page = "https.md"
+
+    def test_both_load_balancers_serve_the_certificate_and_its_renewal(self):
+        self.create_cluster()
+        authority = Pebble(self, ("10.0.0.1", "10.0.0.2"))
+        self.follow("Install the programs")
+        self.follow("Prepare the job")
+        authority.edit_job("acme.yaml")
+        self.follow("Get the certificate", {"muster job runs": " succeeded "})
+        self.follow("Serve the site", {"curl": " 200 "})
+        first = self.wait_for(authority.served_serial, "one certificate at both")
+        self.follow("Renew early", {"muster secret history": r"^2 "})
+        self.wait_for(lambda: authority.served_serial() not in (None, first), "the new certificate at both")
+        self.assert_all_was_run()
+
+        self.repeat(self.admin, "muster job runs acme", r" succeeded .*\n.* succeeded ")
+        self.admin.run("muster job start acme")
+        self.repeat(self.admin, "muster logs acme", "is not due for renewal")
+
+
 class NightlyJob(Recipe, unittest.TestCase):
     page = "nightly-job.md"
 
@@ -372,7 +429,8 @@ class NightlyJob(Recipe, unittest.TestCase):
 
 class Pages(unittest.TestCase):
     def test_each_recipe_has_a_test(self):
-        self.assertEqual({page.name for page in RECIPES.glob("*.md")}, {test.page for test in Recipe.__subclasses__()})
+        self.assertEqual({page.name for page in RECIPES.glob("*.md")},
+                         {test.page for test in Recipe.__subclasses__() if test.page})
 
 
 if __name__ == "__main__":

@@ -243,6 +243,13 @@ class Routes(Case):
         self.wait(lambda: subprocess.run([*command[:2], "-c", GRPC_CLIENT, f"{self.router}:80"], capture_output=True,
                                          check=False).stdout == b"0801\nUNIMPLEMENTED\n", "SERVING, and a status")
 
+    def test_a_route_has_its_own_protocol(self):
+        self.place("mixed", 1, {"routes": [{"path": "/one", "protocol": "http1"}, {"path": "/two"}],
+                                "protocol": "http2", "drain": "0s"}, port="auto")
+        self.wait(lambda: self.get("/one").status == 200, "the route with HTTP/1.1")
+        with contextlib.suppress(TimeoutError):  # the instance knows no HTTP/2
+            self.assertGreaterEqual(self.get("/two").status, 500)
+
     def test_its_exporter_is_found(self):
         found = self.wait(lambda: self.lan.get("/v1/sd/prometheus?service=muster-router", "n4"), "a target")
         self.assertEqual([one["targets"] for one in found], [[f"{self.router}:8405"]])

@@ -38,7 +38,10 @@ discovery::Zone zone_of(const std::string& domain) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static const discovery::Zone kZones[]{zone_of("muster"), zone_of("consul")};
-  const auto question = discovery::read_question({reinterpret_cast<const char*>(data), size});
+  const std::string_view message(reinterpret_cast<const char*>(data), size);
+  if (const auto first = discovery::first_tcp_message(message)) CHECK(first->size() + 2 <= size);
+  static_cast<void>(discovery::rcode_of_response(message, message));
+  const auto question = discovery::read_question(message);
   if (!question) return 0;
   Rng rng(size);
   for (const discovery::Zone& zone : kZones) {

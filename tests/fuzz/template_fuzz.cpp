@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/env_template.h"
 #include "base/error.h"
 #include "configuration/mustache_render.h"
 #include "configuration/template_scan.h"
@@ -29,5 +30,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       text, {among(names.keys), among(names.secrets), copies, {{"zone", "a"}}, size % 2 == 0});
   CHECK(names.flaw.empty() == (made || made.error().code != Code::InvalidArgument));
   CHECK(made ? made->size() <= kRenderedBytesMax : made.error().code != Code::Internal);
+  if (check_env_template(text)) {
+    const std::string secret = "p@ss\n";
+    const auto find = [&, named = secrets_in_template(text)](const std::string& name) {
+      CHECK(named.contains(name));
+      return &secret;
+    };
+    const Result<std::string> value = render_env_template(text, find, kRenderedBytesMax);
+    CHECK(value || value.error().code == Code::Exhausted);
+  }
   return 0;
 }

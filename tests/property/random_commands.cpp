@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "base/model/legacy_texts.h"
@@ -43,6 +44,7 @@ RandomCommands::RandomCommands(std::uint64_t seed)
                                        {&R::maintain_node, 2, true},
                                        {&R::steer_workload, 3, true},
                                        {&R::stop_workload, 1, true},
+                                       {&R::apply_manifest, 2, true},
                                        {&R::change_files, 4, true},
                                        {&R::change_identity, 2, true},
                                        {&R::change_alerts, 1, true},
@@ -127,6 +129,16 @@ CommandBody RandomCommands::maintain_node() {
 
 CommandBody RandomCommands::put_workload() {
   return PutWorkload{spec_named(workload()), "", rng_.chance(20)};
+}
+
+CommandBody RandomCommands::apply_manifest() {
+  ApplyManifest manifest;
+  for (const std::string& name : std::set{workload(), workload()}) {
+    manifest.workloads.push_back({spec_named(name)});
+    if (rng_.chance(70)) manifest.workloads.back().spec.labels["stack"] = "a";
+  }
+  if (rng_.chance(50)) manifest.prune = PruneLabel{"stack", "a"};
+  return manifest;
 }
 
 CommandBody RandomCommands::change_workload() {
@@ -340,6 +352,7 @@ CommandBody RandomCommands::any_kind() {
     resize->bytes += kDecisionLogSizeMin;
   // The coordinator checks these, or fills them in, before it proposes them.
   if (holds_alternative<PutWorkload>(body)) return put_workload();
+  if (holds_alternative<ApplyManifest>(body)) return apply_manifest();
   if (holds_alternative<PutConfig>(body)) return change_files();
   return body;
 }

@@ -31,6 +31,7 @@ class RandomCommands {
   CommandBody remove_node();
   CommandBody maintain_node();
   CommandBody put_workload();
+  CommandBody apply_manifest();
   CommandBody change_workload();
   CommandBody steer_workload();
   CommandBody steer_rollout();

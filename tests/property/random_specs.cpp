@@ -77,12 +77,14 @@ void RandomCommands::add_service_and_files(WorkloadSpec& spec) {
       if (rng_.chance(60)) service.name = "svc" + std::to_string(below(4));
       service.address = rng_.chance(80);
       if (rng_.chance(30)) service.routes = {{"h" + std::to_string(below(2)) + ".example", "/"}};
+      if (!service.routes.empty() && wants(40)) service.routes[0].options.certificate = secret();
     }
   }
   if (wants(31)) spec.files["a"] = {FileSource::Config, config_set() + "/f0"};
   if (wants(32) && wants(33)) spec.files["b"] = {FileSource::Template, config_set() + "/f1"};
   if (wants(34) && wants(35)) spec.files["c"] = {FileSource::Secret, secret()};
   if (wants(36) && wants(37)) spec.secret_env["PASSWORD"] = secret();
+  if (wants(41) && wants(42)) spec.template_env["URL"] = "db://{{secret " + secret() + "}}";
   if (!spec.files.empty() && rng_.chance(40)) spec.on_file_change = {Reaction::Signal, "SIGHUP"};
   if (wants(38) && wants(39)) {
     spec.driver = "podman";

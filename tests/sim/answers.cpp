@@ -51,6 +51,7 @@ ANSWERS(CheckStart, StartCheckEnded)
 ANSWERS(SetDownloads, Downloaded)
 ANSWERS(health::RunProbe, health::ProbeEnded)
 ANSWERS(health::RunAction, health::ActionEnded)
+ANSWERS(CheckDrains, DrainsChecked)
 
 NO_ANSWER(health::AnswerSync)
 NO_ANSWER(health::AnswerStreamPing)
@@ -73,6 +74,7 @@ NO_ANSWER(KeepSupplies)
 NO_ANSWER(configuration::KeepTrial)
 NO_ANSWER(health::KeepChecks)
 NO_ANSWER(EndConnections)
+NO_ANSWER(SetCertificates)
 
 #undef ANSWERS
 #undef NO_ANSWER

@@ -132,6 +132,7 @@ struct Host {
   std::vector<StoredCheck> checks;                                 // on its disk
   configuration::KeepTrial trial;                                  // on its disk
   std::uint64_t configs_used = 0;
+  std::uint64_t drain_round = 0;  // of the last CheckDrains
   std::map<std::int64_t, Process> processes;
   std::map<InstanceId, agent::Guard> guards;          // of its second fencer
   std::map<InstanceId, std::uint64_t> fencer_rounds;  // only the newest timer of each counts

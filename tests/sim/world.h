@@ -147,6 +147,8 @@ class World {
   std::function<bool(const NodeName&, const WorkloadSpec&)> crashes_on;             // at its start
   // Whether a probe from this node gets no connection to that host.
   std::function<bool(const NodeName& from, const std::string& host)> misses;
+  // Whether this node has a request open to that instance; none: no node has.
+  std::function<bool(const NodeName& from, InstanceId)> has_request_to;
   void report(Violation violation) { violations_.add(std::move(violation)); }
 
   // For measuring: is given each event of an agent to handle, and calls that. May be left out.
@@ -226,6 +228,9 @@ class World {
   void drain(HostId id);
   void fire_timer(HostId id);
   void read_wall_clock(HostId id);
+
+  // world_drains.cpp
+  void check_drains(HostId id, std::uint64_t life, agent::CheckDrains order, bool is_new);
 
   // world_network.cpp
   [[nodiscard]] bool reaches(HostId from, HostId to) const;
@@ -314,6 +319,8 @@ class World {
   void act(HostId /*id*/, Host& /*host*/, agent::SetDownloads& /*effect*/) {}    // no cache here
   void act(HostId /*id*/, Host& /*host*/, agent::EndConnections& /*effect*/) {}  // nor clients
   void act(HostId id, Host& host, agent::WriteFiles& effect);
+  void act(HostId id, Host& host, agent::CheckDrains& effect);
+  void act(HostId /*id*/, Host& /*host*/, agent::SetCertificates& /*effect*/) {}
   void act(HostId id, Host& host, agent::NudgeProcess& effect);
   void act(HostId id, Host& host, agent::KeepSupplies& effect);
   void act(HostId id, Host& host, configuration::KeepTrial& effect);

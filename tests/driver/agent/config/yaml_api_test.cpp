@@ -11,7 +11,7 @@ TEST(YamlApi, JsonAndYamlAreBothTaken) {
       "command: [y]\n");
   ASSERT_TRUE(writes) << writes.error().text;
   ASSERT_EQ(writes->size(), 2U);
-  EXPECT_EQ(get<PutWorkload>(writes->at(1)).spec.command, std::vector<std::string>{"y"});
+  EXPECT_EQ(writes->workloads.at(1).spec.command, std::vector<std::string>{"y"});
 }
 
 TEST(YamlApi, AnEmptyBodyAndOneThatIsNoYamlAreRefused) {

@@ -174,16 +174,14 @@ TEST_F(CivetwebServerTest, AWrongMethodIsToldTheRightOnes) {
   EXPECT_EQ(ask("GET", "/v1/nothing").status, 404);
 }
 
-TEST_F(CivetwebServerTest, EveryDocumentOfABodyIsOneWriteWithAnIdOfItsOwn) {
+TEST_F(CivetwebServerTest, AllDocumentsOfABodyAreOneWrite) {
   open();
   const std::string body = "name: a\ncommand: [x]\n---\n{\"name\": \"b\", \"command\": [\"y\"]}\n";
   const HttpOutcome outcome = ask("POST", "/v1/workloads", body, {{"Muster-Request-Id", "mine"}});
   EXPECT_EQ(outcome.status, 200) << outcome.body;
-  EXPECT_EQ(outcome.body, "{\"changed\":true,\"results\":[\"done\",\"done\"]}\n");
-  ASSERT_EQ(writes_.size(), 2U);
-  EXPECT_EQ(get<PutWorkload>(writes_[0]).spec.name, "a");
-  EXPECT_EQ(get<PutWorkload>(writes_[1]).spec.name, "b");
-  EXPECT_EQ(ids_, (std::vector<std::string>{"mine", "mine/1"}));
+  ASSERT_EQ(writes_.size(), 1U);
+  EXPECT_EQ(get<ApplyManifest>(writes_[0]).workloads.at(1).spec.name, "b");
+  EXPECT_EQ(ids_, std::vector<std::string>{"mine"});
   EXPECT_EQ(ask("DELETE", "/v1/workloads/a").status, 200);
   EXPECT_EQ(get<StopWorkload>(writes_.back()).name, "a");
   const std::string drawn = ids_.back();

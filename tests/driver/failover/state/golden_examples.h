@@ -53,6 +53,7 @@ class Examples {
     promisers();
     healing();
     outages();
+    releases();
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -323,6 +324,40 @@ class Examples {
     status.paused = true;
     status.address_conflict = "another host answers";
     now(ReportInstances{{status}});
+  }
+
+  void releases() {
+    const auto now = [this](CommandBody body) {
+      add(std::move(body), {}, ann_, 0, kReleasesSince);
+    };
+    WorkloadSpec shop;
+    shop.name = "shop";
+    shop.command = {"/usr/bin/shop"};
+    shop.labels = {{"stack", "shop"}};
+    shop.port = 8443;
+    shop.stop_signal = "SIGQUIT";
+    shop.kill_mode = KillMode::Mixed;
+    shop.template_env = {{"URL", "postgres://shop:{{secret shop-db | url}}@db"}};
+    shop.service.emplace().routes = {
+        {"released.example", "/", {.protocol = RouteProtocol::Http2, .certificate = "shop-tls"}}};
+    WorkloadSpec mailer;
+    mailer.name = "mailer";
+    mailer.command = {"/usr/bin/mailer"};
+    mailer.labels = shop.labels;
+    CheckSpec alive{.name = "mailer-alive", .labels = shop.labels};
+    alive.probe.kind = ProbeKind::Heartbeat;
+    now(ApplyManifest{{{shop}, {mailer}}, {}, {{alive}}, {"a:1:1", "a:9:1", "b:1:1"}});
+    mailer.port = 8444;
+    mailer.service = shop.service;
+    now(ApplyManifest{.workloads = {{mailer}}, .origins = {"a:1:1"}});  // the route is taken
+    now(ApplyManifest{.workloads = {{shop}}, .prune = PruneLabel{"stack", "shop"}});
+    using Verb = TransactionVerb;
+    now(KeyTransaction{{{Verb::Set, "txn/a", blob("a"), 7},
+                        {Verb::CompareAndSet, "txn/b", blob("b")},
+                        {Verb::GetTree, "txn/", blob("")}}});
+    now(KeyTransaction{{{Verb::Delete, "txn/a", blob("")},
+                        {Verb::CheckIndex, "txn/b", blob(""), 0, 1},
+                        {Verb::Lock, "txn/b", blob(""), 0, 0, "no-such-session"}}});
   }
 
   void outages() {

@@ -9,10 +9,12 @@ ContainerNetwork usual_network() {
   return {"podman0", *parse_prefix("10.88.0.0/16"), *parse_ip("10.88.0.1")};
 }
 
-TEST(HostNetwork, AContainerGetsNoNameServerOnLoopback) {
-  EXPECT_EQ(
-      outside_name_servers("nameserver 127.0.0.53\n#nameserver 1.2.3.4\nnameserver\t10.0.0.53\r\n"),
-      std::vector<std::string>{"10.0.0.53"});
+TEST(HostNetwork, AnInputPolicyThatDropsIsNoticed) {
+  EXPECT_TRUE(filters_input("-P INPUT DROP\n-A INPUT -i lo -j ACCEPT\n", ""));
+  EXPECT_FALSE(filters_input("-P INPUT ACCEPT\n-P FORWARD DROP\n", ""));
+  const std::string chain = "chain in {\n type filter hook input priority 0; policy accept;\n";
+  EXPECT_TRUE(filters_input("", chain + " counter packets 0 bytes 0 reject comment \"rest\"\n"));
+  EXPECT_FALSE(filters_input("", chain + " tcp dport 23 counter packets 0 bytes 0 drop\n"));
 }
 
 TEST(HostNetwork, OnlyListeningSocketsHaveAnAcceptQueue) {

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "alerting/availability_rules.h"
+#include "alerting/check_dependencies.h"
 #include "alerting/rules.h"
 
 namespace muster::alerting {
@@ -62,10 +63,15 @@ Alert alert_of_check(const ClusterState& state, const std::string& cluster,
   return alert;
 }
 
+bool is_firing(const ClusterState& state, const Alert& alert) {
+  const auto found = state.alerts.find(fingerprint(alert.labels));
+  return found != state.alerts.end() && !found->second.over;
+}
+
 }  // namespace
 
 void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster, WallTime now,
-                           std::vector<Alert>& alerts) {
+                           std::vector<Alert>& alerts, const CheckObservations& observations) {
   state.checks.changes_since(checks_, [&](const auto* was, const auto* is) {
     if (was != nullptr) not_passing_.erase(was->first);
     if (is != nullptr && is->second.has_result() && is->second.state != CheckState::Passing)
@@ -78,6 +84,10 @@ void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster
     if (is_in_maintenance(state, record.spec)) continue;
     const auto add = [&](const CheckVote* vote) {
       const CheckState level = vote != nullptr ? vote->state : record.state;
+      if (!record.spec.depends_on.empty() &&
+          waits_for_dependency(state, observations, record, vote, now) &&
+          !is_firing(state, alert_of_check(state, cluster, record, vote, now)))
+        return;
       const std::size_t before = counts[level]++;
       if (before < kAlertsOfRuleMax)
         alerts.push_back(alert_of_check(state, cluster, record, vote, now));

@@ -17,7 +17,7 @@ class CheckAlerts {
  public:
   // Adds those that fire: one for each check, or for each of its nodes if each has its own state.
   void evaluate(const ClusterState& state, const std::string& cluster, WallTime now,
-                std::vector<Alert>& alerts);
+                std::vector<Alert>& alerts, const CheckObservations& observations = {});
 
  private:
   CowMap<std::string, CheckRecord> checks_;  // as they were

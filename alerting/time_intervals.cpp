@@ -89,6 +89,24 @@ bool contains(const TimeIntervals& intervals, WallTime at) {
                      [&](const TimeInterval& one) { return holds(one, at); });
 }
 
+std::optional<TimeSpan> next_occurrence(const TimeIntervals& intervals, WallTime at) {
+  using namespace std::chrono;
+  constexpr minutes kQuarter{15};  // every zone's day begins at a full quarter of an hour
+  TimeIntervals whole_days = intervals;
+  for (TimeInterval& one : whole_days) one.minutes.clear();
+  TimeSpan span{floor<minutes>(at)};
+  while (!contains(intervals, span.from)) {
+    if (span.from > at + days(400)) return std::nullopt;
+    span.from += contains(whole_days, span.from)
+                     ? WallTime::duration(minutes(1))
+                     : kQuarter - span.from.time_since_epoch() % kQuarter;
+  }
+  for (span.until = span.from;
+       span.until < span.from + days(31) && contains(intervals, span.until);)
+    span.until += minutes(1);
+  return span;
+}
+
 Result<Span> read_times(std::string_view start, std::string_view end) {
   const auto first = minute_in(start);
   const auto behind = minute_in(end);

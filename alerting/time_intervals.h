@@ -5,6 +5,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "base/time_zone.h"
+#include "base/uptime.h"
 
 namespace muster::alerting {
 
@@ -32,6 +34,9 @@ struct TimeInterval {
 using TimeIntervals = std::vector<TimeInterval>;
 
 [[nodiscard]] bool contains(const TimeIntervals& intervals, WallTime at);
+// The occurrence that contains `at`, from that minute on, or else the next one within 400 days. It
+// is cut off after 31 days.
+[[nodiscard]] std::optional<TimeSpan> next_occurrence(const TimeIntervals& intervals, WallTime at);
 
 // Each fails with InvalidArgument, in words for who wrote it.
 [[nodiscard]] Result<Span> read_times(std::string_view start, std::string_view end);  // "09:00"

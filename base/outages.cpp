@@ -33,7 +33,8 @@ void OutageLog::merge(const std::vector<Outage>& found, std::size_t most) {
     outages.push_back(std::move(one));
   }
   const auto kept = outages.end() - static_cast<std::ptrdiff_t>(std::min(outages.size(), most));
-  for (auto one = outages.begin(); one != kept; ++one) older.add(one->from, one->until);
+  for (auto one = outages.begin(); one != kept; ++one)
+    older.add_outage(one->from, one->until, planned);
   outages.erase(outages.begin(), kept);
 }
 
@@ -44,7 +45,7 @@ const Outage* OutageLog::open() const {
 UptimeHistory OutageLog::history(WallTime now) const {
   UptimeHistory all = older;
   for (const Outage& one : outages)
-    all.add(one.from, one.is_open() ? now : std::min(one.until, now));
+    all.add_outage(one.from, one.is_open() ? now : std::min(one.until, now), planned);
   all.expire(now);
   return all;
 }

@@ -41,6 +41,7 @@ struct RecentFailures {
 struct OutageLog {                // of one workload
   std::vector<Outage> outages{};  // oldest first; only the last may be open
   UptimeHistory older{};          // with the outages that no longer fit into the list
+  TimeSpans planned{};            // downtime, also in the future; since kMonitoringSince
 
   // Replaces the open outage, and joins the others with the outages that they touch. Keeps `most`.
   void merge(const std::vector<Outage>& found, std::size_t most);

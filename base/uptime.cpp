@@ -49,6 +49,22 @@ void UptimeHistory::add(WallTime from, WallTime until, std::uint32_t Downtime::*
   add_to(days, kDay, kMonth);
 }
 
+void UptimeHistory::add_outage(WallTime from, WallTime until, const TimeSpans& planned) {
+  for (const TimeSpan& span : planned) {
+    if (span.until <= from || span.from >= until) continue;
+    if (span.from > from) add(from, span.from);
+    const WallTime end = std::min(span.until, until);
+    add(std::max(from, span.from), end, &Downtime::unknown_ms);
+    from = end;
+  }
+  add(from, until);
+}
+
+bool is_within(const TimeSpans& spans, WallTime at) {
+  return std::ranges::any_of(
+      spans, [&](const TimeSpan& span) { return span.from <= at && at < span.until; });
+}
+
 Uptime uptime_of(const UptimeHistory& history, WallTime now) {
   return {share_up(history.known_since, history.hours, start_of(now - kDay, kHour), now),
           share_up(history.known_since, history.days, start_of(now - kMonth, kDay), now)};

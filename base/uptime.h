@@ -19,6 +19,14 @@ struct Downtime {  // within one hour or one day
   bool operator==(const Downtime&) const = default;
 };
 
+struct TimeSpan {
+  WallTime from{};
+  WallTime until{};
+  bool operator==(const TimeSpan&) const = default;
+};
+using TimeSpans = std::vector<TimeSpan>;  // oldest first; they do not overlap
+[[nodiscard]] bool is_within(const TimeSpans& spans, WallTime at);
+
 struct UptimeHistory {
   WallTime known_since{};  // 0: nothing is known
   // Oldest first. Hours and days without downtime are left out.
@@ -28,6 +36,8 @@ struct UptimeHistory {
   // Adds a period to one of the two sums, and drops what is too old at `until`. Periods must be
   // added oldest first.
   void add(WallTime from, WallTime until, std::uint32_t Downtime::*sum = &Downtime::failing_ms);
+  // Likewise. What lies in planned downtime counts as unknown.
+  void add_outage(WallTime from, WallTime until, const TimeSpans& planned);
   void expire(WallTime now) { add(now, now); }
   bool operator==(const UptimeHistory&) const = default;
 };

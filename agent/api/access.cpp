@@ -60,6 +60,8 @@ json silence_json(const std::string& id, const SilenceRecord& silence, WallTime 
           {"ends", rfc3339(silence.ends)},
           {"ends_ms", milliseconds(silence.ends)},
           {"created_by", silence.created_by},
+          {"downtime", silence.is_downtime},
+          {"during", silence.during},
           {"comment", silence.comment}};
 }
 

@@ -40,6 +40,24 @@ ApiResponse change_key(Request& request, std::shared_ptr<const std::string> valu
   return refused;
 }
 
+// Of a log in the body, the end says most.
+Result<PingCheck> ping_in(const Request& request) {
+  PingCheck ping{request.name};
+  if (!request.query.has("event")) return ping;
+  const std::string event = request.query.text("event");
+  if (event != "start" && event != "failure" && event != "success")
+    return fail(Code::InvalidArgument, "event: expected start, failure or success");
+  ping.event = event == "start"     ? JobEvent::Started
+               : event == "failure" ? JobEvent::Failed
+                                    : JobEvent::Succeeded;
+  std::string text = request.body.substr(0, request.body.find_last_not_of(" \r\n") + 1);
+  text.erase(0, text.size() - std::min(text.size(), kCheckMessageBytesMax));
+  std::ranges::replace_if(
+      text, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+  ping.message = health::check_message(text);
+  return ping;
+}
+
 }  // namespace
 
 ApiResponse propose_only(Request& request, CommandBody command) {
@@ -69,7 +87,20 @@ ApiResponse ping_check(Request& request) {
                          "only a check of `kind: Check` can be pinged: a registered "
                          "TTL check is updated through Consul's API of its agent"});
   }
-  return propose_about("check", request, PingCheck{request.name});
+  if (!valid_name(request.name)) return none_called("check", request.name);
+  const Result<PingCheck> ping = ping_in(request);
+  if (!ping) return problem(ping.error());
+  const auto outcome = request.propose(*ping);
+  if (outcome) return changed_response(*outcome);
+  const Code code = outcome.error().code;
+  const bool is_kept = (code == Code::Unavailable || code == Code::Timeout) &&
+                       request.agent.keep_ping &&
+                       request.agent.keep_ping({*ping, request.id + "/kept", request.caller});
+  if (!is_kept) return problem(outcome.error());
+  Outcome kept{"no coordinator answers: this agent keeps the ping of " + request.name +
+               " until one does"};
+  kept.changed = false;
+  return changed_response(kept);
 }
 
 ApiResponse deregister_service(Request& request) {

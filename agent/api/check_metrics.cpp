@@ -44,8 +44,10 @@ constexpr std::array kFigureMetrics{
     CheckMetric{"muster_check_process_resident_bytes", "Resident memory of those processes."},
     CheckMetric{"muster_check_file_size_bytes", "Size of the file of a file check."},
     CheckMetric{"muster_check_file_age_seconds", "Time since that file was modified."},
+    CheckMetric{"probe_http_version", "HTTP version of the last response; 0 without one."},
+    CheckMetric{"probe_tls_version_info", "Always 1; the label has the TLS version."},
 };
-static_assert(kFigureMetrics.size() == static_cast<std::size_t>(Figure::FileAgeSeconds) + 1);
+static_assert(kFigureMetrics.size() == static_cast<std::size_t>(Figure::TlsVersion) + 1);
 constexpr CheckMetric kSuccess{"probe_success",
                                "1 if the last run on this node passed or had a warning."};
 constexpr CheckMetric kDuration{"probe_duration_seconds", "Duration of the last run on this node."};
@@ -58,6 +60,8 @@ constexpr CheckMetric kState{
 constexpr CheckMetric kUptime{
     "muster_check_uptime_ratio",
     "Share of the time in which a check was not failing, by window. Coordinator only."};
+constexpr CheckMetric kCheckLabels{"muster_check_labels",
+                                   "Always 1; has the labels of a check. Coordinator only."};
 
 class CheckFamilies {
  public:
@@ -89,7 +93,13 @@ void add_run(const health::LastRun& run, CheckFamilies& out) {
   out.add(kSuccess, labels, result.state <= CheckState::Warning ? 1 : 0);
   out.add(kDuration, labels, seconds(result.took));
   for (const auto& [figure, value] : result.figures) {
-    out.add(kFigureMetrics.at(static_cast<std::size_t>(figure)), labels, value);
+    const CheckMetric& metric = kFigureMetrics.at(static_cast<std::size_t>(figure));
+    if (figure == Figure::TlsVersion) {
+      out.add(metric, labels, 1,
+              {{"version", "TLS 1." + std::to_string(static_cast<int>(value) - 10)}});
+    } else {
+      out.add(metric, labels, value);
+    }
     if (figure == Figure::HttpResolve)
       out.add(kFigureMetrics[static_cast<std::size_t>(Figure::LookupSeconds)], labels, value);
   }
@@ -101,6 +111,11 @@ void add_record(const CheckRecord& record, WallTime now, CheckFamilies& out) {
   constexpr std::array kNagiosCodes{0, 1, 3, 2};  // as CheckState
   const Pairs labels = labels_of_check(record.spec);
   out.add(kState, labels, kNagiosCodes.at(static_cast<std::size_t>(record.state)));
+  Pairs own;
+  for (const auto& [name, value] : record.spec.labels) {
+    if (!name.starts_with("__")) own.emplace_back(name, value);  // Prometheus reserves those
+  }
+  if (!own.empty()) out.add(kCheckLabels, {{"check", record.spec.name}}, 1, own);
   const Uptime uptime = uptime_of(history_of(record, now), now);
   if (uptime.day) out.add(kUptime, labels, *uptime.day, {{"window", "24h"}});
   if (uptime.month) out.add(kUptime, labels, *uptime.month, {{"window", "30d"}});

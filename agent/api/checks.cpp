@@ -1,6 +1,8 @@
 #include "agent/api/checks.h"
 
 #include <algorithm>
+#include <set>
+#include <sstream>
 
 #include <nlohmann/json.hpp>
 
@@ -8,6 +10,7 @@
 #include "agent/api/json.h"
 #include "agent/api/uptime.h"
 #include "failover/state/decisions.h"
+#include "health/checks/heartbeat.h"
 #include "workloads/spec/probe_json.h"
 
 namespace muster::agent {
@@ -16,8 +19,39 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kCheckEventsShownMax = 100;
+constexpr std::size_t kListedWithRunsMax =
+    500;  // checks; a longer list has runs only of those that do not pass
 
-json check_summary(const CheckRecord& record, const MasterView& master, WallTime now) {
+json runs_json(const std::vector<CheckRun>& runs) {
+  json list = json::array();
+  for (const CheckRun& run : runs)
+    list.push_back({{"state", to_text(run.state)}, {"latency_seconds", seconds(run.took)}});
+  return list;
+}
+
+// The runs that are shown are those of the node in the middle, or of the worst if each has a state.
+void add_runs(const CheckSpec& spec, const MasterView& master, bool lists_them, json& out) {
+  double all = 0;
+  double good = 0;
+  std::vector<std::pair<std::ptrdiff_t, std::vector<CheckRun>>> nodes;  // with their failures
+  each_observation(master.checks, spec.name, [&](const NodeName&, const CheckObservation& seen) {
+    all += seen.report.runs;
+    good += seen.report.good_runs;
+    if (!lists_them || seen.report.recent.empty()) return;
+    std::vector<CheckRun> runs = runs_in(seen.report.recent);
+    const auto failures = std::ranges::count(runs, CheckState::Failing, &CheckRun::state);
+    nodes.emplace_back(failures, std::move(runs));
+  });
+  std::ranges::stable_sort(nodes, {}, [](const auto& one) { return one.first; });
+  out["good_runs_24h"] = all == 0 ? json() : json(good / all);
+  out["recent_runs"] =
+      nodes.empty()
+          ? json::array()
+          : runs_json(nodes[is_per_node(spec) ? nodes.size() - 1 : nodes.size() / 2].second);
+}
+
+json check_summary(const CheckRecord& record, const MasterView& master, WallTime now,
+                   bool lists_runs = true) {
   const CheckSpec& spec = record.spec;
   std::vector<double> latencies;
   std::size_t nodes = 0;
@@ -52,7 +86,10 @@ json check_summary(const CheckRecord& record, const MasterView& master, WallTime
            {"nodes_total", nodes},
            {"nodes_passing", passing},
            {"latency_seconds", latencies.empty() ? json() : json(latencies[latencies.size() / 2])},
-           {"pinged_at", time_json(record.pinged_at)}};
+           {"pinged_at", time_json(record.pinged_at)},
+           {"started_at", time_json(record.started_at)},
+           {"in_downtime", is_within(record.planned, now)}};
+  add_runs(spec, master, lists_runs, out);
   add_uptime(history_of(record, now), now, out);
   return out;
 }
@@ -67,6 +104,7 @@ json check_nodes(const CheckRecord& record, const MasterView& master) {
          {"message", report.message},
          {"action", report.action},
          {"latency_seconds", report.ran_at == WallTime{} ? json() : json(seconds(report.took))},
+         {"recent_runs", runs_json(runs_in(report.recent))},
          {"ran_at", time_json(report.ran_at)},
          {"ran_at_ms", report.ran_at.time_since_epoch().count()}});
   };
@@ -91,7 +129,8 @@ json check_details(const CheckRecord& record, const ViewRead& read) {
   const std::size_t checkers = out["nodes_total"];
   out["quorum"] =
       is_per_node(record.spec) || checkers == 0 ? json() : json(quorum_of(record.spec, checkers));
-  out["ping_due"] = is_pinged(record.spec) ? time_json(ping_deadline(record)) : json();
+  out["ping_due"] =
+      is_pinged(record.spec) ? time_json(health::ping_deadline(record, master.zones)) : json();
   out["days"] = days_json(history_of(record, read.view.now), read.view.now);
   out["stale"] = !master.has_leader;
   out["index"] = master.state->index;
@@ -102,8 +141,19 @@ json check_details(const CheckRecord& record, const ViewRead& read) {
 
 ApiResponse check_list(const ViewRead& read) {
   json list = json::array();
-  for (const auto& [name, record] : read.state().checks)
-    list.push_back(check_summary(record, read.master(), read.view.now));
+  const auto& checks = read.state().checks;
+  std::set<std::string> names;
+  std::istringstream asked(read.query.text("names"));
+  for (std::string name; std::getline(asked, name, ',');) names.insert(name);
+  const bool has_names = read.query.has("names");
+  const bool is_short = (has_names ? names.size() : checks.size()) <= kListedWithRunsMax;
+  std::size_t with_runs = 0;
+  for (const auto& [name, record] : checks) {
+    if (has_names && !names.contains(name)) continue;
+    const bool lists_runs =
+        is_short || (record.state != CheckState::Passing && ++with_runs <= kListedWithRunsMax);
+    list.push_back(check_summary(record, read.master(), read.view.now, lists_runs));
+  }
   return listing("checks", std::move(list), read.master());
 }
 

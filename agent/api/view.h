@@ -102,6 +102,7 @@ struct MasterView {  // only on masters
   CheckObservations checks;                            // likewise
   RuleWarnings rule_warnings;                          // likewise
   alerting::WholeMatch whole_match{};                  // for silences; any thread
+  Zones zones{};                                       // any thread
   std::string external_url{};                          // that its notifications name
   Brakes brakes{};                                     // as this master is set
   // For alerts: the one in force, of the state or of muster.yaml. Never null.

@@ -150,6 +150,36 @@ Result<Matcher> parse_matcher(const json& from, const alerting::WholeMatch& whol
                                 whole_match);
 }
 
+Status read_silence_times(const Fields& fields, WallTime now, SilenceRecord& out) {
+  if (fields.has("downtime") && !fields.at("downtime").is_boolean())
+    return wrong("downtime", "true or false");
+  out.is_downtime =
+      fields.has("during") || (fields.has("downtime") && fields.at("downtime").get<bool>());
+  if (fields.has("during")) {  // the coordinator finds the times
+    if (fields.has("duration") || fields.has("starts_ms") || fields.has("ends_ms"))
+      return fail(Code::InvalidArgument,
+                  "body: during contradicts duration, starts_ms and ends_ms");
+    return fields.text("during", true, kIdBytesMax).map([&](std::string name) {
+      out.during = std::move(name);
+    });
+  }
+  constexpr std::uint64_t kMsMax = 253'402'300'799'000;  // the year 9999
+  const auto starts =
+      fields.integer("starts_ms", static_cast<std::uint64_t>(milliseconds(now)), kMsMax);
+  if (!starts) return tl::unexpected<Error>(starts.error());
+  out.starts = wall(*starts);
+  if (fields.has("duration") == fields.has("ends_ms")) {
+    return fail(Code::InvalidArgument, "body: expected either duration or ends_ms");
+  }
+  const auto duration = fields.duration("duration", Duration::zero(), kSilenceMax);
+  const auto ends = fields.integer("ends_ms", 0, kMsMax);
+  if (!duration) return tl::unexpected<Error>(duration.error());
+  if (!ends) return tl::unexpected<Error>(ends.error());
+  out.ends = fields.has("duration") ? after(out.starts, *duration) : wall(*ends);
+  if (out.ends <= out.starts) return wrong("ends_ms", "a moment after the start");
+  return {};
+}
+
 }  // namespace
 
 Status check_key(std::string_view key) {
@@ -287,8 +317,8 @@ Result<rpc::CertifyUser> parse_user_certificate(std::string_view body) {
 
 Result<PutSilence> parse_silence(std::string_view body, const std::string& otherwise, WallTime now,
                                  const alerting::WholeMatch& whole_match) {
-  auto fields =
-      Fields::parse(body, {"id", "matchers", "duration", "starts_ms", "ends_ms", "comment"});
+  auto fields = Fields::parse(body, {"id", "matchers", "duration", "starts_ms", "ends_ms",
+                                     "comment", "downtime", "during"});
   if (!fields) return tl::unexpected<Error>(fields.error());
   PutSilence put;
   auto id = fields->text("id", false, kIdBytesMax);
@@ -297,20 +327,8 @@ Result<PutSilence> parse_silence(std::string_view body, const std::string& other
   if (!comment) return tl::unexpected<Error>(comment.error());
   put.id = id->empty() ? otherwise : *id;
   put.silence.comment = std::move(*comment);
-  constexpr std::uint64_t kMsMax = 253'402'300'799'000;  // the year 9999
-  const auto starts =
-      fields->integer("starts_ms", static_cast<std::uint64_t>(milliseconds(now)), kMsMax);
-  if (!starts) return tl::unexpected<Error>(starts.error());
-  put.silence.starts = wall(*starts);
-  if (fields->has("duration") == fields->has("ends_ms")) {
-    return fail(Code::InvalidArgument, "body: expected either duration or ends_ms");
-  }
-  const auto duration = fields->duration("duration", Duration::zero(), kSilenceMax);
-  const auto ends = fields->integer("ends_ms", 0, kMsMax);
-  if (!duration) return tl::unexpected<Error>(duration.error());
-  if (!ends) return tl::unexpected<Error>(ends.error());
-  put.silence.ends = fields->has("duration") ? after(put.silence.starts, *duration) : wall(*ends);
-  if (put.silence.ends <= put.silence.starts) return wrong("ends_ms", "a moment after the start");
+  if (Status ok = read_silence_times(*fields, now, put.silence); !ok)
+    return tl::unexpected(ok.error());
   if (!fields->has("matchers") || !fields->at("matchers").is_array() ||
       fields->at("matchers").empty() || fields->at("matchers").size() > kMatchersMax) {
     return wrong("matchers", "a list of 1 to " + std::to_string(kMatchersMax) +

@@ -29,6 +29,9 @@ struct CheckArguments {
   std::string file;
   std::vector<std::string> secrets;
   std::string config;
+  bool started = false;
+  bool failed = false;
+  std::string message;
   [[nodiscard]] std::string path() const { return "/v1/checks/" + percent_encoded(name); }
 };
 
@@ -37,11 +40,22 @@ std::string latency_text(const json& from) {
   return latency.is_number() ? value_text(latency.get<double>(), "s") : "-";
 }
 
+// Oldest first: . has passed, w had a warning, ? could not be made, X has failed.
+std::string runs_text(const json& from, std::size_t most) {
+  std::string out;
+  for (const json& run : objects(from, "recent_runs")) {
+    const std::string state = text(run, "state");
+    out += state == "passing" ? '.' : state == "warning" ? 'w' : state == "failing" ? 'X' : '?';
+  }
+  return out.empty() ? "-" : out.substr(out.size() - std::min(out.size(), most));
+}
+
 std::string checks_text(const json& body) {
   const std::vector<json> checks = objects(body, "checks");
   if (checks.empty())
     return stale_line(body) + "no checks: `muster apply` takes a file with `kind: Check`\n";
-  TextTable table({"NAME", "KIND", "STATE", "FOR", "NODES", "LATENCY", "24H", "30D", "MESSAGE"});
+  TextTable table({"NAME", "KIND", "STATE", "FOR", "NODES", "LATENCY", "24H", "30D", "GOOD RUNS",
+                   "RECENT", "MESSAGE"});
   for (const json& check : checks) {
     const std::string nodes =
         number(check, "nodes_total") == 0
@@ -49,8 +63,10 @@ std::string checks_text(const json& body) {
             : digits(check, "nodes_passing") + "/" + digits(check, "nodes_total");
     table.add({text(check, "name"), text(check, "kind"), text(check, "state"),
                age(check, "since_ms"), nodes, latency_text(check), uptime_text(check, "uptime_24h"),
-               uptime_text(check, "uptime_30d"), text(check, "message")});
+               uptime_text(check, "uptime_30d"), uptime_text(check, "good_runs_24h"),
+               runs_text(check, 10), text(check, "message")});
   }
+  table.drop_unused({"GOOD RUNS", "RECENT"});
   return stale_line(body) + table.text();
 }
 
@@ -69,6 +85,9 @@ std::string check_text(const json& check) {
   if (!text(check, "target").empty())
     line("Target:  ", text(check, "kind") + " " + text(check, "target"));
   line("Uptime:  ", both_uptimes_text(check));
+  if (field(check, "good_runs_24h").is_number())
+    line("Runs:    ", uptime_text(check, "good_runs_24h") + " good in the last 24 hours");
+  if (field(check, "started_at").is_string()) line("Started: ", moment(check, "started_at"));
   if (field(check, "quorum").is_number())
     line("Quorum:  ", digits(check, "quorum") + " of " + digits(check, "nodes_total") + " nodes");
   if (field(check, "ping_due").is_string())
@@ -76,10 +95,10 @@ std::string check_text(const json& check) {
          moment(check, "pinged_at") + ", the next is due by " + moment(check, "ping_due"));
   const std::vector<json> nodes = objects(check, "nodes");
   if (nodes.empty()) return out;
-  TextTable table({"NODE", "STATE", "LATENCY", "LAST RUN", "ACTION", "MESSAGE"});
+  TextTable table({"NODE", "STATE", "LATENCY", "LAST RUN", "RECENT", "ACTION", "MESSAGE"});
   for (const json& node : nodes) {
     table.add({text(node, "node"), yes(node, "has_result") ? text(node, "state") : "pending",
-               latency_text(node), age(node, "ran_at_ms"),
+               latency_text(node), age(node, "ran_at_ms"), runs_text(node, kRecentRunsMax),
                text(node, "action").empty() ? "-" : text(node, "action"), text(node, "message")});
   }
   table.drop_unused({"ACTION"});
@@ -104,6 +123,19 @@ Exit list_checks(const Target& target, const CheckArguments& typed) {
   if (typed.name.empty()) return show(target, "/v1/checks", checks_text);
   return show(target, typed.path(),
               [](const json& check) { return stale_line(check) + check_text(check); });
+}
+
+Exit ping_check_of(const Target& target, const CheckArguments& typed) {
+  const char* query = typed.started           ? "?event=start"
+                      : typed.failed          ? "?event=failure"
+                      : typed.message.empty() ? ""
+                                              : "?event=success";
+  const std::size_t surplus =
+      typed.message.size() - std::min(typed.message.size(), 2 * kCheckMessageBytesMax);
+  return say_field(
+      target,
+      AgentClient(target).post(typed.path() + "/ping" + query, typed.message.substr(surplus)),
+      "result");
 }
 
 // The state of a check that was changed is the old one until its nodes have run it.
@@ -167,12 +199,16 @@ void add_checks(CLI::App& app, Chosen& chosen) {
       ->add_option("-c,--config", typed->config,
                    "configuration of the agent whose settings apply; default: this machine's")
       ->type_name("FILE");
-  named(add_word(*group, chosen, "ping", "Report that the job of a heartbeat check has run",
-                 [typed](const Target& target) {
-                   return say_field(target, AgentClient(target).post(typed->path() + "/ping", ""),
-                                    "result");
-                 }))
-      ->required();
+  CLI::App* ping =
+      add_word(*group, chosen, "ping", "Report that the job of a heartbeat check has run", typed,
+               ping_check_of);
+  named(ping)->required();
+  CLI::Option* start = ping->add_flag("--start", typed->started,
+                                      "the job has started, and must end within timeoutSeconds");
+  ping->add_flag("--fail", typed->failed, "the job has failed")->excludes(start);
+  ping->add_option("--message", typed->message, "shown with the check and in its alert")
+      ->type_name("TEXT")
+      ->excludes(start);
   named(add_word(*group, chosen, "delete", "Delete a check and its uptime record",
                  [typed](const Target& target) {
                    return say_field(target, AgentClient(target).remove(typed->path()), "result");

@@ -19,6 +19,7 @@
 #include "alerting/node/builtin_rules.h"
 #include "alerting/rules.h"
 #include "alerting/silences.h"
+#include "base/io/absl_zones.h"
 #include "base/json_text.h"
 
 namespace muster::agent {
@@ -31,6 +32,9 @@ struct SilenceArguments {
   std::string duration = "1h";
   std::string comment;
   std::string id;
+  std::string start;
+  bool downtime = false;
+  std::string during;
 };
 
 std::string matchers_text(const json& silence) {
@@ -43,15 +47,22 @@ std::string matchers_text(const json& silence) {
   return text;
 }
 
+std::string downtime_text(const json& silence) {
+  if (!yes(silence, "downtime")) return "-";
+  const std::string during = text(silence, "during");
+  return "from " + text(silence, "starts") + (during.empty() ? "" : ", during " + during);
+}
+
 Exit list(const Target& target, const SilenceArguments&) {
   return print_answer(target, "/v1/silences", [](const std::string& text) {
     const json body = read_json(text);
     if (!body.is_object() || !body.contains("silences")) return std::optional<std::string>();
-    TextTable table({"ID", "STATE", "UNTIL", "BY", "ALERTS", "COMMENT"});
+    TextTable table({"ID", "STATE", "UNTIL", "BY", "ALERTS", "DOWNTIME", "COMMENT"});
     for (const json& one : body["silences"]) {
       table.add({word(one, "id"), word(one, "state"), word(one, "ends"), word(one, "created_by"),
-                 matchers_text(one), word(one, "comment")});
+                 matchers_text(one), downtime_text(one), word(one, "comment")});
     }
+    table.drop_unused({"DOWNTIME"});
     return std::optional(table.text());
   });
 }
@@ -120,10 +131,17 @@ Exit add(const Target& target, const SilenceArguments& from) {
     matchers.push_back({{"label", sent.label}, {"op", sent.op}, {"value", sent.value}});
     silence.matchers.push_back(std::move(*matcher));
   }
-  const json body{
-      {"matchers", std::move(matchers)}, {"duration", from.duration}, {"comment", from.comment}};
+  json body{{"matchers", std::move(matchers)}, {"comment", from.comment}};
+  from.during.empty() ? body["duration"] = from.duration : body["during"] = from.during;
+  if (from.downtime) body["downtime"] = true;
+  if (!from.start.empty()) {
+    const Result<WallTime> start = parse_moment(from.start);
+    if (!start)
+      return complain({Code::InvalidArgument, "--start: " + start.error().text}, Exit::Usage);
+    body["starts_ms"] = start->time_since_epoch().count();
+  }
   const auto added = AgentClient(target).post("/v1/silences", write_json(body));
-  if (added) say_doubts(target, silence);
+  if (added && !from.downtime && from.during.empty()) say_doubts(target, silence);
   return say_field(target, added, "id");
 }
 
@@ -146,6 +164,18 @@ void add_silences(CLI::App& app, Chosen& chosen) {
       ->required();
   made->footer(alerts_there_are());
   add_for_and_why(*made, arguments->duration, arguments->comment);
+  made->add_option("--start", arguments->start,
+                   "begin then, such as '2030-01-31 02:00' in local time; default: now")
+      ->type_name("TIME");
+  made->add_flag(
+      "--downtime", arguments->downtime,
+      "planned downtime of check=NAME or workload=NAME: also leave it out of the uptime");
+  made->add_option(
+          "--during", arguments->during,
+          "planned downtime that recurs in this time interval of the alerting configuration")
+      ->type_name("INTERVAL")
+      ->excludes("--for")
+      ->excludes("--start");
   add_word(*silence, chosen, "end", "End a silence", arguments, end)
       ->add_option("id", arguments->id, "")
       ->required();

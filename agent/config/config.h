@@ -120,6 +120,8 @@ struct ServicesConfig {
   discovery::RouterOptions router;
   Address consul;  // consul.listen; empty: off
   bool consul_write = false;
+  Address status_page;  // status_page.listen; empty: off
+  std::string status_title = "Service status";
 };
 
 // What workloads print. One copy uses at most max_bytes x (keep + 1) of disk.

@@ -148,7 +148,8 @@ class Renewal {
   }
 
   void section(const ServicesConfig& running, const ServicesConfig& read) {
-    const auto& [dns, mdns, range, router, consul, consul_write] = running;
+    const auto& [dns, mdns, range, router, consul, consul_write, status_page, status_title] =
+        running;
     const auto& [listen, domain, ttl, resolved, allow] = dns;
     fixed("dns.listen", listen, read.dns.listen);
     fixed("dns.domain", domain, read.dns.domain);
@@ -172,6 +173,8 @@ class Renewal {
     fixed("router.resend", resend, read.router.resend);
     fixed("consul.listen", consul, read.consul);
     fixed("consul.write", consul_write, read.consul_write);
+    fixed("status_page.listen", status_page, read.status_page);
+    fixed("status_page.title", status_title, read.status_title);
   }
 
   void section(SnapshotsConfig& running, const SnapshotsConfig& read) {

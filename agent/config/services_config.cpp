@@ -28,7 +28,8 @@ void check_ports(const Config& config, std::vector<Problem>& out) {
        {std::pair{"dns.listen", services.dns.listen}, std::pair{"consul.listen", services.consul},
         std::pair{"router.http", services.router.http},
         std::pair{"router.https", services.router.https},
-        std::pair{"router.metrics", services.router.metrics}}) {
+        std::pair{"router.metrics", services.router.metrics},
+        std::pair{"status_page.listen", services.status_page}}) {
     const Address& at = one.second;
     if (at.port == 0) continue;
     const auto other = std::find_if(taken.begin(), taken.end(), [&](const auto& before) {
@@ -120,6 +121,11 @@ std::vector<Problem> services_problems(const Config& config) {
   }
   if (services.consul_write && services.consul.port == 0)
     out.push_back({"consul.write", "needs consul.listen"});
+  const std::string& title = services.status_title;
+  if (title.empty() || title.size() > 100 || !one_line_text(title))
+    out.push_back({"status_page.title", "is not one line of 1 to 100 bytes"});
+  if (title != ServicesConfig{}.status_title && services.status_page.port == 0)
+    out.push_back({"status_page.title", "needs status_page.listen"});
   return out;
 }
 

@@ -158,6 +158,9 @@ void read_services(const YamlNode& root, ServicesConfig& out) {
   const YamlNode consul = root.key("consul");
   consul.key("listen").read_address(out.consul, 8500);
   consul.key("write").read(out.consul_write);
+  const YamlNode page = root.key("status_page");
+  page.key("listen").read_address(out.status_page, 7949);
+  page.key("title").read(out.status_title);
 }
 
 void read_metrics(const YamlNode& from, MetricsConfig& out) {

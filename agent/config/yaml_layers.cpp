@@ -42,6 +42,7 @@ constexpr std::array kNotShared{
     ForeignKey{"discovery", kOwn},
     ForeignKey{"router", kOwn},
     ForeignKey{"consul", kOwn},
+    ForeignKey{"status_page", kOwn},
     ForeignKey{"podman", kOwn},
     ForeignKey{"artifacts", kOwn},
     ForeignKey{"leave_on_terminate", kOwn},

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/api/routes.h"
+#include "agent/api/status_page.h"
 #include "agent/net/http_head.h"
 #include "identity/token.h"
 
@@ -23,6 +24,7 @@ bool same(std::string_view a, std::string_view b) {
 }  // namespace
 
 std::optional<Role> role_to_read(std::string_view path) {
+  if (path == kStatusPagePath) return std::nullopt;
   const RouteMatch match = find_route(is_exec(path) ? "POST" : "GET", path);
   return match.route == nullptr ? Role::Admin : match.route->role;
 }

@@ -12,6 +12,7 @@
 #include "agent/api/operations.h"
 #include "agent/api/own_reads.h"
 #include "agent/api/plans.h"
+#include "agent/api/status_page.h"
 #include "agent/core/credentials.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
@@ -160,6 +161,10 @@ void AsioHttp::act(AnswerRead& effect) {
   if (effect.read.path == kLivePath) {
     behind_.instruments.count("muster_live_reads_total", {});
     return live_.answer(effect.read.query, view, later);
+  }
+  if (effect.read.path == kStatusPagePath) {
+    if (!for_others_ || for_others_->full()) return later(no_coordinator(*view));
+    return for_others_->run([view] { return public_status(*view); }, later);
   }
   if (effect.read.path == kSnapshotPath)
     return snapshot_parts_.answer(effect.read.query, view, later);
@@ -310,6 +315,7 @@ void AsioHttp::offer_changes(HttpPorts& ports) {
   ports.update_ttl = [this](health::TtlUpdated update) {
     hand_in([update = std::move(update)]() -> Event { return update; });
   };
+  ports.keep_ping = [this](WriteRequest request) { return kept_pings_.keep(std::move(request)); };
   ports.together = [this](const std::function<void()>& ask) { hand_in_together(ask); };
   ports.live_here = [this](std::string query, Done<ApiResponse> done) {
     asio::post(behind_.io, [this, query = std::move(query), done = std::move(done)] {

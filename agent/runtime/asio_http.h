@@ -37,6 +37,7 @@
 #include "agent/runtime/asio_notifications.h"
 #include "agent/runtime/asio_plans.h"
 #include "agent/runtime/asio_snapshot_parts.h"
+#include "agent/runtime/host/asio_kept_pings.h"
 #include "agent/runtime/host/posix_audit.h"
 #include "agent/runtime/workloads/asio_exec.h"
 #include "base/published.h"
@@ -116,6 +117,9 @@ class AsioHttp {
   AsioLive live_;
   AsioSnapshotParts snapshot_parts_;
   HttpPorts ports_;
+  AsioKeptPings kept_pings_{behind_.io, [this](WriteRequest request, Done<Outcome> done) {
+                              ports_.write(std::move(request), std::move(done));
+                            }};
   std::optional<AsioAside> for_others_;  // reads that take long; nothing: it has stopped
   std::map<std::uint64_t, Done<Outcome>> writes_;
   std::map<std::uint64_t, Done<ReadAnswer>> reads_;

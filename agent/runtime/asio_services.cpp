@@ -64,6 +64,11 @@ Status AsioServices::open(const HttpPorts& agent) {
     consul_ = std::move(*door);
     reporter()("consul", {});
   }
+  if (services.status_page.port != 0) {
+    auto server = StatusServer::open(services.status_page, services.status_title, agent);
+    if (!server) return tl::unexpected(server.error());
+    status_page_ = std::move(*server);
+  }
   stored_ = views_.read()->services.index;
   followers_.push_back(std::make_unique<PosixFollower>(
       "muster-services", views_, [this](const View& view) { return store(view); }));
@@ -240,6 +245,7 @@ void AsioServices::stop(bool left) {
   dns_.reset();
   container_dns_.reset();
   consul_.reset();
+  status_page_.reset();
   std::ignore = store(*views_.read());
   const Status gone = left ? remove_traffic(config_, host_, views_.read()->services) : Status();
   if (!gone) say(Level::Warning, "this node has left, but " + gone.error().text);

@@ -15,6 +15,7 @@
 #include "agent/config/config.h"
 #include "agent/core/events.h"
 #include "agent/http/asio_consul_server.h"
+#include "agent/http/asio_status_server.h"
 #include "agent/runtime/host/posix_follower.h"
 #include "agent/runtime/posix_dns_answers.h"
 #include "agent/runtime/posix_traffic.h"
@@ -74,6 +75,7 @@ class AsioServices {
   std::unique_ptr<discovery::PosixDnsServer> dns_;
   std::unique_ptr<discovery::PosixDnsServer> container_dns_;
   std::unique_ptr<ConsulServer> consul_;
+  std::unique_ptr<StatusServer> status_page_;
   std::vector<std::unique_ptr<PosixFollower>> followers_;
 };
 

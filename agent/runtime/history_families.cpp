@@ -5,6 +5,8 @@
 #include <map>
 #include <string>
 
+#include "collector/history/history_series.h"
+
 namespace muster::agent {
 namespace {
 
@@ -28,6 +30,19 @@ void add_probes(const View& view, WallTime at, Families& families) {
   for (Family* one : {&time, &failing, &left}) {
     if (!one->samples.empty()) families.push_back(std::move(*one));
   }
+}
+
+// A run that has failed has no latency, and leaves a gap.
+void add_check_times(const View& view, Families& families) {
+  Family times{"muster_check_last_seconds", "", MetricType::Gauge, {}};
+  std::size_t seen = 0;
+  for (const auto& [name, run] : view.checks) {
+    if (run.order->spec.registered) continue;
+    if (++seen > collector::SeriesReader::kChecksMax) break;
+    if (run.result.state <= CheckState::Warning)
+      times.samples.push_back({{{"check", name}}, seconds(run.result.took)});
+  }
+  if (!times.samples.empty()) families.push_back(std::move(times));
 }
 
 }  // namespace
@@ -55,6 +70,7 @@ Families history_families(const View& view, WallTime at) {
                      MetricType::Gauge,
                      {{{}, static_cast<double>(view.health_score)}}}};
   add_probes(view, at, families);
+  add_check_times(view, families);
   if (!view.master) return families;
   double leaderless = 0;
   if (const auto since = view.master->leaderless_since) {

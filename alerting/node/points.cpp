@@ -40,6 +40,15 @@ class Join {
         if (theirs.contains(name)) shared_.insert(name);
       }
     }
+    const auto has_mount_series = [](const auto& points) {
+      return !points.empty() && points.front().is_mount_series;
+    };
+    const auto has_mount_label = [](const auto& points) {
+      return !points.empty() && !value_in(points.front().labels, "mountpoint").empty();
+    };
+    if ((has_mount_series(left) && has_mount_label(right)) ||
+        (has_mount_label(left) && has_mount_series(right)))
+      shared_ = {"mountpoint"};
     for (const Point& point : right) {
       keys_.insert(key_of(point));
       if (point.value) values_.emplace(key_of(point), *point.value);
@@ -54,7 +63,10 @@ class Join {
  private:
   [[nodiscard]] std::uint64_t key_of(const Point& point) const {
     std::uint64_t key = kFnvOffset;
-    for (const std::string& name : shared_) key = with(key, value_in(point.labels, name));
+    for (const std::string& name : shared_) {
+      const bool is_renamed = point.is_mount_series && name == "mountpoint";
+      key = with(key, value_in(point.labels, is_renamed ? std::string_view("device") : name));
+    }
     return key;
   }
   std::set<std::string> shared_;
@@ -148,7 +160,7 @@ void Points::add_series(const Measure& measure, std::vector<Point>& out) {
   for (auto at = series_.lower_bound(begin); at != series_.end() && at->first.starts_with(begin);
        ++at) {
     if (!like(at->first, name)) continue;
-    Point point{{}, at->second};
+    Point point{{}, at->second, name.starts_with("filesystem_") || name.starts_with("mount_")};
     if (colon != name.npos) point.labels.emplace_back("device", at->first.substr(colon + 1));
     const auto fits = [&](const Matcher& matcher) {
       const MountFacts* mount = matcher.label == "fstype" ? mount_of(measure, point) : nullptr;

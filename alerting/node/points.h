@@ -20,6 +20,7 @@ namespace muster::alerting {
 struct Point {
   std::vector<std::pair<std::string, std::string>> labels;  // sorted, none empty
   std::optional<double> value;
+  bool is_mount_series = false;  // its label `device` is a mount point
 };
 [[nodiscard]] std::uint64_t digest_of(const Point& point);      // of its labels
 [[nodiscard]] std::uint64_t digest_of(const Measure& measure);  // of which values it means

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "alerting/availability_rules.h"
+#include "alerting/check_dependencies.h"
 #include "alerting/problems/causes.h"
 #include "alerting/problems/problem_list.h"
 #include "alerting/rules.h"
@@ -192,11 +193,18 @@ void add_workloads(const Situation& situation, ProblemList& list) {
 }
 
 void add_checks(const Situation& situation, ProblemList& list) {
+  std::map<std::string, const CheckRecord*> dependent;  // with the cause of each
   for (const auto& [name, record] : situation.state.checks) {
     const CheckSpec& spec = record.spec;
     if (!record.has_result() || record.state == CheckState::Passing ||
         is_in_maintenance(situation.state, spec))
       continue;
+    if (const CheckRecord* cause = record.state == CheckState::Warning
+                                       ? nullptr
+                                       : failing_dependency(situation.state, record)) {
+      dependent.emplace(name, cause);
+      continue;
+    }
     const bool fails = record.state == CheckState::Failing;
     const bool warns = record.state == CheckState::Warning;
     const auto nodes = static_cast<std::size_t>(
@@ -227,6 +235,13 @@ void add_checks(const Situation& situation, ProblemList& list) {
                                 .append("`muster checks " + name + "` shows what each node saw"),
                   .since = record.since});
     list.explain("check", name, problem);
+  }
+  for (auto [name, cause] : dependent) {
+    while (dependent.contains(cause->spec.name)) cause = dependent.at(cause->spec.name);
+    ClusterProblem* problem = list.explaining("check", cause->spec.name);
+    if (problem == nullptr) continue;
+    problem->affected.push_back({"check", name, "depends on it"});
+    list.explain("check", name, *problem);
   }
 }
 

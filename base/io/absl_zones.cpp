@@ -29,4 +29,15 @@ Result<Zone> load_zone(const std::string& name) {
   });
 }
 
+Result<WallTime> parse_moment(const std::string& text) {
+  for (const char* format : {"%Y-%m-%d%ET%H:%M:%E*S%Ez", "%Y-%m-%d%ET%H:%M%Ez", "%Y-%m-%d%ET%H:%M",
+                             "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S"}) {
+    absl::Time time;
+    if (absl::ParseTime(format, text, absl::LocalTimeZone(), &time, nullptr))
+      return WallTime(std::chrono::milliseconds(absl::ToUnixMillis(time)));
+  }
+  return fail(Code::InvalidArgument,
+              "expected a time such as \"2030-01-31 02:00\" or 2030-01-31T02:00:00Z");
+}
+
 }  // namespace muster

@@ -45,6 +45,17 @@ std::string host_of(const char* url) {
   return plain_host(text);
 }
 
+// A query may hold a token, too.
+std::string without_credentials(const std::string& url) {
+  const std::string host = url_part(url.c_str(), CURLUPART_HOST);
+  if (host.empty()) return "a URL that is not valid";
+  const std::string scheme = url_part(url.c_str(), CURLUPART_SCHEME);
+  const std::string port = url_part(url.c_str(), CURLUPART_PORT);
+  const std::string path = url_part(url.c_str(), CURLUPART_PATH);
+  return scheme + "://" + host + (port == (scheme == "https" ? "443" : "80") ? "" : ":" + port) +
+         path.substr(0, path.find(';'));
+}
+
 // Where `reference` leads from `base`: RFC 3986, 5. As it is, when it cannot be parsed.
 std::string resolved(const std::string& base, const char* reference) {
   constexpr unsigned kLenient = CURLU_NON_SUPPORT_SCHEME | CURLU_ALLOW_SPACE | CURLU_URLENCODE;
@@ -130,6 +141,9 @@ bool CurlRequest::prepare() {
   set(CURLOPT_CONNECTTIMEOUT_MS, to_ms(request_.timeout));
   set_tls();
   if (!request_.cache_lookups) set(CURLOPT_DNS_CACHE_TIMEOUT, 0L);
+  if (request_.ip_version != 0)
+    set(CURLOPT_IPRESOLVE,
+        static_cast<long>(request_.ip_version == 4 ? CURL_IPRESOLVE_V4 : CURL_IPRESOLVE_V6));
   if (!request_.connect_to.empty()) {
     connect_to_.reset(curl_slist_append(nullptr, request_.connect_to.c_str()));
     set(CURLOPT_CONNECT_TO, connect_to_.get());
@@ -286,55 +300,12 @@ bool CurlRequest::ended_by_closing(CURLcode code) const {
   return std::string_view(error_.data()).find("unexpected eof") != std::string_view::npos;
 }
 
-void CurlRequest::note_status() {
-  outcome_.status = status();
-  curl_off_t wait = 0;
-  curl_easy_getinfo(easy_.get(), CURLINFO_RETRY_AFTER, &wait);
-  if (wait > 0) {
-    outcome_.retry_after =
-        std::chrono::seconds(std::min<curl_off_t>(wait, curl_off_t{30} * 24 * 3600));
-  }
-  if (request_.keep_header.empty()) return;
-  curl_header* kept = nullptr;
-  const CURLHcode found = curl_easy_header(easy_.get(), request_.keep_header.c_str(), 0,
-                                           CURLH_HEADER | CURLH_TRAILER, -1, &kept);
-  if (found == CURLHE_OK) outcome_.header = kept->value;
-}
-
 std::optional<HttpOutcome> CurlRequest::take_early_outcome() {
   if (!std::exchange(enough_, false)) return std::nullopt;
   note_status();
   HttpOutcome early = outcome_;
   early.reached = true;
   return early;
-}
-
-// While the connection is there. Of several after redirects, what expires first counts.
-void CurlRequest::note_certificates() {
-  const curl_tlssessioninfo* session = nullptr;
-  if (curl_easy_getinfo(easy_.get(), CURLINFO_TLS_SSL_PTR, &session) != CURLE_OK ||
-      session->backend != CURLSSLBACKEND_OPENSSL || session->internals == nullptr) {
-    return;
-  }
-  const ShownChain chain = chain_of(static_cast<const ssl_st*>(session->internals));
-  if (outcome_.chain.ends() == WallTime{} || chain.ends() < outcome_.chain.ends())
-    outcome_.chain = chain;
-}
-
-void CurlRequest::note_times() {
-  Duration before{0};
-  const auto add = [&](Duration& phase, CURLINFO until) {
-    curl_off_t us = 0;  // 0: it did not get so far
-    curl_easy_getinfo(easy_.get(), until, &us);
-    const Duration reached = std::max<Duration>(before, std::chrono::microseconds(us));
-    phase += reached - std::exchange(before, reached);
-  };
-  HttpTimes& times = outcome_.times;
-  add(times.resolve, CURLINFO_NAMELOOKUP_TIME_T);
-  add(times.connect, CURLINFO_CONNECT_TIME_T);
-  add(times.tls, CURLINFO_APPCONNECT_TIME_T);
-  add(times.processing, CURLINFO_STARTTRANSFER_TIME_T);
-  add(times.transfer, CURLINFO_TOTAL_TIME_T);
 }
 
 bool CurlRequest::finish(CURLcode code) {
@@ -350,6 +321,7 @@ bool CurlRequest::finish(CURLcode code) {
   // With the others, such as 300 and 304, a Location is no order to ask there: RFC 9110, 15.4.
   const int said = outcome_.status;
   const bool redirected = (said >= 301 && said <= 303) || said == 307 || said == 308;
+  if (redirected && request_.stops_at && request_.stops_at(said)) return false;
   return redirected && (request_.follow_same_host_redirects || request_.follow_all_redirects) &&
          follow();
 }
@@ -378,6 +350,7 @@ void CurlRequest::fail_with(CURLcode code) {
   const bool bad_url = code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL;
   outcome_.unresolved = code == CURLE_COULDNT_RESOLVE_HOST || (late && unresolved);
   outcome_.unasked = outcome_.unresolved || code == CURLE_SSL_CACERT_BADFILE ||
+                     (code == CURLE_SSL_CERTPROBLEM && !request_.certificate_pem.empty()) ||
                      code == CURLE_OUT_OF_MEMORY || (bad_url && redirects_ == 0) ||
                      (code == CURLE_COULDNT_CONNECT && no_room(static_cast<int>(error)));
   outcome_.unproved = code == CURLE_PEER_FAILED_VERIFICATION;
@@ -452,6 +425,7 @@ bool CurlRequest::follow() {
   next.chain = outcome_.chain;
   next.redirects = redirects_;
   next.times = outcome_.times;
+  next.redirected_to = without_credentials(target);
   outcome_ = std::move(next);
   if (!again) {
     fail(redirects_ > kRedirectsMax ? "more than 10 redirects" : "no time left after a redirect");

@@ -75,6 +75,12 @@ void CurlRequest::set_tls() {
     const std::string& key = request_.key_file;
     set(CURLOPT_SSLKEY, key.empty() ? request_.certificate_file.c_str() : key.c_str());
   }
+  if (std::string& pem = request_.certificate_pem; !pem.empty()) {
+    curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
+    set(CURLOPT_SSLCERT_BLOB, &blob);
+    set(CURLOPT_SSLKEY_BLOB, &blob);
+    set(CURLOPT_KEYPASSWD, "");  // else OpenSSL would ask at the terminal
+  }
   if (request_.keep_certificate) {
     set(CURLOPT_SSL_SESSIONID_CACHE, 0L);  // in a session that is resumed none is shown
     // libcurl keeps the CA file in memory only without a directory; to read it takes 30 ms and

@@ -36,12 +36,15 @@ struct HttpRequest {
   // As a browser does. `headers` are not sent to another host or from https to http, and a redirect
   // that would send the body there is not followed.
   bool follow_all_redirects = false;
-  std::string connect_to;        // CURLOPT_CONNECT_TO: where the URL's host is reached
-  bool cache_lookups = true;     // of names, for a minute
+  std::function<bool(int status)> stops_at;  // a redirect with it is not followed; may be left out
+  int ip_version = 0;                        // 4 or 6; 0: either
+  std::string connect_to;                    // CURLOPT_CONNECT_TO: where the URL's host is reached
+  bool cache_lookups = true;                 // of names, for a minute
   bool verify_tls = true;        // the certificate's authority, and that it is for the URL's host
   std::string ca_file;           // PEM of whom to trust; empty: whom the machine trusts
   std::string certificate_file;  // PEM of who asks; empty: nobody in particular
   std::string key_file;          // PEM of its key; empty: it is in certificate_file
+  std::string certificate_pem;   // with its key, instead of those two files; a secret
   int tls_min = 0;               // 12 is TLS 1.2; 0: the library's default
   int tls_max = 0;
   std::string proxy;     // its URL; empty: none
@@ -55,6 +58,7 @@ struct HttpRequest {
   std::size_t drained_bytes_max = 0;
   bool keep_certificate = false;  // HttpOutcome::chain
   std::string keep_header;        // its value goes into HttpOutcome::header, also that of a trailer
+  bool keep_headers = false;      // HttpOutcome::headers
   // Of a 2xx answer nothing else matters: it is handed over as soon as its headers are there. For
   // CurlTransfers; what follows is read and dropped while `timeout` lasts.
   bool status_is_enough = false;
@@ -96,6 +100,9 @@ struct HttpOutcome {
   std::size_t body_bytes = 0;  // that were read
   int redirects = 0;           // that were followed
   bool over_tls = false;       // the last request
+  int http_version = 0;        // of the last response: 11 is HTTP/1.1; 0: none came
+  std::string redirected_to;   // the last URL, without its user and query; empty: the first
+  std::vector<std::pair<std::string, std::string>> headers;  // of the last response
   HttpTimes times{};
 };
 

@@ -83,6 +83,15 @@ struct AcknowledgeAlert {  // NotFound unless one that fires has such a fingerpr
   bool operator==(const AcknowledgeAlert&) const = default;
 };
 
+struct MoveSilence {  // by the coordinator: one that recurs, to its next occurrence
+  static constexpr CommandKind kKind{
+      .field = 104, .name = "move-silence", .since = kMonitoringSince, .leaves_plan = true};
+  std::string id;
+  WallTime starts{};
+  WallTime ends{};
+  bool operator==(const MoveSilence&) const = default;
+};
+
 struct FoundOutages {  // of one workload, for OutageLog::merge()
   std::string workload;
   std::vector<Outage> outages{};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 
 #include "base/model/node_action.h"
 
@@ -9,6 +10,9 @@ namespace muster {
 namespace {
 
 using Millis = WallTime::duration;
+
+constexpr long kDigits = 64;
+constexpr double kLevelsPerE = 180;  // the last level is two hours
 
 std::string why_forbidden(const NodeAction& action, ProgramRights rights) {
   const Result<Permit> permit = permit_for(action, rights);
@@ -41,6 +45,11 @@ std::optional<WallTime> deregistration_deadline(const CheckRecord& record) {
     return std::nullopt;
   return std::max(record.since, record.applied_at) +
          std::chrono::ceil<Millis>(std::max(registered->deregister_after, kDeregisterAfterMin));
+}
+
+bool needs_monitoring_version(const CheckSpec& spec) {
+  return needs_monitoring_version(spec.probe) || spec.retry != Duration{0} || spec.failed_runs ||
+         !spec.depends_on.empty() || !spec.public_name.empty();
 }
 
 bool is_per_node(const CheckSpec& spec) {
@@ -107,21 +116,37 @@ void change_state(CheckRecord& record, CheckState state, WallTime at) {
   record.since = at;
 }
 
-WallTime ping_deadline(const CheckRecord& record) {
-  const ProbeSpec& probe = record.spec.probe;
-  const bool pinged = record.pinged_at != WallTime{};
-  const WallTime from = pinged ? record.pinged_at
-                               : record.applied_at + std::chrono::ceil<Millis>(probe.initial_delay);
-  return from + std::chrono::ceil<Millis>(probe.period) * probe.failure_threshold +
-         std::chrono::ceil<Millis>(probe.timeout);
-}
-
 UptimeHistory history_of(const CheckRecord& record, WallTime now) {
   UptimeHistory history{record.first_result_at, record.hours, record.days};
   const bool is_down = record.has_result() && record.state >= CheckState::Unknown;
-  history.add(is_down ? record.since : now, now,
-              record.state == CheckState::Failing ? &Downtime::failing_ms : &Downtime::unknown_ms);
+  if (record.state == CheckState::Failing && is_down) {
+    history.add_outage(record.since, now, record.planned);
+  } else {
+    history.add(is_down ? record.since : now, now, &Downtime::unknown_ms);
+  }
   return history;
+}
+
+// One digit for the state, and two for the logarithm of the time.
+void append_run(std::string& recent, CheckRun run) {
+  const double micros = std::max(1.0, seconds(run.took) * 1e6);
+  const long level = std::min(std::lround(std::log(micros) * kLevelsPerE), kDigits * kDigits - 1);
+  for (const long digit : {static_cast<long>(run.state), level / kDigits, level % kDigits})
+    recent += static_cast<char>('0' + digit);
+  recent.erase(0, recent.size() - std::min(recent.size(), kRecentRunsMax * kBytesPerRun));
+}
+
+std::vector<CheckRun> runs_in(std::string_view recent) {
+  std::vector<CheckRun> runs;
+  for (; recent.size() >= kBytesPerRun; recent.remove_prefix(kBytesPerRun)) {
+    const auto digit = [&](std::size_t i, long most) {
+      return std::clamp<long>(recent[i] - '0', 0, most);
+    };
+    const auto level = static_cast<double>(digit(1, kDigits - 1) * kDigits + digit(2, kDigits - 1));
+    runs.push_back({static_cast<CheckState>(digit(0, static_cast<long>(CheckState::Failing))),
+                    std::chrono::microseconds(std::llround(std::exp(level / kLevelsPerE)))});
+  }
+  return runs;
 }
 
 }  // namespace muster

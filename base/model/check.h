@@ -27,6 +27,10 @@ inline constexpr std::uint32_t kDefaultCheckers = 3;
 inline constexpr std::uint32_t kCheckersMax = 15;
 inline constexpr std::size_t kCheckVotesMax = 1000;   // that are stored of one check
 inline constexpr std::size_t kChecksAtOnceMax = 256;  // in one frame or command
+inline constexpr std::size_t kDependenciesMax = 16;   // of one check
+inline constexpr std::size_t kCheckOutagesMax = 10;   // that are stored of one check
+inline constexpr std::size_t kPublicNamesMax = 500;   // of checks and workloads together
+inline constexpr std::size_t kPublicNameBytesMax = 100;
 
 // From best to worst.
 enum class CheckState { Passing, Warning, Unknown, Failing };
@@ -39,6 +43,16 @@ struct CheckAction {
   std::uint32_t attempts = 3;  // at most, within `interval`
   Duration interval = std::chrono::hours(1);
   bool operator==(const CheckAction&) const = default;
+};
+
+// When a check that fails again and again, but not always, stops passing.
+struct FailedRuns {
+  static constexpr std::uint32_t kWindowMin = 10;
+  static constexpr std::uint32_t kWindowMax = 64;
+  std::uint32_t window = 40;  // of the latest runs
+  std::uint32_t warning_percent = 25;
+  std::uint32_t failing_percent = 50;
+  bool operator==(const FailedRuns&) const = default;
 };
 
 struct CheckSpec {
@@ -55,6 +69,11 @@ struct CheckSpec {
   // It probes an external endpoint of this workload, and the coordinator maintains it.
   std::string workload{};
   SharedOptional<CheckRegistration> registered{};  // at an agent, which alone runs it
+  // All below: since kMonitoringSince.
+  Duration retry{0};                         // from a bad run to the next; 0: the default
+  SharedOptional<FailedRuns> failed_runs{};  // nothing: the defaults
+  std::vector<std::string> depends_on{};     // other checks
+  std::string public_name{};                 // on the status page; empty: it is not shown
   bool operator==(const CheckSpec&) const = default;
 };
 
@@ -63,6 +82,7 @@ struct CheckSpec {
   return spec.probe.kind == ProbeKind::Heartbeat && !spec.registered;
 }
 [[nodiscard]] CheckSpec registered_check(CheckRegistration registration, ProbeSpec probe);
+[[nodiscard]] bool needs_monitoring_version(const CheckSpec& spec);
 // Each node has a state of its own. Otherwise the nodes vote.
 [[nodiscard]] bool is_per_node(const CheckSpec& spec);
 // On how many nodes it runs if there are enough; nothing: on all that meet its constraints.
@@ -107,6 +127,11 @@ struct CheckRecord {
   std::vector<Downtime> hours{};
   std::vector<Downtime> days{};
   WallTime pinged_at{};
+  // These four: since kMonitoringSince.
+  WallTime started_at{};    // of a heartbeat's job that has not ended; 0: there is none
+  bool job_failed = false;  // by its last ping
+  TimeSpans outages{};      // the latest that have ended
+  TimeSpans planned{};      // downtime, also in the future
   [[nodiscard]] bool has_result() const { return first_result_at != WallTime{}; }
   bool operator==(const CheckRecord&) const = default;
 };
@@ -127,8 +152,6 @@ void each_registered_check(const CowMap<std::string, CheckRecord>& checks, const
 
 // Accounts for the time in its present state, and enters another one.
 void change_state(CheckRecord& record, CheckState state, WallTime at);
-// When a heartbeat check fails unless it is pinged.
-[[nodiscard]] WallTime ping_deadline(const CheckRecord& record);
 
 [[nodiscard]] UptimeHistory history_of(const CheckRecord& record, WallTime now);
 
@@ -196,6 +219,16 @@ struct StoredCheck {  // on the node that runs it
   bool operator==(const StoredCheck&) const = default;
 };
 
+struct CheckRun {
+  CheckState state = CheckState::Unknown;
+  Duration took{};  // to within 1 %
+};
+inline constexpr std::size_t kRecentRunsMax = 30;
+inline constexpr std::size_t kBytesPerRun = 3;
+// CheckReport::recent is text, so that the reports of all checks stay small.
+void append_run(std::string& recent, CheckRun run);
+[[nodiscard]] std::vector<CheckRun> runs_in(std::string_view recent);  // oldest first
+
 struct CheckReport {
   std::string name{};
   std::uint64_t stamp = 0;
@@ -205,6 +238,10 @@ struct CheckReport {
   std::string action{};
   Duration took{};    // of the last run
   WallTime ran_at{};  // 0: it has not run yet
+  // These three: since kMonitoringSince.
+  std::string recent{};
+  std::uint32_t runs = 0;       // with a known result, in the last 24 hours
+  std::uint32_t good_runs = 0;  // those that have not failed
   bool operator==(const CheckReport&) const = default;
 };
 struct CheckReports {  // agent to coordinator: a new state at once, the rest every few seconds

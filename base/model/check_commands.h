@@ -24,10 +24,15 @@ struct DeleteCheck {
   std::string name;
   bool operator==(const DeleteCheck&) const = default;
 };
+enum class JobEvent { Succeeded, Started, Failed };
 struct PingCheck {  // a ping token of that check may propose it too
   static constexpr CommandKind kKind{
       .field = 84, .name = "ping-check", .role = Role::Operator, .since = kChecksSince};
   std::string name;
+  // These three: since kMonitoringSince.
+  JobEvent event = JobEvent::Succeeded;
+  std::string message{};
+  Duration age{0};  // for which an agent has kept it
   bool operator==(const PingCheck&) const = default;
 };
 

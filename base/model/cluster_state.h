@@ -377,6 +377,8 @@ struct SilenceRecord {
   WallTime ends{};
   std::string created_by;
   std::string comment;
+  bool is_downtime = false;  // planned, of what its only matcher names; since kMonitoringSince
+  std::string during{};      // the time interval in which it recurs (alerting/recurring_silences.h)
   bool operator==(const SilenceRecord&) const = default;
 };
 

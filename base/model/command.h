@@ -409,21 +409,23 @@ struct ResizeDecisionLog {  // ClusterState::decision_log_size
   bool operator==(const ResizeDecisionLog&) const = default;
 };
 
-using CommandBody = Variant<
-    CoordinatorElected, NodeUp, NodeSuspected, NodeFailed, NodeLeft, PutWorkload, StopWorkload,
-    PlaceInstance, StopInstance, ForgetInstance, KeepInstance, ReportInstances, MarkUnplaceable,
-    AlertFiring, AlertResolved, ClusterFormed, SetMaster, ForgetMaster, PutKey, DeleteKey,
-    DeletePrefix, GrantLease, RenewLease, ReleaseLease, ExpireLease, PutToken, DeleteToken,
-    UseJoinToken, RecordCertificate, RevokeNode, PutAuthority, RetireAuthority, PutGossipKeys,
-    PutSilence, DeleteSilence, RecordUserCertificate, RevokeUserCertificates, ForgetNode,
-    RestartWorkload, NodeCutOff, NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload,
-    SetBrake, ReleaseBrake, Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts,
-    NoteTelling, AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal,
-    GrantTurn, StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
-    Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance, StepRebalance,
-    KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck, DeleteCheck,
-    PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession, DestroySession, ExpireSessions,
-    ResizeDecisionLog, SetPromisers, KeepSecond, RecordOutages, ApplyManifest, KeyTransaction>;
+using CommandBody =
+    Variant<CoordinatorElected, NodeUp, NodeSuspected, NodeFailed, NodeLeft, PutWorkload,
+            StopWorkload, PlaceInstance, StopInstance, ForgetInstance, KeepInstance,
+            ReportInstances, MarkUnplaceable, AlertFiring, AlertResolved, ClusterFormed, SetMaster,
+            ForgetMaster, PutKey, DeleteKey, DeletePrefix, GrantLease, RenewLease, ReleaseLease,
+            ExpireLease, PutToken, DeleteToken, UseJoinToken, RecordCertificate, RevokeNode,
+            PutAuthority, RetireAuthority, PutGossipKeys, PutSilence, DeleteSilence,
+            RecordUserCertificate, RevokeUserCertificates, ForgetNode, RestartWorkload, NodeCutOff,
+            NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload, SetBrake, ReleaseBrake,
+            Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts, NoteTelling,
+            AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal, GrantTurn,
+            StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
+            Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance,
+            StepRebalance, KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck,
+            DeleteCheck, PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession,
+            DestroySession, ExpireSessions, ResizeDecisionLog, SetPromisers, KeepSecond,
+            RecordOutages, ApplyManifest, KeyTransaction, MoveSilence>;
 extern template struct VariantOperations<CommandBody>;
 
 template <class... Bodies>

@@ -38,9 +38,24 @@ const ProbeOptions& options_of(const ProbeSpec& probe) {
 std::set<std::string> secrets_of(const ProbeSpec& probe) {
   const ProbeOptions& options = options_of(probe);
   std::set<std::string> names;
-  if (!options.payload_secret.empty()) names.insert(options.payload_secret);
+  for (const std::string* name :
+       {&options.payload_secret, &options.client_certificate, &options.proxy_secret}) {
+    if (!name->empty()) names.insert(*name);
+  }
   for (const auto& [header, secret] : options.secret_headers) names.insert(secret);
   return names;
+}
+
+bool needs_monitoring_version(const ProbeSpec& probe) {
+  const ProbeOptions& options = options_of(probe);
+  return !options.json_assertions.empty() || !options.header_assertions.empty() ||
+         !options.client_certificate.empty() || !options.proxy.empty() ||
+         !options.proxy_secret.empty() || !options.ip_family.empty() || !options.schedule.empty();
+}
+
+bool reads_body(const ProbeOptions& options) {
+  return !options.pattern.empty() || !options.forbidden_pattern.empty() ||
+         !options.json_assertions.empty();
 }
 
 Duration longest_start(const ProbeSpec& startup) {

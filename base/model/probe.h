@@ -18,6 +18,9 @@ namespace muster {
 
 // kStateVersion: checks, the probe kinds after Grpc, and ProbeOptions.
 inline constexpr std::uint32_t kChecksSince = 11;
+// kStateVersion: assertions, proxies, client certificates, schedules of heartbeats, dependencies,
+// planned downtime and public names.
+inline constexpr std::uint32_t kMonitoringSince = 12;
 
 enum class ProbeKind { Http, Tcp, Exec, Grpc, Tls, Icmp, Dns, Unit, Process, File, Heartbeat };
 [[nodiscard]] std::string_view to_text(ProbeKind kind);  // "http", "tcp", "exec", ...
@@ -67,6 +70,16 @@ struct ProbeOptions {
   std::uint64_t min_bytes = 0;            // File
   std::uint64_t max_bytes = 0;            // File: its size. Process: resident memory
   Duration max_age{0};                    // File
+
+  // All below: since kMonitoringSince.
+  std::vector<std::string> json_assertions{};    // Http; base/query/assertion.h
+  std::vector<std::string> header_assertions{};  // likewise
+  std::string client_certificate{};              // the secret with it and its key
+  std::string proxy{};                           // Http: a URL
+  std::string proxy_secret{};                    // the secret that holds it instead
+  std::string ip_family{};                       // "ipv4" or "ipv6"
+  std::string schedule{};                        // Heartbeat: as in crontab(5)
+  std::string time_zone{};                       // Heartbeat
   bool operator==(const ProbeOptions&) const = default;
 };
 
@@ -92,6 +105,9 @@ struct ProbeSpec {
 
 [[nodiscard]] const ProbeOptions& options_of(const ProbeSpec& probe);
 [[nodiscard]] std::set<std::string> secrets_of(const ProbeSpec& probe);
+[[nodiscard]] bool needs_monitoring_version(const ProbeSpec& probe);
+// It requires something of the body of an HTTP response.
+[[nodiscard]] bool reads_body(const ProbeOptions& options);
 // How long a startup probe lets a program take, with all its runs.
 [[nodiscard]] Duration longest_start(const ProbeSpec& startup);
 // It connects to a port of a host.

@@ -157,6 +157,7 @@ bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
   WorkloadSpec counted = one;
   counted.replicas = other.replicas;
   counted.labels = other.labels;
+  counted.public_name = other.public_name;
   counted.on_return = other.on_return;
   counted.priority = other.priority;
   counted.strategy = other.strategy;
@@ -287,13 +288,17 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                affinity, anti_affinity, host_volumes, after, service, auto_port, external, uses,
                files, secret_env, on_file_change, update, scale, job, tolerations, max_pause,
                never_pauses, more_addresses, without_quorum, on_acquire, on_release, artifacts,
-               image_pull_secret, named_ports, validate_files, stop_signal, kill_mode,
-               template_env] = spec;
+               image_pull_secret, named_ports, validate_files, stop_signal, kill_mode, template_env,
+               public_name] = spec;
   const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
   if (!stop_signal.empty() || kill_mode != KillMode::ControlGroup || !template_env.empty() ||
       routers_since(spec) == kReleasesSince) {
     return kReleasesSince;
   }
+  for (const BoxedOptional<ProbeSpec>* probe : {&startup, &liveness, &readiness}) {
+    if (*probe && needs_monitoring_version(**probe)) return kMonitoringSince;
+  }
+  if (!public_name.empty()) return kMonitoringSince;
   // An older agent never restarts at once.
   if (immediate == Switch::On || !elsewhere) return kHealingSince;
   if (needs_traffic_version(spec)) return kTrafficSince;

@@ -215,6 +215,7 @@ struct WorkloadSpec {
   std::string stop_signal{};  // such as "SIGQUIT"; empty: SIGTERM, or that of its image
   KillMode kill_mode = KillMode::ControlGroup;
   std::map<std::string, std::string> template_env{};  // variables, and a base/env_template.h each
+  std::string public_name{};  // on the status page; empty: it is not shown. Since kMonitoringSince
   bool operator==(const WorkloadSpec&) const = default;
 };
 

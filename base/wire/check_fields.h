@@ -21,6 +21,12 @@ MESSAGE(CheckAction,
         field(3, "attempts", &T::attempts),
         field(4, "interval_ns", &T::interval));
 
+MESSAGE(FailedRuns,
+        "failed_runs",
+        field(1, "window", &T::window),
+        field(2, "warning_percent", &T::warning_percent),
+        field(3, "failing_percent", &T::failing_percent));
+
 MESSAGE(CheckSpec,
         "check_spec",
         field(1, "name", &T::name, kCheckName),
@@ -34,7 +40,11 @@ MESSAGE(CheckSpec,
         field(9, "user", &T::user, Text{kLabelBytesMax}),
         field(10, "on_failure", &T::on_failure),
         field(11, "workload", &T::workload, NameOrNone{}),
-        field(12, "registered", &T::registered));
+        field(12, "registered", &T::registered),
+        field(13, "retry_ns", &T::retry),
+        field(14, "failed_runs", &T::failed_runs),
+        list(15, "depends_on", &T::depends_on, kTextsMax, kCheckName),
+        field(16, "public_name", &T::public_name, Text{kLabelBytesMax}));
 
 MESSAGE(CheckVote,
         "check_vote",
@@ -50,6 +60,8 @@ MESSAGE(Downtime,
         field(2, "failing_ms", &T::failing_ms),
         field(3, "unknown_ms", &T::unknown_ms));
 
+MESSAGE(TimeSpan, "time_span", field(1, "from_ms", &T::from), field(2, "until_ms", &T::until));
+
 MESSAGE(CheckRecord,
         "check_record",
         field(1, "key", kKey, kCheckName),
@@ -63,7 +75,11 @@ MESSAGE(CheckRecord,
         list(9, "votes", &T::votes, kTextsMax),
         list(10, "hours", &T::hours, kDowntimesMax),
         list(11, "days", &T::days, kDowntimesMax),
-        field(12, "pinged_at_ms", &T::pinged_at));
+        field(12, "pinged_at_ms", &T::pinged_at),
+        field(13, "started_at_ms", &T::started_at),
+        field(14, "job_failed", &T::job_failed),
+        list(15, "outages", &T::outages, kDowntimesMax),
+        list(16, "planned", &T::planned, kDowntimesMax));
 
 MESSAGE(CheckOrder,
         "check_order",
@@ -92,7 +108,10 @@ MESSAGE(CheckReport,
         field(5, "message", &T::message, Text{kCheckMessageBytesMax}),
         field(6, "action", &T::action, Text{kCheckMessageBytesMax}),
         field(7, "took_ns", &T::took),
-        field(8, "ran_at_ms", &T::ran_at));
+        field(8, "ran_at_ms", &T::ran_at),
+        field(9, "recent", &T::recent, Text{kCheckMessageBytesMax}),
+        field(10, "runs", &T::runs),
+        field(11, "good_runs", &T::good_runs));
 
 MESSAGE(CheckReports, "check_reports", list(1, "items", &T::items, kChecksAtOnceMax));
 

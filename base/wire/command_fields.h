@@ -144,12 +144,23 @@ MESSAGE(PutSilence,
         field(1, "id", &T::id, Text{kLabelBytesMax}),
         field(2, "silence", &T::silence, Required{}));
 MESSAGE(DeleteSilence, "delete_silence", field(1, "id", &T::id, Text{kLabelBytesMax}));
+MESSAGE(MoveSilence,
+        "move_silence",
+        field(1, "id", &T::id, Text{kLabelBytesMax}),
+        field(2, "starts_ms", &T::starts),
+        field(3, "ends_ms", &T::ends));
 
 // --- checks ---
 
 MESSAGE(PutCheck, "put_check", field(1, "spec", &T::spec, Required{}));
 MESSAGE(DeleteCheck, "delete_check", field(1, "name", &T::name, kCheckName));
-MESSAGE(PingCheck, "ping_check", field(1, "name", &T::name, Name{}));
+ENUMERATORS(JobEvent, Succeeded, Started, Failed);
+MESSAGE(PingCheck,
+        "ping_check",
+        field(1, "name", &T::name, Name{}),
+        field(2, "event", &T::event),
+        field(3, "message", &T::message, Text{kCheckMessageBytesMax}),
+        field(4, "age_ns", &T::age));
 MESSAGE(CheckChange,
         "check_change",
         field(1, "name", &T::name, kCheckName),

@@ -32,6 +32,7 @@ MESSAGE(OutageLog,
         "outage_log",
         field(1, "key", kKey, Name{}),
         list(2, "outages", &T::outages, 16 * kOutagesMax),
-        field(3, "older", &T::older, Optional{}));
+        field(3, "older", &T::older, Optional{}),
+        list(4, "planned", &T::planned, kDowntimesMax));
 
 }  // namespace muster::protobuf

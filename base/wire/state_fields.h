@@ -323,7 +323,9 @@ MESSAGE(SilenceRecord,
         field(2, "starts_ms", &T::starts),
         field(3, "ends_ms", &T::ends),
         field(4, "created_by", &T::created_by, Text{kLabelBytesMax}),
-        field(5, "comment", &T::comment, Text{kTextBytesMax}));
+        field(5, "comment", &T::comment, Text{kTextBytesMax}),
+        field(6, "is_downtime", &T::is_downtime),
+        field(7, "during", &T::during, Text{kLabelBytesMax}));
 
 struct SilenceEntry {};
 MESSAGE(SilenceEntry,

@@ -54,7 +54,15 @@ MESSAGE(ProbeOptions,
         field(24, "max_cpu_percent", &T::max_cpu_percent),
         field(25, "min_bytes", &T::min_bytes),
         field(26, "max_bytes", &T::max_bytes),
-        field(27, "max_age_ns", &T::max_age));
+        field(27, "max_age_ns", &T::max_age),
+        list(28, "json_assertions", &T::json_assertions, kTextsMax, Text{kTextBytesMax}),
+        list(29, "header_assertions", &T::header_assertions, kTextsMax, Text{kTextBytesMax}),
+        field(30, "client_certificate", &T::client_certificate, NameOrNone{}),
+        field(31, "proxy", &T::proxy, Text{kTextBytesMax}),
+        field(32, "proxy_secret", &T::proxy_secret, NameOrNone{}),
+        field(33, "ip_family", &T::ip_family, Text{kLabelBytesMax}),
+        field(34, "schedule", &T::schedule, Text{kTextBytesMax}),
+        field(35, "time_zone", &T::time_zone, Text{kLabelBytesMax}));
 
 MESSAGE(ProbeSpec,
         "probe",
@@ -299,6 +307,7 @@ MESSAGE(WorkloadSpec,
         list(59, "validate_files", &T::validate_files, kTextsMax, Text{kArgumentBytesMax}),
         field(60, "stop_signal", &T::stop_signal, Text{kLabelBytesMax}),
         field(61, "kill_mode", &T::kill_mode, Later{}),
-        pairs(62, "template_env", &T::template_env));
+        pairs(62, "template_env", &T::template_env),
+        field(63, "public_name", &T::public_name, Text{kLabelBytesMax}));
 
 }  // namespace muster::protobuf

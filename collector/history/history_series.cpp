@@ -125,8 +125,10 @@ struct Labelled {  // one series for each sample, called by a label of it
   SeriesKind kind;
   std::string_view family;
   std::string_view label;
+  std::size_t most = SeriesReader::kDevicesMax;
 };
 constexpr std::array kLabelled{
+    Labelled{{"check_time", "s"}, "muster_check_last_seconds", "check", SeriesReader::kChecksMax},
     Labelled{{"probe_time", "s"}, "muster_probe_last_seconds", "workload"},
     Labelled{{"probe_failing", ""}, "muster_probe_failing", "workload"},
     Labelled{{"certificate_left", "s"}, "muster_certificate_left_seconds", "of"},
@@ -390,7 +392,7 @@ class Pass {
     if (family == nullptr) return;
     std::set<std::string_view> taken;
     for (const Sample& sample : family->samples)
-      put(one.kind.name, label(sample, one.label), sample.value, taken);
+      put(one.kind.name, label(sample, one.label), sample.value, taken, one.most);
   }
   [[nodiscard]] std::map<std::string_view, double> by_mount(std::string_view name) const {
     std::map<std::string_view, double> values;

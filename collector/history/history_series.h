@@ -44,6 +44,7 @@ class SeriesReader {
   // Of network devices, disks, mount points, workloads and files each; those that come first.
   static constexpr std::size_t kDevicesMax = 16;
   static constexpr std::size_t kInstancesMax = 64;
+  static constexpr std::size_t kChecksMax = 500;
 
   // What is measured at the moment `at`. A rate is there from the second reading on, and not when
   // its counter began anew; what a machine does not have is left out.

@@ -139,6 +139,7 @@ ClusterState found_anew(ClusterState state, const Founder& founder) {
   for (const auto checks = state.checks; const auto& [name, check] : checks) {
     if (!is_pinged(check.spec)) continue;
     state.checks[name].pinged_at = {};
+    state.checks[name].started_at = {};
     state.checks[name].applied_at = founder.now;
   }
   state.leases.clear();

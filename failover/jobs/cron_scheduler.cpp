@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/quantity.h"
-#include "workloads/spec/crontab.h"
+#include "base/query/crontab.h"
 
 namespace muster::failover {
 namespace {
@@ -22,8 +22,7 @@ struct Passed {  // the scheduled times in a stretch
   WallTime next{};
 };
 
-Passed passed_between(const workloads::Crontab& line, const Zone& zone, WallTime after,
-                      WallTime at) {
+Passed passed_between(const Crontab& line, const Zone& zone, WallTime after, WallTime at) {
   Passed passed;
   const auto walk = [&](WallTime from, std::uint32_t most) {
     std::uint32_t count = 0;
@@ -71,7 +70,7 @@ std::optional<KeepSchedule> CronScheduler::plan_for(const WorkloadRecord& record
   const std::string& name = record.spec.name;
   const JobSpec& spec = *record.spec.job;
   const Result<Zone> zone = zone_of(spec.time_zone);
-  const Result<workloads::Crontab> line = workloads::parse_crontab(spec.schedule);
+  const Result<Crontab> line = parse_crontab(spec.schedule);
   if (!zone || !line) {
     out.waits[name] = "the coordinator begins no run: " + (zone ? line.error() : zone.error()).text;
     return std::nullopt;

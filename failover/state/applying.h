@@ -117,6 +117,7 @@ class Applying {
   // commands_silences.cpp
   Said operator()(const PutSilence& c);
   Said operator()(const DeleteSilence& c);
+  Said operator()(const MoveSilence& c);
 
   // commands_config.cpp
   Said operator()(const PutConfig& c);
@@ -188,6 +189,11 @@ class Applying {
   [[nodiscard]] Status check_neighbors(const WorkloadSpec& spec) const {
     return check_beside_others(spec).and_then([&] { return check_service(spec); });
   }
+  // These two: without a look at other checks.
+  Said put_check(const CheckSpec& spec);
+  Said delete_check(const std::string& name);
+  // Records the downtime that silences plan from now on. `kind`: "check" or "workload".
+  void plan_downtime(const std::string& kind, const std::string& name);
   Said apply_documents(const ApplyManifest& c);  // may leave the state half changed
   // Appends to `results`. With Error::precondition_failed, the text is in Consul's words.
   [[nodiscard]] Status run_operation(const KeyOperation& operation, std::string& results);

@@ -250,6 +250,10 @@ Applying::Said Applying::operator()(const RecordOutages& c) {
   const ClusterState& state = state_;
   for (const FoundOutages& found : c.found) {
     if (!state.workloads.contains(found.workload)) continue;  // deleted meanwhile
+    if (!state.outages.contains(found.workload)) {
+      state_.outages.put(found.workload, {});
+      plan_downtime("workload", found.workload);
+    }
     OutageLog& log = state_.outages[found.workload];
     WallTime& known_since = log.older.known_since;
     if (known_since == WallTime{}) known_since = at_;

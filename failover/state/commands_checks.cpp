@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "failover/state/applying.h"
+#include "failover/state/check_relations.h"
 #include "failover/state/limits.h"
 
 namespace muster::failover {
@@ -25,7 +26,18 @@ std::string event_kind(CheckState state) { return "check-" + std::string(to_text
 }  // namespace
 
 Applying::Said Applying::operator()(const PutCheck& c) {
-  const CheckSpec& spec = c.spec;
+  if (c.spec.depends_on.empty() && c.spec.public_name.empty()) return put_check(c.spec);
+  const ClusterState before = state_;
+  Said said = put_check(c.spec);
+  std::set<std::string_view> sound;
+  Status ok = said ? check_dependencies_of(state_, c.spec.name, sound) : Status();
+  if (ok && !c.spec.public_name.empty()) ok = check_public_names(state_);
+  if (ok) return said;
+  state_ = before;
+  return tl::unexpected(ok.error());
+}
+
+Applying::Said Applying::put_check(const CheckSpec& spec) {
   const auto known = state_.checks.find(spec.name);
   const bool is_new = known == state_.checks.end();
   if (!is_new && known->second.spec == spec)
@@ -52,13 +64,18 @@ void Applying::store_check(const CheckSpec& spec) {
   state_.registered_bytes += listed_bytes(spec) - listed_bytes(record.spec);
   // No node would correct the state that it had.
   const bool becomes_heartbeat = is_pinged(spec) && !is_pinged(record.spec);
+  const bool is_rescheduled =
+      options_of(spec.probe).schedule != options_of(record.spec.probe).schedule ||
+      options_of(spec.probe).time_zone != options_of(record.spec.probe).time_zone;
   if (becomes_heartbeat) record = {};
   if (is_new || becomes_heartbeat) record.since = at_;
-  if (!is_pinged(spec)) record.pinged_at = {};
+  if (!is_pinged(spec)) record.pinged_at = record.started_at = {};
+  record.job_failed = record.job_failed && is_pinged(spec);
   // Otherwise each change would postpone the failure of a heartbeat check that was never pinged.
-  if (becomes_heartbeat || !is_pinged(spec)) record.applied_at = at_;
+  if (becomes_heartbeat || is_rescheduled || !is_pinged(spec)) record.applied_at = at_;
   record.spec = spec;
   record.version = index_;
+  if (is_new || becomes_heartbeat) plan_downtime("check", spec.name);
 }
 
 void Applying::erase_check(const std::string& name) {
@@ -67,11 +84,22 @@ void Applying::erase_check(const std::string& name) {
 }
 
 Applying::Said Applying::operator()(const DeleteCheck& c) {
-  const auto record = state_.checks.find(c.name);
-  if (record == state_.checks.end()) return no_check(c.name);
-  if (record->second.spec.workload.empty()) events_.add("check-deleted", {"check", c.name});
-  erase_check(c.name);
-  return "check " + c.name + " is deleted";
+  // Nothing can depend on the check of an endpoint or of a registered service.
+  if (state_.version < kMonitoringSince || !valid_name(c.name)) return delete_check(c.name);
+  const ClusterState before = state_;
+  Said said = delete_check(c.name);
+  const Status ok = check_dependencies_exist(state_);
+  if (ok) return said;
+  state_ = before;
+  return tl::unexpected(ok.error());
+}
+
+Applying::Said Applying::delete_check(const std::string& name) {
+  const auto record = state_.checks.find(name);
+  if (record == state_.checks.end()) return no_check(name);
+  if (record->second.spec.workload.empty()) events_.add("check-deleted", {"check", name});
+  erase_check(name);
+  return "check " + name + " is deleted";
 }
 
 Applying::Said Applying::operator()(const PingCheck& c) {
@@ -79,11 +107,23 @@ Applying::Said Applying::operator()(const PingCheck& c) {
   if (known == state_.checks.end()) return no_check(c.name);
   if (!is_pinged(known->second.spec))
     return fail(Code::Conflict, "check " + c.name + " is not a heartbeat check");
+  const WallTime sent = at_ - std::chrono::floor<WallTime::duration>(std::max(c.age, Duration{0}));
+  if (c.age > Duration{0} && sent < known->second.pinged_at)
+    return unchanged("check " + c.name + " has had a later ping");
   CheckRecord& record = state_.checks[c.name];
-  record.pinged_at = at_;
   record.version = index_;
-  change_check(record, {c.name, index_, CheckState::Passing, "pinged in time"});
-  return "check " + c.name + " is pinged";
+  if (c.event == JobEvent::Started) {
+    record.started_at = sent;
+    return "the job of check " + c.name + " has started";
+  }
+  record.pinged_at = sent;
+  if (record.started_at <= sent || c.age == Duration{0}) record.started_at = {};
+  record.job_failed = c.event == JobEvent::Failed;
+  const std::string reason = (record.job_failed ? "the job has failed" : "pinged in time") +
+                             (c.message.empty() ? "" : ": " + c.message);
+  change_check(record, {c.name, index_,
+                        record.job_failed ? CheckState::Failing : CheckState::Passing, reason});
+  return "check " + c.name + (record.job_failed ? " is failing" : " is pinged");
 }
 
 Applying::Said Applying::operator()(const ChangeChecks& c) {
@@ -124,6 +164,11 @@ void Applying::change_check(CheckRecord& record, const CheckChange& change) {
   for (const CheckVote& old : record.votes) {
     if (only_nodes && !old.absent && vote_of(change.votes, old.node) == nullptr)
       add("check-passing.node", old.node, "");
+  }
+  if (before == CheckState::Failing && change.state != before &&
+      state_.version >= kMonitoringSince) {
+    record.outages.push_back({record.since, at_});
+    if (record.outages.size() > kCheckOutagesMax) record.outages.erase(record.outages.begin());
   }
   change_state(record, change.state, at_);
   record.reason = change.reason;

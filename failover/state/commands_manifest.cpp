@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "failover/state/applying.h"
+#include "failover/state/check_relations.h"
 #include "failover/state/workload_index.h"
 
 namespace muster::failover {
@@ -33,6 +34,22 @@ Pruned pruned_by(const ClusterState& state, const ApplyManifest& manifest) {
       pruned.checks.push_back({name});
   }
   return pruned;
+}
+
+Status check_relations(const ClusterState& state, const ApplyManifest& manifest, bool has_pruned) {
+  std::set<std::string_view> sound;
+  std::size_t document = manifest.size() - manifest.checks.size();
+  for (const PutCheck& put : manifest.checks) {
+    const Status ok =
+        put.spec.depends_on.empty() ? Status() : check_dependencies_of(state, put.spec.name, sound);
+    if (!ok) return tl::unexpected(manifest.located(document, ok.error()));
+    ++document;
+  }
+  if (Status ok = has_pruned ? check_dependencies_exist(state) : Status(); !ok) return ok;
+  const auto is_public = [](const auto& put) { return !put.spec.public_name.empty(); };
+  const bool publishes = std::ranges::any_of(manifest.checks, is_public) ||
+                         std::ranges::any_of(manifest.workloads, is_public);
+  return publishes ? check_public_names(state) : Status();
 }
 
 }  // namespace
@@ -70,14 +87,19 @@ Applying::Said Applying::apply_documents(const ApplyManifest& c) {
   const auto apply = [this](const auto& command) { return (*this)(command); };
   Status done = apply_each(c.workloads, put);
   if (done) done = apply_each(c.services, apply);
-  if (done) done = apply_each(c.checks, apply);
+  if (done)
+    done = apply_each(c.checks, [this](const PutCheck& one) { return put_check(one.spec); });
   if (done) done = apply_each(pruned.workloads, apply);
-  if (done) done = apply_each(pruned.checks, apply);
+  if (done)
+    done = apply_each(pruned.checks,
+                      [this](const DeleteCheck& one) { return delete_check(one.name); });
   if (!done) return tl::unexpected(done.error());
   for (std::size_t i = c.workloads.size(); i-- > 0;) {  // of two that conflict, blame the later
     if (Status ok = check_neighbors(c.workloads[i].spec); !ok)
       return tl::unexpected(c.located(i, ok.error()));
   }
+  if (Status ok = check_relations(state_, c, !pruned.checks.empty()); !ok)
+    return tl::unexpected(ok.error());
   found_done_ = all_unchanged;
   return lines;
 }

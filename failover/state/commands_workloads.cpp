@@ -7,6 +7,7 @@
 #include "base/problem.h"
 #include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
+#include "failover/state/check_relations.h"
 #include "failover/state/healing_records.h"
 #include "failover/state/limits.h"
 #include "failover/state/pins.h"
@@ -83,6 +84,11 @@ std::string about(const Placement& placement) {
 }
 
 Applying::Said Applying::operator()(const PutWorkload& c) {
+  if (!c.spec.public_name.empty()) {
+    ClusterState with_it = state_;
+    with_it.workloads[c.spec.name].spec.public_name = c.spec.public_name;
+    if (Status ok = check_public_names(with_it); !ok) return tl::unexpected(ok.error());
+  }
   return check_neighbors(c.spec).and_then([&] { return put_workload(c); });
 }
 

@@ -16,6 +16,8 @@ constexpr Duration kBetweenFirstRuns = milliseconds(2);  // so that many new che
 constexpr Duration kStartGrid = milliseconds(100);
 constexpr Duration kRefreshAfter = std::chrono::seconds(5);  // of latency and message
 constexpr Duration kGatherNews = milliseconds(20);
+constexpr Duration kDefaultRetry = std::chrono::seconds(30);
+constexpr int kInRowFactor = 3;  // of failureThreshold, while a target fails intermittently
 constexpr Duration kLostAfter = std::chrono::seconds(2);  // the timeout
 constexpr std::uint32_t kOverlappingRunsMax = 8;
 constexpr std::size_t kUnspreadChecksMax = 16;
@@ -42,6 +44,9 @@ Duration place_in_period(std::size_t number, Duration period) {
 }
 
 bool is_ttl(const CheckSpec& spec) { return spec.probe.kind == ProbeKind::Heartbeat; }
+
+// The others steer traffic, by the rules of Consul or of a workload's probe.
+bool is_applied(const CheckSpec& spec) { return !spec.registered && spec.workload.empty(); }
 
 std::string action_name(const CheckAction& action) {
   return action.run.empty() ? "restart of " + action.restart_unit : action.run.front();
@@ -139,6 +144,13 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
               .unreported = check.unreported,
               .bad_in_row = check.bad_in_row,  // a new spec or secret is no recovery
               .report = {.name = {}, .stamp = order.stamp}};
+  if (check.order && target_of(check.order->spec.probe) == target_of(probe)) {
+    if (check.order->spec.failed_runs == order.spec.failed_runs)
+      fresh.intermittent = check.intermittent;
+    fresh.last_failure = std::move(check.last_failure);
+    fresh.counts = check.counts;
+    fresh.report.recent = std::move(check.report.recent);
+  }
   check = std::move(fresh);
   if (!kept_.contains(order.spec.name)) kept_.put(order.spec.name, {});
   kept_.edit(order.spec.name)->order = check.order;
@@ -259,9 +271,14 @@ void CheckRunner::count(Check& check, ProbeResult result, Instant now) {
   CheckReport& told = check.report;
   const bool is_first = told.ran_at == WallTime{};
   result.message = shown_message(result.message, check.order->secrets);
+  remember(check, result, now);
   const bool changed = advance_state(check, result.state);
-  // A single run that differs from the state is no explanation of it.
-  if (changed || !told.decided || result.state == told.state) told.message = result.message;
+  if (check.intermittent.is_active() && told.state == check.intermittent.level()) {
+    told.message = check_message("many recent runs failed: " + check.last_failure);
+  } else if (changed || !told.decided || result.state == told.state) {
+    told.message = result.message;  // a single run that differs from the state does not explain it
+  }
+  hurry(check, result.state, now);
   told.took = result.took;
   told.ran_at = wall_.wall_at(now);
   if (changed) told.action.clear();
@@ -273,17 +290,55 @@ void CheckRunner::count(Check& check, ProbeResult result, Instant now) {
                                           told.decided ? std::optional(told.state) : std::nullopt});
 }
 
+void CheckRunner::remember(Check& check, const ProbeResult& result, Instant now) {
+  const CheckSpec& spec = check.order->spec;
+  append_run(check.report.recent, {result.state, result.took});
+  if (result.state == CheckState::Unknown) return;
+  const bool failed = result.state == CheckState::Failing;
+  check.counts.add(!failed, now);
+  const RunCounts::Count total = check.counts.total();
+  check.report.runs = total.all;
+  check.report.good_runs = total.good;
+  if (!is_applied(spec)) return;
+  if (failed) check.last_failure = result.message;
+  check.intermittent.add(failed, spec.failed_runs ? *spec.failed_runs : FailedRuns{},
+                         spec.probe.failure_threshold);
+}
+
+// Runs come sooner until they agree with the state. While that is bad, the pause then doubles.
+void CheckRunner::hurry(Check& check, CheckState seen, Instant now) {
+  const CheckSpec& spec = check.order->spec;
+  const CheckReport& told = check.report;
+  const Duration retry = spec.retry != Duration{0} ? spec.retry : kDefaultRetry;
+  const bool is_settled = told.decided && told.state == seen;
+  if (!is_applied(spec) || retry >= spec.probe.period ||
+      (is_settled && seen == CheckState::Passing)) {
+    check.retry_after = {};
+    return;
+  }
+  check.retry_after =
+      is_settled ? std::clamp(2 * check.retry_after, retry, spec.probe.period) : retry;
+  const Instant due = std::max(now, check.started_at + check.retry_after);
+  if (due >= check.due) return;
+  agenda_.erase({check.due, spec.name});
+  check.advance = {};
+  schedule(check, due);
+}
+
 bool CheckRunner::advance_state(Check& check, CheckState seen) {
   const CheckSpec& spec = check.order->spec;
   CheckReport& told = check.report;
   // An endpoint gets no traffic before its first state, so its first result counts at once.
   const bool at_once = !told.decided && !spec.workload.empty();
-  const int failures = at_once ? 1 : spec.probe.failure_threshold;
+  // Among many failures, a few in a row are no sign of a change.
+  const int failures =
+      at_once ? 1
+              : spec.probe.failure_threshold * (check.intermittent.is_active() ? kInRowFactor : 1);
   const int successes = at_once ? 1 : spec.probe.success_threshold;
   std::optional<CheckState> next;
   for (const CheckState level : {CheckState::Warning, CheckState::Unknown, CheckState::Failing}) {
     int& in_row = check.bad_in_row[rank_of(level)];
-    in_row = seen >= level ? std::min(in_row + 1, spec.probe.failure_threshold) : 0;
+    in_row = seen >= level ? std::min(in_row + 1, kInRowFactor * spec.probe.failure_threshold) : 0;
     if (in_row >= failures && (!told.decided || level > told.state)) next = level;
   }
   const std::uint32_t warn_after = spec.registered ? spec.registered->failures_before_warning : 0;
@@ -291,8 +346,13 @@ bool CheckRunner::advance_state(Check& check, CheckState seen) {
       std::cmp_greater_equal(check.bad_in_row[rank_of(CheckState::Failing)], warn_after))
     next = CheckState::Warning;
   const bool is_better = told.decided ? seen < told.state : seen == CheckState::Passing;
-  check.better_in_row = is_better ? check.better_in_row + 1 : 0;
+  check.better_in_row = is_better ? std::min(check.better_in_row + 1, failures + successes) : 0;
   if (check.better_in_row >= (seen == CheckState::Unknown ? failures : successes)) next = seen;
+  if (check.intermittent.is_active()) {
+    const CheckState least = check.intermittent.level();
+    next = std::max(next.value_or(told.decided ? told.state : least), least);
+    if (told.decided && next == told.state) return false;
+  }
   if (!next) return false;
   check.better_in_row = 0;
   told.decided = true;

@@ -18,6 +18,7 @@
 
 #include "base/cow_map.h"
 #include "base/model/check.h"
+#include "health/checks/run_history.h"
 #include "health/probes/probe_result.h"
 
 namespace muster::health {
@@ -115,7 +116,11 @@ class CheckRunner {
     bool unreported = false;  // it is in unreported_
     // By CheckState: how many results in a row were that bad or worse.
     std::array<int, 4> bad_in_row{};
-    int better_in_row = 0;         // than its state
+    int better_in_row = 0;   // than its state
+    Duration retry_after{};  // the last pause between runs, while it does not pass
+    IntermittentFailure intermittent{};
+    std::string last_failure{};  // its message
+    RunCounts counts{};
     CheckReport report{};          // without its name
     std::uint64_t action_run = 0;  // 0: none is under way
     int failures_since_action = 0;
@@ -129,6 +134,8 @@ class CheckRunner {
   void start(Check& check, Instant now);
   void start_queued(Instant now);
   void count(Check& check, ProbeResult result, Instant now);
+  static void remember(Check& check, const ProbeResult& result, Instant now);
+  void hurry(Check& check, CheckState seen, Instant now);
   [[nodiscard]] static bool advance_state(Check& check, CheckState seen);  // true: it has changed
   void act(Check& check, Instant now);
   void report(Check& check, Instant by);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/quantity.h"
+#include "health/checks/heartbeat.h"
 
 namespace muster::health {
 namespace {
@@ -94,12 +95,16 @@ std::optional<CheckChange> by_node(const CheckRecord& record, Poll poll, CheckCh
   return change;
 }
 
-std::optional<CheckChange> by_pings(const CheckRecord& record, WallTime now, CheckChange change) {
+std::optional<CheckChange> by_pings(const CheckRecord& record, WallTime now, const Zones& zones,
+                                    CheckChange change) {
+  if (record.job_failed) return std::nullopt;
   const bool pinged = record.pinged_at != WallTime{};
-  const bool overdue = now >= ping_deadline(record);
+  const bool overdue = now >= ping_deadline(record, zones);
   if (!overdue && !pinged) return std::nullopt;
   change.state = overdue ? CheckState::Failing : CheckState::Passing;
-  if (overdue)
+  if (now >= run_deadline(record))
+    change.reason = "the job started at " + utc_text(record.started_at) + " and has not ended";
+  else if (overdue)
     change.reason = pinged ? "no ping since " + utc_text(record.pinged_at)
                     : record.state == CheckState::Passing ? "no ping since the restore"
                                                           : "it was never pinged";
@@ -119,14 +124,14 @@ bool is_news(const CheckRecord& record, const CheckChange& change, bool rewords)
 
 std::optional<CheckChange> judge_check(const CheckRecord& record,
                                        const CheckObservations& observations, WallTime now,
-                                       bool rewords) {
+                                       bool rewords, const Zones& zones) {
   Poll poll = poll_of(record, observations);
   std::optional<CheckChange> change = CheckChange{record.spec.name, record.version};
   if (record.spec.registered && record.spec.registered->is_maintenance()) {
     change->state = CheckState::Failing;
     change->reason = record.spec.registered->notes;
   } else if (is_pinged(record.spec)) {
-    change = by_pings(record, now, *change);
+    change = by_pings(record, now, zones, *change);
   } else if (poll.size() == 0) {
     change->reason =
         "no node can run it: none that is up meets its constraints and allows what it does";

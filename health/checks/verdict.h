@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/model/check_commands.h"
+#include "base/time_zone.h"
 
 namespace muster::health {
 
@@ -14,6 +15,7 @@ namespace muster::health {
 // that has no result yet never causes a change.
 [[nodiscard]] std::optional<CheckChange> judge_check(const CheckRecord& record,
                                                      const CheckObservations& observations,
-                                                     WallTime now, bool rewords = false);
+                                                     WallTime now, bool rewords = false,
+                                                     const Zones& zones = {});
 
 }  // namespace muster::health

@@ -13,6 +13,7 @@
 #include "base/quantity.h"
 #include "base/version.h"
 #include "health/probes/protobuf_health_check.h"
+#include "health/probes/re2_assertions.h"
 
 namespace muster::health {
 namespace {
@@ -44,13 +45,17 @@ ProbeResult judge_grpc(const ProbeSpec& probe, const HttpOutcome& outcome) {
   return serving ? ProbeResult{CheckState::Passing, "SERVING"} : failed(serving.error().text);
 }
 
-bool is_good_status(const ProbeOrder& order, int status) {
-  const std::vector<std::string>& wanted = options_of(order.probe).status;
-  if (wanted.empty()) return status >= 200 && status < (order.for_check ? 300 : 400);
+bool is_among(const std::vector<std::string>& wanted, int status) {
   return std::ranges::any_of(wanted, [&](const std::string& one) {
     const auto [first, last] = status_range(one);
     return status >= first && status <= last;
   });
+}
+
+bool is_good_status(const ProbeOrder& order, int status) {
+  const std::vector<std::string>& wanted = options_of(order.probe).status;
+  if (wanted.empty()) return status >= 200 && status < (order.for_check ? 300 : 400);
+  return is_among(wanted, status);
 }
 
 // In a pattern, `.` matches no byte that is not UTF-8, such as a letter of ISO 8859-1.
@@ -87,15 +92,23 @@ ProbeResult judge_http(const ProbeOrder& order, const HttpOutcome& outcome) {
   const std::string status = "status " + std::to_string(outcome.status);
   if (!outcome.redirect.empty() && is_on(options.follow_redirects, order.for_check))
     return failed(status + " would send the request's body to another host");
-  if (!is_good_status(order, outcome.status))
-    return failed(status + (order.for_check && outcome.redirects != 0 ? " after a redirect" : ""));
+  if (!is_good_status(order, outcome.status)) return failed(status);
   if (order.for_check && outcome.truncated)
     return failed("the body is longer than " +
                   size_text(kMatchedBodyBytesMax + kDrainedBodyBytesMax));
   ProbeResult result{CheckState::Passing, status};
   if (!outcome.redirect.empty())
     result.worsen(CheckState::Warning, "redirected to another host, which was not asked");
+  judge_headers(options.header_assertions, outcome.headers, result);
   judge_body(options, outcome, result);
+  if (options.json_assertions.empty()) return result;
+  if (outcome.body_bytes > outcome.body.size()) {
+    result.worsen(
+        CheckState::Failing,
+        "the body is longer than " + size_text(kMatchedBodyBytesMax) + ", the limit for JSON");
+  } else {
+    judge_json(options.json_assertions, outcome.body, result);
+  }
   return result;
 }
 
@@ -104,6 +117,7 @@ void add_http_figures(const HttpOutcome& outcome, ProbeResult& result) {
   result.figures.insert(result.figures.end(),
                         {{Figure::HttpStatus, outcome.status},
                          {Figure::HttpRedirects, outcome.redirects},
+                         {Figure::HttpVersion, outcome.http_version / 10.0},
                          {Figure::HttpOverTls, outcome.over_tls && outcome.status != 0 ? 1 : 0},
                          {Figure::HttpBodyBytes, static_cast<double>(outcome.body_bytes)},
                          {Figure::HttpResolve, seconds(times.resolve)},
@@ -123,6 +137,8 @@ ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
                            ? judge_http(order, outcome)
                            : ProbeResult{CheckState::Passing, "connected"};
   result.took = outcome.times.total();
+  if (result.state >= CheckState::Unknown && !outcome.redirected_to.empty())
+    result.message += " after a redirect to " + outcome.redirected_to;
   result.has_no_connection = !outcome.reached && outcome.times.connect == Duration{0};
   if (!order.for_check && probe.kind == ProbeKind::Http && result.state == CheckState::Failing)
     result.body = outcome.body.substr(0, kUnusedBodyBytesMax);
@@ -131,7 +147,9 @@ ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
     result.figures.emplace_back(Figure::LookupSeconds, seconds(outcome.times.resolve));
   if (outcome.reached) judge_response_time(probe, result.took, result);
   const auto now = std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now());
-  judge_certificate(probe, outcome.chain.earliest, outcome.chain.verified, now, result);
+  const ShownChain& chain = outcome.chain;
+  judge_certificate(probe, {chain.earliest, chain.verified, chain.renewal_overdue}, now, result);
+  if (chain.tls_version != 0) result.figures.emplace_back(Figure::TlsVersion, chain.tls_version);
   return result;
 }
 
@@ -148,10 +166,18 @@ void ask_http(const ProbeOrder& order, HttpRequest& request) {
   request.body = payload_of(order);
   request.method = !options.method.empty() ? options.method : request.body.empty() ? "GET" : "POST";
   request.headers = order.probe.headers;
-  for (const auto& [name, secret] : options.secret_headers) {
+  const auto line_of = [&](const std::string& secret) {
     const std::string& value = order.secrets.at(secret);  // a file ends with a line break
-    request.headers.emplace_back(name, value.substr(0, value.find_last_not_of("\r\n") + 1));
-  }
+    return value.substr(0, value.find_last_not_of("\r\n") + 1);
+  };
+  for (const auto& [name, secret] : options.secret_headers)
+    request.headers.emplace_back(name, line_of(secret));
+  request.proxy = options.proxy_secret.empty() ? options.proxy : line_of(options.proxy_secret);
+  request.keep_headers = !options.header_assertions.empty();
+  // With 200-399 and a pattern, the pattern is meant for the page at the end.
+  const bool wants_page = reads_body(options) && is_good_status(order, 200);
+  if (options.follow_redirects == Switch::Default && !options.status.empty() && !wants_page)
+    request.stops_at = [wanted = options.status](int status) { return is_among(wanted, status); };
   if (header_of(request, "user-agent") == nullptr)
     request.headers.emplace_back("User-Agent", "muster-probe/" MUSTER_VERSION);
   // As the kubelet says: the server need not wait for another request.
@@ -161,7 +187,7 @@ void ask_http(const ProbeOrder& order, HttpRequest& request) {
   request.follow_same_host_redirects = options.follow_redirects == Switch::Default;
   request.follow_to_subdomains =
       request.follow_same_host_redirects && !parse_ip(plain_host(order.probe.host));
-  const bool matches = !options.pattern.empty() || !options.forbidden_pattern.empty();
+  const bool matches = reads_body(options);
   if (matches) request.body_bytes_max = kMatchedBodyBytesMax;
   if (matches && header_of(request, "accept-encoding") == nullptr)
     request.headers.emplace_back("Accept-Encoding", "identity");  // some servers compress anyway
@@ -189,6 +215,9 @@ HttpRequest request_of(const ProbeOrder& order) {
   request.cache_lookups = !order.for_check;
   request.verify_tls = verifies_certificate(order);
   request.ca_file = options.ca_file;
+  if (!options.client_certificate.empty())
+    request.certificate_pem = order.secrets.at(options.client_certificate);
+  if (!options.ip_family.empty()) request.ip_version = options.ip_family == "ipv4" ? 4 : 6;
   request.connect_only = probe.kind == ProbeKind::Tcp;
   request.keep_certificate = !request.connect_only;
   std::string scheme = options.tls ? "https" : "http";  // of TCP it is never spoken

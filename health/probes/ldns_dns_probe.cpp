@@ -117,7 +117,7 @@ Result<std::string> ask_over_tcp(int socket, const std::string& query,
 
 Result<std::string> ask(const ProbeSpec& probe, const std::string& query,
                         const ProbeDeadline& deadline) {
-  const auto addresses = resolve_host(probe.host.empty() ? own_name_server() : probe.host);
+  const auto addresses = resolve_host(probe.host.empty() ? own_name_server() : probe.host, probe);
   if (!addresses) return tl::unexpected(addresses.error());
   const auto over = [&](Transport transport) {
     return connect_to(*addresses, probe.port != 0 ? probe.port : kDnsPort, transport, deadline)
@@ -130,6 +130,13 @@ Result<std::string> ask(const ProbeSpec& probe, const std::string& query,
   Result<std::string> reply = over(Transport::Udp);
   const bool truncated = reply && ((*reply)[2] & 0x02) != 0;
   return truncated ? over(Transport::Tcp) : reply;
+}
+
+bool has_record_of(const ldns_rr_list* records, ldns_rr_type type) {
+  for (std::size_t i = 0; i < ldns_rr_list_rr_count(records); ++i) {
+    if (ldns_rr_get_type(ldns_rr_list_rr(records, i)) == type) return true;
+  }
+  return false;
 }
 
 // The record's data as dig prints it, then the other ways in which people write it: the last field
@@ -151,7 +158,7 @@ std::vector<std::string> spellings_of(const ldns_rr* record) {
 
 }  // namespace
 
-ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply) {
+ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply, bool for_check) {
   ldns_pkt* read = nullptr;
   if (ldns_wire2pkt(&read, reinterpret_cast<const std::uint8_t*>(reply.data()), reply.size()) !=
       LDNS_STATUS_OK)
@@ -166,6 +173,16 @@ ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply)
   ProbeResult result{good ? CheckState::Passing : CheckState::Failing,
                      rcode + ", " + std::to_string(count) + (count == 1 ? " answer" : " answers")};
   result.figures.emplace_back(Figure::DnsAnswers, static_cast<double>(count));
+  // A check that accepts an error code only asks whether the server answers.
+  const bool needs_record = for_check && std::ranges::all_of(options.status, [](const auto& one) {
+                              return one == "NOERROR";
+                            });
+  if (good && needs_record && !has_record_of(records, type_of(options))) {
+    result.worsen(
+        CheckState::Failing,
+        "the name has no " + (options.record_type.empty() ? "A" : options.record_type) + " record");
+    return result;
+  }
   if (!good || options.pattern.empty()) return result;
   const Result<Pattern> pattern = compile("(?i)" + options.pattern);
   if (!pattern) return not_made(pattern.error().text);
@@ -188,7 +205,7 @@ ProbeResult probe_dns(const ProbeOrder& order, const ProbeDeadline& deadline) {
   const Result<std::string> reply = make_query(options).and_then(
       [&](const std::string& query) { return ask(order.probe, query, deadline); });
   if (!reply) return result_of(order, reply.error());
-  ProbeResult result = judge_dns_reply(options, *reply);
+  ProbeResult result = judge_dns_reply(options, *reply, order.for_check);
   judge_response_time(order.probe, deadline.elapsed(), result);
   return result;
 }

@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -69,6 +70,30 @@ class TlsStream : public ByteStream {
   ~TlsStream() override {
     if (is_open_) SSL_shutdown(ssl_.get());  // so that the server logs no error
     ERR_clear_error();
+  }
+
+  // `pem`: a certificate, its chain and its key.
+  Status identify_with(const std::string& pem) {
+    using Bio = std::unique_ptr<BIO, decltype(&BIO_free)>;
+    const auto open = [&] {
+      return Bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
+    };
+    pem_password_cb* const no_passphrase = [](char*, int, int, void*) { return -1; };
+    const Bio certificates = open();
+    bool good = ssl_ && certificates;
+    for (bool is_first = true; good; is_first = false) {
+      const std::unique_ptr<X509, decltype(&X509_free)> one(
+          PEM_read_bio_X509(certificates.get(), nullptr, no_passphrase, nullptr), X509_free);
+      if (!one && !is_first) break;
+      good = one && (is_first ? SSL_use_certificate(ssl_.get(), one.get()) == 1
+                              : SSL_add1_chain_cert(ssl_.get(), one.get()) == 1);
+    }
+    const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+        good ? PEM_read_bio_PrivateKey(open().get(), nullptr, no_passphrase, nullptr) : nullptr,
+        EVP_PKEY_free);
+    if (key && SSL_use_PrivateKey(ssl_.get(), key.get()) == 1) return {};
+    return fail(Code::InvalidArgument,
+                "the client certificate is not a certificate with its key, in PEM");
   }
 
   Result<ShownChain> handshake(const std::string& name, bool verifies) {
@@ -140,6 +165,10 @@ Result<TlsConnection> start_tls(int socket, const ProbeOrder& order,
   const Result<Context> context = context_for(options.ca_file);
   if (!context) return tl::unexpected(context.error());
   auto stream = std::make_unique<TlsStream>(context->get(), socket, deadline);
+  if (!options.client_certificate.empty()) {
+    if (Status ok = stream->identify_with(order.secrets.at(options.client_certificate)); !ok)
+      return tl::unexpected(ok.error());
+  }
   const std::string name =
       plain_host(options.server_name.empty() ? order.probe.host : options.server_name);
   const Result<ShownChain> chain = stream->handshake(name, verifies_certificate(order));

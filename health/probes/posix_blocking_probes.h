@@ -20,7 +20,8 @@ namespace muster::health {
 [[nodiscard]] ProbeResult probe_file(const ProbeOrder& order, const Opener& open);
 
 // The verdict on a DNS server's reply. Any bytes are taken.
-[[nodiscard]] ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply);
+[[nodiscard]] ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply,
+                                          bool for_check = true);
 
 // Has systemd restart it, also after it has given the unit up. It does not wait for the start.
 [[nodiscard]] Status restart_unit(const std::string& unit, const ProbeDeadline& deadline);

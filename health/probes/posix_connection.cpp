@@ -99,10 +99,12 @@ tl::unexpected<Error> ProbeDeadline::timed_out(std::string_view doing) const {
               "timed out after " + std::to_string(ms) + " ms, while " + std::string(doing));
 }
 
-Result<std::vector<IpAddress>> resolve_host(const std::string& host) {
+Result<std::vector<IpAddress>> resolve_host(const std::string& host, const ProbeSpec& probe) {
   if (const auto numeric = parse_ip(plain_host(host))) return std::vector{*numeric};
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
+  const std::string& family = options_of(probe).ip_family;
+  hints.ai_family = family.empty() ? AF_UNSPEC : family == "ipv4" ? AF_INET : AF_INET6;
   addrinfo* found = nullptr;
   const int status = ::getaddrinfo(host.c_str(), nullptr, &hints, &found);
   if (status == EAI_SYSTEM || status == EAI_MEMORY)

@@ -59,8 +59,9 @@ class ProbeDeadline {
 // Opens a file or a Unix socket of the node with the rights of the probe. An error: it cannot try.
 using Opener = std::function<Result<Opened>(OpenFor, const std::string& path)>;
 
-// Not empty. It may take longer than any deadline.
-[[nodiscard]] Result<std::vector<IpAddress>> resolve_host(const std::string& host);
+// Not empty, and of the IP family that the probe asks for. It may take longer than any deadline.
+[[nodiscard]] Result<std::vector<IpAddress>> resolve_host(const std::string& host,
+                                                          const ProbeSpec& probe);
 
 enum class Transport { Tcp, Udp };
 // Sockets that do not block. Each address gets its share of the

@@ -120,7 +120,7 @@ ProbeResult ping(const Pinger& pinger, const ProbeSpec& probe, const ProbeDeadli
 }  // namespace
 
 ProbeResult probe_icmp(const ProbeOrder& order, const ProbeDeadline& deadline) {
-  const auto addresses = resolve_host(order.probe.host);
+  const auto addresses = resolve_host(order.probe.host, order.probe);
   if (!addresses) return result_of(order, addresses.error());
   const Duration lookup = deadline.elapsed();
   Pinger pinger;

@@ -25,6 +25,7 @@ constexpr Duration kCpuSampledFor = std::chrono::seconds(1);
 struct Usage {
   double cpu_seconds = 0;
   std::uint64_t resident_bytes = 0;
+  double started_after_boot = 0;  // seconds
 };
 using Processes = std::map<int, Usage>;
 
@@ -53,7 +54,24 @@ std::optional<Usage> usage_of(int pid) {
   if (!fields || state == 'X' || (state == 'Z' && values[20] <= 1)) return std::nullopt;
   return Usage{
       (values[14] + values[15]) / static_cast<double>(::sysconf(_SC_CLK_TCK)),
-      static_cast<std::uint64_t>(values[24] * static_cast<double>(::sysconf(_SC_PAGESIZE)))};
+      static_cast<std::uint64_t>(values[24] * static_cast<double>(::sysconf(_SC_PAGESIZE))),
+      values[22] / static_cast<double>(::sysconf(_SC_CLK_TCK))};
+}
+
+// Its id has been given to another process. The start that the kernel records moves when the clock
+// is set, and the time of /proc/PID is that of the first look at it, so both must be later.
+bool is_younger_than(int pid, const Usage& usage, const Descriptor& pidfile) {
+  constexpr double kToleranceSeconds = 5;
+  struct stat file {};
+  struct stat entry {};
+  timespec since_boot{};
+  if (::fstat(pidfile.get(), &file) != 0 || ::clock_gettime(CLOCK_BOOTTIME, &since_boot) != 0 ||
+      ::stat(("/proc/" + std::to_string(pid)).c_str(), &entry) != 0)
+    return false;
+  const double started = seconds(std::chrono::system_clock::now().time_since_epoch()) -
+                         static_cast<double>(since_boot.tv_sec) + usage.started_after_boot;
+  return std::min(started, static_cast<double>(entry.st_ctim.tv_sec)) >
+         static_cast<double>(file.st_mtim.tv_sec) + kToleranceSeconds;
 }
 
 // Unavailable: the process is at fault.
@@ -71,6 +89,9 @@ Result<Processes> by_pidfile(const std::string& path, const Opener& open) {
   if (pid == 0) return fail(Code::Unavailable, "the pidfile holds no process id");
   const std::optional<Usage> usage = usage_of(pid);
   if (!usage) return fail(Code::Unavailable, "the process of the pidfile does not run");
+  if (is_younger_than(pid, *usage, file->descriptor)) {
+    return fail(Code::Unavailable, "the pidfile is older than the process that has its id now");
+  }
   return Processes{{pid, *usage}};
 }
 

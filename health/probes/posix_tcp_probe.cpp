@@ -114,7 +114,10 @@ ProbeResult probe_socket(int socket, const ProbeOrder& order, const ProbeDeadlin
   if (!tls) return result_of(order, tls.error());
   ProbeResult result = converse(*tls->stream, order);
   const auto now = std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now());
-  judge_certificate(order.probe, tls->chain.earliest, tls->chain.verified, now, result);
+  const ShownChain& chain = tls->chain;
+  judge_certificate(order.probe, {chain.earliest, chain.verified, chain.renewal_overdue}, now,
+                    result);
+  result.figures.emplace_back(Figure::TlsVersion, chain.tls_version);
   return result;
 }
 
@@ -126,7 +129,7 @@ ProbeResult probe_tcp(const ProbeOrder& order, const Opener& open, const ProbeDe
   const Result<Descriptor> socket =
       !needs_port(probe)
           ? connect_to_unix(options_of(probe).file, open, deadline)
-          : resolve_host(probe.host).and_then([&](const std::vector<IpAddress>& addresses) {
+          : resolve_host(probe.host, probe).and_then([&](const std::vector<IpAddress>& addresses) {
               lookup = deadline.elapsed();
               return connect_to(addresses, probe.port, Transport::Tcp, deadline);
             });

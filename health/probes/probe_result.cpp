@@ -6,8 +6,6 @@
 namespace muster::health {
 namespace {
 
-constexpr std::uint32_t kDefaultWarnDays = 14;  // of the kind Tls
-
 double unix_seconds(WallTime at) {
   return std::chrono::duration<double>(at.time_since_epoch()).count();
 }
@@ -72,8 +70,9 @@ void judge_response_time(const ProbeSpec& probe, Duration took, ProbeResult& res
   }
 }
 
-void judge_certificate(const ProbeSpec& probe, WallTime earliest, WallTime verified, WallTime now,
+void judge_certificate(const ProbeSpec& probe, const CertificateTimes& times, WallTime now,
                        ProbeResult& result) {
+  const auto [earliest, verified, renewal_overdue] = times;
   if (earliest == WallTime{}) return;
   result.figures.emplace_back(Figure::EarliestExpiry, unix_seconds(earliest));
   if (verified != WallTime{})
@@ -85,10 +84,9 @@ void judge_certificate(const ProbeSpec& probe, WallTime earliest, WallTime verif
       std::string(verified != WallTime{} ? "the certificate chain" : "a certificate that it sent") +
       (ends > now ? " expires at " : " expired at ") + utc_text(ends);
   if (is_about_it && result.state == CheckState::Passing) result.message = text;
-  const std::uint32_t warn_days =
-      is_about_it && options.warn_days == 0 ? kDefaultWarnDays : options.warn_days;
-  if (warn_days != 0 && ends <= now + std::chrono::days(warn_days))
-    result.worsen(CheckState::Warning, text);
+  const bool warns = options.warn_days != 0 ? ends <= now + std::chrono::days(options.warn_days)
+                                            : is_about_it && now >= renewal_overdue;
+  if (warns) result.worsen(CheckState::Warning, text);
   if ((options.fail_days != 0 || is_about_it) && ends <= now + std::chrono::days(options.fail_days))
     result.worsen(CheckState::Failing, text);
 }

@@ -49,6 +49,8 @@ enum class Figure {
   ProcessMemoryBytes,
   FileBytes,
   FileAgeSeconds,
+  HttpVersion,
+  TlsVersion,  // 13 is TLS 1.3
 };
 
 struct PerformanceValue {  // of a Nagios plugin
@@ -82,8 +84,12 @@ struct ProbeResult {
 [[nodiscard]] bool verifies_certificate(const ProbeOrder& order);
 
 void judge_response_time(const ProbeSpec& probe, Duration took, ProbeResult& result);
-// The two expiry times are those of ShownChain (base/io/openssl_chain.h).
-void judge_certificate(const ProbeSpec& probe, WallTime earliest, WallTime verified, WallTime now,
+struct CertificateTimes {  // as in ShownChain (base/io/openssl_chain.h)
+  WallTime earliest{};
+  WallTime verified{};
+  WallTime renewal_overdue{};
+};
+void judge_certificate(const ProbeSpec& probe, const CertificateTimes& times, WallTime now,
                        ProbeResult& result);
 
 // What a workload's probe makes of it: a warning passes. The text is empty for a plain pass.

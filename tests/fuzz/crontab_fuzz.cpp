@@ -3,12 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "workloads/spec/crontab.h"
+#include "base/query/crontab.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace muster;
   using namespace std::chrono;
-  const auto line = workloads::parse_crontab({reinterpret_cast<const char*>(data), size});
+  const auto line = parse_crontab({reinterpret_cast<const char*>(data), size});
   if (!line) return 0;
   const Zone changing = [](WallTime at) {
     return hours(at.time_since_epoch() / hours(24 * 181 + 1) % 2);
@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const Zone& zone : {Zone(), changing}) {
     WallTime at(hours(24 * 181 * 110) + hours(size));
     for (int i = 0; i < 3; ++i) {
-      const WallTime next = workloads::next_time(*line, zone, at);
+      const WallTime next = next_time(*line, zone, at);
       CHECK(next > at && next - at < years(100) && next == floor<minutes>(next));
       at = next;
     }

@@ -74,6 +74,34 @@ void check_labels(const CheckSpec& spec, std::vector<Problem>& out) {
   }
 }
 
+void check_repetition(const CheckSpec& spec, std::vector<Problem>& out) {
+  const bool has_retry = spec.retry != Duration{0};
+  if (spec.probe.kind == ProbeKind::Heartbeat && (has_retry || spec.failed_runs)) {
+    return out.push_back({has_retry ? "retrySeconds" : "failedRuns",
+                          "has no meaning: a heartbeat check has no runs"});
+  }
+  if (has_retry && (spec.retry < std::chrono::milliseconds(50) || spec.retry > spec.probe.period))
+    out.push_back(
+        {"retrySeconds", duration_text(spec.retry) + " is not between 50ms and periodSeconds"});
+  if (!spec.failed_runs) return;
+  const auto [window, warning, failing] = *spec.failed_runs;
+  if (window < FailedRuns::kWindowMin || window > FailedRuns::kWindowMax)
+    out.push_back({"failedRuns.window", "is not between 10 and 64"});
+  if (warning == 0 || warning > failing || failing > 100)
+    out.push_back({"failedRuns.warning", "is not between 1% and failing"});
+}
+
+void check_dependencies(const CheckSpec& spec, std::vector<Problem>& out) {
+  if (spec.depends_on.size() > kDependenciesMax)
+    return out.push_back({"dependsOn", "more than " + std::to_string(kDependenciesMax)});
+  for (std::size_t i = 0; i < spec.depends_on.size(); ++i) {
+    const std::string& name = spec.depends_on[i];
+    if (valid_name(name) && name != spec.name) continue;
+    out.push_back({"dependsOn[" + std::to_string(i) + "]",
+                   in_quotes(name) + " is not the name of another check"});
+  }
+}
+
 void check_action(const CheckSpec& spec, const CheckAction& action, std::vector<Problem>& out) {
   if (!is_per_node(spec)) {
     out.push_back({"onFailure",
@@ -104,6 +132,12 @@ void check_action(const CheckSpec& spec, const CheckAction& action, std::vector<
 
 }  // namespace
 
+std::string public_name_problem(const std::string& name) {
+  const bool is_blank = !name.empty() && name.find_first_not_of(' ') == name.npos;
+  if (name.size() <= kPublicNameBytesMax && one_line_text(name) && !is_blank) return "";
+  return "is not one line of at most " + std::to_string(kPublicNameBytesMax) + " bytes";
+}
+
 std::vector<Problem> problems(const CheckSpec& spec) {
   if (spec.registered) return registered_check_problems(spec);
   std::vector<Problem> out = probe_problems("", spec.probe, ProbeOwner::Check);
@@ -113,6 +147,10 @@ std::vector<Problem> problems(const CheckSpec& spec) {
   }
   check_nodes(spec, out);
   check_labels(spec, out);
+  check_repetition(spec, out);
+  check_dependencies(spec, out);
+  if (std::string why = public_name_problem(spec.public_name); !why.empty())
+    out.push_back({"publicName", std::move(why)});
   if (spec.on_failure) check_action(spec, *spec.on_failure, out);
   const bool has_user = action_of(spec.probe, "").kind != NodeAction::Kind::Observe ||
                         (spec.on_failure && !spec.on_failure->run.empty());

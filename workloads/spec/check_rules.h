@@ -12,5 +12,7 @@ namespace muster::workloads {
 
 // Everything about `spec` that cannot work.
 [[nodiscard]] std::vector<Problem> problems(const CheckSpec& spec);
+// Of a check or a workload; empty: it is good, or there is none.
+[[nodiscard]] std::string public_name_problem(const std::string& name);
 
 }  // namespace muster::workloads

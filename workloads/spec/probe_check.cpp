@@ -7,6 +7,8 @@
 #include "base/ids.h"
 #include "base/ip_address.h"
 #include "base/quantity.h"
+#include "base/query/assertion.h"
+#include "base/query/crontab.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::workloads {
@@ -22,6 +24,7 @@ constexpr std::size_t kGrpcServiceBytesMax = 1024;
 constexpr std::size_t kPatternBytesMax = 1024;
 constexpr std::size_t kPayloadBytesMax = 8192;
 constexpr std::size_t kDnsNameBytesMax = 254;
+constexpr std::size_t kTimeZoneBytesMax = 64;
 constexpr std::uint32_t kPacketsMax = 20;
 constexpr int kThresholdMax = 1000;
 constexpr std::string_view kStarttlsProtocols = "smtp, imap, pop3, ftp, postgres";
@@ -79,9 +82,11 @@ class ProbeRules {
         break;
       case ProbeKind::Heartbeat:
         if (owner_ != ProbeOwner::Check) add("", "is only for a check: write kind: Check");
+        schedule();
         break;
     }
     certificate();
+    ip_family();
     texts();
     timing();
     return std::move(problems_);
@@ -134,14 +139,16 @@ class ProbeRules {
       add("path", in_quotes(probe_.path) + " is not a path: begin it with /, without blanks");
     if (options_.method.size() > 32 || !has_only(options_.method, "-_"))
       add("method", in_quotes(options_.method) + " is not an HTTP method");
-    const bool reads_body = !options_.pattern.empty() || !options_.forbidden_pattern.empty();
     const bool has_body = !options_.payload.empty() || !options_.payload_secret.empty();
-    if (options_.method == "HEAD" && (reads_body || has_body))
+    if (options_.method == "HEAD" && (reads_body(options_) || has_body))
       add("method", "HEAD has no body to send or to match: write GET or POST");
     for (const std::string& status : options_.status) {
       if (status_range(status).first == 0)
         add("status", in_quotes(status) + " is not an HTTP status: write 200, 2xx or 200-204");
     }
+    assertions("json", options_.json_assertions, Asserted::Json);
+    assertions("responseHeaders", options_.header_assertions, Asserted::Header);
+    proxy();
     if (probe_.headers.size() + options_.secret_headers.size() > kHeadersMax)
       return add("httpHeaders", "more than " + std::to_string(kHeadersMax));
     for (std::size_t i = 0; i < probe_.headers.size(); ++i) {
@@ -154,6 +161,52 @@ class ProbeRules {
       if (!valid_header(name, ""))
         add("httpHeaders", in_quotes(name) + " is not a header that HTTP can carry");
       secret("httpHeaders", value);
+    }
+  }
+
+  void assertions(const char* key, const std::vector<std::string>& texts, Asserted what) {
+    if (texts.size() > kAssertionsMax)
+      return add(key, "more than " + std::to_string(kAssertionsMax));
+    for (const std::string& text : texts) {
+      if (const auto parsed = parse_assertion(text, what); !parsed) add(key, parsed.error().text);
+    }
+  }
+
+  void proxy() {
+    if (!options_.proxy_secret.empty()) secret("proxy", options_.proxy_secret);
+    const std::string_view url = options_.proxy;
+    if (url.empty()) return;
+    if (url.find('@') != url.npos)
+      return add("proxy",
+                 "has a user or a password, which everybody could read: write {secret: NAME}");
+    const std::size_t separator = url.find("://");
+    if (separator == url.npos)
+      return add("proxy", "is not a URL, such as http://proxy.example:3128");
+    one_of("proxy", std::string(url.substr(0, separator)), "http, https, socks5, socks5h");
+    const std::string_view rest = url.substr(separator + 3);
+    const auto address =
+        parse_address(rest.substr(0, rest.size() - (rest.ends_with('/') ? 1 : 0)), 1);
+    if (!address || !valid_host(address->host))
+      add("proxy", in_quotes(rest) + " is not a host with a port");
+  }
+
+  void ip_family() {
+    if (options_.ip_family.empty()) return;
+    one_of("ipFamily", options_.ip_family, "ipv4, ipv6");
+    const auto numeric = parse_ip(plain_host(probe_.host));
+    if (numeric && numeric->six != (options_.ip_family == "ipv6"))
+      add("ipFamily", "contradicts the address " + probe_.host);
+    if (!options_.proxy.empty() || !options_.proxy_secret.empty() || !options_.file.empty())
+      add("ipFamily", "has no effect on the target behind a proxy or a Unix socket");
+  }
+
+  void schedule() {
+    if (options_.time_zone.size() > kTimeZoneBytesMax || !has_only(options_.time_zone, "/_+-"))
+      add("timeZone", in_quotes(options_.time_zone) + " is not a time zone, such as Europe/Berlin");
+    if (options_.schedule.empty()) {
+      if (!options_.time_zone.empty()) add("timeZone", "has no effect without schedule");
+    } else if (const auto line = parse_crontab(options_.schedule); !line) {
+      add("schedule", line.error().text);
     }
   }
 
@@ -194,7 +247,9 @@ class ProbeRules {
       add("warnDays", "is not more than failDays, so it would never warn");
     const bool is_set = options_.verify_certificate == Switch::On || !options_.ca_file.empty() ||
                         !options_.server_name.empty() || options_.warn_days != 0 ||
-                        options_.fail_days != 0;
+                        options_.fail_days != 0 || !options_.client_certificate.empty();
+    if (!options_.client_certificate.empty())
+      secret("clientCertificate", options_.client_certificate);
     const bool is_plain = (probe_.kind == ProbeKind::Tcp || probe_.kind == ProbeKind::Grpc) &&
                           !options_.tls && options_.starttls.empty();
     if (is_set && is_plain) add("", "has settings for a certificate, and no TLS: write tls: true");

@@ -51,7 +51,10 @@ struct ProbeWriter {
   }
   void text_or_secret(const char* key, const std::string& value, const std::string& secret) const {
     text(key, value);
-    if (!secret.empty()) out[key] = {{"secret", secret}};
+    this->secret(key, secret);
+  }
+  void secret(const char* key, const std::string& name) const {
+    if (!name.empty()) out[key] = {{"secret", name}};
   }
   void headers(const char* key, const std::vector<std::pair<std::string, std::string>>& plain,
                const std::vector<std::pair<std::string, std::string>>& secrets) const {
@@ -81,7 +84,8 @@ json to_json(const ProbeSpec& probe) { return probe_object(probe, false); }
 
 json to_json(const CheckSpec& spec) {
   const auto& [name, probe, count, quorum, on_every_node, constraints, severity, labels, user,
-               on_failure, workload, registered] = spec;
+               on_failure, workload, registered, retry, failed_runs, depends_on, public_name] =
+      spec;
   ProbeSpec shown = probe;
   // Consul's clients put credentials there, and every viewer can read a check.
   for (auto& header : shown.headers) {
@@ -97,6 +101,15 @@ json to_json(const CheckSpec& spec) {
   out["severity"] = severity;
   out["labels"] = labels;
   if (!user.empty()) out["user"] = user;
+  if (!options_of(probe).schedule.empty()) out.erase("periodSeconds");
+  if (retry != Duration{0}) out["retrySeconds"] = seconds(retry);
+  if (failed_runs) {
+    out["failedRuns"] = {{"window", failed_runs->window},
+                         {"warning", std::to_string(failed_runs->warning_percent) + "%"},
+                         {"failing", std::to_string(failed_runs->failing_percent) + "%"}};
+  }
+  if (!depends_on.empty()) out["dependsOn"] = depends_on;
+  if (!public_name.empty()) out["publicName"] = public_name;
   if (!on_failure) return out;
   json& action = out["onFailure"] = {{"attempts", on_failure->attempts},
                                      {"interval", duration_text(on_failure->interval)}};

@@ -21,6 +21,7 @@ void certificate_keys(Options& options, Keys& keys) {
   keys.text("serverName", options.server_name);
   keys.number("warnDays", options.warn_days);
   keys.number("failDays", options.fail_days);
+  keys.secret("clientCertificate", options.client_certificate);
 }
 
 template <class Probe, class Options, class Keys>
@@ -38,6 +39,9 @@ void http_keys(Probe& probe, Options& options, Keys& keys) {
   keys.codes("status", options.status);
   keys.text("bodyMatches", options.pattern);
   keys.text("bodyNotMatches", options.forbidden_pattern);
+  keys.codes("json", options.json_assertions);
+  keys.codes("responseHeaders", options.header_assertions);
+  keys.text_or_secret("proxy", options.proxy, options.proxy_secret);
 }
 
 template <class Probe, class Options, class Keys>
@@ -93,10 +97,14 @@ void kind_keys(Probe& probe, Options& options, Keys& keys) {
       keys.size("minSize", options.min_bytes);
       keys.size("maxSize", options.max_bytes);
       break;
-    case ProbeKind::Heartbeat: return;
+    case ProbeKind::Heartbeat:
+      keys.text("schedule", options.schedule);
+      keys.text("timeZone", options.time_zone);
+      return;
   }
   if (is_local(kind)) return;
   response_time_keys(options, keys);
+  keys.lower("ipFamily", options.ip_family);
   if (kind != ProbeKind::Icmp && kind != ProbeKind::Dns) certificate_keys(options, keys);
 }
 

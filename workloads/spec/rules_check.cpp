@@ -1,8 +1,8 @@
 #include "workloads/spec/rules_check.h"
 
 #include "base/quantity.h"
+#include "base/query/crontab.h"
 #include "base/query/selector.h"
-#include "workloads/spec/crontab.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::workloads {

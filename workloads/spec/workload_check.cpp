@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/quantity.h"
 #include "workloads/spec/artifact_check.h"
+#include "workloads/spec/check_rules.h"
 #include "workloads/spec/container.h"
 #include "workloads/spec/failover_check.h"
 #include "workloads/spec/files_check.h"
@@ -138,6 +139,10 @@ class Check {
     for (Problem& problem : file_problems(spec_)) problems_.push_back(std::move(problem));
     add_all(artifact_problems(spec_));
     for (Problem& problem : rule_problems(spec_)) problems_.push_back(std::move(problem));
+    if (std::string why = public_name_problem(spec_.public_name); !why.empty())
+      add("publicName", std::move(why));
+    if (!spec_.public_name.empty() && (spec_.job || spec_.restart.when == RestartWhen::Never))
+      add("publicName", "is for a service: give a job a heartbeat check with a public name");
     if (spec_.labels.size() > kLabelsMax) {
       add("labels", "more than " + std::to_string(kLabelsMax));
     }

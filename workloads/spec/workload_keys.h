@@ -98,7 +98,7 @@ void workload_keys(Spec& spec, Keys& keys) {
          host_volumes, after, service, auto_port, external, uses, files, secret_env, on_file_change,
          update, scale, job, tolerations, max_pause, never_pauses, more_addresses, without_quorum,
          on_acquire, on_release, artifacts, image_pull_secret, named_ports, validate_files,
-         stop_signal, kill_mode, template_env] = spec;
+         stop_signal, kill_mode, template_env, public_name] = spec;
   keys.name("name", name);
   keys.copies(replicas, on_every_node);
   keys.text("driver", driver);
@@ -124,6 +124,7 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.resources("resources", resources);
   keys.limits("limits", limits);
   keys.labels("labels", labels);
+  keys.text("publicName", public_name);
   keys.constraints("constraints", constraints);
   keys.restart("restart", restart);
   keys.deadly_probe("startup", startup);

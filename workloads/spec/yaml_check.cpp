@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kDefaultPeriod = std::chrono::seconds(30);
 constexpr Duration kDefaultTimeout = std::chrono::seconds(5);
+constexpr Duration kDefaultScheduleTimeout = std::chrono::hours(1);
 
 constexpr std::array kForeignCheck{
     ForeignKey{"true", "another tool has read `on` as a truth value: write \"on\": in quotes"},
@@ -30,6 +31,9 @@ constexpr std::array kForeignCheck{
     ForeignKey{"retries", "write failureThreshold"},
     ForeignKey{"replicas", "write from: {count: ...}"},
     ForeignKey{"quorum", "write from: {quorum: ...}"},
+    ForeignKey{"schedule", "write heartbeat: {schedule: ...}"},
+    ForeignKey{"depends_on", "write dependsOn"},
+    ForeignKey{"conditions", "write status, json and maxResponseTime in httpGet"},
 };
 
 void read_action(const YamlNode& from, CheckAction& out) {
@@ -40,9 +44,20 @@ void read_action(const YamlNode& from, CheckAction& out) {
   from.key("interval").read_duration(out.interval);
 }
 
+void read_failed_runs(const YamlNode& from, FailedRuns& out) {
+  from.key("window").read_number(out.window, FailedRuns::kWindowMin, FailedRuns::kWindowMax);
+  out.failing_percent = read_percent(from.key("failing"), 1, 100).value_or(out.failing_percent);
+  out.warning_percent = read_percent(from.key("warning"), 1, 100)
+                            .value_or(std::min(out.warning_percent, out.failing_percent));
+}
+
 void complete_probe(const YamlNode& document, ProbeSpec& probe) {
   const bool is_heartbeat = probe.kind == ProbeKind::Heartbeat;
-  if (is_heartbeat) document.key("periodSeconds").require("write how often it is pinged");
+  const bool has_schedule = !options_of(probe).schedule.empty();
+  if (is_heartbeat && !has_schedule)
+    document.key("periodSeconds").require("write how often it is pinged, or heartbeat.schedule");
+  if (has_schedule && document.key("periodSeconds").present())
+    document.key("periodSeconds").wrong("contradicts heartbeat.schedule: remove one of the two");
   if (is_heartbeat && !document.key("failureThreshold").present()) probe.failure_threshold = 1;
   if (!document.key("timeoutSeconds").present()) {
     probe.timeout = std::min(probe.period, kDefaultTimeout);
@@ -50,6 +65,7 @@ void complete_probe(const YamlNode& document, ProbeSpec& probe) {
     if (is_heartbeat)
       probe.timeout = std::max<Duration>(
           probe.timeout, std::chrono::floor<std::chrono::seconds>(probe.period / 10));
+    if (has_schedule) probe.timeout = kDefaultScheduleTimeout;
   }
   if (probe.port != 0) return;
   if (probe.kind == ProbeKind::Http) probe.port = probe.scheme == "https" ? 443 : 80;
@@ -85,6 +101,15 @@ CheckSpec read_check(const YamlNode& document) {
   document.key("user").read(spec.user);
   if (document.key("onFailure").present())
     read_action(document.key("onFailure"), spec.on_failure.emplace());
+  if (document.key("retrySeconds").read_seconds(spec.retry) && spec.retry == Duration{0})
+    document.key("retrySeconds").wrong("is 0: write more, or remove it");
+  if (document.key("failedRuns").present())
+    read_failed_runs(document.key("failedRuns"), spec.failed_runs.emplace());
+  const YamlNode others = document.key("dependsOn");
+  for (const YamlNode& item :
+       others.is_text() ? std::vector{others} : others.items(kDependenciesMax, "a list of checks"))
+    item.read(spec.depends_on.emplace_back());
+  document.key("publicName").read(spec.public_name);
   if (encoded_size(spec).stored_bytes() > kCheckSpecBytesMax)
     document.wrong("is larger than " + size_text(kCheckSpecBytesMax) + ", the limit of a check");
   return spec;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/io/re2_pattern.h"
+#include "base/query/assertion.h"
 #include "workloads/spec/probe_check.h"
 #include "workloads/spec/probe_keys.h"
 #include "workloads/spec/unit_name.h"
@@ -36,6 +37,19 @@ constexpr std::array kForeignOptions{
     ForeignKey{"query_name", "write name"},
     ForeignKey{"query_type", "write type"},
     ForeignKey{"valid_rcodes", "write rcode"},
+    ForeignKey{"conditions", "write status, json, responseHeaders and maxResponseTime"},
+    ForeignKey{"proxy_url", "write proxy"},
+    ForeignKey{"proxy-url", "write proxy"},
+    ForeignKey{"preferred_ip_protocol", "write ipFamily"},
+};
+constexpr std::array kForeignHeartbeat{
+    ForeignKey{"periodSeconds", "write it beside heartbeat"},
+    ForeignKey{"timeoutSeconds", "write it beside heartbeat"},
+    ForeignKey{"period", "write periodSeconds beside heartbeat"},
+    ForeignKey{"interval", "write periodSeconds beside heartbeat"},
+    ForeignKey{"grace", "write timeoutSeconds beside heartbeat"},
+    ForeignKey{"cron", "write schedule"},
+    ForeignKey{"tz", "write timeZone"},
 };
 
 std::string upper_case(std::string text) {
@@ -98,6 +112,13 @@ class ProbeReader {
     const YamlNode name = at.key("secret");
     if (name.require("write a text in quotes, or {secret: NAME}")) name.read(secret);
   }
+  void secret(const char* key, std::string& out) const {
+    const YamlNode at = from_.key(key);
+    if (at.is_text())
+      return at.wrong("write {secret: NAME}, and put the file with `muster secret put`");
+    if (at.present() && at.key("secret").require("write {secret: NAME}"))
+      at.key("secret").read(out);
+  }
   void headers(const char* key, std::vector<std::pair<std::string, std::string>>& plain,
                std::vector<std::pair<std::string, std::string>>& secrets) const {
     for (const YamlNode& item : from_.key(key).items(kHeadersMax, "a list of {name, value}")) {
@@ -124,21 +145,6 @@ class ProbeReader {
   }
 
  private:
-  static std::optional<std::uint32_t> read_percent(const YamlNode& from, std::uint32_t least,
-                                                   std::uint32_t most) {
-    std::string written;
-    if (!from.read(written)) return std::nullopt;
-    std::uint32_t value = 0;
-    const char* const end = written.data() + written.size();
-    const auto [stop, error] = std::from_chars(written.data(), end, value);
-    const std::string_view unit(stop, end);
-    if (error == std::errc{} && (unit == "%" || unit == " %") && value >= least && value <= most)
-      return value;
-    from.wrong("expected " + std::to_string(least) + "% to " + std::to_string(most) +
-               "%, with the percent sign, found " + in_quotes(written));
-    return std::nullopt;
-  }
-
   YamlNode from_;
 };
 
@@ -150,9 +156,40 @@ void check_patterns(const YamlNode& from, ProbeKind kind, const ProbeOptions& op
   };
   check(pattern_key(kind), options.pattern);
   check("bodyNotMatches", options.forbidden_pattern);
+  const auto check_each = [&](const char* key, const std::vector<std::string>& texts,
+                              Asserted what) {
+    if (texts.empty()) return;
+    const YamlNode at = from.key(key);
+    const std::vector<YamlNode> items =
+        at.is_text() ? std::vector{at} : at.items(kCodesMax, "a list");
+    for (std::size_t i = 0; i < std::min(texts.size(), items.size()); ++i) {
+      const Result<Assertion> parsed = parse_assertion(texts[i], what);
+      if (!parsed) items[i].wrong(parsed.error().text);
+      if (!parsed || !parsed->is_pattern()) continue;
+      if (const auto compiled = compile(parsed->value); !compiled)
+        items[i].wrong(compiled.error().text);
+    }
+  };
+  check_each("json", options.json_assertions, Asserted::Json);
+  check_each("responseHeaders", options.header_assertions, Asserted::Header);
 }
 
 }  // namespace
+
+std::optional<std::uint32_t> read_percent(const YamlNode& from, std::uint32_t least,
+                                          std::uint32_t most) {
+  std::string written;
+  if (!from.read(written)) return std::nullopt;
+  std::uint32_t value = 0;
+  const char* const end = written.data() + written.size();
+  const auto [stop, error] = std::from_chars(written.data(), end, value);
+  const std::string_view unit(stop, end);
+  if (error == std::errc{} && (unit == "%" || unit == " %") && value >= least && value <= most)
+    return value;
+  from.wrong("expected " + std::to_string(least) + "% to " + std::to_string(most) +
+             "%, with the percent sign, found " + in_quotes(written));
+  return std::nullopt;
+}
 
 void read_items(const YamlNode& from, std::string_view expected, std::vector<std::string>& out) {
   if (!from.present()) return;
@@ -192,11 +229,7 @@ bool read_probe(const YamlNode& from, ProbeKind last, ProbeSpec& out) {
     if (!at.present()) continue;
     ++kinds;
     out.kind = kind;
-    at.foreign(kForeignOptions);
-    if (kind == ProbeKind::Heartbeat) {
-      for (const auto& [key, value] : at.entries(kYamlKeysMax))
-        value.wrong("heartbeat has no keys: write periodSeconds and timeoutSeconds beside it");
-    }
+    kind == ProbeKind::Heartbeat ? at.foreign(kForeignHeartbeat) : at.foreign(kForeignOptions);
     ProbeOptions options;
     ProbeReader keys(at);
     kind_keys(out, options, keys);

@@ -21,5 +21,8 @@ bool read_probe(const YamlNode& from, ProbeKind last, ProbeSpec& out);
 void read_port(const YamlNode& from, std::uint16_t& out);
 void read_items(const YamlNode& from, std::string_view expected, std::vector<std::string>& out);
 void read_command(const YamlNode& from, std::vector<std::string>& out);  // it must be there
+// Such as 25%. Nothing: it is absent or wrong.
+[[nodiscard]] std::optional<std::uint32_t> read_percent(const YamlNode& from, std::uint32_t least,
+                                                        std::uint32_t most);
 
 }  // namespace muster::workloads

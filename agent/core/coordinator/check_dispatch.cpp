@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "health/checks/heartbeat.h"
 #include "health/checks/verdict.h"
 
 namespace muster::agent {
@@ -13,6 +14,7 @@ constexpr std::size_t kPairsPerCheck = 50;  // what a check costs beside its nod
 constexpr std::size_t kJudgedAtOnce = 4 * kChecksAtOnceMax;
 constexpr std::size_t kVotesAtOnce = 5'000;
 constexpr std::size_t kDeregisteredAtOnce = 64;
+constexpr Duration kAwaitKeptPings = std::chrono::seconds(15);  // until agents have found it
 constexpr std::chrono::seconds kRewordedEvery{10};
 constexpr std::chrono::milliseconds kRewordedEveryEach{10};  // pair of a check and a node
 constexpr std::size_t kSecretBytesMax = std::size_t{64} << 10;
@@ -22,9 +24,10 @@ auto* record_in(const Entry* entry) {
   return entry == nullptr ? nullptr : &entry->second;
 }
 
-std::optional<WallTime> deadline_of(const CheckRecord* record) {
+std::optional<WallTime> deadline_of(const CheckRecord* record, const Zones& zones) {
   if (record == nullptr) return std::nullopt;
-  return is_pinged(record->spec) ? ping_deadline(*record) : deregistration_deadline(*record);
+  return is_pinged(record->spec) ? health::ping_deadline(*record, zones)
+                                 : deregistration_deadline(*record);
 }
 
 // 0: none. After a downgrade, the node's record says the newer version for a moment.
@@ -37,8 +40,8 @@ StreamId checker_stream(const AgentSessions& sessions, const NodeName& node) {
 
 void CheckDispatch::follow_check(const CheckRecord* was, const CheckRecord* is) {
   const CheckSpec& spec = (is != nullptr ? is : was)->spec;
-  if (const auto due = deadline_of(was)) deadlines_.erase({*due, spec.name});
-  if (const auto due = deadline_of(is)) deadlines_.emplace(*due, spec.name);
+  if (const auto due = deadline_of(was, options_.zones)) deadlines_.erase({*due, spec.name});
+  if (const auto due = deadline_of(is, options_.zones)) deadlines_.emplace(*due, spec.name);
   if (was != nullptr && is != nullptr && was->spec == is->spec)
     return void(to_judge_.insert(spec.name));
   to_assign_.insert(spec.name);
@@ -173,6 +176,15 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
 
 void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) {
   follow(state);
+  if (began_ == WallTime{}) {
+    began_ = wall;
+    awaits_pings_until_ = now + kAwaitKeptPings;
+  }
+  if (now >= awaits_pings_until_) {
+    awaits_pings_until_ = kNever;
+    to_judge_.merge(awaiting_pings_);
+    awaiting_pings_.clear();
+  }
   if ((!to_assign_.empty() || to_revisit_ != 0) && pacer_.is_due(now)) {
     std::size_t budget =
         std::max<std::size_t>(kPairsAtOnce / (choice_.nodes() + kPairsPerCheck), 1);
@@ -218,6 +230,11 @@ void CheckDispatch::add_endpoint_checks(const ClusterState& state, const std::st
   }
 }
 
+bool CheckDispatch::may_have_kept_ping(const CheckRecord& record) const {
+  return awaits_pings_until_ != kNever && is_pinged(record.spec) &&
+         std::max(record.pinged_at, record.applied_at) < began_;
+}
+
 std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, WallTime wall) {
   std::vector<CommandBody> commands;
   workloads_synced_.clear();
@@ -237,8 +254,12 @@ std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, 
     // One that is not assigned yet has no observations, and is judged when it has.
     if (record == checks_.end() || to_assign_.contains(record->first)) continue;
     std::optional<CheckChange> change =
-        health::judge_check(record->second, observations_, wall, rewords);
+        health::judge_check(record->second, observations_, wall, rewords, options_.zones);
     if (!change) continue;
+    if (change->state == CheckState::Failing && may_have_kept_ping(record->second)) {
+      awaiting_pings_.insert(name);
+      continue;
+    }
     votes += change->votes.size();
     changes.changes.push_back(std::move(*change));
     if (changes.changes.size() == kChecksAtOnceMax)
@@ -270,7 +291,8 @@ void CheckDispatch::on_batch_failed() {
 
 Instant CheckDispatch::deadline() const {
   const bool has_work = !to_assign_.empty() || to_revisit_ != 0;
-  return std::min(has_work ? pacer_.deadline() : kNever, next_deadline_);
+  return std::min({has_work ? pacer_.deadline() : kNever, next_deadline_,
+                   awaiting_pings_.empty() ? kNever : awaits_pings_until_});
 }
 
 }  // namespace muster::agent

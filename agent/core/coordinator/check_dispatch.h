@@ -48,6 +48,8 @@ class CheckDispatch {
       const std::string& name);  // to the nodes that should run it now; to none if it is gone
   [[nodiscard]] std::uint64_t stamp_of(const CheckSpec& spec) const;
   [[nodiscard]] CheckOrder order_of(const CheckSpec& spec) const;
+  // An agent may still hand over one that came while there was no coordinator.
+  [[nodiscard]] bool may_have_kept_ping(const CheckRecord& record) const;
   CheckOrders& outbox_of(StreamId stream);
   void add_endpoint_checks(const ClusterState& state, const std::string& workload,
                            std::vector<CommandBody>& out) const;
@@ -74,7 +76,10 @@ class CheckDispatch {
   // When a heartbeat check fails, or the service of a failing check is deregistered.
   std::set<std::pair<WallTime, std::string>> deadlines_;
   Instant next_deadline_ = kNever;
-  std::set<std::string> overdue_;  // checks whose services are to be deregistered
+  std::set<std::string> overdue_;         // checks whose services are to be deregistered
+  WallTime began_{};                      // this term
+  Instant awaits_pings_until_ = kNever;   // kNever: not any more
+  std::set<std::string> awaiting_pings_;  // overdue heartbeat checks
   std::map<StreamId, CheckOrders> outbox_;
   Pacer pacer_;
 };

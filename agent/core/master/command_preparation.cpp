@@ -34,6 +34,21 @@ Status check_needs(const ClusterState& state, const std::string& file,
   return {};
 }
 
+Status place_recurring_silence(SilenceRecord& silence, const alerting::Document& document,
+                               WallTime now) {
+  const auto interval = document.time_intervals.find(silence.during);
+  if (interval == document.time_intervals.end()) {
+    return fail(Code::NotFound, "the alerting configuration has no time interval called " +
+                                    in_quotes(silence.during));
+  }
+  const std::optional<TimeSpan> next = alerting::next_occurrence(interval->second, now);
+  if (!next) return fail(Code::Conflict, "that time interval does not occur within 400 days");
+  silence.starts = next->from;
+  silence.ends = next->until;
+  silence.is_downtime = true;
+  return {};
+}
+
 Status check_check_spec(const CheckSpec& spec) {
   if (encoded_size(spec).stored_bytes() > kCheckSpecBytesMax)
     return fail(Code::InvalidArgument, "a check has at most " + size_text(kCheckSpecBytesMax));
@@ -119,6 +134,8 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   const auto* workload = get_if<PutWorkload>(&command.body);
   if (Status ok = workload != nullptr ? check_workload(workload->spec) : Status(); !ok) return ok;
   if (Status ok = check_check_command(command.body); !ok) return ok;
+  const auto* check = get_if<PutCheck>(&command.body);
+  if (Status ok = check != nullptr ? check_can_run(check->spec) : Status(); !ok) return ok;
   const auto* manifest = get_if<ApplyManifest>(&command.body);
   if (Status ok = manifest != nullptr ? check_manifest(*manifest) : Status(); !ok) return ok;
   const auto* revoke = get_if<RevokeNode>(&command.body);
@@ -138,6 +155,8 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   // An older master would drop it, and its state would then differ.
   if (auto* put = get_if<PutWorkload>(&command.body); put && common.version < kHealingSince)
     put->spec.restart.immediate = Switch::Default;
+  if (auto* ping = get_if<PingCheck>(&command.body); ping && common.version < kMonitoringSince)
+    ping->age = {};
   if (Status ok = prepare_configuration(command, common.version); !ok) return ok;
   if (Status ok = prepare_alerts(command); !ok) return ok;
   command.version = version_for(command.body, common.version);
@@ -156,11 +175,20 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
                                                   : "the protocol and the certificate of a route");
     if (!ok) return ok;
   }
+  return spec.job ? check_zone("job.timeZone", spec.job->time_zone) : Status();
+}
+
+Status CommandPreparation::check_can_run(const CheckSpec& spec) const {
+  if (!needs_monitoring_version(spec)) return {};
+  return check_all_nodes_know(context_.state, kMonitoringSince, "some keys of check " + spec.name)
+      .and_then([&] { return check_zone("heartbeat.timeZone", options_of(spec.probe).time_zone); });
+}
+
+Status CommandPreparation::check_zone(const std::string& key, const std::string& name) const {
   const Zones& zones = context_.options.coordinator.zones;
-  if (!spec.job || spec.job->time_zone.empty() || !zones) return {};
-  const auto zone = zones(spec.job->time_zone);
-  if (zone) return {};
-  return fail(Code::InvalidArgument, "job.timeZone: " + zone.error().text);
+  if (name.empty() || !zones) return {};
+  const auto zone = zones(name);
+  return zone ? Status() : fail(Code::InvalidArgument, key + ": " + zone.error().text);
 }
 
 Status CommandPreparation::check_manifest(const ApplyManifest& manifest) const {
@@ -168,7 +196,9 @@ Status CommandPreparation::check_manifest(const ApplyManifest& manifest) const {
   verdicts.reserve(manifest.size());
   for (const PutWorkload& put : manifest.workloads) verdicts.push_back(check_workload(put.spec));
   for (const RegisterService& one : manifest.services) verdicts.push_back(check_check_command(one));
-  for (const PutCheck& put : manifest.checks) verdicts.push_back(check_check_spec(put.spec));
+  for (const PutCheck& put : manifest.checks)
+    verdicts.push_back(
+        check_check_spec(put.spec).and_then([&] { return check_can_run(put.spec); }));
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
     if (!verdicts[i]) return tl::unexpected(manifest.located(i, verdicts[i].error()));
   }
@@ -292,7 +322,9 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
         alert.starts_at = command.at;  // by a clock that is ahead
     }
   }
-  if (const auto* silence = get_if<PutSilence>(&command.body)) {
+  if (auto* silence = get_if<PutSilence>(&command.body)) {
+    if (!silence->silence.during.empty())
+      return place_recurring_silence(silence->silence, context_.alerting, command.at);
     std::uint64_t cost = 0;
     for (const Matcher& matcher : silence->silence.matchers) cost += alerting::cost_of(matcher);
     if (cost > alerting::kSilenceCostMax) {

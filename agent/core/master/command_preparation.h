@@ -30,6 +30,8 @@ class CommandPreparation {
  private:
   [[nodiscard]] Status check_workload(const WorkloadSpec& spec) const;
   [[nodiscard]] Status check_manifest(const ApplyManifest& manifest) const;
+  [[nodiscard]] Status check_can_run(const CheckSpec& spec) const;
+  [[nodiscard]] Status check_zone(const std::string& key, const std::string& name) const;
   [[nodiscard]] Status check_lease(const WorkloadSpec& spec) const;
   [[nodiscard]] Status prepare_configuration(Command& command, std::uint32_t version) const;
   [[nodiscard]] Status prepare_set(PutConfig& put) const;

@@ -305,6 +305,7 @@ MasterView Master::view() const {
   view.external_url = alerts_.in_force().external_url;
   view.document = alerts_.in_force().document;
   view.whole_match = options_.whole_match;
+  view.zones = options_.coordinator.zones;
   return view;
 }
 

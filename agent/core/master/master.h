@@ -30,6 +30,7 @@
 #include "agent/core/master/rests.h"
 #include "agent/core/master/secret_upkeep.h"
 #include "agent/core/master/voter_changes.h"
+#include "alerting/recurring_silences.h"
 #include "failover/consensus/raft_engine.h"
 #include "failover/leases/named_leases.h"
 #include "failover/leases/session_timers.h"
@@ -149,6 +150,7 @@ class Master {
     failover::SessionTimers sessions;
     Instant yield_not_before{};
     bool alerts_await_clocks = false;  // an evaluation was left out for that
+    alerting::RecurringSilences silences{};
   };
 
   // master_settle.cpp

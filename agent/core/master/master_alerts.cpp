@@ -143,7 +143,7 @@ void MasterAlerts::evaluate_cluster(const ClusterState& state, Coordinator& coor
   rules.brakes = coordinator.brakes();
   std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);
   role_->availability.evaluate(state, wall, rules.cluster, around, alerts);
-  role_->checks.evaluate(state, rules.cluster, wall, alerts);
+  role_->checks.evaluate(state, rules.cluster, wall, alerts, coordinator.check_observations());
   role_->components.evaluate(state, rules.cluster, *in_force_.document, in_force_.whole_match, wall,
                              alerts);
   evaluate_workloads(state, coordinator, wall, now, alerts);

@@ -75,6 +75,10 @@ void Master::submit_own_commands(Instant now) {
   for (ExpireLease& over : coordinating_->leases.due(now)) submit_if(OwnExpiry{}, std::move(over));
   coordinating_->sessions.on_state(state(), now);
   if (auto over = coordinating_->sessions.take_due(now)) submit_if(OwnExpiry{}, std::move(*over));
+  if (!coordinating_ || coordinating_->alerts_await_clocks) return;
+  for (MoveSilence& move : coordinating_->silences.take_due(state(), alerts_.in_force().document,
+                                                            cluster_time(now), now))
+    submit_if(OwnExpiry{}, std::move(move));
 }
 
 void Master::follow_alerting() {

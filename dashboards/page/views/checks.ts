@@ -8,9 +8,12 @@ import { Check, rows } from "../rows";
 import { Step, steps } from "../steps";
 import { age, checkState, count, prose, quantity, status, time, worstFirst } from "../words";
 import { problemOfSubject } from "./problems";
+import { latencyPlots, Run, runBars, runsOf } from "./runs";
 import { percent, uptimeBars, uptimeDetails } from "./uptime";
 
 const STATES = ["failing", "unknown", "warning", "passing"];
+
+const goodRuns = (share: number | null | undefined): string => (typeof share === "number" ? percent(share) : "-");
 
 export function checkTable(shown: Check[], isBrief = false): Child {
   const columns: Column<Check>[] = [
@@ -19,7 +22,10 @@ export function checkTable(shown: Check[], isBrief = false): Child {
     ["For", (one) => age(one.since_ms), "number"],
     ["Uptime", (one) => percent(one.uptime_30d), "number"],
   ];
+  const runs = runsOf(isBrief ? [] : shown.map((one) => one.key));
   const details: Column<Check>[] = [
+    ["Good runs", (one) => goodRuns(runs.get(one.key)?.good_runs_24h), "number"],
+    ["Recent runs", (one) => runBars(runs.get(one.key)?.recent_runs)],
     ["Last 30 days", uptimeBars],
     ["Details", (one) => [`${one.kind} ${one.target}`, one.state !== "passing" && h("div", { class: "quiet" }, prose(one.reason))], "prose"],
   ];
@@ -45,9 +51,19 @@ interface Seen {
   action: string;
   latency_seconds: number | null;
   ran_at_ms: number;
+  recent_runs?: Run[];
 }
 interface Why {
-  check: { nodes: Seen[]; quorum: number | null; labels: Record<string, string>; pinged_at: string | null; uptime_24h: number | null } | null;
+  check: {
+    nodes: Seen[];
+    quorum: number | null;
+    labels: Record<string, string>;
+    pinged_at: string | null;
+    uptime_24h: number | null;
+    good_runs_24h?: number | null;
+    in_downtime?: boolean;
+    spec: { dependsOn?: string[] };
+  } | null;
   events: Step[];
 }
 
@@ -57,6 +73,7 @@ function seenByNodes(all: Seen[]): Child {
     ["State", (one) => status(checkState(one))],
     ["Last run", (one) => (one.ran_at_ms ? [age(one.ran_at_ms), " ago"] : "-"), "number"],
     ["Time taken", (one) => (one.latency_seconds === null ? "-" : quantity(one.latency_seconds * 1000, "ms")), "number"],
+    ["Recent runs", (one) => runBars(one.recent_runs)],
     ["Result", (one) => [one.message, one.action && h("div", { class: "quiet" }, one.action)], "prose"],
   ], worstFirst(all.map((one) => ({ ...one, key: one.node })), checkState));
 }
@@ -71,9 +88,12 @@ export function check(name: string): Child {
     problemOfSubject(problemOf("checks", name)),
     facts(["Kind", one.kind], ["Target", one.target], ["Since", time(one.since_ms)], ["Severity", one.severity],
       ["Quorum", more?.quorum && `${more.quorum} of ${count(more.nodes.length, "node")}`],
-      ["Last ping", more?.pinged_at && time(Date.parse(more.pinged_at))], ["Labels", tags(pairs(more?.labels))]),
+      ["Last ping", more?.pinged_at && time(Date.parse(more.pinged_at))], ["Labels", tags(pairs(more?.labels))],
+      ["Depends on", more?.spec.dependsOn?.map((other) => [checkLink(other), " "])], ["Planned downtime", more?.in_downtime && "now"],
+      ["Good runs, 24 hours", typeof more?.good_runs_24h === "number" && percent(more.good_runs_24h)]),
     section("Uptime", uptimeDetails(one, more?.uptime_24h)),
     one.kind !== "heartbeat" && section("What each node saw", loaded(read, (why) => seenByNodes(why.check?.nodes ?? []))),
+    more && more.nodes.length > 0 && section("Latency", latencyPlots(name, more.nodes.filter((seen) => seen.ran_at_ms).map((seen) => seen.node))),
     section("Events and reasons", loaded(read, (why) => steps("steps", why.events))),
   ];
 }

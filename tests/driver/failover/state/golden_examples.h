@@ -13,6 +13,7 @@
 #include "tests/driver/failover/state/golden_configuration.h"
 #include "tests/driver/failover/state/golden_failover.h"
 #include "tests/driver/failover/state/golden_limits.h"
+#include "tests/driver/failover/state/golden_releases.h"
 #include "tests/driver/failover/state/golden_rollouts.h"
 #include "tests/driver/failover/state/golden_services.h"
 
@@ -53,7 +54,8 @@ class Examples {
     promisers();
     healing();
     outages();
-    releases();
+    for (CommandBody& body : release_examples()) add(std::move(body), {}, ann_, 0, 12);
+    for (CommandBody& body : monitoring_examples(at_)) add(std::move(body), {}, ann_, 0, 12);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -324,40 +326,6 @@ class Examples {
     status.paused = true;
     status.address_conflict = "another host answers";
     now(ReportInstances{{status}});
-  }
-
-  void releases() {
-    const auto now = [this](CommandBody body) {
-      add(std::move(body), {}, ann_, 0, kReleasesSince);
-    };
-    WorkloadSpec shop;
-    shop.name = "shop";
-    shop.command = {"/usr/bin/shop"};
-    shop.labels = {{"stack", "shop"}};
-    shop.port = 8443;
-    shop.stop_signal = "SIGQUIT";
-    shop.kill_mode = KillMode::Mixed;
-    shop.template_env = {{"URL", "postgres://shop:{{secret shop-db | url}}@db"}};
-    shop.service.emplace().routes = {
-        {"released.example", "/", {.protocol = RouteProtocol::Http2, .certificate = "shop-tls"}}};
-    WorkloadSpec mailer;
-    mailer.name = "mailer";
-    mailer.command = {"/usr/bin/mailer"};
-    mailer.labels = shop.labels;
-    CheckSpec alive{.name = "mailer-alive", .labels = shop.labels};
-    alive.probe.kind = ProbeKind::Heartbeat;
-    now(ApplyManifest{{{shop}, {mailer}}, {}, {{alive}}, {"a:1:1", "a:9:1", "b:1:1"}});
-    mailer.port = 8444;
-    mailer.service = shop.service;
-    now(ApplyManifest{.workloads = {{mailer}}, .origins = {"a:1:1"}});  // the route is taken
-    now(ApplyManifest{.workloads = {{shop}}, .prune = PruneLabel{"stack", "shop"}});
-    using Verb = TransactionVerb;
-    now(KeyTransaction{{{Verb::Set, "txn/a", blob("a"), 7},
-                        {Verb::CompareAndSet, "txn/b", blob("b")},
-                        {Verb::GetTree, "txn/", blob("")}}});
-    now(KeyTransaction{{{Verb::Delete, "txn/a", blob("")},
-                        {Verb::CheckIndex, "txn/b", blob(""), 0, 1},
-                        {Verb::Lock, "txn/b", blob(""), 0, 0, "no-such-session"}}});
   }
 
   void outages() {

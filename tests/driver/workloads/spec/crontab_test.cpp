@@ -1,5 +1,5 @@
 // Is a line due when Debian's cron would run it?
-#include "workloads/spec/crontab.h"
+#include "base/query/crontab.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "workloads/spec/crontab.h"
+#include "base/query/crontab.h"
 
 #include <algorithm>
 #include <array>
@@ -8,7 +8,7 @@
 
 #include "base/problem.h"
 
-namespace muster::workloads {
+namespace muster {
 namespace {
 
 namespace chrono = std::chrono;
@@ -202,4 +202,4 @@ WallTime next_time(const Crontab& line, const Zone& zone, WallTime after) {
   }
 }
 
-}  // namespace muster::workloads
+}  // namespace muster

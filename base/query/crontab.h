@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "base/time_zone.h"
 
-namespace muster::workloads {
+namespace muster {
 
 inline constexpr std::size_t kScheduleBytesMax = 512;
 
@@ -32,4 +32,4 @@ struct Crontab {  // a bit for each value
 // The first time later than `after`. `zone`: none is UTC. Pre: `line` was parsed.
 [[nodiscard]] WallTime next_time(const Crontab& line, const Zone& zone, WallTime after);
 
-}  // namespace muster::workloads
+}  // namespace muster

@@ -1,0 +1,95 @@
+#include "alerting/check_dependencies.h"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+namespace muster::alerting {
+namespace {
+
+using Millis = WallTime::duration;
+
+constexpr std::size_t kAncestorsMax = 256;             // the nearest ones count
+constexpr Millis kWaitMin = std::chrono::seconds(10);  // longer than a node takes to report a run
+constexpr Millis kWaitMax = std::chrono::minutes(2);
+
+// The nearest come first.
+std::vector<const CheckRecord*> ancestors_of(const ClusterState& state, const CheckRecord& record) {
+  std::vector<const CheckRecord*> all{&record};
+  std::set<std::string_view> seen;
+  for (std::size_t i = 0; i < all.size() && all.size() <= kAncestorsMax; ++i) {
+    for (const std::string& name : all[i]->spec.depends_on) {
+      const auto found = state.checks.find(name);
+      if (found != state.checks.end() && seen.insert(name).second) all.push_back(&found->second);
+    }
+  }
+  all.erase(all.begin());
+  return all;
+}
+
+bool fails(const CheckRecord& record) {
+  return record.has_result() && record.state == CheckState::Failing;
+}
+
+// If both run on that node, only the dependency's state there counts.
+bool fails_for(const CheckRecord& dependency, const CheckObservations& observations,
+               const CheckVote* vote) {
+  if (vote == nullptr || !is_per_node(dependency.spec) ||
+      !observations.contains(observation_key(dependency.spec.name, vote->node)))
+    return fails(dependency);
+  return std::ranges::any_of(dependency.votes, [&](const CheckVote& one) {
+    return one.node == vote->node && one.state == CheckState::Failing;
+  });
+}
+
+Millis time_to_fail(const ProbeSpec& probe) {
+  return std::clamp(
+      std::chrono::ceil<Millis>(probe.period * probe.failure_threshold + probe.timeout), kWaitMin,
+      kWaitMax);
+}
+
+enum class Run { Any, Good };
+
+// The last run on most of its nodes is of that kind, and not older than `since`.
+bool has_run(const CheckRecord& record, const CheckObservations& observations, WallTime since,
+             Run kind) {
+  std::size_t nodes = 0;
+  std::size_t agreeing = 0;
+  each_observation(
+      observations, record.spec.name, [&](const NodeName&, const CheckObservation& seen) {
+        const std::vector<CheckRun> runs = runs_in(seen.report.recent);
+        const bool is_bad = !runs.empty() && runs.back().state >= CheckState::Unknown;
+        nodes += seen.absent ? 0 : 1;
+        agreeing += seen.report.ran_at >= since && (kind == Run::Any || !is_bad) ? 1 : 0;
+      });
+  return 2 * agreeing > nodes || nodes == 0;
+}
+
+}  // namespace
+
+const CheckRecord* failing_dependency(const ClusterState& state, const CheckRecord& record) {
+  const CheckRecord* furthest = nullptr;
+  for (const CheckRecord* one : ancestors_of(state, record))
+    furthest = fails(*one) ? one : furthest;
+  return furthest;
+}
+
+bool waits_for_dependency(const ClusterState& state, const CheckObservations& observations,
+                          const CheckRecord& record, const CheckVote* vote, WallTime now) {
+  return std::ranges::any_of(ancestors_of(state, record), [&](const CheckRecord* dependency) {
+    if (fails_for(*dependency, observations, vote) || now < record.since + kWaitMin) return true;
+    if (now < record.since + kWaitMin + time_to_fail(dependency->spec.probe) &&
+        !has_run(*dependency, observations, record.since, Run::Good))
+      return true;
+    if (dependency->outages.empty()) return false;
+    const ProbeSpec& own = record.spec.probe;
+    const WallTime settled = dependency->outages.back().until + time_to_fail(own);
+    if (record.since > settled) return false;
+    // What it knows is from the outage, until it has run again.
+    return now < settled + kWaitMin ||
+           (now < settled + std::chrono::ceil<Millis>(own.period + own.timeout) &&
+            !has_run(record, observations, settled, Run::Any));
+  });
+}
+
+}  // namespace muster::alerting

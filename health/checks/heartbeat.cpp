@@ -1,0 +1,41 @@
+#include "health/checks/heartbeat.h"
+
+#include <algorithm>
+
+#include "base/query/crontab.h"
+
+namespace muster::health {
+namespace {
+
+// The job's machine may have begun a run a little before its time.
+constexpr std::chrono::seconds kClockTolerance{5};
+
+WallTime::duration whole_ms(Duration time) { return std::chrono::ceil<WallTime::duration>(time); }
+
+WallTime last_due(const CheckRecord& record, const Zones& zones) {
+  const ProbeSpec& probe = record.spec.probe;
+  const ProbeOptions& options = options_of(probe);
+  const bool pinged = record.pinged_at != WallTime{};
+  WallTime at = pinged ? record.pinged_at : record.applied_at + whole_ms(probe.initial_delay);
+  const auto line = parse_crontab(options.schedule);
+  if (!line) return at + whole_ms(probe.period) * probe.failure_threshold;
+  const Zone zone =
+      zones && !options.time_zone.empty() ? zones(options.time_zone).value_or(Zone()) : Zone();
+  if (pinged) at = std::max(at + kClockTolerance, record.applied_at);  // the schedule may be newer
+  for (int missed = 0; missed < probe.failure_threshold; ++missed) at = next_time(*line, zone, at);
+  return at;
+}
+
+}  // namespace
+
+WallTime run_deadline(const CheckRecord& record) {
+  return record.started_at == WallTime{} ? WallTime::max()
+                                         : record.started_at + whole_ms(record.spec.probe.timeout);
+}
+
+WallTime ping_deadline(const CheckRecord& record, const Zones& zones) {
+  return std::min(last_due(record, zones) + whole_ms(record.spec.probe.timeout),
+                  run_deadline(record));
+}
+
+}  // namespace muster::health

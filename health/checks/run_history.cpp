@@ -1,0 +1,56 @@
+#include "health/checks/run_history.h"
+
+#include <algorithm>
+#include <bit>
+
+namespace muster::health {
+namespace {
+
+constexpr int kSeparateFailuresMin = 3;
+constexpr int kCountedInRowMin = 6;
+
+}  // namespace
+
+void IntermittentFailure::add(bool failed, const FailedRuns& rule, int failure_threshold) {
+  const std::uint32_t window =
+      std::clamp(rule.window, FailedRuns::kWindowMin, FailedRuns::kWindowMax);
+  good_in_row_ = failed ? 0 : good_in_row_ + 1;
+  if (good_in_row_ >= window / 2) {
+    *this = {};
+    return;
+  }
+  // The rest of an outage would make a few single failures after it look like many.
+  if (failed && failed_in_row_ >= std::max(kCountedInRowMin, failure_threshold)) return;
+  failed_in_row_ = failed ? failed_in_row_ + 1 : 0;
+  if (!failed && failures_ == 0) return;
+  failures_ = (failures_ << 1 | (failed ? 1U : 0U)) & (~std::uint64_t{0} >> (64 - window));
+  runs_ = std::min(runs_ + 1, window);
+  const auto percent =
+      100 * static_cast<std::uint32_t>(std::popcount(failures_)) / std::max(runs_, window / 2);
+  const bool is_repeated = std::popcount(failures_ & ~(failures_ >> 1)) >= kSeparateFailuresMin;
+  if (is_repeated && percent >= rule.failing_percent) {
+    level_ = CheckState::Failing;
+  } else if (level_ == CheckState::Failing ? 2 * percent < rule.failing_percent
+                                           : is_repeated && percent >= rule.warning_percent) {
+    level_ = CheckState::Warning;
+  }
+}
+
+void RunCounts::add(bool good, Instant now) {
+  const std::int64_t hour = std::chrono::floor<std::chrono::hours>(now.time_since_epoch()).count();
+  const auto count_of = [&](std::int64_t one) -> Count& {
+    return hours_.at(static_cast<std::size_t>(one) % hours_.size());
+  };
+  for (latest_hour_ = std::max(latest_hour_, hour - std::ssize(hours_)); latest_hour_ < hour;)
+    count_of(++latest_hour_) = {};
+  ++count_of(hour).all;
+  count_of(hour).good += good ? 1 : 0;
+}
+
+RunCounts::Count RunCounts::total() const {
+  Count sum;
+  for (const Count& one : hours_) sum = {sum.all + one.all, sum.good + one.good};
+  return sum;
+}
+
+}  // namespace muster::health

@@ -1,0 +1,144 @@
+#include "health/probes/re2_assertions.h"
+
+#include <algorithm>
+#include <compare>
+#include <optional>
+
+#include <nlohmann/json.hpp>
+
+#include "base/io/re2_pattern.h"
+#include "base/json_text.h"
+#include "base/problem.h"
+#include "base/query/assertion.h"
+
+namespace muster::health {
+namespace {
+
+using nlohmann::json;
+using Relation = Assertion::Relation;
+
+constexpr std::size_t kShownValueBytesMax = 24;  // a longer value may be a credential
+
+bool is_too_deep(std::string_view text) {
+  int depth = 0;
+  bool in_string = false;
+  for (std::size_t i = 0; i < text.size() && depth <= kJsonDepthMax; ++i) {
+    const char c = text[i];
+    if (in_string && c == '\\') ++i;
+    if (c == '"') in_string = !in_string;
+    if (!in_string) depth += c == '[' || c == '{' ? 1 : c == ']' || c == '}' ? -1 : 0;
+  }
+  return depth > kJsonDepthMax;
+}
+
+// Null: there is none.
+const json* value_at(const json& root, const std::vector<Assertion::Step>& path) {
+  const json* at = &root;
+  for (const Assertion::Step& step : path) {
+    if (const auto* key = std::get_if<std::string>(&step)) {
+      const auto found = at->find(*key);
+      if (found == at->end()) return nullptr;
+      at = &*found;
+      continue;
+    }
+    const auto size = static_cast<std::int64_t>(at->is_array() ? at->size() : 0);
+    const std::int64_t index = std::get<std::int64_t>(step);
+    if (index >= size || index < -size) return nullptr;
+    at = &(*at)[static_cast<std::size_t>(index < 0 ? index + size : index)];
+  }
+  return at;
+}
+
+std::string plain_text_of(const json& value) {
+  return value.is_string() ? value.get<std::string>() : write_json(value);
+}
+
+// Nothing: it has none. That of a string counts characters.
+std::optional<json> length_of(const json& value) {
+  if (value.is_structured()) return json(value.size());
+  if (!value.is_string()) return std::nullopt;
+  return json(std::ranges::count_if(value.get_ref<const std::string&>(),
+                                    [](char c) { return (c & 0xc0) != 0x80; }));
+}
+
+bool holds_for(const Assertion& assertion, const json& value) {
+  const std::string text = plain_text_of(value);
+  if (assertion.is_pattern()) {
+    const Result<Pattern> pattern = compile(assertion.value);
+    return pattern && is_found(*pattern, text) == (assertion.relation == Relation::Matches);
+  }
+  const std::optional<double> found = decimal_in(text);
+  const std::optional<double> wanted = decimal_in(assertion.value);
+  if (assertion.relation <= Relation::NotEqual) {
+    // Whole numbers are compared as text, because a double has too few digits for an ID.
+    const bool is_fraction =
+        value.is_number() && (text + assertion.value).find_first_of(".eE") != text.npos;
+    const bool is_equal = assertion.is_quoted ? value.is_string() && text == assertion.value
+                          : is_fraction       ? found == wanted
+                                              : text == assertion.value;
+    return is_equal == (assertion.relation == Relation::Equal);
+  }
+  if (!found || !wanted) return false;
+  return assertion.relation == Relation::Less      ? *found < *wanted
+         : assertion.relation == Relation::AtMost  ? *found <= *wanted
+         : assertion.relation == Relation::Greater ? *found > *wanted
+                                                   : *found >= *wanted;
+}
+
+// What was found instead, for people; nothing: it holds. `found`: null if there is nothing.
+std::optional<std::string> violation_of(const Assertion& assertion, const json* found) {
+  if (assertion.of == Assertion::Of::Presence) {
+    if (holds_for(assertion, json(found != nullptr))) return std::nullopt;
+    return found != nullptr ? "it is there" : "it is missing";
+  }
+  if (found == nullptr) return "it is missing";
+  const std::optional<json> length =
+      assertion.of == Assertion::Of::Length ? length_of(*found) : std::nullopt;
+  if (assertion.of == Assertion::Of::Length && !length) return "it has no length";
+  const json& value = length ? *length : *found;
+  if (holds_for(assertion, value)) return std::nullopt;
+  const std::string text = write_json(value);
+  if (text.size() <= kShownValueBytesMax && !value.is_structured()) return "it is " + text;
+  return "it is another " + std::string(value.type_name());
+}
+
+template <class Find>
+void judge_each(const std::vector<std::string>& assertions, Asserted what, const Find& find,
+                ProbeResult& result) {
+  for (const std::string& text : assertions) {
+    const Result<Assertion> assertion = parse_assertion(text, what);
+    if (!assertion) return result.worsen(CheckState::Unknown, assertion.error().text);
+    if (const auto found = violation_of(*assertion, find(assertion->path)))
+      return result.worsen(CheckState::Failing, "expected " + text + ", but " + *found);
+  }
+}
+
+}  // namespace
+
+void judge_json(const std::vector<std::string>& assertions, std::string_view body,
+                ProbeResult& result) {
+  if (is_too_deep(body)) {
+    return result.worsen(CheckState::Failing,
+                         "the body is nested deeper than " + std::to_string(kJsonDepthMax));
+  }
+  const json root = read_json(body);
+  if (root.is_discarded()) return result.worsen(CheckState::Failing, "the body is not JSON");
+  judge_each(
+      assertions, Asserted::Json, [&](const auto& path) { return value_at(root, path); }, result);
+}
+
+void judge_headers(const std::vector<std::string>& assertions,
+                   const std::vector<std::pair<std::string, std::string>>& headers,
+                   ProbeResult& result) {
+  json all = json::object();
+  for (const auto& [name, value] : headers) {
+    json& known = all[lower_case(name)];
+    known = known.is_null() ? value : known.get<std::string>() + ", " + value;
+  }
+  const auto find = [&](const std::vector<Assertion::Step>& path) {
+    return value_at(all, {lower_case(std::get<std::string>(path.front()))});
+  };
+  judge_each(assertions, Asserted::Header, find, result);
+}
+
+}  // namespace muster::health

@@ -1,0 +1,72 @@
+// Examples for the golden log: manifests, transactions, heartbeats and planned downtime.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "base/model/command.h"
+
+namespace muster::golden {
+
+inline std::vector<CommandBody> release_examples() {
+  std::vector<CommandBody> all;
+  const auto text = [](const char* bytes) { return std::make_shared<const std::string>(bytes); };
+  WorkloadSpec shop;
+  shop.name = "shop";
+  shop.command = {"/usr/bin/shop"};
+  shop.labels = {{"stack", "shop"}};
+  shop.port = 8443;
+  shop.stop_signal = "SIGQUIT";
+  shop.kill_mode = KillMode::Mixed;
+  shop.template_env = {{"URL", "postgres://shop:{{secret shop-db | url}}@db"}};
+  shop.service.emplace().routes = {
+      {"released.example", "/", {.protocol = RouteProtocol::Http2, .certificate = "shop-tls"}}};
+  WorkloadSpec mailer;
+  mailer.name = "mailer";
+  mailer.command = {"/usr/bin/mailer"};
+  mailer.labels = shop.labels;
+  CheckSpec alive{.name = "mailer-alive", .labels = shop.labels};
+  alive.probe.kind = ProbeKind::Heartbeat;
+  all.emplace_back(ApplyManifest{{{shop}, {mailer}}, {}, {{alive}}, {"a:1:1", "a:9:1", "b:1:1"}});
+  mailer.port = 8444;
+  mailer.service = shop.service;
+  all.emplace_back(
+      ApplyManifest{.workloads = {{mailer}}, .origins = {"a:1:1"}});  // the route is taken
+  all.emplace_back(ApplyManifest{.workloads = {{shop}}, .prune = PruneLabel{"stack", "shop"}});
+  using Verb = TransactionVerb;
+  all.emplace_back(KeyTransaction{{{Verb::Set, "txn/a", text("a"), 7},
+                                   {Verb::CompareAndSet, "txn/b", text("b")},
+                                   {Verb::GetTree, "txn/", text("")}}});
+  all.emplace_back(KeyTransaction{{{Verb::Delete, "txn/a", text("")},
+                                   {Verb::CheckIndex, "txn/b", text(""), 0, 1},
+                                   {Verb::Lock, "txn/b", text(""), 0, 0, "no-such-session"}}});
+  return all;
+}
+
+inline std::vector<CommandBody> monitoring_examples(WallTime now) {
+  using namespace std::chrono_literals;
+  CheckSpec api{.name = "api", .retry = 10s, .depends_on = {"shop"}, .public_name = "API"};
+  api.failed_runs = FailedRuns{20, 10, 60};
+  api.probe.kind = ProbeKind::Http;
+  api.probe.host = "api.example";
+  api.probe.port = 443;
+  api.probe.options = ProbeOptions{.json_assertions = {".status == UP"},
+                                   .header_assertions = {"has(ETag)"},
+                                   .proxy = "http://proxy.example:3128"};
+  CheckSpec nightly{.name = "nightly"};
+  nightly.probe.kind = ProbeKind::Heartbeat;
+  nightly.probe.options = ProbeOptions{.schedule = "30 2 * * *", .time_zone = "Europe/Berlin"};
+  const SilenceRecord downtime{
+      {{"check", MatchKind::Equal, "nightly"}}, now, now + 1h, "ann", "", true, "nights"};
+  return {PutCheck{api},
+          DeleteCheck{"shop"},  // api depends on it
+          PutCheck{nightly},
+          PutSilence{"nights", downtime},
+          PingCheck{"nightly", JobEvent::Started},
+          PingCheck{"nightly", JobEvent::Failed, "no space"},
+          PingCheck{"nightly", JobEvent::Succeeded, "", 1min},  // it is older
+          MoveSilence{"nights", now + 24h, now + 25h},
+          PingCheck{"nightly"}};
+}
+
+}  // namespace muster::golden

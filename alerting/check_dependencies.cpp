@@ -42,6 +42,25 @@ bool fails_for(const CheckRecord& dependency, const CheckObservations& observati
   });
 }
 
+// A check whose nodes vote is explained only by a failure on at least half of its failing nodes.
+bool explains(const CheckRecord& dependency, const CheckObservations& observations,
+              const CheckRecord& record, const CheckVote* vote) {
+  if (vote != nullptr || record.votes.empty()) return fails_for(dependency, observations, vote);
+  int balance = 0;
+  for (const CheckVote& one : record.votes) {
+    if (one.state == record.state) balance += fails_for(dependency, observations, &one) ? 1 : -1;
+  }
+  return fails(dependency) && balance >= 0;
+}
+
+// When a check that has failed since `since` has had `grace` without an outage of its dependency.
+// Short outages do not begin that time anew. Pre: there is an outage.
+WallTime end_of_grace(const TimeSpans& outages, WallTime since, Millis grace) {
+  for (std::size_t i = 1; i < outages.size(); ++i)
+    grace -= std::clamp(outages[i].from - std::max(outages[i - 1].until, since), Millis{0}, grace);
+  return outages.back().until + grace;
+}
+
 Millis time_to_fail(const ProbeSpec& probe) {
   return std::clamp(
       std::chrono::ceil<Millis>(probe.period * probe.failure_threshold + probe.timeout), kWaitMin,
@@ -77,13 +96,14 @@ const CheckRecord* failing_dependency(const ClusterState& state, const CheckReco
 bool waits_for_dependency(const ClusterState& state, const CheckObservations& observations,
                           const CheckRecord& record, const CheckVote* vote, WallTime now) {
   return std::ranges::any_of(ancestors_of(state, record), [&](const CheckRecord* dependency) {
-    if (fails_for(*dependency, observations, vote) || now < record.since + kWaitMin) return true;
+    if (explains(*dependency, observations, record, vote) || now < record.since + kWaitMin)
+      return true;
     if (now < record.since + kWaitMin + time_to_fail(dependency->spec.probe) &&
         !has_run(*dependency, observations, record.since, Run::Good))
       return true;
     if (dependency->outages.empty()) return false;
     const ProbeSpec& own = record.spec.probe;
-    const WallTime settled = dependency->outages.back().until + time_to_fail(own);
+    const WallTime settled = end_of_grace(dependency->outages, record.since, time_to_fail(own));
     if (record.since > settled) return false;
     // What it knows is from the outage, until it has run again.
     return now < settled + kWaitMin ||

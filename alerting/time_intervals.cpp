@@ -5,6 +5,7 @@
 #include <charconv>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "base/problem.h"
 
@@ -24,9 +25,17 @@ bool within(const std::vector<Span>& spans, int value) {
          });
 }
 
-bool holds(const TimeInterval& interval, WallTime at) {
+WallTime local_time(const TimeInterval& interval, WallTime at) {
+  return interval.zone ? at + interval.zone(at) : at;
+}
+
+int minute_of_day(WallTime local) {
   using namespace std::chrono;
-  const WallTime local = interval.zone ? at + interval.zone(at) : at;
+  return static_cast<int>(floor<minutes>(local - floor<days>(local)).count());
+}
+
+bool has_day(const TimeInterval& interval, WallTime local) {
+  using namespace std::chrono;
   const auto midnight = floor<days>(local);
   const year_month_day date(midnight);
   const auto number = [](auto part) { return static_cast<int>(static_cast<unsigned>(part)); };
@@ -35,10 +44,36 @@ bool holds(const TimeInterval& interval, WallTime at) {
   for (Span& span : of_month) {
     for (int* end : {&span.first, &span.last}) *end += *end < 0 ? length + 1 : 0;
   }
-  return within(interval.minutes, static_cast<int>(floor<minutes>(local - midnight).count())) &&
-         within(interval.weekdays, static_cast<int>(weekday(midnight).c_encoding())) &&
+  return within(interval.weekdays, static_cast<int>(weekday(midnight).c_encoding())) &&
          within(of_month, number(date.day())) && within(interval.months, number(date.month())) &&
          within(interval.years, static_cast<int>(date.year()));
+}
+
+bool holds(const TimeInterval& interval, WallTime at) {
+  const WallTime local = local_time(interval, at);
+  return within(interval.minutes, minute_of_day(local)) && has_day(interval, local);
+}
+
+// The first full minute from `at` on at which holds() is `wanted`, or `limit`. It looks only where
+// a day or a range of minutes begins or ends.
+WallTime first_time(const TimeInterval& interval, bool wanted, WallTime at, WallTime limit) {
+  using std::chrono::minutes;
+  while (at < limit) {
+    const WallTime local = local_time(interval, at);
+    const int minute = minute_of_day(local);
+    const bool is_day = has_day(interval, local);
+    if ((is_day && within(interval.minutes, minute)) == wanted) return at;
+    int next = kMinutesADay;
+    for (const Span& span : is_day ? interval.minutes : std::span<const Span>()) {
+      for (const int edge : {span.first, span.last + 1})
+        next = edge > minute ? std::min(next, edge) : next;
+    }
+    minutes step(next - minute);
+    while (step > minutes(1) && local_time(interval, at + step) != local + step)
+      step /= 2;  // the clocks are changed in between
+    at += step;
+  }
+  return limit;
 }
 
 std::optional<int> number_in(std::string_view text, int least, int most) {
@@ -91,19 +126,16 @@ bool contains(const TimeIntervals& intervals, WallTime at) {
 
 std::optional<TimeSpan> next_occurrence(const TimeIntervals& intervals, WallTime at) {
   using namespace std::chrono;
-  constexpr minutes kQuarter{15};  // every zone's day begins at a full quarter of an hour
-  TimeIntervals whole_days = intervals;
-  for (TimeInterval& one : whole_days) one.minutes.clear();
-  TimeSpan span{floor<minutes>(at)};
-  while (!contains(intervals, span.from)) {
-    if (span.from > at + days(400)) return std::nullopt;
-    span.from += contains(whole_days, span.from)
-                     ? WallTime::duration(minutes(1))
-                     : kQuarter - span.from.time_since_epoch() % kQuarter;
+  const WallTime first = floor<minutes>(at);
+  const WallTime never = first + days(400);
+  TimeSpan span{never};
+  for (const TimeInterval& one : intervals) span.from = first_time(one, true, first, span.from);
+  if (span.from == never) return std::nullopt;
+  span.until = span.from;
+  for (WallTime before{}; std::exchange(before, span.until) != span.until;) {
+    for (const TimeInterval& one : intervals)
+      span.until = first_time(one, false, span.until, span.from + days(31));
   }
-  for (span.until = span.from;
-       span.until < span.from + days(31) && contains(intervals, span.until);)
-    span.until += minutes(1);
   return span;
 }
 

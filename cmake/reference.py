@@ -34,8 +34,9 @@ SMALLEST_SETTINGS = {"node": {"name": "n1"}, "masters": [{"name": "n1", "rpc": "
 SMALLEST_WORKLOAD = {"name": "web", "command": ["/bin/true"]}
 SMALLEST_CHECK = {"kind": "Check", "name": "root", "file": {"path": "/"}}
 CHECK_EXAMPLE = "systemd/examples/check.yaml"
-LARGE_SECTIONS = ("startup", "liveness", "readiness", "service", "metrics")
-DEEP_SECTIONS = ("receivers", "global", "heartbeat", "alertmanagers")  # each mapping in them is a large section
+LARGE_SECTIONS = ("httpGet", "tcpSocket", "service", "metrics")
+# Each mapping in these is a large section.
+DEEP_SECTIONS = ("startup", "liveness", "readiness", "receivers", "global", "heartbeat", "alertmanagers")
 NO_KEY = "no-such-key-anywhere"
 LITERAL = r'"(?:\\.|[^"\\])*"'
 
@@ -254,7 +255,7 @@ def annotated(file: str) -> Iterator[Key]:
 def described_as(path: str) -> str:
     """Keys that several probes, or several kinds of probe, share are described once."""
     shared = (r"(?<!service\.)\b(?:tcpSocket|tls|grpc|icmp|dns)"
-              r"(?=\.(\w+ResponseTime|verifyCertificate|caFile|serverName|\w+Days)$)")
+              r"(?=\.(\w+ResponseTime|verifyCertificate|caFile|serverName|\w+Days|ipFamily|clientCertificate.*)$)")
     return re.sub(shared, "httpGet", re.sub(r"^(startup|readiness)\.", "liveness.", path))
 
 

@@ -93,9 +93,9 @@ ApiResponse ping_check(Request& request) {
   const auto outcome = request.propose(*ping);
   if (outcome) return changed_response(*outcome);
   const Code code = outcome.error().code;
-  const bool is_kept = (code == Code::Unavailable || code == Code::Timeout) &&
-                       request.agent.keep_ping &&
-                       request.agent.keep_ping({*ping, request.id + "/kept", request.caller});
+  const bool is_kept =
+      (code == Code::Unavailable || code == Code::Timeout) && request.agent.keep_ping &&
+      request.agent.keep_ping({*ping, request.id + "/kept", request.caller}, request.now);
   if (!is_kept) return problem(outcome.error());
   Outcome kept{"no coordinator answers: this agent keeps the ping of " + request.name +
                " until one does"};

@@ -134,7 +134,7 @@ struct HttpPorts {
   std::function<bool()> is_transferring;
   std::function<void(health::TtlUpdated)> update_ttl;  // of a check that runs on this node
   // Writes this PingCheck as soon as a coordinator answers. False: too many wait. May be left out.
-  std::function<bool(WriteRequest)> keep_ping;
+  std::function<bool(WriteRequest, WallTime arrived)> keep_ping;
   // Calls `ask` at once; the agent takes its writes and reads in one turn. May be left out.
   std::function<void(const std::function<void()>& ask)> together;
   std::function<void(TaskRequest, Done<ApiResponse>)> operate;

@@ -82,6 +82,13 @@ std::string reset_event(std::uint64_t index) {
 
 }  // namespace
 
+Status check_key(std::string_view key) {
+  if (!key.empty() && key.size() <= kKeyBytesMax && one_line_text(key)) return {};
+  return fail(Code::InvalidArgument, "key " + in_quotes(key) + ": expected 1 to " +
+                                         std::to_string(kKeyBytesMax) +
+                                         " bytes of printable text on one line");
+}
+
 std::string etag(std::uint64_t modified) { return '"' + std::to_string(modified) + '"'; }
 
 ApiResponse one_key(const ViewRead& read) {

@@ -74,11 +74,15 @@ PublicItem item_of(const CheckRecord& record, WallTime now) {
 PublicItem item_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
   PublicItem item{record.spec.public_name, Shown::NoData, history_of(state, record, now)};
   const auto log = state.outages.find(record.spec.name);
-  if (log == state.outages.end()) return item;
+  const bool is_wanted = alerting::is_wanted(state, record);
+  if (log == state.outages.end()) {  // it has never served
+    if (is_wanted && !alerting::is_served(state, record)) item.state = Shown::Outage;
+    return item;
+  }
   item.planned = log->second.planned;
   for (const Outage& one : log->second.outages)
     item.outages.push_back({one.from, one.is_open() ? WallTime::max() : one.until});
-  if (alerting::is_wanted(state, record)) item.state = Shown::Operational;
+  if (is_wanted) item.state = Shown::Operational;
   if (log->second.open() != nullptr) item.state = Shown::Outage;
   return item;
 }

@@ -182,13 +182,6 @@ Status read_silence_times(const Fields& fields, WallTime now, SilenceRecord& out
 
 }  // namespace
 
-Status check_key(std::string_view key) {
-  if (!key.empty() && key.size() <= kKeyBytesMax && one_line_text(key)) return {};
-  return fail(Code::InvalidArgument, "key " + in_quotes(key) + ": expected 1 to " +
-                                         std::to_string(kKeyBytesMax) +
-                                         " bytes of printable text on one line");
-}
-
 Result<std::optional<std::uint64_t>> expected_index(std::string_view if_match,
                                                     std::string_view if_none_match) {
   if (if_match.empty() && if_none_match.empty()) return std::nullopt;

@@ -315,7 +315,9 @@ void AsioHttp::offer_changes(HttpPorts& ports) {
   ports.update_ttl = [this](health::TtlUpdated update) {
     hand_in([update = std::move(update)]() -> Event { return update; });
   };
-  ports.keep_ping = [this](WriteRequest request) { return kept_pings_.keep(std::move(request)); };
+  ports.keep_ping = [this](WriteRequest request, WallTime arrived) {
+    return kept_pings_.keep(std::move(request), arrived);
+  };
   ports.together = [this](const std::function<void()>& ask) { hand_in_together(ask); };
   ports.live_here = [this](std::string query, Done<ApiResponse> done) {
     asio::post(behind_.io, [this, query = std::move(query), done = std::move(done)] {

@@ -217,18 +217,20 @@ void add_checks(const Situation& situation, ProblemList& list) {
       if (is_per_node(spec)) continue;
     }
     const std::string target = shortened(target_of(spec.probe));
+    const bool is_planned = is_within(record.planned, situation.now);
     ClusterProblem& problem =
         list.add({.kind = fails   ? "check-failing"
                           : warns ? "check-warning"
                                   : "check-unknown",
                   .subject = {"check", name},
-                  .severity = spec.severity == "info"                ? Severity::Note
+                  .severity = spec.severity == "info" || is_planned  ? Severity::Note
                               : fails && spec.severity == "critical" ? Severity::Critical
                                                                      : Severity::Warning,
                   .title = "check " + name +
                            (fails   ? " is failing"
                             : warns ? " has a warning"
-                                    : " cannot be run"),
+                                    : " cannot be run") +
+                           (is_planned ? " during planned downtime" : ""),
                   .impact = nodes == 0 ? "" : "on " + counted(nodes, "node"),
                   .cause = find_cause(record),
                   .remedy = (target.empty() ? "" : "look at " + target + "; ")

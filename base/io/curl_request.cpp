@@ -226,6 +226,7 @@ std::size_t CurlRequest::on_header(char* bytes, std::size_t size, std::size_t co
   if (last && request.request_.status_is_enough && request.good()) request.enough_ = true;
   request.headers_ended_ = last;
   if (request.header_bytes_ == 0 && request.request_.keep_certificate) request.note_certificates();
+  if (request.request_.keep_headers) request.note_header({bytes, size * count});
   request.header_bytes_ += size * count;
   if (request.header_bytes_ <= kHeaderBytesMax) return size * count;
   request.too_many_headers_ = true;
@@ -361,7 +362,9 @@ void CurlRequest::fail_with(CURLcode code) {
                  : connected_us == 0 ? "while connecting"
                                      : "while waiting for the answer"));
   }
-  if (code == CURLE_COULDNT_CONNECT && error != 0) return fail("cannot connect: " + system);
+  const bool by_proxy = !request_.proxy.empty() && request_.no_proxy.empty();
+  if (code == CURLE_COULDNT_CONNECT && error != 0)
+    return fail((by_proxy ? "cannot connect to the proxy: " : "cannot connect: ") + system);
   fail(error_[0] != '\0' ? std::string(error_.data()) : std::string(curl_easy_strerror(code)));
 }
 
@@ -396,6 +399,10 @@ bool CurlRequest::follow_anywhere(const std::string& target) {
     set_method();
   }
   if (trusted) return true;
+  if (!request_.certificate_pem.empty()) {
+    for (const CURLoption option : {CURLOPT_SSLCERT_BLOB, CURLOPT_SSLKEY_BLOB})
+      set(option, static_cast<curl_blob*>(nullptr));
+  }
   std::erase_if(request_.headers, [](const auto& header) {
     return header.first != "User-Agent" && header.first != "Connection" &&
            header.first != "Accept-Encoding";

@@ -72,6 +72,7 @@ class CurlRequest {
     if (refused_ == CURLE_OK) refused_ = code;
   }
   bool set_headers();
+  void note_header(std::string_view line);
   void set_method();
   void set_tls();
   void set_proxy();

@@ -20,16 +20,28 @@ void CurlRequest::note_status() {
                           : version == CURL_HTTP_VERSION_1_1 ? 11
                           : version == CURL_HTTP_VERSION_2_0 ? 20
                                                              : 0;
-  outcome_.headers.clear();
-  for (curl_header* one = nullptr;
-       request_.keep_headers &&
-       (one = curl_easy_nextheader(easy_.get(), CURLH_HEADER, -1, one)) != nullptr;)
-    outcome_.headers.emplace_back(one->name, one->value);
   if (request_.keep_header.empty()) return;
   curl_header* kept = nullptr;
   const CURLHcode found = curl_easy_header(easy_.get(), request_.keep_header.c_str(), 0,
                                            CURLH_HEADER | CURLH_TRAILER, -1, &kept);
   if (found == CURLHE_OK) outcome_.header = kept->value;
+}
+
+// libcurl's own list of headers takes quadratic time to read.
+void CurlRequest::note_header(std::string_view line) {
+  const auto stripped = [](std::string_view text) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+    return std::string(text.substr(0, text.find_last_not_of(" \t\r\n") + 1));
+  };
+  auto& headers = outcome_.headers;
+  const std::size_t colon = line.find(':');
+  if (line.starts_with("HTTP/")) {
+    headers.clear();
+  } else if ((line.starts_with(' ') || line.starts_with('\t')) && !headers.empty()) {
+    headers.back().second += " " + stripped(line);  // a folded line
+  } else if (colon != line.npos) {
+    headers.emplace_back(line.substr(0, colon), stripped(line.substr(colon + 1)));
+  }
 }
 
 // While the connection is there. Of several after redirects, what expires first counts.

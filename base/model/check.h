@@ -161,6 +161,7 @@ struct CheckOrder {
   CheckSpec spec;
   std::uint64_t stamp = 0;                       // changes with the spec and with its secrets
   std::map<std::string, std::string> secrets{};  // in the clear; one that is missing is unavailable
+  TimeSpans planned{};                           // downtime; since kMonitoringSince
   bool operator==(const CheckOrder&) const = default;
 };
 struct CheckOrders {  // coordinator to agent: what changes; after a registration all again

@@ -105,19 +105,32 @@ class AssertionParser {
     }
   }
 
+  // A backslash escapes the quote, and itself unless it belongs to a pattern.
+  Status quoted_value() {
+    const char quote = rest_.front();
+    std::size_t at = 1;
+    for (; at < rest_.size() && rest_[at] != quote; out_.value += rest_[at++]) {
+      const char next = rest_[at] == '\\' && at + 1 < rest_.size() ? rest_[at + 1] : '\0';
+      if (next == '\\' && out_.is_pattern()) out_.value += next;
+      if (next == quote || next == '\\') ++at;
+    }
+    return at + 1 == rest_.size() ? Status() : expected("one value, with its closing quote,");
+  }
+
   Status value() {
     skip_blanks();
     rest_ = rest_.substr(0, rest_.find_last_not_of(" \t") + 1);
     if (rest_.empty() || rest_.starts_with('=')) return expected("a value");
     out_.is_quoted = rest_.starts_with('"') || rest_.starts_with('\'');
-    if (out_.is_quoted && (rest_.size() < 2 || rest_.back() != rest_.front()))
-      return expected("one value, with its closing quote,");
-    out_.value = out_.is_quoted ? rest_.substr(1, rest_.size() - 2) : rest_;
-    if (out_.is_quoted || out_.is_pattern()) return {};
-    for (const char* foreign : {"&&", "||", "any(", "pat("}) {
+    if (out_.is_quoted) return quoted_value();
+    out_.value = rest_;
+    for (const char* foreign :
+         out_.is_pattern() ? std::vector{" && ", " || "}
+                           : std::vector{"&&", "||", " and ", " or ", "any(", "pat(", "[BODY]"}) {
       if (rest_.find(foreign) == rest_.npos) continue;
       return fail(Code::InvalidArgument,
-                  in_quotes(foreign) + " is not known: write several assertions, or =~ PATTERN");
+                  in_quotes(foreign) +
+                      " is not known: write several assertions, =~ PATTERN, or a value in quotes");
     }
     return {};
   }

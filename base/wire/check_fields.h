@@ -85,7 +85,8 @@ MESSAGE(CheckOrder,
         "check_order",
         field(1, "spec", &T::spec, Required{}),
         field(2, "stamp", &T::stamp, Fixed{}),
-        pairs(3, "secrets", &T::secrets));
+        pairs(3, "secrets", &T::secrets),
+        list(4, "planned", &T::planned, kDowntimesMax));
 
 MESSAGE(CheckOrders,
         "check_orders",

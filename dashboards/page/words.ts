@@ -120,6 +120,7 @@ export function copyAge(copy: Pick<Copy, "lost" | "at_ms">): Shape | string {
 export function quantity(value: number, unit: string): string {
   const short = (number: number): string => String(Number(number.toPrecision(number < 1000 ? 3 : 15)));
   if (unit === "ratio") return value > 0 && value < 0.001 ? "< 0.1 %" : `${Number((value * 100).toFixed(value < 0.1 ? 1 : 0))} %`;
+  if (unit === "s" && value > 0 && value < 0.1) return `${short(value * 1000)} ms`;
   if (!unit.startsWith("bytes")) return `${short(value)} ${unit}`.trim();
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
   const scaled = value / 1024 ** power;

@@ -113,7 +113,8 @@ Applying::Said Applying::operator()(const PingCheck& c) {
   CheckRecord& record = state_.checks[c.name];
   record.version = index_;
   if (c.event == JobEvent::Started) {
-    record.started_at = sent;
+    // Of runs that never end the first one counts, so a new start resolves no failure.
+    if (record.started_at == WallTime{}) record.started_at = sent;
     return "the job of check " + c.name + " has started";
   }
   record.pinged_at = sent;

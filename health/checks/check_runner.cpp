@@ -284,13 +284,14 @@ void CheckRunner::count(Check& check, ProbeResult result, Instant now) {
   if (changed) told.action.clear();
   const bool fails =
       told.decided && told.state == CheckState::Failing && result.state == told.state;
-  if (fails && check.order->spec.on_failure) act(check, now);
+  if (fails && check.order->spec.on_failure && !is_within(check.order->planned, told.ran_at))
+    act(check, now);
   report(check, now + (changed || is_first ? kGatherNews : kRefreshAfter));
   last_runs_.put(check.order->spec.name, {check.order, std::move(result),
                                           told.decided ? std::optional(told.state) : std::nullopt});
 }
 
-void CheckRunner::remember(Check& check, const ProbeResult& result, Instant now) {
+void CheckRunner::remember(Check& check, const ProbeResult& result, Instant now) const {
   const CheckSpec& spec = check.order->spec;
   append_run(check.report.recent, {result.state, result.took});
   if (result.state == CheckState::Unknown) return;
@@ -300,6 +301,10 @@ void CheckRunner::remember(Check& check, const ProbeResult& result, Instant now)
   check.report.runs = total.all;
   check.report.good_runs = total.good;
   if (!is_applied(spec)) return;
+  if (is_within(check.order->planned, wall_.wall_at(now))) {
+    check.intermittent = {};  // restarts during maintenance say nothing about the time after it
+    return;
+  }
   if (failed) check.last_failure = result.message;
   check.intermittent.add(failed, spec.failed_runs ? *spec.failed_runs : FailedRuns{},
                          spec.probe.failure_threshold);

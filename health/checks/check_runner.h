@@ -134,7 +134,7 @@ class CheckRunner {
   void start(Check& check, Instant now);
   void start_queued(Instant now);
   void count(Check& check, ProbeResult result, Instant now);
-  static void remember(Check& check, const ProbeResult& result, Instant now);
+  void remember(Check& check, const ProbeResult& result, Instant now) const;
   void hurry(Check& check, CheckState seen, Instant now);
   [[nodiscard]] static bool advance_state(Check& check, CheckState seen);  // true: it has changed
   void act(Check& check, Instant now);

@@ -173,11 +173,19 @@ void ask_http(const ProbeOrder& order, HttpRequest& request) {
   for (const auto& [name, secret] : options.secret_headers)
     request.headers.emplace_back(name, line_of(secret));
   request.proxy = options.proxy_secret.empty() ? options.proxy : line_of(options.proxy_secret);
+  // A blank secret must not mean a direct connection. libcurl refuses this URL.
+  if (!options.proxy_secret.empty() && request.proxy.empty()) request.proxy = "blank://blank";
   request.keep_headers = !options.header_assertions.empty();
-  // With 200-399 and a pattern, the pattern is meant for the page at the end.
+  // 302 and 3xx expect a redirect. A wider range, such as 200-399, is meant for the page at the
+  // end.
+  std::vector<std::string> redirects = options.status;
+  std::erase_if(redirects, [](const std::string& one) {
+    const auto [first, last] = status_range(one);
+    return first < 300 || last > 399;
+  });
   const bool wants_page = reads_body(options) && is_good_status(order, 200);
-  if (options.follow_redirects == Switch::Default && !options.status.empty() && !wants_page)
-    request.stops_at = [wanted = options.status](int status) { return is_among(wanted, status); };
+  if (options.follow_redirects == Switch::Default && !redirects.empty() && !wants_page)
+    request.stops_at = [redirects](int status) { return is_among(redirects, status); };
   if (header_of(request, "user-agent") == nullptr)
     request.headers.emplace_back("User-Agent", "muster-probe/" MUSTER_VERSION);
   // As the kubelet says: the server need not wait for another request.

@@ -102,7 +102,7 @@ class TlsStream : public ByteStream {
       return fail(Code::Exhausted, "cannot set up TLS: " + openssl_reason("no memory"));
     SSL_set_verify(ssl, verifies ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
     const Status done = retry("in the TLS handshake", [&] { return SSL_connect(ssl); });
-    if (done) return chain_of(ssl);
+    if (done) return await_acceptance().map([&] { return chain_of(ssl); });
     const long verdict = SSL_get_verify_result(ssl);
     if (!verifies || verdict == X509_V_OK) return tl::unexpected(done.error());
     return fail(Code::Unavailable, std::string("the certificate is not valid: ") +
@@ -124,6 +124,20 @@ class TlsStream : public ByteStream {
   }
 
  private:
+  // In TLS 1.3 the handshake ends before the server has judged the client's certificate. A refusal
+  // comes within a round trip, as does the session ticket with which most servers accept it.
+  Status await_acceptance() {
+    SSL* const ssl = ssl_.get();
+    if (SSL_get_certificate(ssl) == nullptr || SSL_version(ssl) < TLS1_3_VERSION) return {};
+    const Duration patience = std::min<Duration>(
+        deadline_.elapsed() + std::chrono::milliseconds(100), deadline_.left() / 2);
+    if (!deadline_.wait(socket_, Ready::ToRead, patience)) return {};
+    char first = 0;
+    if (SSL_get_error(ssl, SSL_peek(ssl, &first, 1)) != SSL_ERROR_SSL) return {};
+    is_open_ = false;
+    return fail(Code::Unavailable, "TLS failed: " + openssl_reason("the connection was closed"));
+  }
+
   bool expect_name(const std::string& name) {
     SSL* const ssl = ssl_.get();
     if (parse_ip(name))

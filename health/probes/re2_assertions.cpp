@@ -1,6 +1,7 @@
 #include "health/probes/re2_assertions.h"
 
 #include <algorithm>
+#include <array>
 #include <compare>
 #include <optional>
 
@@ -17,7 +18,15 @@ namespace {
 using nlohmann::json;
 using Relation = Assertion::Relation;
 
-constexpr std::size_t kShownValueBytesMax = 24;  // a longer value may be a credential
+constexpr std::size_t kShownValueBytesMax = 24;          // a longer value may be a credential
+constexpr std::size_t kMatchedValueBytesMax = 32 << 10;  // all patterns together read at most 1 MiB
+
+bool names_a_credential(const std::vector<Assertion::Step>& path) {
+  const auto* key = path.empty() ? nullptr : std::get_if<std::string>(&path.back());
+  const std::string name = key == nullptr ? "" : lower_case(*key);
+  return std::ranges::any_of(std::array{"cookie", "auth", "token", "secret", "password", "key"},
+                             [&](const char* word) { return name.find(word) != name.npos; });
+}
 
 bool is_too_deep(std::string_view text) {
   int depth = 0;
@@ -96,9 +105,13 @@ std::optional<std::string> violation_of(const Assertion& assertion, const json* 
       assertion.of == Assertion::Of::Length ? length_of(*found) : std::nullopt;
   if (assertion.of == Assertion::Of::Length && !length) return "it has no length";
   const json& value = length ? *length : *found;
-  if (holds_for(assertion, value)) return std::nullopt;
   const std::string text = write_json(value);
-  if (text.size() <= kShownValueBytesMax && !value.is_structured()) return "it is " + text;
+  if (assertion.is_pattern() && text.size() > kMatchedValueBytesMax)
+    return "it is longer than 32 KiB, the limit for a pattern";
+  if (holds_for(assertion, value)) return std::nullopt;
+  const bool is_hidden = value.is_structured() || text.size() > kShownValueBytesMax ||
+                         (value.is_string() && names_a_credential(assertion.path));
+  if (!is_hidden) return "it is " + text;
   return "it is another " + std::string(value.type_name());
 }
 
@@ -122,7 +135,9 @@ void judge_json(const std::vector<std::string>& assertions, std::string_view bod
                          "the body is nested deeper than " + std::to_string(kJsonDepthMax));
   }
   const json root = read_json(body);
-  if (root.is_discarded()) return result.worsen(CheckState::Failing, "the body is not JSON");
+  // The parser takes a NUL for the end.
+  if (root.is_discarded() || body.find('\0') != body.npos)
+    return result.worsen(CheckState::Failing, "the body is not JSON");
   judge_each(
       assertions, Asserted::Json, [&](const auto& path) { return value_at(root, path); }, result);
 }
@@ -133,7 +148,11 @@ void judge_headers(const std::vector<std::string>& assertions,
   json all = json::object();
   for (const auto& [name, value] : headers) {
     json& known = all[lower_case(name)];
-    known = known.is_null() ? value : known.get<std::string>() + ", " + value;
+    if (known.is_null()) {
+      known = value;
+    } else {
+      known.get_ref<std::string&>().append(", ").append(value);
+    }
   }
   const auto find = [&](const std::vector<Assertion::Step>& path) {
     return value_at(all, {lower_case(std::get<std::string>(path.front()))});

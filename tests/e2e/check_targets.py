@@ -34,6 +34,7 @@ LOCATIONS = """
     location = /cookie { if ($cookie_seen) { return 200; } add_header Set-Cookie seen=1; return 302 /cookie; }
     location = /latin { root .; }
     location = /packed { root .; add_header Content-Encoding gzip; }
+    location = /client { if ($ssl_client_verify != SUCCESS) { return 403; } return 200; }
     location = /count { stub_status; }
 """
 RECORDS = ("shop.test. A 192.0.2.7", "shop.test. MX 10 mail.test.", "7.2.0.192.in-addr.arpa. PTR a.test.")
@@ -158,6 +159,7 @@ class Targets(contextlib.ExitStack):
         self.issue("intermediate", "ca", "basicConstraints=critical,CA:true", 60)
         self.issue("good", "ca", names)
         self.issue("soon", "ca", names, 5)
+        self.issue("client", "ca", "extendedKeyUsage=clientAuth")
         self.issue("other-name", "ca", "subjectAltName=DNS:other.test")
         self.issue("self-signed", None, names)
         for name in ("chained", "incomplete"):
@@ -170,6 +172,7 @@ class Targets(contextlib.ExitStack):
         (self.directory / "packed").write_bytes(gzip.compress(100 * b"error "))
         servers = [f"listen {self.address}:{WEB} backlog=4096;"] + [
             f"listen {self.address}:{port} ssl; ssl_certificate {name}.pem; ssl_certificate_key {name}.key;"
+            "ssl_client_certificate ca.pem; ssl_verify_client optional;"
             for name, port in TLS.items()]
         paths = "".join(f"{one}_temp_path .;" for one in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.directory / "nginx.conf").write_text(
@@ -207,21 +210,30 @@ class Targets(contextlib.ExitStack):
         self.callback(server.shutdown)
         self.callback(server.closing.set)
 
+    def secrets(self):
+        """nginx also answers requests that are meant for a proxy."""
+        return {**SECRETS, "proxy": f"http://ann:s3cret@{self.address}:{WEB}",
+                "client": "".join((self.directory / f"client.{part}").read_text() for part in ("pem", "key"))}
+
     def passing_probes(self):
-        """Together they have every key of every kind. Needs start_grpc(), and the secrets of SECRETS."""
-        host, times = {"host": self.address}, {"warnResponseTime": "8s", "maxResponseTime": "9s"}
+        """Together they have every key of every kind. Needs start_grpc(), and secrets()."""
+        host, times = {"host": self.address}, {"warnResponseTime": "8s", "maxResponseTime": "9s", "ipFamily": "ipv4"}
         tls = {"verifyCertificate": True, "caFile": self.ca, "serverName": "shop.test", "warnDays": 30, "failDays": 7,
-               **times}
+               "clientCertificate": {"secret": "client"}, **times}
         return [
-            {"httpGet": {"url": self.url("/moved", "good"), "followRedirects": True, "status": [200, "3xx"],
-                         "bodyMatches": '"ok"', "bodyNotMatches": "error", **tls}},
+            {"httpGet": {"url": self.url("/moved", "good"), "followRedirects": True, "status": [200, "4xx"],
+                         "bodyMatches": '"ok"', "bodyNotMatches": "error", "json": [".status == ok"],
+                         "responseHeaders": ["Server =~ nginx"], **tls}},
             {"httpGet": {**host, "scheme": "http", "port": WEB, "path": "/post", "method": "POST",
                          "body": {"secret": "ping"}}},
             {"httpGet": {"url": self.url("/private"),
                          "httpHeaders": [{"name": "Authorization", "value": {"secret": "bearer"}}]}},
-            {"tcpSocket": {"socket": self.socket, "send": {"secret": "ping"}, "expect": r"^\+PONG$"}},
-            {"tcpSocket": {**host, "port": TLS["good"], "tls": True, "send": "GET /ok HTTP/1.0\r\n\r\n",
+            {"httpGet": {"url": self.url("/client", "good"), **tls}},
+            {"httpGet": {"url": f"http://{self.address}:{CLOSED}/ok", "proxy": {"secret": "proxy"}}},
+            {"httpGet": {"url": f"http://{self.address}:{CLOSED}/ok", "proxy": self.url("")}},
+            {"tcpSocket": {**host, "port": TLS["good"], "tls": True, "send": "GET /client HTTP/1.0\r\n\r\n",
                            "expect": " 200 ", **tls}},
+            {"tcpSocket": {"socket": self.socket, "send": {"secret": "ping"}, "expect": r"^\+PONG$"}},
             {"tcpSocket": {**host, "port": SCRIPTS["imap"], "starttls": "imap", **tls}},
             *({"tls": {**host, "port": SCRIPTS[one], "starttls": one, **tls}} for one in ("pop3", "ftp", "postgres")),
             {"grpc": {**host, "port": GRPC, "service": "web"}},

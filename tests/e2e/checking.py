@@ -66,7 +66,7 @@ class Checking(Configuring):
         return self.cluster.wait_for(complete, "a result of every check", timeout, 0.2)
 
     def delete_checks(self):
-        for name, check in self.checks().items():
+        for name, check in sorted(self.checks().items(), key=lambda one: not one[1].get("depends_on")):
             if not check["workload"]:
                 address = self.cluster.nodes[self.cluster.coordinator()].address
                 self.assertEqual(harness.request(address, "DELETE", f"/v1/checks/{name}", timeout=10).status, 200)

@@ -48,14 +48,14 @@ FILES = ("run_script_test", "build_test",
          "test_page_incidents", "test_page_details", "test_page_actions", "test_witnesses", "test_holders",
          "test_consul_kv", "test_consul_reference", "test_patroni", "test_slow_links", "test_budgets",
          "test_gate", "test_secret_output", "test_lock_out", "test_long_life", "test_problems", "test_client_view",
-         "test_json_output", "test_manifests", "test_stops",
+         "test_json_output", "test_manifests", "test_stops", "test_monitoring",
          "test_used")  # last: it looks back on all others
 HEAVY = ("test_slow_links_large", "test_incidents_all", "test_client_view_all", "test_stack")
 # These wait for timers of a minute or so. In a whole run they have a second process, beside the others.
 WAITING = ("test_long_life.", "test_consul_catalog.Reaping.", "test_steps_outlive_their_coordinator_and_files",
            "test_a_session_outlasts_a_reader_that_pauses", "test_a_planted_secret_is_hidden", "test_torture.",
            "test_json_output.EveryCommand.", "test_every_way_obeys_both_settings", "test_problems.",
-           "test_client_view.Faults.")
+           "test_client_view.Faults.", "test_monitoring.")
 
 
 class Result(unittest.TextTestResult):

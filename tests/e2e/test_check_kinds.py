@@ -8,8 +8,10 @@ from concurrent import futures
 
 import cluster as harness
 import lan
+from alerting import serving
 from check_targets import CLOSED, DNS, SCRIPTS, SECRETS, TLS, Targets
 from checking import PLUGINS, Checking, documents, fake_systemd, samples
+from receiver import Receiver
 from services import running
 
 ONCE = {"periodSeconds": 600, "timeoutSeconds": 4 * harness.SCALE, "failureThreshold": 1}
@@ -103,7 +105,8 @@ def other_situations(at):
         "tls-server-name": tls("other-name", True, "other.test"),
         "dns": dns("shop.test", True),
         "dns-tcp": dns("shop.test", True, {"transport_protocol": "tcp"}, tcp=True),
-        "dns-no-records": dns("shop.test", True, kind="AAAA"),
+        "dns-no-records": dns("shop.test", False, {"validate_answer_rrs": {"fail_if_none_matches_regexp": ["."]}},
+                              "AAAA"),
         "dns-nxdomain": dns("none.test", False),
         "dns-wanted-nxdomain": dns("none.test", True, {"valid_rcodes": ["NXDOMAIN"]}, rcode=["NXDOMAIN"]),
         "dns-refused": dns("shop.example", False),
@@ -159,12 +162,13 @@ class Kinds(Checking, unittest.TestCase):
         for name, (up, *_) in situations.items():
             with self.subTest(name, message=checks[name]["message"]):
                 self.assertEqual((theirs[name]["probe_success"][0][1], ours["probe_success", name]), (up, up))
-                self.assertEqual(checks[name]["state"], "warning" if name == "tls-soon" else
-                                 "passing" if up else "failing")
-                for metric in ("probe_http_status_code", "probe_http_redirects", "probe_http_ssl",
+                self.assertEqual(checks[name]["state"], "passing" if up else "failing")
+                for metric in ("probe_http_status_code", "probe_http_redirects", "probe_http_ssl", "probe_http_version",
                                "probe_ssl_earliest_cert_expiry") if up else ():
                     if metric in theirs[name]:
                         self.assertEqual(ours[metric, name], theirs[name][metric][0][1], metric)
+        self.assertEqual(self.check_metric("n1", "probe_tls_version_info", "https-good",
+                                           **theirs["https-good"]["probe_tls_version_info"][0][0]), 1)
         # The intermediate certificate ends before that of the server.
         self.assertAlmostEqual(ours["probe_ssl_last_chain_expiry_timestamp_seconds", "tls-chained"],
                                time.time() + 60 * 86400, delta=3600)
@@ -175,6 +179,8 @@ class Kinds(Checking, unittest.TestCase):
         os.utime(old, (0, 0))
         busy = self.enterContext(running("/bin/sh", "-c", "while :; do :; done"))
         pidfile = str(self.write("pid", f"{busy.pid}\n"))
+        stale = self.write("stale", f"{busy.pid}\n")
+        os.utime(stale, (time.time() - 3600,) * 2)
         slow = f"http://{lan.OWN}:{SCRIPTS['slow']}/"
         cases = [
             ("warning", "slower than 20ms", "httpGet", {"url": slow, "warnResponseTime": "20ms"}),
@@ -183,6 +189,14 @@ class Kinds(Checking, unittest.TestCase):
             ("failing", "expires at", "tls", {**tls, "port": TLS["soon"], "failDays": 6}),
             ("unknown", "/no/ca.pem", "tls", {**tls, "port": TLS["good"], "caFile": "/no/ca.pem"}),
             ("failing", "the body matches", "httpGet", {"url": at.url("/packed"), "bodyNotMatches": "(error ){9}"}),
+            ("failing", 'but it is "ok"', "httpGet", {"url": at.url("/ok"), "json": [".status == UP"]}),
+            ("failing", "it is missing", "httpGet", {"url": at.url("/ok"), "responseHeaders": ["Age < 60"]}),
+            ("failing", "status 403", "httpGet", {"url": at.url("/client", "good"), "caFile": at.ca}),
+            ("failing", at.url("/broken"), "httpGet", {"url": at.url("/moved-to-broken")}),
+            ("passing", "", "httpGet", {"url": at.url("/moved-to-broken"), "status": [302]}),
+            ("failing", "status 500", "httpGet", {"url": at.url("/moved-to-broken"), "status": ["100-399"]}),
+            ("failing", "to the proxy", "httpGet", {"url": at.url("/ok"), "proxy": f"http://{lan.OWN}:{CLOSED}"}),
+            ("failing", "older than", "process", {"pidfile": str(stale)}),
             ("failing", "knows no service", "grpc", {"host": lan.OWN, "port": 7100, "service": "other"}),
             ("failing", "it is inactive", "unit", {"name": "dead"}),
             ("failing", "no such unit", "unit", {"name": "gone.service"}),
@@ -272,6 +286,9 @@ class Kinds(Checking, unittest.TestCase):
         for lines, said in (("ftp: {host: a}", "3:1: ftp: unknown key"),
                             ("httpGet: {url: shop.example}", "3:16: httpGet.url: "),
                             ("httpGet: {url: 'http://a', bodyMatches: '('}", "3:41: httpGet.bodyMatches: "),
+                            ("httpGet: {url: 'http://a', json: ['.a[ == 1']}", "3:35: httpGet.json[0]: "),
+                            ("heartbeat: {schedule: '61 * * * *'}", "3:23: heartbeat.schedule: "),
+                            ("icmp: {host: a}\ndependsOn: [bad]", "4:13: dependsOn[0]: "),
                             ("icmp: {host: a}\nfrom: {count: 2, quorum: 3}", "4:26: from.quorum: 3 is more")):
             file = self.write("bad.yaml", f"kind: Check\nname: bad\n{lines}\n")
             for words in (("validate",), ("apply",), ("check", "try")):
@@ -297,7 +314,7 @@ class EveryKey(Checking, unittest.TestCase):
         probes = self.targets.passing_probes()
         file = self.write("early.yaml", documents({"early": probes[2]}))
         self.assertIn("bearer", self.muster("apply", "--dry-run", "-f", file, status=3))
-        for name, value in SECRETS.items():
+        for name, value in self.targets.secrets().items():
             self.secret(name, value)
         timing = {"initialDelaySeconds": 0.1, "periodSeconds": 1, "timeoutSeconds": 10, "successThreshold": 1,
                   "failureThreshold": 2}
@@ -308,11 +325,19 @@ class EveryKey(Checking, unittest.TestCase):
         for i, probe in enumerate(probes):
             roles = dict.fromkeys(("startup", "liveness", "readiness"), {**probe, **timing})
             self.cluster.apply(self.cluster.spec(f"w{i}", 1, None, command=SLEEP, resources=None, **roles,
-                                                 env={name.upper(): {"secret": name} for name in SECRETS}))
+                                                 env={name.upper(): {"secret": name} for name in self.targets.secrets()}))
         self.wait(lambda: all(one["ready"] for one in self.cluster.workloads().values()), "all to be ready", 30)
         everything = self.cluster.nodes["n1"].log.read_text() + json.dumps(
             [self.scrape("n1"), self.cluster.events(), *map(self.check, self.checks())])
         self.assertNotIn("s3cret", everything)
+        self.secret("proxy", "\n")
+        self.wait_state("c4", "unknown", "proxy")
+        strict = self.enterContext(Receiver(tls=serving(*(self.targets.directory / name for name in (
+            "good.pem", "good.key", "self-signed.pem")))))
+        self.apply_checks({"refused": {"tls": {"host": "127.0.0.1", "port": strict.server.server_port,
+                                               "verifyCertificate": False, "clientCertificate": {"secret": "client"}}}},
+                          **ONCE)
+        self.wait_state("refused", "failing", "unknown ca")
         self.secret("bearer", "Bearer old")
         self.wait_state("c2", "failing", "status 401")
 

@@ -108,6 +108,9 @@ class Details(PageCase):
         browser.click("#checks a")
         browser.wait(lambda: browser.text("#results").count("refused") == 3, "three nodes to say why")
         self.assertIn("Quorum 2 of 3 nodes", browser.text("main dl"))
+        self.assertEqual(len(browser.texts("#results .runs")), 3)
+        browser.wait(lambda: browser.texts("figure"), "the plot of its latency")
+        browser.picture(self.cluster.binary, "check-1280")
 
     def test_one_box_finds_nodes_workloads_services_and_checks(self):
         self.place("n4-shop", replicas=1)

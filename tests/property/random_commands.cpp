@@ -297,10 +297,20 @@ CommandBody RandomCommands::change_checks() {
   if (known == state_->checks.end() || rng_.chance(15)) {
     CheckSpec spec{.name = name, .on_every_node = rng_.chance(50)};
     spec.probe.kind = rng_.chance(50) ? ProbeKind::Heartbeat : ProbeKind::File;
+    if (rng_.chance(30)) spec.depends_on = {"c" + std::to_string(below(2))};
     return PutCheck{std::move(spec)};
   }
   if (rng_.chance(15)) return DeleteCheck{name};
-  if (rng_.chance(30)) return PingCheck{name};
+  if (rng_.chance(30)) return PingCheck{name, static_cast<JobEvent>(below(3))};
+  if (rng_.chance(15)) {
+    return PutSilence{"nights",
+                      {.matchers = {{"check", MatchKind::Equal, name}},
+                       .starts = now_,
+                       .ends = now_ + hours(1),
+                       .is_downtime = true,
+                       .during = "nights"}};
+  }
+  if (rng_.chance(15)) return MoveSilence{"nights", now_ + hours(1), now_ + hours(2)};
   const auto state = static_cast<CheckState>(below(4));
   return ChangeChecks{
       {{name, known->second.version, state, "why", {{node(), state, "seen", "done"}}}}};

@@ -42,7 +42,7 @@ void CheckDispatch::follow_check(const CheckRecord* was, const CheckRecord* is) 
   const CheckSpec& spec = (is != nullptr ? is : was)->spec;
   if (const auto due = deadline_of(was, options_.zones)) deadlines_.erase({*due, spec.name});
   if (const auto due = deadline_of(is, options_.zones)) deadlines_.emplace(*due, spec.name);
-  if (was != nullptr && is != nullptr && was->spec == is->spec)
+  if (was != nullptr && is != nullptr && was->spec == is->spec && was->planned == is->planned)
     return void(to_judge_.insert(spec.name));
   to_assign_.insert(spec.name);
   if (!spec.workload.empty()) workloads_to_sync_.insert(spec.workload);
@@ -72,6 +72,10 @@ void CheckDispatch::follow(const ClusterState& state) {
 std::uint64_t CheckDispatch::stamp_of(const CheckSpec& spec) const {
   const CheckRecord& record = checks_.at(spec.name);
   std::uint64_t stamp = record.version;
+  for (const TimeSpan& span : record.planned) {
+    for (const WallTime edge : {span.from, span.until})
+      stamp = fnv1a64(std::to_string(edge.time_since_epoch().count()), stamp);
+  }
   for (const std::string& name : secrets_of(spec.probe)) {
     const auto secret = secrets_.find(name);
     if (secret != secrets_.end())
@@ -81,7 +85,7 @@ std::uint64_t CheckDispatch::stamp_of(const CheckSpec& spec) const {
 }
 
 CheckOrder CheckDispatch::order_of(const CheckSpec& spec) const {
-  CheckOrder order{spec, stamp_of(spec)};
+  CheckOrder order{spec, stamp_of(spec), {}, checks_.at(spec.name).planned};
   for (const std::string& name : secrets_of(spec.probe)) {
     const auto secret = secrets_.find(name);
     if (secret == secrets_.end() || !options_.sends_secrets) continue;

@@ -49,6 +49,16 @@ Status place_recurring_silence(SilenceRecord& silence, const alerting::Document&
   return {};
 }
 
+Status check_intervals_kept(const ClusterState& state, const alerting::Document& document) {
+  for (const auto& [id, silence] : state.silences) {
+    if (silence.during.empty() || document.time_intervals.contains(silence.during)) continue;
+    return fail(Code::Conflict, "planned downtime recurs in the time interval " +
+                                    in_quotes(silence.during) +
+                                    ": keep that, or run `muster silence end " + id + "`");
+  }
+  return {};
+}
+
 Status check_check_spec(const CheckSpec& spec) {
   if (encoded_size(spec).stored_bytes() > kCheckSpecBytesMax)
     return fail(Code::InvalidArgument, "a check has at most " + size_text(kCheckSpecBytesMax));
@@ -285,9 +295,10 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
       .read_document(put.files.front().bytes, alerting::reading_for(context_.state))
       .and_then(
           [&](SharedDocument read) { return readable_by_all(context_.state, std::move(read)); })
-      .map([&](const SharedDocument& document) {
+      .and_then([&](const SharedDocument& document) {
         put.shown = document->shown;
         put.secrets = document->secrets;
+        return check_intervals_kept(context_.state, *document);
       });
 }
 

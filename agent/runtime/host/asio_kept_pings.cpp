@@ -1,5 +1,6 @@
 #include "agent/runtime/host/asio_kept_pings.h"
 
+#include <algorithm>
 #include <vector>
 
 #include <asio/post.hpp>
@@ -15,12 +16,13 @@ constexpr std::size_t kPingsAtOnce = 128;
 
 }  // namespace
 
-bool AsioKeptPings::keep(WriteRequest request) {
+bool AsioKeptPings::keep(WriteRequest request, WallTime arrived) {
+  const Instant since = control_now() - std::max<Duration>(wall_now() - arrived, Duration{0});
   const auto& ping = get<PingCheck>(request.body);
   Key key(ping.name, ping.event == JobEvent::Started);
   const std::lock_guard lock(mutex_);
   if (kept_.size() >= kClusterChecksMax && !kept_.contains(key)) return false;
-  kept_.insert_or_assign(std::move(key), Kept{std::move(request), control_now()});
+  kept_.insert_or_assign(std::move(key), Kept{std::move(request), since});
   if (!std::exchange(is_sending_, true)) asio::post(io_, [this] { send(1); });
   return true;
 }
@@ -46,7 +48,7 @@ void AsioKeptPings::send(std::size_t most) {
 
 void AsioKeptPings::on_written(const Key& key, Instant since, const Result<Outcome>& outcome) {
   const bool is_unanswered = !outcome && (outcome.error().code == Code::Unavailable ||
-                                          outcome.error().code == Code::Timeout);
+                                          outcome.error().code == Code::Timeout || outcome.error().code == Code::Unknown);
   has_failed_ = has_failed_ || is_unanswered;
   if (!is_unanswered) {
     if (!outcome)

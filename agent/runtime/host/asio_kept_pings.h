@@ -24,7 +24,8 @@ class AsioKeptPings {
   AsioKeptPings(asio::io_context& io, Write write)
       : io_(io), write_(std::move(write)), timer_(io) {}
 
-  [[nodiscard]] bool keep(WriteRequest request);  // Pre: it is a PingCheck. False: too many wait
+  [[nodiscard]] bool keep(WriteRequest request,
+                          WallTime arrived);  // Pre: it is a PingCheck. False: too many wait
 
  private:
   using Key = std::pair<std::string, bool>;  // the check; it is a start

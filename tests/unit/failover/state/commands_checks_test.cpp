@@ -1,5 +1,6 @@
-// What a restore does to heartbeat checks.
+// Heartbeat checks after a restore, dependencies between checks, and planned downtime.
 #include "failover/consensus/found_anew.h"
+#include "health/checks/heartbeat.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
 namespace muster::failover {
@@ -16,10 +17,54 @@ TEST_F(CheckCommands, AHeartbeatWaitsAFullPeriodAfterARestore) {
   ASSERT_TRUE(put(PutCheck{backup}));
   ASSERT_TRUE(put(PingCheck{"backup"}));
   wall += 24h;
-  ASSERT_LT(ping_deadline(state.checks.at("backup")), wall);
+  ASSERT_LT(health::ping_deadline(state.checks.at("backup")), wall);
   state = found_anew(state, {"n1", 1, {"10.0.0.1", 7947}, wall, "a snapshot"});
-  EXPECT_GE(ping_deadline(state.checks.at("backup")), wall + 1h);
+  EXPECT_GE(health::ping_deadline(state.checks.at("backup")), wall + 1h);
   EXPECT_EQ(state.checks.at("backup").state, CheckState::Passing);
+}
+
+TEST_F(CheckCommands, ASecondStartDoesNotPostponeTheDeadlineOfARun) {
+  CheckSpec backup{.name = "backup"};
+  backup.probe.kind = ProbeKind::Heartbeat;
+  ASSERT_TRUE(put(PutCheck{backup}));
+  ASSERT_TRUE(put(PingCheck{"backup", JobEvent::Started}));
+  const WallTime deadline = health::run_deadline(state.checks.at("backup"));
+  wall += 1h;
+  ASSERT_TRUE(put(PingCheck{"backup", JobEvent::Started}));
+  EXPECT_EQ(health::run_deadline(state.checks.at("backup")), deadline);
+}
+
+PutCheck check_behind(const char* name, std::vector<std::string> dependencies) {
+  CheckSpec spec{.name = name, .depends_on = std::move(dependencies)};
+  spec.probe.kind = ProbeKind::File;
+  return {std::move(spec)};
+}
+
+TEST_F(CheckCommands, DependenciesExistAndFormNoCycle) {
+  EXPECT_FALSE(put(check_behind("shop", {"gateway"})));
+  ASSERT_TRUE(put(check_behind("gateway", {})));
+  ASSERT_TRUE(put(check_behind("switch", {"gateway"})));
+  ASSERT_TRUE(put(check_behind("shop", {"switch", "gateway"})));
+  EXPECT_FALSE(put(check_behind("gateway", {"shop"})));
+  EXPECT_FALSE(put(DeleteCheck{"switch"}));
+  EXPECT_TRUE(put(DeleteCheck{"shop"}));
+  EXPECT_TRUE(put(DeleteCheck{"switch"}));
+}
+
+TEST_F(CheckCommands, DowntimeThatIsEndedKeepsItsPastAndLosesItsFuture) {
+  ASSERT_TRUE(put(check_behind("shop", {})));
+  const WallTime start = wall + 1h;
+  const SilenceRecord downtime{.matchers = {{"check", MatchKind::Equal, "shop"}},
+                               .starts = start,
+                               .ends = start + 4h,
+                               .is_downtime = true};
+  ASSERT_TRUE(put(PutSilence{"work", downtime}));
+  wall = start + 1h;
+  ASSERT_TRUE(put(DeleteSilence{"work"}));
+  const TimeSpans& planned = state.checks.at("shop").planned;
+  EXPECT_FALSE(is_within(planned, start - 1min));
+  EXPECT_TRUE(is_within(planned, start + 59min));
+  EXPECT_FALSE(is_within(planned, start + 61min));
 }
 
 }  // namespace

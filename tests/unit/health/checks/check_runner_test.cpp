@@ -54,6 +54,57 @@ struct CheckRunnerTest : testing::Test {
   KeptChecks kept;
 };
 
+TEST_F(CheckRunnerTest, ATargetThatFailsTwoOfThreeRunsFailsAndDoesNotFlap) {
+  order();
+  for (int i = 0; i < 10; ++i) run({Failing, Failing, Passing});
+  for (int i = 0; i < 60; ++i) ASSERT_EQ(run({i % 3 == 2 ? Passing : Failing}).state, Failing) << i;
+  const CheckReport report = run({Passing});
+  EXPECT_EQ(std::pair(report.good_runs, report.runs), std::pair(31U, 91U));
+  EXPECT_EQ(runs_in(report.recent).size(), kRecentRunsMax);
+  for (int i = 0; i < 17; ++i) ASSERT_NE(run({Passing}).state, Passing) << i;
+  EXPECT_EQ(run({Passing}).state, Passing);
+}
+
+TEST_F(CheckRunnerTest, ATargetThatFailsEveryThirdRunIsAWarning) {
+  order();
+  for (int i = 0; i < 10; ++i) run({Passing, Passing, Failing});
+  for (int i = 0; i < 60; ++i) ASSERT_EQ(run({i % 3 == 2 ? Failing : Passing}).state, Warning) << i;
+}
+
+TEST_F(CheckRunnerTest, OneLongOutageEndsWithItsFirstGoodRun) {
+  order();
+  for (int i = 0; i < 50; ++i) run({Failing});
+  EXPECT_EQ(run({Passing}).state, Passing);
+  EXPECT_EQ(run({Failing, Passing, Passing}).state, Passing);
+}
+
+TEST_F(CheckRunnerTest, InPlannedDowntimeNothingIsRepairedOrHeldAgainstTheTarget) {
+  spec.on_failure = CheckAction{.run = {"/bin/repair"}};
+  const WallTime start = wall.wall_at(now);
+  runner.on_orders({.run = {{spec, 1, {}, {{start, start + 1min}}}}}, now);
+  for (int i = 0; i < 10; ++i) run({Failing, Failing, Failing, Passing});
+  for (int i = 0; i < 25; ++i) ASSERT_EQ(run({Passing}).state, Passing);
+  EXPECT_TRUE(actions.empty());
+  run({Failing, Failing, Failing});
+  EXPECT_EQ(actions.size(), 1U);
+}
+
+TEST_F(CheckRunnerTest, ADailyCheckFailsWithinMinutes) {
+  spec.probe.period = 24h;
+  order();
+  for (int failures = 0; failures < spec.probe.failure_threshold;) {
+    ASSERT_LT(now, Instant(1h + 2min));
+    for (const RunProbe& probe : pass(100ms)) {
+      runner.on(ProbeEnded{spec.name, probe.run, {Failing, "down"}}, now);
+      ++failures;
+    }
+  }
+  runner.on_registered(now);
+  const CheckReport report = runner.take_reports(now).at(0).items.at(0);
+  EXPECT_TRUE(report.decided);
+  EXPECT_EQ(report.state, Failing);
+}
+
 TEST_F(CheckRunnerTest, RunsStoredChecksWhenNoCoordinatorAnswers) {
   CheckSpec with_secret{.name = "admin", .probe = spec.probe};
   ProbeOptions options;

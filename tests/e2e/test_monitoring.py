@@ -1,0 +1,175 @@
+"""Partial failure, dependencies, the pings of jobs, planned downtime and the public status page."""
+import datetime
+import http.client
+import itertools
+import json
+import time
+import unittest
+
+import cluster as harness
+from browser import Browser
+from checking import Checking
+from receiver import Receiver
+
+PAGE_PORT = 7949
+QUICK = {"periodSeconds": 0.1, "timeoutSeconds": 10}
+
+
+class Monitoring(Checking, unittest.TestCase):
+    """Three masters, and n4, which serves the status page."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(harness.Cluster(masters=3, workers=1, label="watch"))
+        cls.server = cls.cluster.nodes["n4"]
+        with open(cls.server.config, "a", encoding="utf-8") as config:
+            config.write(f"status_page: {{listen: '{cls.server.address}:{PAGE_PORT}', title: 'Tea & <Co>'}}\n")
+        cls.receiver = cls.enterClassContext(Receiver())
+
+    def setUp(self):
+        self.prepare()
+        self.cluster.restore()
+        self.muster("alerts", "apply", "-f", self.write("alerts.yaml", json.dumps({
+            "builtin_rules": False, "route": {"receiver": "hook", "group_wait": "0s", "group_by": ["..."]},
+            "receivers": [{"name": "hook", "webhook_configs": [{"url": self.receiver.url}]}],
+            "time_intervals": [{"name": "always", "time_intervals": [{"weekdays": ["sunday:saturday"]}]}]})))
+        self.addCleanup(self.delete_checks)
+        self.addCleanup(self.cluster.restore)
+
+    def flag_check(self, name, **keys):
+        """It passes while its file exists."""
+        flag = self.write(f"{name}.flag", "")
+        self.apply_checks({name: {"file": {"path": str(flag)}, "constraints": ["node == n2"], **QUICK, **keys}},
+                          "--wait")
+        return flag
+
+    def notified(self, name, alert="CheckFailed"):
+        return self.wait(lambda: self.receiver.alerts(alert, "firing", check=name), f"{alert} of {name}", 40)
+
+    def problems(self):
+        problems = self.cluster.get("/v1/problems", self.cluster.coordinator())["problems"]
+        return [one for one in problems if one["kind"].startswith("check-")]
+
+    def page(self, path="/", method="GET"):
+        return harness.request(self.server.address, method, path, port=PAGE_PORT, timeout=10)
+
+    def test_a_site_that_fails_every_second_request_is_failing(self):
+        site, turns = self.enterContext(Receiver()), itertools.cycle((200, 500))
+        site.answers["/"] = lambda handler: handler.answer(next(turns))
+        self.apply_checks({"half": {"httpGet": {"url": site.root}, "from": {"count": 1}, "labels": {"team": "web"},
+                                    "failedRuns": {"window": 20, "warning": "20%", "failing": "40%"}, **QUICK}})
+        self.assertIn("many recent runs failed", self.notified("half")[0][1]["annotations"]["description"])
+        failing_at = self.cluster.last_event()
+        self.wait(lambda: 0.4 < (self.check("half")["good_runs_24h"] or 0) < 0.6, "half of the runs to be good")
+        self.assertRegex(self.muster("checks"), r"GOOD RUNS.*RECENT(?s:.*)half .* [45]\d[.\d]*%")
+        self.assertEqual([one for one in self.cluster.events(failing_at) if one["subject"] == "check/half"], [])
+        self.assertEqual([one["name"] for one in self.cluster.get("/v1/checks?names=half,other")["checks"]], ["half"])
+        self.assertEqual(self.check_metric(self.cluster.coordinator(), "muster_check_labels", "half", team="web"), 1)
+
+    def test_a_daily_check_is_repeated_at_once_when_it_fails(self):
+        self.apply_checks({"daily": {"file": {"path": "/no/file"}, "periodSeconds": 86400, "retrySeconds": 0.2}})
+        self.notified("daily")
+
+    def test_only_the_gateway_alerts_although_it_fails_later_and_recovers_earlier(self):
+        gateway, behind = self.flag_check("gateway"), self.flag_check("behind", dependsOn=["gateway"])
+        self.assertIn("cycle", self.muster("apply", "-f", self.write(
+            "cycle.yaml", "{kind: Check, name: gateway, file: {path: /}, dependsOn: [behind]}"), status=1))
+        self.assertIn("behind", self.muster("check", "delete", "gateway", status=1))
+        behind.unlink()
+        self.wait_state("behind", "failing")
+        gateway.unlink()
+        self.notified("gateway")
+        self.wait(lambda: [one["title"] for one in self.problems()] == ["check gateway is failing"], "one problem")
+        self.assertIn("behind", json.dumps(self.problems()[0]["affected"]))
+        gateway.touch()
+        recovered = self.wait_state("gateway", "passing")["since_ms"] / 1000
+        self.assertGreater(self.notified("behind")[0][0], recovered + 10, "it alerts only when it goes on failing")
+
+    def test_a_job_reports_its_start_and_its_failure(self):
+        self.apply_checks({"job": {"heartbeat": {"schedule": "30 2 1 1 *", "timeZone": "Europe/Berlin"},
+                                   "timeoutSeconds": 1}})
+        self.muster("check", "ping", "job", "--fail", "--message", "disk full")
+        self.assertIn("disk full", self.notified("job")[0][1]["annotations"]["description"])
+        self.muster("check", "ping", "job")
+        self.wait_state("job", "passing")
+        self.muster("check", "ping", "job", "--start")
+        self.wait_state("job", "failing", "start")
+
+    def test_an_outage_during_planned_downtime_is_muted_and_costs_no_uptime(self):
+        flags = [self.flag_check(name) for name in ("once", "recurring", "later")]
+        self.muster("silence", "add", "--downtime", "check=once", "--for", "1h")
+        self.muster("silence", "add", "--during", "always", "check=recurring")
+        self.muster("silence", "add", "--downtime", "check=later", "--start", "2099-01-31 02:00", "--for", "1h")
+        self.assertIn("during always", self.muster("silence", "list"))
+        self.assertIn("never", self.run_muster("silence", "add", "--during", "never", "check=once").stderr)
+        for flag in flags:
+            flag.unlink()
+        self.notified("later")
+        self.wait(lambda: self.check("later")["uptime_24h"] < 0.9, "the unplanned outage to count")
+        for name in ("once", "recurring"):
+            check = self.wait_state(name, "failing")
+            self.assertEqual((check["in_downtime"], check["uptime_24h"]), (True, 1), name)
+            self.assertEqual(self.receiver.alerts(check=name), [])
+        self.wait(lambda: len(self.problems()) == 3, "all three to be listed")
+        self.assertEqual({one["title"]: one["severity"] for one in self.problems()}, {
+            "check later is failing": "critical",
+            **{f"check {name} is failing during planned downtime": "note" for name in ("once", "recurring")}})
+        self.assertIn("planned downtime recurs", self.muster("alerts", "apply", "-f", self.write(
+            "other.yaml", "builtin_rules: false"), status=1))
+
+    def test_the_status_page_shows_only_what_is_public_and_is_accessible(self):
+        flag = self.flag_check("private-shop", publicName="<b>Shop</b>", labels={"team": "private-team"})
+        self.flag_check("private-only")
+        self.flag_check("private-mail", publicName="Mail " + 40 * "W")
+        self.cluster.apply(self.cluster.spec("private-web", 1, publicName="Web site"))
+        self.addCleanup(self.cluster.remove, "private-web")
+        self.wait(lambda: self.cluster.settled("private-web"), "the workload")
+        self.muster("silence", "add", "--downtime", "check=private-mail", "--for", "1h", "--comment", "private-why")
+        flag.unlink()
+        self.wait(lambda: b"Down since" in self.page().body, "the outage to be shown")
+        source = self.page().body.decode()
+        self.assertNotRegex(source, rf"private|\bn[1-4]\b|127\.|exist|{self.cluster.name}|<script|muster")
+        self.assertEqual([self.page("/v1/checks").status, self.page("/", "POST").status], [404, 405])
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(f"http://{self.server.address}:{PAGE_PORT}/")
+        self.assertEqual(browser.texts("h1") + browser.texts(".summary"), ["Tea & <Co>", "Some services are down"])
+        self.assertEqual(browser.texts("div.row"),
+                         ["<b>Shop</b> Outage", f"Mail {40 * 'W'} Maintenance", "Web site Operational"])
+        for width, scheme in itertools.product((390, 1280), ("light", "dark")):
+            browser.size(width)
+            browser.scheme(scheme)
+            self.assertEqual(browser.barriers(), [], (width, scheme))
+            self.assertLessEqual(browser.run("return document.documentElement.scrollWidth"), width)
+            browser.picture(self.cluster.binary, f"status-{width}-{scheme}")
+        self.assertEqual((len(browser.asked()), browser.complaints()), (1, []))
+
+    def test_the_status_page_answers_a_thousand_requests_a_second(self):
+        self.flag_check("steady", publicName="Steady")
+        self.wait(lambda: b"Steady" in self.page().body, "the page")
+        index, began = self.check("steady")["index"], time.monotonic()
+        client = http.client.HTTPConnection(self.server.address, PAGE_PORT, timeout=10)
+        self.addCleanup(client.close)
+        for _ in range(3000):
+            client.request("GET", "/")
+            self.assertIn(b"Steady", client.getresponse().read())
+        self.assertLess(time.monotonic() - began, 3 * harness.SCALE)
+        self.assertEqual(self.check("steady")["index"], index)
+
+    def test_without_a_quorum_a_ping_is_kept_and_the_status_page_says_that_it_is_old(self):
+        self.apply_checks({"kept": {"heartbeat": {}, "periodSeconds": 3600, "publicName": "Backup"}})
+        self.wait(lambda: b"Backup" in self.page().body, "the page")
+        self.cluster.kill_node("n1", "n2")
+        pinged = time.time()
+        self.muster("check", "ping", "kept", node="n4")
+        self.wait(lambda: b"out of date" in self.page().body, "the page to say so", 40)
+        self.assertIn(b"Backup", self.page().body)
+        self.cluster.restore()
+        self.wait_state("kept", "passing")
+        stored = datetime.datetime.fromisoformat(self.check("kept")["pinged_at"])
+        self.assertAlmostEqual(stored.timestamp(), pinged, delta=10)
+        self.wait(lambda: b"out of date" not in self.page().body, "the page to be current")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -41,6 +41,7 @@ endforeach()
 
 target_link_libraries(driver_agent PRIVATE agent_cli)
 target_link_libraries(unit_alerting PRIVATE failover_core)  # its commands are applied to a real state
+target_link_libraries(unit_failover PRIVATE health_core)  # when a heartbeat is overdue
 
 # The lists of fields are held against wire.proto.
 target_link_libraries(driver_base PRIVATE muster_wire)

@@ -94,7 +94,8 @@ ApiResponse ping_check(Request& request) {
   if (outcome) return changed_response(*outcome);
   const Code code = outcome.error().code;
   const bool is_kept =
-      (code == Code::Unavailable || code == Code::Timeout) && request.agent.keep_ping &&
+      (code == Code::Unavailable || code == Code::Timeout || code == Code::Unknown) &&
+      request.agent.keep_ping &&
       request.agent.keep_ping({*ping, request.id + "/kept", request.caller}, request.now);
   if (!is_kept) return problem(outcome.error());
   Outcome kept{"no coordinator answers: this agent keeps the ping of " + request.name +

@@ -158,7 +158,7 @@ ENUMERATORS(JobEvent, Succeeded, Started, Failed);
 MESSAGE(PingCheck,
         "ping_check",
         field(1, "name", &T::name, Name{}),
-        field(2, "event", &T::event),
+        field(2, "event", &T::event, Later{}),
         field(3, "message", &T::message, Text{kCheckMessageBytesMax}),
         field(4, "age_ns", &T::age));
 MESSAGE(CheckChange,

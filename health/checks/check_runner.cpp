@@ -326,7 +326,9 @@ void CheckRunner::hurry(Check& check, CheckState seen, Instant now) {
   const Instant due = std::max(now, check.started_at + check.retry_after);
   if (due >= check.due) return;
   agenda_.erase({check.due, spec.name});
-  check.advance = {};
+  // Afterwards it takes its place in the period again, so checks that failed together drift apart.
+  check.advance = (spec.probe.period - (check.due - due) % spec.probe.period + check.advance) %
+                  spec.probe.period;
   schedule(check, due);
 }
 

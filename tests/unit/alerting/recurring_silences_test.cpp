@@ -10,13 +10,13 @@ using namespace std::chrono;
 
 constexpr WallTime kSunday = sys_days(2030y / February / 3);
 
+TimeSpan span_of(WallTime from, WallTime until) { return {from, until}; }
 TimeIntervals sunday_night() { return {{.minutes = {{120, 239}}, .weekdays = {{0, 0}}}}; }
 
 TEST(NextOccurrence, IsTheRestOfThePresentOneOrTheNext) {
-  EXPECT_EQ(next_occurrence(sunday_night(), kSunday), TimeSpan(kSunday + 2h, kSunday + 4h));
-  EXPECT_EQ(next_occurrence(sunday_night(), kSunday + 3h), TimeSpan(kSunday + 3h, kSunday + 4h));
-  EXPECT_EQ(next_occurrence(sunday_night(), kSunday + 4h),
-            TimeSpan(kSunday + 170h, kSunday + 172h));
+  EXPECT_EQ(next_occurrence(sunday_night(), kSunday), span_of(kSunday + 2h, kSunday + 4h));
+  EXPECT_EQ(next_occurrence(sunday_night(), kSunday + 3h), span_of(kSunday + 3h, kSunday + 4h));
+  EXPECT_EQ(next_occurrence(sunday_night(), kSunday + 4h), span_of(kSunday + 170h, kSunday + 172h));
   EXPECT_EQ(next_occurrence({{.years = {{2020, 2020}}}}, kSunday), std::nullopt);
 }
 
@@ -24,7 +24,7 @@ TEST(NextOccurrence, JoinsEntriesAndFollowsAChangeOfTheClocks) {
   const Zone spring = [](WallTime at) { return at < kSunday + 1h ? 3600s : 7200s; };
   const TimeIntervals night{{.minutes = {{0, 299}}, .weekdays = {{0, 0}}, .zone = spring},
                             {.minutes = {{1320, 1439}}, .weekdays = {{6, 6}}, .zone = spring}};
-  EXPECT_EQ(next_occurrence(night, kSunday - 48h), TimeSpan(kSunday - 3h, kSunday + 3h));
+  EXPECT_EQ(next_occurrence(night, kSunday - 48h), span_of(kSunday - 3h, kSunday + 3h));
 }
 
 TEST(NextOccurrence, LooksAtEachDayOnce) {

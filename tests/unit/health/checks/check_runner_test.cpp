@@ -89,6 +89,15 @@ TEST_F(CheckRunnerTest, InPlannedDowntimeNothingIsRepairedOrHeldAgainstTheTarget
   EXPECT_EQ(actions.size(), 1U);
 }
 
+TEST_F(CheckRunnerTest, AfterARetryACheckReturnsToItsPlaceInThePeriod) {
+  spec.probe.period = 1h;
+  order();
+  runner.on(ProbeEnded{spec.name, pass(1s).at(0).run, {Failing}}, now);
+  runner.on(ProbeEnded{spec.name, pass(30s).at(0).run, {Passing}}, now);
+  EXPECT_TRUE(pass(1h - 32s).empty());
+  EXPECT_EQ(pass(2s).size(), 1U);
+}
+
 TEST_F(CheckRunnerTest, ADailyCheckFailsWithinMinutes) {
   spec.probe.period = 24h;
   order();
@@ -130,7 +139,7 @@ TEST_F(CheckRunnerTest, ProgramsQueueForTheirFirstRunAndAreSpreadAfterIt) {
   const auto end_all = [&] {
     for (std::size_t i = 0; i < probes.size(); ++i) {
       ran.insert(probes[i].order->spec.name);
-      runner.on(ProbeEnded{probes[i].order->spec.name, probes[i].run, {}}, now);
+      runner.on(ProbeEnded{probes[i].order->spec.name, probes[i].run, {Passing}}, now);
       take(probes);
     }
   };
@@ -199,6 +208,7 @@ TEST_F(CheckRunnerTest, HasNoStateBeforeAThresholdIsReached) {
 }
 
 TEST_F(CheckRunnerTest, FailsOnlyByFailuresInARowAlsoFromAWarning) {
+  spec.failed_runs = FailedRuns{.warning_percent = 100, .failing_percent = 100};
   order();
   EXPECT_EQ(run({Passing, Failing, Failing, Passing, Failing, Failing}).state, Passing);
   EXPECT_EQ(run({Warning}).state, Warning);

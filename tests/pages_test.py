@@ -52,7 +52,7 @@ def links(page):
 
 
 def link_problems():
-    pages = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+    pages = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*.md"))]
     indexed = {file for index in INDEXES for _, file, _ in links(ROOT / index)}
     for page in pages:
         name = page.relative_to(ROOT)

@@ -275,7 +275,7 @@ struct ChangeMasters {  // forwarded to the coordinator; answered by one WriteRe
 struct ApiToken {  // how an agent knows a client without asking
   std::string id;
   std::string sha256;   // of the secret, in hex
-  std::string role;     // identity/role.h
+  std::string role;     // the name of a Role
   WallTime expires{};   // WallTime{}: never
   std::string check{};  // TokenRecord::check
   bool operator==(const ApiToken&) const = default;

@@ -324,8 +324,8 @@ class EveryKey(Checking, unittest.TestCase):
         self.assertIn("is used by check", self.muster("secret", "delete", "ping", status=1))
         for i, probe in enumerate(probes):
             roles = dict.fromkeys(("startup", "liveness", "readiness"), {**probe, **timing})
-            self.cluster.apply(self.cluster.spec(f"w{i}", 1, None, command=SLEEP, resources=None, **roles,
-                                                 env={name.upper(): {"secret": name} for name in self.targets.secrets()}))
+            env = {name.upper(): {"secret": name} for name in self.targets.secrets()}
+            self.cluster.apply(self.cluster.spec(f"w{i}", 1, None, command=SLEEP, resources=None, **roles, env=env))
         self.wait(lambda: all(one["ready"] for one in self.cluster.workloads().values()), "all to be ready", 30)
         everything = self.cluster.nodes["n1"].log.read_text() + json.dumps(
             [self.scrape("n1"), self.cluster.events(), *map(self.check, self.checks())])

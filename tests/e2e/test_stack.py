@@ -129,7 +129,8 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
         print(f"requests: {dict(collections.Counter(one.kind for one in requests))}")
         for name, began, ended, switched in periods:
             own = [one for one in failed if began <= one.at < ended]
-            print(f"{name}: {ended - began:.0f} s, {len(own)} failed" + (", database switched over" if switched else "") +
+            print(f"{name}: {ended - began:.0f} s, {len(own)} failed" +
+                  (", database switched over" if switched else "") +
                   (f", over {own[-1].at - own[0].at:.1f} s" if own else ""))
             failed = [one for one in failed if not (switched and one.kind == "order" and one in own)]
         self.assertEqual(failed, [])

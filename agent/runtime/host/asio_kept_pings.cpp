@@ -47,8 +47,9 @@ void AsioKeptPings::send(std::size_t most) {
 }
 
 void AsioKeptPings::on_written(const Key& key, Instant since, const Result<Outcome>& outcome) {
-  const bool is_unanswered = !outcome && (outcome.error().code == Code::Unavailable ||
-                                          outcome.error().code == Code::Timeout || outcome.error().code == Code::Unknown);
+  const bool is_unanswered =
+      !outcome && (outcome.error().code == Code::Unavailable ||
+                   outcome.error().code == Code::Timeout || outcome.error().code == Code::Unknown);
   has_failed_ = has_failed_ || is_unanswered;
   if (!is_unanswered) {
     if (!outcome)

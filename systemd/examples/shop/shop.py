@@ -19,8 +19,8 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
-import psycopg2
-import redis
+import psycopg2  # type: ignore[import]
+import redis  # type: ignore[import]
 
 RELEASE = int(os.environ["RELEASE"])
 MIGRATIONS = ("create table orders (number bigint primary key); create table invoices (number bigint primary key)",
@@ -82,7 +82,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             if (order := self.number_below("/orders/")) is not None:
                 execute("insert into orders (number) values (%s) on conflict do nothing", order)
             elif (invoice := self.number_below("/invoices/")) is not None:
-                retried(lambda: queue.lpush("invoices", invoice), 15)
+                retried(lambda: int(queue.lpush("invoices", invoice)), 15)
             else:
                 return self.reply(404, "not found\n")
         except ERRORS as error:
@@ -103,15 +103,17 @@ def work() -> None:
     own = f"invoices:{os.environ['MUSTER_INSTANCE_ID']}"
 
     def next_task() -> bytes | None:
-        held = queue.lindex(own, 0)
-        return held if held or stopping.is_set() else queue.brpoplpush("invoices", own, 1)
+        held: bytes | None = queue.lindex(own, 0)
+        if not held and not stopping.is_set():
+            held = queue.brpoplpush("invoices", own, 1)
+        return held
 
     while (task := retried(next_task, 60)) or not stopping.is_set():
         if task:
             number = int(task)
             subprocess.run(["sleep", str(TASK_SECONDS)], check=True)  # stands for rendering a PDF
             retried(lambda: execute("insert into invoices values (%s) on conflict do nothing", number), 60)
-            retried(lambda: queue.lrem(own, 0, number), 60)
+            retried(lambda: int(queue.lrem(own, 0, number)), 60)
 
 
 def migrate() -> None:

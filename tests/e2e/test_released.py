@@ -88,8 +88,9 @@ class Released(unittest.TestCase):
         self.addCleanup(self.machine.close)
         self.machine.shell(f"mount -t tmpfs tmpfs {HOME}")
 
-    def each(self):
-        releases = sorted(path for path in RELEASED.iterdir() if path.is_dir())
+    def each(self, having="data"):
+        """Of the versions between two releases, the commands and routes are not kept."""
+        releases = sorted(path.parent for path in RELEASED.glob(f"*/{having}"))
         self.assertTrue(releases)
         return releases
 
@@ -145,14 +146,14 @@ class Released(unittest.TestCase):
                 self.assertEqual(json.loads(shown)["cluster"], "released")
 
     def test_its_commands_and_their_options_are_there(self):
-        for release in self.each():
+        for release in self.each("cli.txt"):
             for command, text in sections((release / "cli.txt").read_text()):
                 here = self.machine.shell(f"muster {command} --help")
                 self.assertLessEqual(options(text), options(here), command)
 
     def test_its_routes_and_their_fields_are_there(self):
         now = yaml.safe_load((harness.ROOT / "docs/openapi.yaml").read_text())
-        for release in self.each():
+        for release in self.each("openapi.yaml"):
             before = yaml.safe_load((release / "openapi.yaml").read_text())
             for path, operations in before["paths"].items():
                 for method, operation in operations.items():

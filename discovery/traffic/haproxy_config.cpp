@@ -135,8 +135,8 @@ std::string matching_text() {
 // instance, so none of its requests is passed on. Nor is any after commands_before_stop().
 std::string passing_text(const RouterOptions& options, const std::string& scheme) {
   const auto pass = [&](const char* backend, const char* condition) {
-    return "  http-request allow if " + std::string(condition) + " { nbsrv(handed_" + scheme +
-           ") gt 0 } { str(" + backend + scheme + "),set-var(txn.to) -m found }\n";
+    return "  http-request allow if " + std::string(condition) + " { srv_is_up(handed_" + scheme +
+           "/present) } { str(" + backend + scheme + "),set-var(txn.to) -m found }\n";
   };
   return R"(  tcp-request session set-var(sess.peer) src,concat()
   acl bound var(sess.bound) -m found

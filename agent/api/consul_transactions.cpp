@@ -102,7 +102,8 @@ ParsedTransaction parse_operations(const json& operations) {
 }
 
 ApiResponse transaction_response(int status, const std::string& list, bool writes) {
-  ApiResponse response{.status = status};
+  ApiResponse response;
+  response.status = status;
   response.body = status == 200 ? "{\"Results\":" + list + ",\"Errors\":null"
                                 : "{\"Results\":null,\"Errors\":" + list;
   if (writes) {

@@ -52,9 +52,9 @@ void tell_remarks(const std::map<std::string, json>& workloads) {
     for (const json& copy : objects(workload, "instances")) {
       const std::string remark = remark_on(copy);
       if (remark.empty()) continue;
-      complain({Code::Conflict, "instance " + digits(copy, "instance") + " of " + name + " on " +
-                                    text(copy, "node") + ": " + remark},
-               Exit::Done);
+      std::string line = "instance " + digits(copy, "instance") + " of " + name;
+      line.append(" on ").append(text(copy, "node")).append(": ").append(remark);
+      complain({Code::Conflict, std::move(line)}, Exit::Done);
     }
   }
 }
@@ -81,8 +81,8 @@ std::optional<Status> outcome_of(const AgentClient& client, const json& workload
   if (const std::string failure = failure_of(workload); !failure.empty())
     return fail(Code::Conflict, failure);
   if (is_out_but_for_some(workload)) {
-    if (const std::string why = text(workload, "waiting"); !why.empty())
-      complain({Code::Conflict, name + ": " + why}, Exit::Done);
+    if (const std::string waiting = text(workload, "waiting"); !waiting.empty())
+      complain({Code::Conflict, name + ": " + waiting}, Exit::Done);
     return Status();
   }
   return is_workload_settled(workload) ? std::optional(Status()) : std::nullopt;

@@ -31,7 +31,7 @@ class OpensslCertificates {
   OpensslCertificates(std::string from, const std::string& router_directory);
 
   // Until the first call, those that were kept stay. False: they are the same as before.
-  bool set_secrets(std::shared_ptr<const RouteCertificates> secrets) {
+  bool set_secrets(const std::shared_ptr<const RouteCertificates>& secrets) {
     return std::exchange(secrets_, secrets) != secrets;
   }
 

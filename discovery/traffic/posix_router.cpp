@@ -151,8 +151,8 @@ std::set<std::uint64_t> PosixRouter::open_drains(const std::vector<Drain>& drain
   return open;
 }
 
-void PosixRouter::set_certificates(std::shared_ptr<const RouteCertificates> certificates) {
-  if (certificates_ && certificates_->set_secrets(std::move(certificates))) chores_at_ = {};
+void PosixRouter::set_certificates(const std::shared_ptr<const RouteCertificates>& certificates) {
+  if (certificates_ && certificates_->set_secrets(certificates)) chores_at_ = {};
 }
 
 void PosixRouter::do_chores() {

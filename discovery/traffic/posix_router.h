@@ -42,7 +42,7 @@ class PosixRouter {
   [[nodiscard]] std::set<std::uint64_t> open_drains(const std::vector<Drain>& drains,
                                                     const ServiceList& list);
   // Those that routes take from secrets. A later follow() serves them.
-  void set_certificates(std::shared_ptr<const RouteCertificates> certificates);
+  void set_certificates(const std::shared_ptr<const RouteCertificates>& certificates);
 
   [[nodiscard]] bool up() { return haproxy_.runs(); }
   [[nodiscard]] std::uint64_t take_reloads();             // since the last call

@@ -47,8 +47,8 @@ class Monitoring(Checking, unittest.TestCase):
         return self.wait(lambda: self.receiver.alerts(alert, "firing", check=name), f"{alert} of {name}", 40)
 
     def problems(self):
-        problems = self.cluster.get("/v1/problems", self.cluster.coordinator())["problems"]
-        return [one for one in problems if one["kind"].startswith("check-")]
+        listed = self.cluster.get("/v1/problems", self.cluster.coordinator())
+        return [one for one in listed["problems"] + listed["notes"] if one["kind"].startswith("check-")]
 
     def page(self, path="/", method="GET"):
         return harness.request(self.server.address, method, path, port=PAGE_PORT, timeout=10)

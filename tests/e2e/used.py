@@ -131,13 +131,23 @@ def paths_in(item, before=""):
             yield from paths_in(value, f"{before}{name}.")
 
 
+class SharedAnchors(yaml.SafeLoader):
+    """As in muster, an anchor also holds in the later documents of its file."""
+
+    def compose_document(self):
+        anchors = self.anchors
+        node = super().compose_document()
+        self.anchors = anchors
+        return node
+
+
 def keys_used(command, texts=()):
     found = set()
     words = command.split()
     given = [text for start in starts if set(words) <= set(start.words[:2 + len(words)]) and well(start)
              for _, text in start.given]
     for text in [*given, *texts]:
-        for document in yaml.load_all(text, LOADER):
+        for document in yaml.load_all(text, SharedAnchors if "<<: *" in text else LOADER):
             found |= set(paths_in(document))
     return found
 

@@ -75,7 +75,7 @@ void check_headers(const std::string& key, const std::map<std::string, std::stri
     if (why.empty() && lower == "host" && key == ".requestHeaders" &&
         (value.empty() || !consists_of(value, "-._:[]")))
       why = in_quotes(value) + " is not a host";
-    if (!why.empty()) out.push_back({key + "." + name, std::move(why)});
+    if (!why.empty()) out.push_back({(key + ".").append(name), std::move(why)});
   }
   if (bytes > kAddedHeaderBytesMax || headers.size() > kHeadersMax)
     out.push_back({key, "a route adds at most 32 headers with 4 KiB together"});

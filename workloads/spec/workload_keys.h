@@ -89,6 +89,18 @@ void job_keys(Part& part, Keys& keys) {
   keys.portion("parallel", parallel);
 }
 
+template <class Part, class Keys>
+void group_keys(Part& part, Keys& keys) {
+  auto& [standbys, promote, demote, check, timeout, prefer, failback] = part;
+  keys.count("standbys", standbys);
+  keys.optional_command("promote", promote);
+  keys.optional_command("demote", demote);
+  keys.optional_command("check", check);
+  keys.duration("timeout", timeout);
+  keys.text("prefer", prefer);
+  keys.flag("failback", failback);
+}
+
 template <class Spec, class Keys>
 void workload_keys(Spec& spec, Keys& keys) {
   auto& [name, replicas, on_every_node, driver, command, env, user, working_dir, port, resources,
@@ -140,16 +152,7 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.choice("withoutQuorum", without_quorum, WithoutQuorum::Takeover);
   keys.optional_command("onAcquire", on_acquire);
   keys.optional_command("onRelease", on_release);
-  keys.part("group", group, [](auto& part, auto& in) {
-    auto& [standbys, promote, demote, check, timeout, prefer, failback] = part;
-    in.count("standbys", standbys);
-    in.optional_command("promote", promote);
-    in.optional_command("demote", demote);
-    in.optional_command("check", check);
-    in.duration("timeout", timeout);
-    in.text("prefer", prefer);
-    in.flag("failback", failback);
-  });
+  keys.part("group", group, [](auto& part, auto& in) { group_keys(part, in); });
   keys.choice("onReturn", on_return, OnReturn::LongestRunning);
   keys.optional_number("priority", priority);
   keys.choice("strategy", strategy, Strategy::Binpack);

@@ -176,7 +176,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     const bool is_process = copy != copies_.end();
     ending_.run(
         [this, is_process, event = ProcessKilled{order.instance, order.pid},
-         lineage = is_process ? copy->second.lineage : Lineage{.leader = process}]() mutable {
+         lineage = is_process ? copy->second.lineage : Lineage{process, {}, {}, {}}]() mutable {
           if (!is_process) lineage.control_group = workloads::control_group_of(event.pid);
           const std::vector<ProcStat> left = workloads::members_of(lineage);
           const auto is_dying = [](const ProcStat& one) { return workloads::is_dying(one.pid); };

@@ -42,6 +42,11 @@ Status add_result(std::string& results, const std::string& key, const KeyRecord&
   return {};
 }
 
+void add_error(std::string& errors, std::size_t operation, std::string_view what) {
+  errors += (errors.empty() ? "{\"OpIndex\":" : ",{\"OpIndex\":") + std::to_string(operation) +
+            ",\"What\":" + as_json_string(what) + "}";
+}
+
 Status run_check(const KeyOperation& operation, const KeyRecord* record, std::string& results) {
   const std::string key = as_json_string(operation.key);
   if (operation.verb == Verb::CheckNotExists)
@@ -132,6 +137,14 @@ Applying::Said Applying::operator()(const KeyTransaction& c) {
   const ClusterState before = state_;
   std::string results;
   std::string errors;
+  // As in Consul, lock delays are tested first, and are then the only errors.
+  for (std::size_t i = 0; i < c.operations.size() && errors.size() < kErrorListBytesMax; ++i) {
+    const KeyOperation& one = c.operations[i];
+    if (one.verb == Verb::Lock && before.lock_delays.contains(one.key))
+      add_error(errors, i,
+                why_refused({KeyVerb::Acquire, one.key, one.value, 0, {}, one.session}, before));
+  }
+  if (!errors.empty()) return operation_failed("[" + errors + "]");
   for (std::size_t i = 0; i < c.operations.size() && errors.size() < kErrorListBytesMax; ++i) {
     Status done = run_operation(c.operations[i], results);
     const bool deletes_too_many = before.kv.size() > state_.kv.size() + kDeletedAtOnceMax;
@@ -140,8 +153,7 @@ Applying::Said Applying::operator()(const KeyTransaction& c) {
                               " keys");
     }
     if (done) continue;
-    errors += (errors.empty() ? "{\"OpIndex\":" : ",{\"OpIndex\":") + std::to_string(i) +
-              ",\"What\":" + as_json_string(done.error().text) + "}";
+    add_error(errors, i, done.error().text);
     if (deletes_too_many || done.error().code == Code::Exhausted) break;
   }
   if (errors.empty()) return "[" + results + "]";

@@ -75,9 +75,9 @@ class Side:
 
 def transaction_outcome(answer):
     """Without indexes: a key that the same transaction deletes again has none that could be compared."""
-    return ([one["OpIndex"] for one in answer["Errors"] or ()],
-            [{key: value for key, value in one["KV"].items() if key not in ("CreateIndex", "ModifyIndex")}
-             for one in answer["Results"] or ()])
+    return {"failed": tuple(one["OpIndex"] for one in answer["Errors"] or ()),
+            "results": [{key: value for key, value in one["KV"].items() if key not in ("CreateIndex", "ModifyIndex")}
+                        for one in answer["Results"] or ()]}
 
 
 def random_operation(rng, root, session):

@@ -307,6 +307,8 @@ CommandBody RandomCommands::change_checks() {
                       {.matchers = {{"check", MatchKind::Equal, name}},
                        .starts = now_,
                        .ends = now_ + hours(1),
+                       .created_by = "",
+                       .comment = "",
                        .is_downtime = true,
                        .during = "nights"}};
   }

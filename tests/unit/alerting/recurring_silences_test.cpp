@@ -39,8 +39,13 @@ TEST(RecurringSilences, ASilenceIsMovedWhenItIsOverAndAgainIfTheMoveWasLost) {
   document.time_intervals["nights"] = sunday_night();
   const auto shared = std::make_shared<const Document>(std::move(document));
   ClusterState state;
-  state.silences["s"] = {
-      .starts = kSunday + 2h, .ends = kSunday + 4h, .is_downtime = true, .during = "nights"};
+  state.silences["s"] = {.matchers = {},
+                         .starts = kSunday + 2h,
+                         .ends = kSunday + 4h,
+                         .created_by = "",
+                         .comment = "",
+                         .is_downtime = true,
+                         .during = "nights"};
   RecurringSilences silences;
   const auto due_at = [&](WallTime::duration time) {
     return silences.take_due(state, shared, kSunday + time, Instant(time));

@@ -57,6 +57,8 @@ TEST_F(CheckCommands, DowntimeThatIsEndedKeepsItsPastAndLosesItsFuture) {
   const SilenceRecord downtime{.matchers = {{"check", MatchKind::Equal, "shop"}},
                                .starts = start,
                                .ends = start + 4h,
+                               .created_by = "",
+                               .comment = "",
                                .is_downtime = true};
   ASSERT_TRUE(put(PutSilence{"work", downtime}));
   wall = start + 1h;

@@ -46,26 +46,21 @@ std::map<NodeName, Assigning::Instances> Assigning::follow(const ClusterState& s
   copy_for_assignments(state_, before_);
   copy_for_assignments(state, state_);
   std::map<NodeName, Instances> changed;
-  if (!std::exchange(followed_, true)) return changed;
-  std::set<std::string> whole;  // workloads all of whose instances are concerned
-  std::set<std::string> peers;  // ... whose instances that take turns are: they know of each other
-  std::set<std::string> deleted;  // likewise, without a record
-  const auto concerns_peers = [&](const Placement& copy) {
-    const auto record = state.workloads.find(copy.workload);
-    if (record == state.workloads.end()) {
-      deleted.insert(copy.workload);
-    } else if (has_active(record->second.spec) || !record->second.former.empty() ||
-               copy.lease != Duration{0}) {
-      peers.insert(copy.workload);
-    }
-  };
+  const bool is_first = !std::exchange(followed_, true);
+  std::set<std::string> whole;  // workloads whose instances are all affected
+  std::set<std::string> peers;  // workloads whose leased instances and group members are affected
+  const auto concerns_peers = [&](const Placement& copy) { peers.insert(copy.workload); };
   state.placements.changes_since(before_.placements, [&](const auto* was, const auto* is) {
     CHECK(was != nullptr || is != nullptr);
     if (was != nullptr && is != nullptr && assigned(was->second) == assigned(is->second)) return;
     const Placement& copy = (is != nullptr ? is : was)->second;
+    if (was != nullptr) leased_.erase({copy.workload, copy.instance});
+    if (is != nullptr && copy.lease != Duration{0}) leased_.insert({copy.workload, copy.instance});
+    if (is_first) return;
     changed[copy.node].insert(copy.instance);
     concerns_peers(copy);
   });
+  if (is_first) return changed;
   state.nodes.changes_since(before_.nodes, [&](const auto* was, const auto* is) {
     CHECK(was != nullptr || is != nullptr);
     for (const Placement* copy : placements_on(state, (is != nullptr ? is : was)->first))
@@ -83,16 +78,17 @@ std::map<NodeName, Assigning::Instances> Assigning::follow(const ClusterState& s
     for (const Placement* copy : placements_of(state, workload))
       changed[copy->node].insert(copy->instance);
   }
-  for (const std::string& workload : deleted) {
-    for (const Placement* copy : placements_of(state, workload)) {
-      if (copy->lease != Duration{0}) changed[copy->node].insert(copy->instance);
-    }
-  }
   for (const std::string& workload : peers) {
-    const WorkloadRecord& record = state.workloads.at(workload);
+    // A leased instance may outlive its workload, whose name may then be used again.
+    for (auto one = leased_.lower_bound({workload, 0});
+         one != leased_.end() && one->first == workload; ++one)
+      changed[state.placements.at(one->second).node].insert(one->second);
+    const auto record = state.workloads.find(workload);
+    if (record == state.workloads.end() ||
+        (!has_active(record->second.spec) && record->second.former.empty()))
+      continue;
     for (const Placement* copy : placements_of(state, workload)) {
-      if (copy->lease != Duration{0} || spec_of(record, copy->revision).group)
-        changed[copy->node].insert(copy->instance);
+      if (spec_of(record->second, copy->revision).group) changed[copy->node].insert(copy->instance);
     }
   }
   return changed;

@@ -6,6 +6,8 @@
 
 #include <map>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "base/model/cluster_state.h"
@@ -34,6 +36,7 @@ class Assigning {
   // Their versions, nodes, workloads and placements, with the index.
   ClusterState before_;
   ClusterState state_;
+  std::set<std::pair<std::string, InstanceId>> leased_;  // instances with a lease, by workload
   bool followed_ = false;
 };
 

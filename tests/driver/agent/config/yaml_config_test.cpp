@@ -95,6 +95,7 @@ constexpr const char* kOtherwise =
     "  default_certificate: a.pem, max_header_size: 64KiB, access_log: false, resend: false,\n"
     "  certificates: /c, trusted: [10.0.0.0/8], connect_timeout: 1s, linger: 2h}\n"
     "consul: {listen: \"127.0.0.1:8500\", write: true}\n"
+    "status_page: {listen: \"127.0.0.1:7949\", title: t}\n"
     "log: {level: debug, format: json}\n"
     "page: {mode: full, url: 'https://example.org'}\n"
     "leave_on_terminate: true\n"
